@@ -24,8 +24,8 @@ func hasFinding(r *analyze.Result, fingerprint string) bool {
 func TestCheck_NodeHasSeveralFaults(t *testing.T) {
 	s := testcapture.ReadFile(t, "../rules/testdata/node-clock-skew/ahead.txtar")
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
-	want := []health.Impairment{{Node: 3, Fault: health.FaultClockSkew}, {Node: 3, Fault: health.FaultNoLogServerRole}}
-	if !slices.Equal(r.Health.Impaired, want) || !hasFinding(r, "node-clock-skew@node/N3") {
+	want := []health.Kind{health.FaultClockSkew, health.FaultNoLogServerRole}
+	if !slices.Equal(r.Health.ImpairmentsOf(3), want) || !hasFinding(r, "node-clock-skew@node/N3") {
 		t.Errorf("the faults are %v: %s", r.Health.Impaired, r.Verdict.Text())
 	}
 }
@@ -37,7 +37,7 @@ func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 	if !slices.Contains(r.Verdict.Conditions, health.PossiblyWiped) || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
 		t.Errorf("the verdict is %+v", r.Verdict)
 	}
-	if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Condition == health.PossiblyWiped }) {
+	if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.FaultKind() == health.PossiblyWiped }) {
 		t.Error("a log server may have lost records, but there is no finding")
 	}
 }

@@ -87,7 +87,6 @@ func (r *Result) Goals() [][]remediation.Goal {
 // A goalIndex holds the goals of the conditions and the findings of one result.
 type goalIndex struct {
 	GoalList
-	faults []remediation.Goal
 	// unsuppressed maps fingerprints to findings.
 	unsuppressed map[string]*lint.Finding
 	// severities has the severity of the problem for each finding that is part of one.
@@ -97,9 +96,8 @@ type goalIndex struct {
 }
 
 func newGoalIndex(r *Result) *goalIndex {
-	faults := remediation.Goals(r.Health)
 	index := &goalIndex{
-		faults: faults, GoalList: GoalList{faults, make(map[*lint.Finding][]int, len(r.Findings))},
+		GoalList:     GoalList{remediation.Goals(r.Health), make(map[*lint.Finding][]int, len(r.Findings))},
 		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
 		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
 	}
@@ -135,7 +133,7 @@ func (index *goalIndex) of(f *lint.Finding) (own []int) {
 		if index.mixesClusters { // a command could change the wrong one
 			list = actions.List{{Kind: actions.CaptureSeparately}}
 		}
-		if own = index.ofCondition(f); len(list) > 0 && (len(own) == 0 || !remediation.AreIndependent(list)) {
+		if own = index.ofFault(f.Fault); len(list) > 0 && (len(own) == 0 || !remediation.AreIndependent(list)) {
 			own = append(own, len(index.goals))
 			index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[f])})
 		}
@@ -145,14 +143,15 @@ func (index *goalIndex) of(f *lint.Finding) (own []int) {
 	return index.byFinding[f]
 }
 
-func (index *goalIndex) ofCondition(f *lint.Finding) []int {
-	switch {
-	case f.Condition == "":
-		return nil
-	case f.Subject.Node != nil:
-		return remediation.GoalsFor(index.faults, f.Condition.Topic(), *f.Subject.Node)
+// ofFault returns the index of the goal for a fault, which may be nil, if that has actions. Any fault may
+// be the cause of an outage, so for an outage it returns those of all faults.
+func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
+	for i := 0; fault != nil && i < len(index.goals) && index.goals[i].Fault != nil; i++ {
+		if goal := &index.goals[i]; goal.Fault == fault && len(goal.Actions) > 0 || fault.Kind.Topic() == health.TopicOutage {
+			own = append(own, i)
+		}
 	}
-	return remediation.GoalsFor(index.faults, f.Condition.Topic())
+	return own
 }
 
 // stageOf returns the stage for the actions of a finding that is part of a problem with the given

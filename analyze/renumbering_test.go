@@ -76,7 +76,7 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 		fmt.Sprint("unresponsive ", nodes(h.Unresponsive...), " critical ", nodes(h.CriticalNodes()...), " observer ", nodes(h.Observer)),
 	}
 	for _, impaired := range h.Impaired {
-		lines = append(lines, fmt.Sprint("impaired ", nodes(impaired.Node), " ", impaired.Fault))
+		lines = append(lines, fmt.Sprint("impaired ", nodes(impaired), " ", h.ImpairmentsOf(impaired)))
 	}
 	for _, f := range r.Findings {
 		subject := f.Subject

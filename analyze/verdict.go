@@ -154,7 +154,7 @@ func (r *Result) conclude(g grouper) Verdict {
 	switch {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(g, problems)
-	case status.Service == health.ServiceUnknown && r.IsPartialExport() && !incomplete,
+	case status.Service == health.ServiceUnknown && v.Severity == lint.Note && r.IsPartialExport() && !incomplete,
 		v.Severity == 0 && r.Coverage.Unchecked != nil && !incomplete:
 		v = r.Coverage.verdict()
 	case v.Severity > 0:
@@ -261,7 +261,10 @@ func (r *Result) findingSentences(g grouper, problems []*Problem, stated []healt
 	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Snapshot, f) != "" }
 	for i, p := range problems {
 		switch {
-		case isAbsent(p.Causes[0]) || slices.Contains(stated, p.Causes[0].Condition):
+		case isAbsent(p.Causes[0]) || slices.Contains(stated, p.Causes[0].FaultKind()):
+		case p.Causes[0].Subject.Node == nil && slices.ContainsFunc(p.Findings(), func(f *lint.Finding) bool {
+			return f.FaultKind() == health.PartitionsUnavailable && f.Fault.Cause != "" // its sentence has the cause
+		}):
 		case r.Snapshot.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
 			sentences = append(sentences, sentence{topicOf(p.Severity, p.Causes[0]), p.Title})
 		case i == 0:

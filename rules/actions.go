@@ -26,11 +26,6 @@ func createSnapshot(id cluster.PartitionID) actions.Action {
 	return actions.CreateMissingSnapshots.For(message.Partitions(id))
 }
 
-// describeLogCommand returns the restatectl command that lists the segments of the log.
-func describeLogCommand(id cluster.LogID) message.Message {
-	return remediation.CommandOf(actions.VerifyLogsTrimmed, message.Logs(id))
-}
-
 // recaptureNodes is for findings that can result from documents being captured at different times.
 var recaptureNodes = actions.Action{Kind: actions.RecaptureNodes}
 

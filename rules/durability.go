@@ -4,22 +4,11 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/durability"
-	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
-
-// protectData returns the actions of a partition that cannot be rebuilt.
-func protectData(pass *lint.Pass, p *durability.Partition) actions.List {
-	if list := remediation.ProtectDataActions(pass.Health.Evidence(), p.ID); len(list) > 0 {
-		return list
-	}
-	return advise(actions.Inspect, "Look for the old disk of a node that had a replica of the partition.")
-}
 
 // describeHolders returns one or two sentences that name the records of gap and the disks that have
 // them.

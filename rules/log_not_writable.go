@@ -21,19 +21,20 @@ var _ = register(lint.Rule{
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	Reports:  faults{health.LogsUnwritable: lint.Error, health.LogsSealed: lint.Warning},
+	OnFault:  faults{health.LogsUnwritable: reportUnwritableLogs, health.LogsSealed: reportUnwritableLogs},
 	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
-		status := pass.Health
-		pass.Require(len(status.Logs.Unknown) == 0, documents.BifrostConfig)
-		for log := range pass.Snapshot.EffectiveMetadata().Logs.All() {
-			stopped := status.Logs.State(log.ID) == health.Unavailable
-			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {
-				pass.ReportAs(unwritableLogFinding(pass, log, stopped))
-			}
-		}
+		pass.Require(pass.Health.IsAssessed() && len(pass.Health.Logs.Unknown) == 0, documents.BifrostConfig)
 	},
 })
+
+func reportUnwritableLogs(pass *lint.Pass, fault *health.Condition) {
+	for _, id := range fault.Logs {
+		if log := pass.Snapshot.EffectiveMetadata().Logs.Get(id); log.Tail() != nil {
+			pass.ReportAs(unwritableLogFinding(pass, log, fault.Kind == health.LogsUnwritable))
+		}
+	}
+}
 
 // unwritableLogFinding returns the finding for a log that accepts no writes. stopped is false if
 // the log is merely sealed and the next write can extend it.
@@ -59,8 +60,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 		release := pass.Snapshot.Release()
 		isUnwritable := func(m cluster.Member) bool {
 			return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
-				slices.Contains(status.NodesWithFault(health.FaultWritesRejected), m.Node) ||
-				slices.Contains(status.NodesWithFault(health.FaultNoLogServerRole), m.Node)
+				slices.Contains(status.NodesWith(health.FaultWritesRejected, health.FaultNoLogServerRole), m.Node)
 		}
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
@@ -73,7 +73,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 			f.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
 		} else if len(missing) > 0 {
 			f.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.", needed, wording.ListWithVerb(ids, "is", "are"))
-		} else if slices.Contains(status.Details().BackoffLogs, log.ID) {
+		} else if slices.Contains(status.Find(health.SequencersBackingOff).Logs, log.ID) {
 			f.Why = "An append has failed, and the sequencer is waiting to retry it."
 		} else {
 			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."

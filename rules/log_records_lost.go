@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -20,38 +19,32 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.BifrostConfig},
 	Explains: []lint.Explanation{delaysReplica},
 	Urgency:  lint.Urgency{Topic: health.TopicData},
-	Reports:  faults{health.RecordsLost: lint.Error},
+	OnFault:  faults{health.RecordsLost: forEachPartition(reportLostRecords)},
 	Run: func(pass *lint.Pass) {
-		if !pass.Require(integrity.ClusterMismatch(pass.Snapshot) == nil, documents.NodesConfig) {
-			return // the rows and the chains may describe different logs
-		}
-		for _, p := range pass.Health.Evidence().Durability.Partitions() {
-			says := lint.Predicate{One: "has lost records from its log", Many: "have lost records from their logs"}
-			f := lint.Finding{
-				Subject:  lint.Subject{Partition: &p.ID},
-				Expected: "every record in the log or in the latest snapshot",
-			}
-			switch gap := p.Missing; {
-			case gap != nil && gap.Covered != durability.Yes:
-				f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
-				f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
-				next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
-				if next < 0 {
-					next = len(p.Log.Segments)
-				}
-				f.Pos = p.Log.SegmentPos(max(next-1, 0))
-			// otherwise partition-not-working names the loss
-			case len(p.AheadOfLog) > 0 && !isPartitionDown(pass, p.ID):
-				f.Observed = "parked as ahead_of_log on " + formatNodeIDs(p.AheadOfLog)
-				f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
-					wording.ListWithVerb(p.AheadOfLog, "has", "have"))
-				processors := pass.Snapshot.Live.ProcessorsOf(p.ID)
-				f.Pos = processors[slices.IndexFunc(processors, isAheadOfLog)].Pos()
-			default:
-				continue
-			}
-			f.Actions = protectData(pass, p)
-			pass.ReportAs(says, f)
-		}
+		pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 	},
 })
+
+func reportLostRecords(pass *lint.Pass, p *durability.Partition) {
+	says := lint.Predicate{One: "has lost records from its log", Many: "have lost records from their logs"}
+	f := lint.Finding{
+		Subject:  lint.Subject{Partition: &p.ID},
+		Expected: "every record in the log or in the latest snapshot",
+	}
+	if gap := p.Missing; gap != nil && gap.Covered != durability.Yes {
+		f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
+		f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
+		next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
+		if next < 0 {
+			next = len(p.Log.Segments)
+		}
+		f.Pos = p.Log.SegmentPos(max(next-1, 0))
+	} else {
+		f.Observed = "parked as ahead_of_log on " + formatNodeIDs(p.AheadOfLog)
+		f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
+			wording.ListWithVerb(p.AheadOfLog, "has", "have"))
+		processors := pass.Snapshot.Live.ProcessorsOf(p.ID)
+		f.Pos = processors[slices.IndexFunc(processors, isAheadOfLog)].Pos()
+	}
+	pass.ReportAs(says, f)
+}

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -21,44 +20,63 @@ var _ = register(lint.Rule{
 	Category:   lint.Nodes,
 	Requires:   []documents.Kind{documents.NodesConfig},
 	Urgency:    lint.Urgency{Topic: health.TopicData, Priority: 50},
-	Reports:    faults{health.NodesLostData: lint.Error, health.PossiblyWiped: lint.Note},
+	OnFault:    faults{health.NodesLostData: reportStoppedByDataLoss, health.PossiblyWiped: forEachNode(reportPossiblyWiped)},
 	Explains:   []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	RunPartial: reportPastedDataLoss,
 	Run: func(pass *lint.Pass) {
-		emptied := pass.Health.Evidence().Durability.LogStores.Damaged
-		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			return node.StorageState.HasLostData() || emptied[node.ID] != nil
-		})
-		index := referencesTo(pass, lost)
-		for _, node := range lost {
-			named := index.Lookup(node.ID).Nodesets
-			says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
-			f := lint.Finding{
-				Subject:  nodeSubject(node),
-				Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
-				Expected: "a log server with its data",
-				Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
-				Pos:      node.StorageStatePos,
-			}
-			switch state := node.StorageState; {
-			case state.HasLostData() && state.IsRetired():
-				if !slices.Contains(pass.Health.Details().DataLoss.Nodes, node.ID) {
-					f.Severity = lint.Warning // no untrimmed record had a copy on the node
-				}
-				f.Why = "Every segment with the node in its nodeset has lost a copy."
-				f.Actions = append(remediation.RetireActions(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
-			case state.AwaitsRepair():
-				f.Actions = remediation.LostDataActions(pass.Health, remediation.RetireActions(pass.Snapshot, named), node.ID)
-			default:
-				segments := emptied[node.ID]
-				says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
-				f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
-				f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
-					"If another node fails now, records can be lost.",
-					wording.Count(len(segments), "log segment"))
-				f.Actions = actions.List{remediation.TrimAction(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
-			}
-			pass.ReportAs(says, f)
-		}
+		// The cluster does not miss these nodes: they are retired, or still run.
+		reportDataLoss(pass, pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+			isEmptied := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID] != nil
+			return (node.StorageState.HasLostData() || isEmptied) && !hasFault(pass, node, health.NodesLostData)
+		}))
 	},
 })
+
+func reportStoppedByDataLoss(pass *lint.Pass, fault *health.Condition) {
+	reportDataLoss(pass, mapSlice(fault.Nodes, pass.Health.Evidence().EffectiveNodes.Get))
+}
+
+func reportDataLoss(pass *lint.Pass, lost []*snapshots.Node) {
+	index := referencesTo(pass, lost)
+	for _, node := range lost {
+		named := index.Lookup(node.ID).Nodesets
+		says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
+		f := lint.Finding{
+			Subject:  nodeSubject(node),
+			Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
+			Expected: "a log server with its data",
+			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
+			Pos:      node.StorageStatePos,
+		}
+		switch state := node.StorageState; {
+		case state.HasLostData() && state.IsRetired():
+			if !hasFault(pass, node, health.UnderReplicated) {
+				f.Severity = lint.Warning // no untrimmed record had a copy on the node
+			}
+			f.Why = "Every segment with the node in its nodeset has lost a copy."
+			f.Actions = append(remediation.RetireActions(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+		case state.AwaitsRepair():
+			f.Actions = remediation.LostDataActions(pass.Health, remediation.RetireActions(pass.Snapshot, named), node.ID)
+		default:
+			segments := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID]
+			says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
+			f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
+			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
+				"If another node fails now, records can be lost.",
+				wording.Count(len(segments), "log segment"))
+			f.Actions = actions.List{remediation.TrimAction(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
+		}
+		pass.ReportAs(says, f)
+	}
+}
+
+func reportPossiblyWiped(pass *lint.Pass, node *snapshots.Node) {
+	pass.ReportAs(lint.Predicate{One: "may have lost records"}, lint.Finding{
+		Severity: lint.Note,
+		Subject:  nodeSubject(node),
+		Observed: "no records of " + wording.JoinAnd(pass.Health.Evidence().Durability.LogStores.PossiblyEmptied[node.ID]),
+		Expected: "a log server with its data",
+		Why:      "Either the node lost its disk, or it was down while these segments were written.",
+		Pos:      node.Pos,
+	})
+}

@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/documents"
 )
@@ -17,19 +16,15 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Urgency:  lint.Urgency{Topic: health.TopicFault},
-	Reports:  faults{health.StoreDefective: lint.Error},
+	OnFault: faults{health.StoreDefective: func(pass *lint.Pass, fault *health.Condition) {
+		for i := range fault.Defects {
+			pass.Report(storeDefectFinding(&fault.Defects[i]))
+		}
+	}},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "node-id-reused")},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		pass.Require(s.Nodes != nil, documents.NodesConfig)
-		for _, defect := range pass.Health.StoreDefects {
-			// metadata-corrupt and key-ranges-broken locate the cause
-			if defect.Kind != integrity.StoreDocumentUndecodable {
-				f := storeDefectFinding(&defect)
-				f.Actions = remediation.StoreRepairActions(defect)
-				pass.Report(f)
-			}
-		}
 		if len(pass.Health.StoreDefects) > 0 {
 			return
 		}

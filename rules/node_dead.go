@@ -1,14 +1,17 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
@@ -18,8 +21,7 @@ var _ = register(lint.Rule{
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
 	Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 60},
-	Reports:  faults{health.NodesDown: lint.Warning},
-	Details:  []health.Kind{health.NodesLostData},
+	OnFault:  faults{health.NodesDown: reportDownNodes},
 	Explains: []lint.Explanation{
 		nodeLossCausesOutage,
 		nodeLossAffectsNodesets,
@@ -32,46 +34,66 @@ var _ = register(lint.Rule{
 			pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
 			return
 		}
-		var dead []*snapshots.Node
+		var others []*snapshots.Node // drained, or unable to start because they lost their data
 		for _, node := range registeredNodes(pass) {
 			switch reported := live.Node(node.ID); {
 			case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
 				pass.MarkMissing(documents.LiveNodes)
 			case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
-				node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID):
-				dead = append(dead, node)
+				node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown):
+				others = append(others, node)
 			case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
 				pass.MarkMissing(documents.LiveNodes)
 			}
 		}
-		index, severity := referencesTo(pass, dead), lint.Warning
-		// the observer itself may be the isolated node
-		if pass.Health.Basis == health.SingleObserver {
-			severity = lint.Error
-		}
-		for _, node := range dead {
-			phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
-			says := lint.Predicate{One: phrase, Many: pluralPhrase}
-			f := lint.Finding{
-				Subject:  nodeSubject(node),
-				Severity: severity,
-				Observed: formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
-				Expected: "a node that is up",
-				Why:      nodeLossImpact(pass),
-				Pos:      live.Node(node.ID).Pos(),
-				Evidence: relatedNode(pass, node.ID),
-			}
-			if zone := failedZoneOf(pass, node, dead); zone != "" {
-				f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
-			}
-			if node.StorageState.AwaitsRepair() {
-				f.Why = "The node's log server lost its data and refuses to start."
-			}
-			addLogEvidence(pass, &f, node.ID, nil)
-			pass.ReportAs(says, f)
-		}
+		reportDeadNodes(pass, others, "")
 	},
 })
+
+func reportDownNodes(pass *lint.Pass, fault *health.Condition) {
+	reportDeadNodes(pass, mapSlice(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
+		return cmp.Or(nodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Snapshot)}) // an outage can hide the nodes configuration
+	}), fault.Name)
+}
+
+// reportDeadNodes reports the nodes dead. zone is the name of the zone that they form, or empty.
+func reportDeadNodes(pass *lint.Pass, dead []*snapshots.Node, zone string) {
+	index, severity := referencesTo(pass, dead), lint.Warning
+	// the observer itself may be the isolated node
+	if pass.Health.Basis == health.SingleObserver {
+		severity = lint.Error
+	}
+	for _, node := range dead {
+		phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
+		says := lint.Predicate{One: phrase, Many: pluralPhrase}
+		f := lint.Finding{
+			Subject:  nodeSubject(node),
+			Severity: severity,
+			Observed: formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
+			Expected: "a node that is up",
+			Why:      nodeLossImpact(pass),
+			Pos:      livenessPos(pass, node),
+			Evidence: relatedNode(pass, node.ID),
+		}
+		if zone != "" {
+			f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
+		}
+		if node.StorageState.AwaitsRepair() {
+			f.Why = "The node's log server lost its data and refuses to start."
+			f.Actions = remediation.LostDataActions(pass.Health, nil, node.ID)
+		}
+		addLogEvidence(pass, &f, node.ID, nil)
+		pass.ReportAs(says, f)
+	}
+}
+
+// livenessPos returns the position of the live state of a node, or else that of its entry.
+func livenessPos(pass *lint.Pass, node *snapshots.Node) text.Position {
+	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
+		return live.Pos()
+	}
+	return node.Pos
+}
 
 // nodeLossImpact returns what the status says about the cluster without its failed nodes, and
 // about a further failure.
@@ -89,15 +111,4 @@ func nodeLossImpact(pass *lint.Pass) string {
 		}
 	}
 	return impact.String()
-}
-
-// failedZoneOf returns the name of the node's zone if that zone has several nodes and all are dead.
-// Otherwise it returns "".
-func failedZoneOf(pass *lint.Pass, node *snapshots.Node, dead []*snapshots.Node) string {
-	zone, located := node.Location.Domain(cluster.ZoneScope)
-	zoneNodes := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.Location == zone })
-	if !located || len(zoneNodes) < 2 || slices.ContainsFunc(zoneNodes, func(n *snapshots.Node) bool { return !slices.Contains(dead, n) }) {
-		return ""
-	}
-	return zone.String()
 }

@@ -5,9 +5,8 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
@@ -19,31 +18,25 @@ var _ = []*lint.Rule{
 	registerImpairment("node-crash-loop", "a process that keeps running", health.FaultCrashLoop),
 	registerImpairment("node-disk-full", "a log server that accepts writes", health.FaultWritesRejected),
 	registerImpairment("node-flaky", "a node that responds to every request", health.FaultFlaky),
-	registerImpairment("node-hanging", "a node that responds in time", health.FaultHanging),
+	registerImpairment("node-hanging", "a node that responds in time", health.FaultHanging, health.IngressHangs),
 	registerImpairment("node-metadata-standby", "a metadata server that votes", health.FaultMetadataStandby),
 	registerImpairment("node-metadata-unreachable", "a node that reaches the metadata store", health.FaultStoreUnreachable),
-	registerImpairment("node-network-partition", "a node that reaches all other nodes", health.FaultPartitioned),
+	registerImpairment("node-network-partition", "a node that reaches all other nodes", health.FaultPartitioned, health.SequencersIsolated),
 	registerImpairment("node-query-failed", "a node that responds to restatectl",
 		health.FaultUnreachableFromClient, health.FaultUnexplained),
 	registerImpairment("node-unreachable", "a node that all other nodes can connect to", health.FaultUnreachable,
 		health.FaultGenerationReused, health.FaultConsideredDead),
 }
 
-// relatedConditions maps a fault to the condition that the same rule reports, because it has the
-// same kind of cause and is only seen in another way.
-var relatedConditions = map[health.Fault]health.Kind{
-	health.FaultHanging:     health.IngressHangs,
-	health.FaultPartitioned: health.SequencersIsolated,
-}
-
-// registerImpairment registers the rule with the given id, which reports each node that has one of
-// nodeFaults. expected describes a healthy node, for Finding.Expected.
-func registerImpairment(id, expected string, nodeFaults ...health.Fault) *lint.Rule {
-	reports := make(faults)
-	for _, fault := range nodeFaults {
-		reports[health.Kind(fault)] = lint.Warning
-		if kind, related := relatedConditions[fault]; related {
-			reports[kind] = lint.Warning
+// registerImpairment registers the rule with the given id, which reports each node that has a fault of
+// one of the kinds. expected describes a healthy node, for Finding.Expected.
+func registerImpairment(id, expected string, kinds ...health.Kind) *lint.Rule {
+	onFault := make(faults)
+	for _, kind := range kinds {
+		onFault[kind] = func(pass *lint.Pass, fault *health.Condition) {
+			for _, id := range fault.Nodes {
+				reportImpairment(pass, fault, nodeEntry(pass, id), expected)
+			}
 		}
 	}
 	return register(lint.Rule{
@@ -52,64 +45,34 @@ func registerImpairment(id, expected string, nodeFaults ...health.Fault) *lint.R
 		Category: lint.Nodes,
 		Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
 		Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 10},
-		Reports:  reports,
-		Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
-		Run: func(pass *lint.Pass) {
-			for i := range pass.Health.Impaired {
-				if impairment := &pass.Health.Impaired[i]; slices.Contains(nodeFaults, impairment.Fault) {
-					reportImpairment(pass, impairment, expected)
-				}
-			}
-			if slices.Contains(nodeFaults, health.FaultHanging) {
-				reportHangingIngresses(pass, expected)
-			}
-		},
+		Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
+		OnFault:  onFault,
 	})
 }
 
-// reportHangingIngresses reports the nodes through which reads timed out, unless the fault of an
-// impaired node explains that.
-func reportHangingIngresses(pass *lint.Pass, expected string) {
-	for _, ingress := range pass.Health.Ingresses {
-		node := pass.Snapshot.Nodes.Get(ingress.Node)
-		if node == nil || len(ingress.TimedOut) == 0 || len(pass.Health.Impaired) > 0 {
-			continue
-		}
-		says := lint.Predicate{
-			One:  "is running, but requests through its ingress time out",
-			Many: "are running, but requests through their ingresses time out",
-		}
-		pass.ReportAs(says, lint.Finding{
-			Subject:  nodeSubject(node),
-			Observed: "no response from " + wording.NounWithIDs("partition", ingress.TimedOut),
-			Expected: expected,
-			Why:      "Client requests take the same route as the test requests of the capture.",
-			Pos:      node.Pos,
-			Actions:  actions.List{actions.ConnectIngresses.For(message.Nodes(node.ID))},
-		})
-	}
-}
-
-func reportImpairment(pass *lint.Pass, impairment *health.Impairment, expected string) {
-	node := pass.Snapshot.Nodes.Get(impairment.Node)
-	if node == nil {
-		return
-	}
-	says := lint.Predicate{One: impairment.Fault.Describe(1), Many: impairment.Fault.Describe(2)}
+func reportImpairment(pass *lint.Pass, fault *health.Condition, node *snapshots.Node, expected string) {
+	says := lint.Predicate{One: fault.Kind.Describe(1), Many: fault.Kind.Describe(2)}
 	f := lint.Finding{
 		Subject:  nodeSubject(node),
-		Observed: "fault: " + impairment.Fault.Label(),
+		Observed: "fault: " + fault.Kind.Label(),
 		Expected: expected,
 		Why:      nodeLossImpact(pass),
-		Pos:      node.Pos,
+		Pos:      livenessPos(pass, node),
 	}
-	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
-		f.Pos = live.Pos()
-	}
-	if impairment.Fault == health.FaultUnreachable {
+	switch fault.Kind {
+	case health.IngressHangs:
+		says.One = "is running, but requests through its ingress time out"
+		says.Many = "are running, but requests through their ingresses time out"
+		i := slices.IndexFunc(pass.Health.Ingresses, func(ingress health.Ingress) bool { return ingress.Node == node.ID })
+		f.Observed = "no response from " + wording.NounWithIDs("partition", pass.Health.Ingresses[i].TimedOut)
+		f.Why = "Client requests take the same route as the test requests of the capture."
+	case health.SequencersIsolated:
+		says.One, says.Many = "cannot reach enough log servers", "cannot reach enough log servers"
+		f.Observed = "sequencers that back off although their log servers are healthy"
+	case health.FaultUnreachable:
 		f.Observed = "address " + node.Address.String()
 		f.AddEvidence(node.AddressPos, "the advertised address of %v", node.ID)
-		if ends := pass.Health.Details().BrokenLink; len(ends) > 0 {
+		if ends := fault.BrokenLink(); len(ends) > 0 {
 			peer := ends[0]
 			if peer == node.ID {
 				peer = ends[1]

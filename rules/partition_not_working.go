@@ -21,48 +21,58 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
 	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	Reports:  faults{health.PartitionsUnavailable: lint.Error},
-	Details:  []health.Kind{health.OneSidedOutage, health.ReplicasAhead},
+	OnFault: faults{health.PartitionsUnavailable: func(pass *lint.Pass, fault *health.Condition) {
+		for _, id := range fault.Partitions {
+			checkLeader(pass, pass.Snapshot.EffectiveMetadata().Partitions.Get(id))
+		}
+	}},
 	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
 	Run: func(pass *lint.Pass) {
 		pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
 		for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
-			processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-			leaders := filter(processors, func(p snapshots.ProcessorStatus) bool {
-				return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
-			})
-			var says lint.Predicate
-			f := lint.Finding{
-				Subject:  lint.Subject{Partition: &partition.ID},
-				Expected: "exactly one working leader",
-				Pos:      partition.Pos,
-				Actions:  actions.List{listPartitions},
+			if !isPartitionDown(pass, partition.ID) {
+				checkLeader(pass, partition)
 			}
-			if len(processors) > 0 {
-				f.Pos = processors[0].Pos()
-			}
-			sampled := pass.Health.Evidence().LeaderProgress(partition)
-			leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
-			if leader != nil && sampled.Trend == snapshots.NotCompared {
-				says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
-				f.Pos = leader.Pos()
-			} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
-				says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
-				f.Pos = sampled.Pos()
-			} else if isPartitionDown(pass, partition.ID) {
-				says = explainUnavailable(pass, partition, processors, &f)
-				addLogEvidence(pass, &f, 0, &partition.ID)
-			} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
-				says.One, says.Many = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
-				f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
-				f.Why = "Only the newest leader can write. Requests that reach another leader hang."
-			} else {
-				continue
-			}
-			pass.ReportAs(says, f)
 		}
 	},
 })
+
+// checkLeader reports a partition unless it has exactly one working leader.
+func checkLeader(pass *lint.Pass, partition *snapshots.Partition) {
+	processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
+	leaders := filter(processors, func(p snapshots.ProcessorStatus) bool {
+		return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
+	})
+	var says lint.Predicate
+	f := lint.Finding{
+		Subject:  lint.Subject{Partition: &partition.ID},
+		Expected: "exactly one working leader",
+		Pos:      partition.Pos,
+		Actions:  actions.List{listPartitions},
+	}
+	if len(processors) > 0 {
+		f.Pos = processors[0].Pos()
+	}
+	sampled := pass.Health.Evidence().LeaderProgress(partition)
+	leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
+	if leader != nil && sampled.Trend == snapshots.NotCompared {
+		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
+		f.Pos = leader.Pos()
+	} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
+		says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
+		f.Pos = sampled.Pos()
+	} else if isPartitionDown(pass, partition.ID) {
+		says = explainUnavailable(pass, partition, processors, &f)
+		addLogEvidence(pass, &f, 0, &partition.ID)
+	} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
+		says.One, says.Many = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
+		f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
+		f.Why = "Only the newest leader can write. Requests that reach another leader hang."
+	} else {
+		return
+	}
+	pass.ReportAs(says, f)
+}
 
 // isHandover reports whether a second leader of the partition is only a cached status from before a
 // change of leader, as it is after a rolling restart: the capture also sampled the leaders, and
@@ -78,7 +88,6 @@ func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.F
 	says.One, says.Many = "has a stalled leader", "have stalled leaders"
 	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
 	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
-	f.Actions = stalledPartitionActions(leader)
 	return says
 }
 
@@ -121,24 +130,10 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
 		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
-		f.Actions = actions.List{{Kind: actions.Inspect, Command: describeLogCommand(partition.Log)}}
 	case pass.Health.MayLackTail(partition.Log):
 		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
-		f.Actions = actions.List{{Kind: actions.Inspect, Command: describeLogCommand(partition.Log)}}
-	case len(processors) == 0:
-	case allMatch(processors, isStarting):
+	case len(processors) > 0 && allMatch(processors, isStarting):
 		f.Why += " All its replicas are still starting."
-		f.Actions = actions.List{readLog(processors[0].Node.ID, message.New("Look for the reason why the partition does not start."))}
-	case epoch != nil && epoch.LeadershipFreeze != nil:
-		f.Actions = actions.List{actions.UnfreezeLeadership.For(message.Partitions(partition.ID))}
-	default:
-		f.Actions = stalledPartitionActions(processorNodeIDs(processors)...)
 	}
 	return says
-}
-
-// stalledPartitionActions returns the actions of a partition that has replicas on the given nodes but no
-// working leader.
-func stalledPartitionActions(ids ...cluster.NodeID) actions.List {
-	return append(actions.List{{Kind: actions.AwaitNewLeaders}}, actions.RestartNodes.UnlessEmpty(message.Nodes(sortedUnion(ids)...))...)
 }

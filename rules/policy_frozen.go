@@ -25,7 +25,6 @@ var _ = register(lint.Rule{
 	Since:    cluster.LeadershipPolicy.Since(),
 	Requires: []documents.Kind{documents.EpochMetadata, documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: health.TopicRedundancy},
-	Details:  []health.Kind{health.PartitionsUnavailable},
 	Explains: []lint.Explanation{
 		lint.Explain(lint.FixedByRepair, "partition-not-working"),
 		lint.Explain(lint.SamePosition, "replication-drift"),

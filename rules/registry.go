@@ -18,7 +18,6 @@ import (
 	"path"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/spelling"
 )
@@ -27,9 +26,6 @@ var registry []*lint.Rule
 
 //go:embed docs
 var docs embed.FS
-
-// faults is the type of lint.Rule.Reports.
-type faults = map[health.Kind]lint.Severity
 
 // register loads the rule's documentation and adds the rule to the list that All returns.
 func register(rule lint.Rule) *lint.Rule {

@@ -28,65 +28,77 @@ var _ = register(lint.Rule{
 		Doc: "How many minutes new replicas may take to catch up.",
 	}},
 	Urgency: lint.Urgency{Topic: health.TopicRedundancy},
-	Reports: faults{health.ReplicasUnready: lint.Warning},
+	OnFault: faults{health.ReplicasUnready: func(pass *lint.Pass, fault *health.Condition) {
+		for _, id := range fault.Partitions {
+			checkProcessors(pass, id)
+		}
+	}},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
-		report := func(id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
-			f := lint.Finding{
-				Subject: lint.Subject{Partition: &id}, Observed: observed,
-				Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
-				Actions: actions.List{listPartitions},
-			}
-			if node != 0 {
-				f.Subject.Node = new(node)
-				f.Actions = append(f.Actions, readLog(node, message.New("Look for the reason why the replica does not start.")))
-				addLogEvidence(pass, &f, node, &id)
-			}
-			pass.ReportAs(lint.Predicate{One: phrase, Many: pluralPhrase}, f)
-		}
 		hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
 		recordsReplicaSets := s.Release().Has(cluster.ReplicaSets) || slices.ContainsFunc(s.Epochs, hasReplicaSet)
 		for _, epoch := range s.Epochs {
 			id := epoch.Partition
 			if recordsReplicaSets && (!hasReplicaSet(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
-				report(id, 0, "has no replica set in the metadata", "have no replica set in the metadata", "no replica set",
+				reportUnready(pass, id, 0, "has no replica set in the metadata", "have no replica set in the metadata", "no replica set",
 					"The cluster controller must choose new replicas. A node with Restate 1.3 or older may have dropped the replica set.",
 					lint.DocumentPos(epoch.Document))
 			}
 			if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > maxWait {
 				waited := fmt.Sprintf(" waited %s for new replicas", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
-				report(id, 0, "has"+waited, "have"+waited, "pending: "+formatNodeIDs(next.ReplicaSet),
+				reportUnready(pass, id, 0, "has"+waited, "have"+waited, "pending: "+formatNodeIDs(next.ReplicaSet),
 					"The new replicas are not becoming ready. They may have no snapshot to start from, or may not be running.", next.Pos)
 			}
 			for _, configuration := range partitionConfigurations(epoch) {
 				for _, member := range configuration.ReplicaSet {
 					if node := s.Nodes.Get(member); node != nil && !node.Removed && !node.Unreadable && !isWorker(node) {
-						report(id, member, fmt.Sprintf("is assigned to %v, which lacks the worker role", node),
+						reportUnready(pass, id, member, fmt.Sprintf("is assigned to %v, which lacks the worker role", node),
 							fmt.Sprintf("are assigned to %v, which lacks the worker role", node), fmt.Sprintf("roles %v", node.Roles),
 							"The partition has one replica fewer than its replica set shows.", configuration.Pos)
 					}
 				}
 			}
-			if isPartitionDown(pass, id) {
-				continue // partition-not-working reports this partition
-			}
-			for _, p := range s.Live.ProcessorsOf(id) {
-				state := string(p.ReplayStatus)
-				if p.BrokenReason != "" {
-					state = "parked: " + p.BrokenReason
-				} else if pass.Health.Evidence().CannotCatchUp(&p) {
-					state += ", but cannot read the records that it needs"
-				} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !sim.IsReplicaWaiting(&p) || known && !late {
-					continue
-				}
-				report(id, p.Node.ID, fmt.Sprintf("has a replica on %v that is not ready", p.Node.ID),
-					fmt.Sprintf("have replicas on %v that are not ready", p.Node.ID), state,
-					"The partition has one ready replica fewer.", p.Pos())
+			// A replica that the partition can do without is no fault of the cluster.
+			if _, isFault := slices.BinarySearch(pass.Health.Find(health.ReplicasUnready).Partitions, id); !isFault && !isPartitionDown(pass, id) {
+				checkProcessors(pass, id)
 			}
 		}
 	},
 })
+
+// checkProcessors reports the replicas of a partition that run, and do not become ready.
+func checkProcessors(pass *lint.Pass, id cluster.PartitionID) {
+	s := pass.Snapshot
+	for _, p := range s.Live.ProcessorsOf(id) {
+		state := string(p.ReplayStatus)
+		if p.BrokenReason != "" {
+			state = "parked: " + p.BrokenReason
+		} else if pass.Health.Evidence().CannotCatchUp(&p) {
+			state += ", but cannot read the records that it needs"
+		} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !sim.IsReplicaWaiting(&p) || known && !late {
+			continue
+		}
+		reportUnready(pass, id, p.Node.ID, fmt.Sprintf("has a replica on %v that is not ready", p.Node.ID),
+			fmt.Sprintf("have replicas on %v that are not ready", p.Node.ID), state,
+			"The partition has one ready replica fewer.", p.Pos())
+	}
+}
+
+// reportUnready reports a replica of a partition on node, or on any node if that is 0.
+func reportUnready(pass *lint.Pass, id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
+	f := lint.Finding{
+		Subject: lint.Subject{Partition: &id}, Observed: observed,
+		Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
+		Actions: actions.List{listPartitions},
+	}
+	if node != 0 {
+		f.Subject.Node = new(node)
+		f.Actions = append(f.Actions, readLog(node, message.New("Look for the reason why the replica does not start.")))
+		addLogEvidence(pass, &f, node, &id)
+	}
+	pass.ReportAs(lint.Predicate{One: phrase, Many: pluralPhrase}, f)
+}
 
 // captureTime returns the latest timestamp in the capture, which is a lower bound for the time when
 // it was taken. It returns the zero time if the capture has no timestamps.

@@ -23,8 +23,7 @@ var _ = register(lint.Rule{
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: health.TopicFault},
-	Reports:  faults{health.ReplicationTooHigh: lint.Error},
-	Details:  []health.Kind{health.TooFewLogServers},
+	OnFault:  faults{health.TooFewLogServers: checkLogReplication, health.ReplicationTooHigh: checkLogReplication},
 	Explains: []lint.Explanation{blocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
 	SimulateRepair: func(f *lint.Finding, repair *sim.Repair) {
 		if f.Subject.Document == string(documents.BifrostConfig) {
@@ -34,11 +33,10 @@ var _ = register(lint.Rule{
 		}
 	},
 	Run: func(pass *lint.Pass) {
-		if pass.Health.SelfProvisioned() {
+		if pass.Health.Has(health.SelfProvisioned) {
 			return // the real problem is that the other nodes never joined
 		}
 		if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
-			checkLogReplication(pass)
 			checkNodesetRejection(pass)
 		}
 		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
@@ -54,8 +52,9 @@ func isLogReplicationUnsatisfiable(pass *lint.Pass) bool {
 	return replication.Copies() > 0 && !selectNodeset(pass, replication).Possible()
 }
 
-func checkLogReplication(pass *lint.Pass) {
-	if !isLogReplicationUnsatisfiable(pass) {
+// checkLogReplication reports a lack of log servers that remains when all nodes are up.
+func checkLogReplication(pass *lint.Pass, _ *health.Condition) {
+	if !isLogReplicationUnsatisfiable(pass) || pass.Health.Has(health.SelfProvisioned) {
 		return
 	}
 	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)

@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -18,23 +17,11 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Reports:  faults{health.MigratingMetadata: lint.Error},
+	OnFault:  faults{health.MigratingMetadata: reportMigration},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
-		if len(nodes) == 0 {
-			return
-		}
-		if pass.Health.Evidence().MigratingMetadata {
-			pass.Report(lint.Finding{
-				Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
-				Title:    "The metadata store is being migrated: no requests are processed",
-				Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
-				Expected: "workers and log servers",
-				Why:      "All nodes run with --metadata-migration-mode.",
-				Pos:      nodes[0].RolesPos,
-				Actions:  actions.List{{Kind: actions.EndMetadataMigration}},
-			})
+		if len(nodes) == 0 || pass.Health.Has(health.MigratingMetadata) {
 			return
 		}
 		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
@@ -64,3 +51,15 @@ var _ = register(lint.Rule{
 		}
 	},
 })
+
+func reportMigration(pass *lint.Pass, _ *health.Condition) {
+	nodes := registeredNodes(pass)
+	pass.Report(lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
+		Title:    "The metadata store is being migrated: no requests are processed",
+		Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
+		Expected: "workers and log servers",
+		Why:      "All nodes run with --metadata-migration-mode.",
+		Pos:      nodes[0].RolesPos,
+	})
+}

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"fmt"
+
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -17,7 +19,7 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: health.TopicRedundancy},
-	Reports:  faults{health.Kind(health.FaultNoLogServerRole): lint.Warning},
+	OnFault:  faults{health.FaultNoLogServerRole: forEachNode(reportMissingLogServerRole)},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if pass.Health.Evidence().MigratingMetadata {
@@ -62,10 +64,8 @@ var _ = register(lint.Rule{
 				report(phrase, "storage state disabled",
 					"A disabled log server refuses to start, and the whole process exits.",
 					node.StorageStatePos, advise(actions.EditConfiguration, "Remove log-server from the roles of {} before its next restart.", node))
-			case !logServer && node.StorageState.IsActive():
-				report("lacks the log-server role, but Restate still selects it for nodesets", "storage state read-write",
-					"The node never responds to log server requests.",
-					node.StorageStatePos, actions.List{actions.AddLogServerRole.For(message.Nodes(node.ID))})
+			case !logServer && node.StorageState.IsActive() && !hasFault(pass, node, health.FaultNoLogServerRole):
+				reportMissingLogServerRole(pass, node) // it is in no open nodeset yet
 			}
 			// Up to Restate 1.4, which records no release, every node has the state member by default.
 			if pass.Health.Evidence().IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero() {
@@ -80,6 +80,23 @@ var _ = register(lint.Rule{
 		}
 	},
 })
+
+func reportMissingLogServerRole(pass *lint.Pass, node *snapshots.Node) {
+	phrase := health.FaultNoLogServerRole.Describe(1)
+	if node.StorageState.IsActive() {
+		phrase = "lacks the log-server role, but Restate still selects it for nodesets"
+	}
+	f := lint.Finding{
+		Subject:  nodeSubject(node),
+		Observed: fmt.Sprint("storage state ", node.StorageState),
+		Expected: "states that match the node's roles",
+		Why:      "The node never responds to log server requests.",
+		Pos:      node.StorageStatePos,
+		Evidence: lint.EvidenceAt(node.RolesPos, "the roles of %v", node.ID),
+		Actions:  actions.List{actions.AddLogServerRole.For(message.Nodes(node.ID))},
+	}
+	pass.ReportAs(lint.Predicate{One: phrase}, f)
+}
 
 // isInNodeset reports whether a log segment has node in its nodeset, which proves that the node's
 // log server has been running.

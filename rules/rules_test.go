@@ -436,7 +436,7 @@ func TestRules_AreDocumented(t *testing.T) {
 			t.Errorf("%q is not kebab case", rule.ID)
 		}
 		doc := rule.Doc
-		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil ||
+		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil && rule.OnFault == nil ||
 			doc.Checks == "" || doc.Why == "" || doc.WhenHarmless == "" || doc.Fix == "" || len(doc.Evidence) == 0 {
 			t.Errorf("%s: the documentation is incomplete", rule.ID)
 		}

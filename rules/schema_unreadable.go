@@ -18,7 +18,6 @@ var _ = register(lint.Rule{
 	Category: lint.Services,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: health.TopicFault},
-	Details:  []health.Kind{health.PartitionsUnavailable},
 	Explains: []lint.Explanation{
 		lint.Explain(lint.SameCluster, "partition-not-working", "log-not-writable", "replica-not-ready"),
 	},

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/documents"
 )
@@ -23,8 +24,8 @@ var _ = register(lint.Rule{
 				!pass.Require(p.Trimmed.Covered == durability.No, documents.SnapshotRepository) {
 				continue
 			}
-			says, f := trimGapFinding(pass, model, p)
-			f.Title = ""
+			says, f := trimGapFinding(pass, p)
+			f.Title, f.Actions = "", remediation.ProtectDataActions(pass.Health.Evidence(), p.ID)
 			says.One = "cannot be recovered if the data directories are lost"
 			says.Many = says.One
 			f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."

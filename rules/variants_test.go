@@ -146,8 +146,9 @@ func needs(f lint.Finding, kind actions.Kind) bool {
 func TestNoPartitions_DoesNotSetCountDuringMigration(t *testing.T) {
 	normal := variantFindings(t, "no-partitions/zero")
 	migrating := variantFindings(t, "no-partitions/zero", `"worker","log-server"]`, `"metadata-server"]`)
-	if !needs(normal[0], actions.SetPartitionCount) || needs(migrating[0], actions.SetPartitionCount) {
-		t.Errorf("got %+v, and during a migration %+v", normal[0].Actions, migrating[0].Actions)
+	setsCount := func(step actions.Step) bool { return step.Action == actions.SetPartitionCount }
+	if !slices.ContainsFunc(normal[0].Steps, setsCount) || slices.ContainsFunc(migrating[0].Steps, setsCount) {
+		t.Errorf("got %+v, and during a migration %+v", normal[0].Steps, migrating[0].Steps)
 	}
 }
 
@@ -373,8 +374,8 @@ func TestSettingNotApplied_UnnamedFileMayBelongToNodeWithItsValue(t *testing.T) 
 func TestLogRecordsLost_LooksForOldDiskIfNoReplicaHasRecords(t *testing.T) {
 	const rows = `"applied_log_lsn":150,"durable_log_lsn":120`
 	for lsn, want := range map[string]actions.Kind{"100": actions.CreateMissingSnapshots, "99": actions.Inspect} {
-		got := onlyAction(t, variantFindings(t, "log-records-lost/end-of-segment", rows, `"applied_log_lsn":`+lsn+`,"durable_log_lsn":`+lsn))
-		if got.Kind != want {
+		got := variantFindings(t, "log-records-lost/end-of-segment", rows, `"applied_log_lsn":`+lsn+`,"durable_log_lsn":`+lsn)[0].Steps
+		if len(got) == 0 || got[len(got)-1].Action != want {
 			t.Errorf("replicas at LSN %s: got %+v, want %s", lsn, got, want)
 		}
 	}
@@ -433,8 +434,8 @@ func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
 			if f.Subject.Part != "affinity" {
 				continue
 			}
-			if pins++; problem.Severity != lint.Note || f.Condition != "" {
-				t.Errorf("%s is part of a problem of severity %v, with the condition %q", f.Fingerprint, problem.Severity, f.Condition)
+			if pins++; problem.Severity != lint.Note || f.FaultKind() != "" {
+				t.Errorf("%s is part of a problem of severity %v, with the condition %q", f.Fingerprint, problem.Severity, f.FaultKind())
 			}
 		}
 	}

@@ -144,10 +144,9 @@ func failureDomainOf(location cluster.Location) htmlDomain {
 // setState sets State, IsDown and IsWarning from the cluster status and the node's configuration.
 func (n *htmlNode) setState(c *health.Status) {
 	n.IsDown = n.Class != cluster.Registered || slices.Contains(c.Unresponsive, n.Node)
-	impaired := slices.IndexFunc(c.Impaired, func(w health.Impairment) bool { return w.Node == n.Node })
 	switch storage, worker := n.StorageState, n.WorkerState; {
-	case impaired >= 0:
-		n.State = c.Impaired[impaired].Fault.Label()
+	case c.IsImpaired(n.Node):
+		n.State = c.ImpairmentsOf(n.Node)[0].Label()
 	case n.Class != cluster.Registered:
 		n.State = n.Class.String()
 	case storage.AwaitsRepair():

@@ -48,11 +48,17 @@ func CaptureJSON(r *analyze.Result) report.Capture {
 }
 
 func healthJSON(st *health.Status) report.Health {
+	impaired := []report.Impairment{}
+	for _, id := range st.Impaired {
+		for _, kind := range st.ImpairmentsOf(id) {
+			impaired = append(impaired, report.Impairment{Node: id, Fault: kind})
+		}
+	}
 	return report.Health{
 		Service: st.Service, Data: st.Data, Basis: st.Basis,
 		Observer: st.Observer, FaultTolerance: st.FaultTolerance, Inconclusive: st.Inconclusive,
 		Conditions: st.Conditions, Unresponsive: st.Unresponsive, PossiblyRunning: st.PossiblyRunning,
-		Impaired: st.Impaired, Metadata: st.Metadata, Logs: st.Logs,
+		Impaired: impaired, Metadata: st.Metadata, Logs: st.Logs,
 		Partitions: st.Partitions, PartitionsUnobserved: st.PartitionsUnobserved, RedundancyIncomplete: st.RedundancyIncomplete,
 		Observed: st.Observed, Ingresses: st.Ingresses, SnapshotCoverage: st.SnapshotCoverage,
 		DataRisks: st.DataRisks, LostDisks: st.LostDisks, UnknownReasons: st.UnknownReasons,

@@ -17,8 +17,8 @@ func TestCouldChangeVerdict(t *testing.T) {
 	uncovered := func(r *result) {
 		r.Health.Service, r.Health.SnapshotCoverage.Unknown = health.Outage, []cluster.PartitionID{0}
 	}
-	impaired := func(fault health.Fault) func(*result) {
-		return func(r *result) { r.Health.Impaired = []health.Impairment{{Fault: fault}} }
+	impaired := func(fault health.Kind) func(*result) {
+		return func(r *result) { r.Health.Conditions = []health.Condition{{Kind: fault}} }
 	}
 	gap := func(kind documents.Kind, source text.Untrusted) func(*result) {
 		return func(r *result) { uncovered(r); r.Gaps = []analyze.Gap{{Kind: string(kind), Source: source}} }

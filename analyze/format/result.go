@@ -32,7 +32,7 @@ func (t TextOptions) visibleProblems(r *analyze.Result) (problems []*analyze.Pro
 // reader looks for them among the findings.
 func notesInVerdict(r *analyze.Result) []*analyze.Problem {
 	return slices.DeleteFunc(slices.Clone(r.Problems), func(p *analyze.Problem) bool {
-		return p.Severity != lint.Note || !slices.Contains(r.Verdict.Conditions, p.Causes[0].Condition)
+		return p.Severity != lint.Note || !slices.Contains(r.Verdict.Conditions, p.Causes[0].FaultKind())
 	})
 }
 
@@ -292,7 +292,7 @@ func couldChangeVerdict(r *analyze.Result, kind documents.Kind) bool {
 	case kind == documents.SnapshotRepository:
 		return statusRank(c) > 0 && len(c.SnapshotCoverage.Unknown) > 0 && len(c.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:
-		return slices.ContainsFunc(c.Impaired, func(node health.Impairment) bool { return node.Fault == health.FaultCrashLoop })
+		return c.Has(health.FaultCrashLoop)
 	}
 	return c.Service == health.ServiceUnknown && captureFlags[kind] == ""
 }

@@ -62,7 +62,6 @@ func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 		Data:             DataUnknown,
 		Basis:            MetadataOnly,
 		Unresponsive:     []cluster.NodeID{},
-		Impaired:         []Impairment{},
 		Metadata:         Metadata{State: Unknown},
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
@@ -72,28 +71,27 @@ func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 		evidence:         e,
 		facts:            facts,
 	}
-	var a *assessor
 	switch _, listed := e.EffectiveNodes.UnreadableIDs(); {
 	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(integrity.StoreForeign)):
 		st.add(Condition{Kind: NotAssessed, Cause: causeStoreDefective})
 		st.addStoreDefects()
 	case e.Snapshot.Nodes == nil:
 		st.addReasonWithoutNodes(e.Snapshot)
+		st.assessPartitionData()
+		st.addDataRisks()
 		st.LostEvidence = st.findLostEvidence()
 	case integrity.ClusterMismatch(e.Snapshot) != nil:
-		st.add(Condition{Kind: NotAssessed, Cause: causeMixedClusters})
-		st.details.MixedClusters = true
+		st.add(Condition{Kind: NotAssessed, Cause: CauseMixedClusters})
 	case !listed:
 		st.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
 	default:
-		a = newAssessor(st, assumedDown)
-		a.assess()
+		newAssessor(st, assumedDown).assess()
+	}
+	if len(st.LostEvidence) > 0 {
+		st.add(Condition{Kind: RequestsFailed, Requests: st.LostEvidence})
 	}
 	st.conclude()
 	st.Inconclusive = st.isInconclusive()
-	if a != nil {
-		a.recordDetails()
-	}
 	return st
 }
 
@@ -132,7 +130,7 @@ func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
 // of the steps before it, and none revises them.
 func (a *assessor) assess() {
 	st, e := a.status, a.evidence
-	a.findImpairedNodes()
+	a.addImpairedNodes()
 	st.LostEvidence = st.findLostEvidence()
 	a.decideStates()
 	st.PartitionsUnobserved = e.HasLivenessData && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0) &&
@@ -152,6 +150,7 @@ func (a *assessor) assess() {
 		st.add(Condition{Kind: OnlyDataDirs})
 	}
 	st.addDataRisks()
+	st.addMissingCopies()
 	st.FaultTolerance = a.faultTolerance()
 	a.addRedundancy()
 	a.addScope()

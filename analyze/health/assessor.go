@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/stores"
 )
 
@@ -90,9 +87,9 @@ func (a *assessor) brokenLinkPeers(id cluster.NodeID) []cluster.NodeID {
 }
 
 // singleBrokenLink returns the two nodes that cannot connect to each other, if that link is the
-// only reason for FaultUnreachable. Otherwise it returns nil.
-func (a *assessor) singleBrokenLink() (ends []cluster.NodeID) {
-	for _, id := range a.status.NodesWithFault(FaultUnreachable) {
+// only reason why the given nodes are unreachable. Otherwise it returns nil.
+func (a *assessor) singleBrokenLink(unreachable []cluster.NodeID) (ends []cluster.NodeID) {
+	for _, id := range unreachable {
 		peers := a.brokenLinkPeers(id)
 		if len(peers) != 1 {
 			return nil
@@ -321,11 +318,6 @@ func (a *assessor) startingNodes() []cluster.NodeID {
 	return a.nodesWhere(func(n *sim.Node) bool { return n.Starting && !a.isDownOrImpaired(n.ID) })
 }
 
-// unreadableDocuments returns the documents in the metadata store that no server can decode.
-func (a *assessor) unreadableDocuments() []documents.Kind {
-	return filter([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, a.snapshot.IsUndecodable)
-}
-
 // hasOnlyDataDirs reports whether the capture has server databases but no live node state.
 // Operators copy data directories when no node responds.
 func (a *assessor) hasOnlyDataDirs() bool {
@@ -352,28 +344,14 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 	return zone.String()
 }
 
-// findImpairedNodes sets Status.Impaired to the faults of the running or crash-looping nodes. It
-// skips the nodes that the caller assumed to be down, which count as failed instead.
-func (a *assessor) findImpairedNodes() {
-	inOpenNodeset := sync.OnceValue(a.membersOfOpenNodesets)
-	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
-	for i := range a.evidence.NodeStates {
-		if node := &a.evidence.NodeStates[i]; !slices.Contains(a.status.AssumedDown, node.ID) {
-			for _, fault := range a.faultsOf(node, inOpenNodeset, flakyCount) {
-				a.status.Impaired = append(a.status.Impaired, Impairment{node.ID, fault})
-			}
-		}
-	}
-}
-
 // faultsOf returns the faults of a node. The faults of its roles are independent of each other and
 // of its connections. A failed request is a fault of its own only if no other explains it.
 // flakyCount is the number of flaky nodes in the cluster.
-func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyCount int) (faults []Fault) {
+func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyCount int) (faults []Kind) {
 	if !node.CrashLooping && (node.Running != sim.Yes || node.ConsidersItselfDead) {
 		return nil
 	}
-	addIf := func(has bool, fault Fault) {
+	addIf := func(has bool, fault Kind) {
 		if has {
 			faults = append(faults, fault)
 		}
@@ -387,24 +365,24 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	switch {
 	case len(faults) > 0:
 	case node.Flaky && node.FailureReason == snapshots.TimedOut:
-		return []Fault{FaultHanging}
+		return []Kind{FaultHanging}
 	// several flaky nodes would indicate packet loss instead
 	case node.Flaky && node.FailureReason == snapshots.Unreachable && flakyCount == 1:
-		return []Fault{FaultUnreachable}
+		return []Kind{FaultUnreachable}
 	case node.Flaky:
-		return []Fault{FaultFlaky}
+		return []Kind{FaultFlaky}
 	case node.UnreachableFromClient:
-		return []Fault{FaultUnreachableFromClient}
+		return []Kind{FaultUnreachableFromClient}
 	// a network partition would explain the failure
 	case node.UnexplainedFailure && len(a.status.Components) < 2:
-		return []Fault{FaultUnexplained}
+		return []Kind{FaultUnexplained}
 	}
 	return faults
 }
 
 // causeOfIsolation returns the most specific reason why peers cannot work with a node, or "" if
 // they can.
-func (a *assessor) causeOfIsolation(node *sim.Node) Fault {
+func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 	switch components := a.status.Components; {
 	case node.CrashLooping:
 		return FaultCrashLoop
@@ -437,16 +415,6 @@ func (a *assessor) membersOfOpenNodesets() nodeSet {
 		}
 	}
 	return members
-}
-
-// needsRestart reports whether repairing an impaired node takes, or may take, a restart. An
-// unreachable node may need one to correct its address, unless only one of its links is broken.
-func (a *assessor) needsRestart(id cluster.NodeID) bool {
-	return slices.ContainsFunc(a.status.Impaired, func(scenario Impairment) bool {
-		return scenario.Node == id && (scenario.Fault == FaultCrashLoop || scenario.Fault == FaultWritesRejected ||
-			scenario.Fault == FaultGenerationReused ||
-			scenario.Fault == FaultNoLogServerRole || scenario.Fault == FaultUnreachable && len(a.status.UnreachablePeers(id)) != 1)
-	})
 }
 
 // backoffLogs returns the logs whose sequencers are waiting to retry a write. It returns nil if the
@@ -485,13 +453,6 @@ const maxBackoff = 90 * time.Second
 func (a *assessor) mayHaveRestartedDuringBackoff(logServer, sequencer cluster.NodeID) bool {
 	uptime := a.snapshot.Observations.Uptime
 	return a.evidence.Node(logServer).Generation.Generation > 1 && uptime(logServer) < min(maxBackoff, cmp.Or(uptime(sequencer), maxBackoff))
-}
-
-// hasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.
-func (a *assessor) hasForeignSnapshots() bool {
-	return slices.ContainsFunc(a.snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
-		return t.Reason == serverlog.ReasonForeignSnapshots
-	})
 }
 
 // unjoinedPeerAddresses returns the addresses of the other metadata servers that the only node of a

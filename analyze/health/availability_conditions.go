@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"restate-lint/analyze/integrity"
@@ -60,7 +61,7 @@ func (a *assessor) causeOfUnavailablePartitions() Cause {
 		return causeNoIngress
 	case all(st.IsBlockedByFreeze):
 		return causeElectionFrozen
-	case a.hasForeignSnapshots() && all(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
+	case st.HasForeignSnapshots() && all(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
 		return causeForeignSnapshots
 	}
 	return ""
@@ -71,9 +72,9 @@ func (a *assessor) causeOfUnavailablePartitions() Cause {
 func (a *assessor) addUnknownAvailability() {
 	st := a.status
 	st.addIfAny(Condition{Kind: DataDirsMissing, Nodes: a.missingDataDirs()})
-	c := Condition{Kind: AvailabilityUnknown, Logs: st.Logs.Unknown, Partitions: st.Partitions.Unknown, lost: a.lostAvailability}
+	c := Condition{Kind: AvailabilityUnknown, Logs: st.Logs.Unknown, Partitions: st.Partitions.Unknown, Requests: a.lostAvailability}
 	switch {
-	case len(c.lost) > 0:
+	case len(c.Requests) > 0:
 		c.Cause = causeLostEvidence
 	case st.Metadata.State == Unknown:
 		c.Cause = causeQuorumUnknown
@@ -134,25 +135,28 @@ func (a *assessor) addLogFaults() {
 	if len(c.Nodes) > 0 {
 		c.Cause = causeNoZone
 	}
-	st.add(c)
 	servers, copies := len(a.upNodes((*snapshots.Node).IsNodesetCandidate)), a.snapshot.Logs.ReplicatedProvider().Replication.Copies()
 	if len(st.Logs.Unavailable) > 0 && len(a.missingNodes()) == 0 && copies > servers {
-		st.add(Condition{Kind: ReplicationTooHigh, count: servers, total: copies})
+		c = Condition{Kind: ReplicationTooHigh, count: servers, total: copies}
 	}
+	st.add(c)
 }
 
 // addStoreDefects adds a condition for each defect of the metadata store. All outdated documents
 // form one condition.
 func (st *Status) addStoreDefects() {
-	outdated := false
-	for _, defect := range st.StoreDefects {
-		switch {
-		case defect.Kind == integrity.StoreDocumentUndecodable:
-			st.add(Condition{Kind: DocumentUndecodable, Document: defect.Document})
-		case defect.Kind != integrity.StoreOutdated || !outdated:
-			st.add(Condition{Kind: StoreDefective, Cause: Cause(defect.Kind), Document: defect.Document})
+	outdated := filter(st.StoreDefects, func(d integrity.StoreDefect) bool { return d.Kind == integrity.StoreOutdated })
+	for i, defect := range st.StoreDefects {
+		c := Condition{Kind: StoreDefective, Cause: Cause(defect.Kind), Document: defect.Document, Defects: st.StoreDefects[i : i+1]}
+		switch defect.Kind {
+		case integrity.StoreDocumentUndecodable:
+			c.Kind, c.Cause = DocumentUndecodable, ""
+		case integrity.StoreOutdated:
+			c.Defects, outdated = outdated, nil
 		}
-		outdated = outdated || defect.Kind == integrity.StoreOutdated
+		if c.Defects != nil {
+			st.add(c)
+		}
 	}
 	if len(st.StoreDefects) > 0 {
 		st.add(Condition{Kind: RestartUnsafe})
@@ -167,17 +171,17 @@ func (st *Status) HasStoreDefect(kind integrity.StoreDefectKind) bool {
 // addNodeFaults adds the conditions about nodes and their replicas.
 func (a *assessor) addNodeFaults() {
 	st := a.status
-	if len(a.unjoinedPeerAddresses()) > 0 {
-		st.add(Condition{Kind: SelfProvisioned, Nodes: []cluster.NodeID{a.evidence.NodeStates[0].ID}})
+	if peers := a.unjoinedPeerAddresses(); len(peers) > 0 {
+		st.add(Condition{Kind: SelfProvisioned, Nodes: []cluster.NodeID{a.evidence.NodeStates[0].ID}, Name: peers[0]})
 	}
 	st.addIfAny(Condition{Kind: ForeignDisks, Nodes: sortedIDs(a.evidence.Durability.LogStores.Foreign)})
 	a.addMissingNodes()
-	a.addImpairedNodes()
 	a.addHangingIngresses()
 	nodes, partitions := a.unreadyReplicas()
 	st.addIfAny(Condition{Kind: ReplicasUnready, Nodes: nodes, Partitions: partitions})
 	st.addIfAny(Condition{Kind: SchedulerDisabled, Nodes: a.disabledSchedulers()})
 	st.addIfAny(Condition{Kind: SequencersIsolated, Nodes: a.isolatedSequencers()})
+	st.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
 	st.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
 	nodes, partitions = a.catchingUpReplicas()
 	st.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
@@ -193,15 +197,15 @@ func (a *assessor) disabledSchedulers() []cluster.NodeID {
 }
 
 // addMissingNodes adds the unresponsive nodes that the cluster depends on, grouped by what is known
-// about them. A crash-looping node is left to addImpairedNodes.
+// about them. A crash-looping node is left to addImpairedNodes, unless it lost its data.
 func (a *assessor) addMissingNodes() {
 	var lostData []cluster.NodeID
 	down := make(map[Cause][]cluster.NodeID)
 	for _, id := range a.missingNodes() {
 		switch node := a.evidence.Node(id); {
-		case a.status.IsImpaired(id):
 		case node.StorageState.AwaitsRepair():
 			lostData = append(lostData, id)
+		case a.status.IsImpaired(id):
 		case node.Running == sim.Yes:
 			down[causeAssumed] = append(down[causeAssumed], id)
 		case node.Running == sim.Unknown:
@@ -218,24 +222,41 @@ func (a *assessor) addMissingNodes() {
 	a.status.addIfAny(Condition{Kind: NodesLostData, Nodes: lostData})
 }
 
-// addImpairedNodes adds a condition for each fault of the impaired nodes.
+// addImpairedNodes sets Status.Impaired, and adds a condition for each kind of impairment. It skips
+// the nodes that the caller assumed to be down, which count as failed instead.
 func (a *assessor) addImpairedNodes() {
-	for _, known := range faultTexts {
-		c := Condition{Kind: Kind(known.fault), Nodes: a.status.NodesWithFault(known.fault)}
-		if len(c.Nodes) == 0 {
-			continue
+	inOpenNodeset := sync.OnceValue(a.membersOfOpenNodesets)
+	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
+	nodes := make(map[Kind][]cluster.NodeID)
+	for i := range a.evidence.NodeStates {
+		if node := &a.evidence.NodeStates[i]; !slices.Contains(a.status.AssumedDown, node.ID) {
+			for _, kind := range a.faultsOf(node, inOpenNodeset, flakyCount) {
+				nodes[kind], a.status.Impaired = append(nodes[kind], node.ID), append(a.status.Impaired, node.ID)
+			}
 		}
-		switch peers := a.brokenLinkPeers(c.Nodes[0]); {
-		case known.fault == FaultClockSkew && len(c.Nodes) == 1:
-			c.count = int(a.evidence.Node(c.Nodes[0]).ClockLead / time.Second)
-		case known.fault != FaultUnreachable || len(peers) != 1:
-		case len(c.Nodes) == 2 && slices.Contains(c.Nodes, peers[0]):
-			c.Cause = causeBrokenLink
-		case len(c.Nodes) == 1 && c.Nodes[0] != peers[0]:
-			c.Cause, c.Peers = causeBrokenLink, peers
-		}
-		a.status.add(c)
 	}
+	a.status.Impaired = slices.Compact(a.status.Impaired)
+	for _, known := range faultTexts {
+		c := Condition{Kind: known.fault, Nodes: nodes[known.fault]}
+		switch {
+		case c.Kind == FaultClockSkew && len(c.Nodes) == 1:
+			c.count = int(a.evidence.Node(c.Nodes[0]).ClockLead / time.Second)
+		case c.Kind == FaultUnreachable:
+			if ends := a.singleBrokenLink(c.Nodes); ends != nil {
+				c.Cause, c.Peers = causeBrokenLink, filter(ends, func(id cluster.NodeID) bool { return !slices.Contains(c.Nodes, id) })
+			}
+		}
+		a.status.addIfAny(c)
+	}
+}
+
+// BrokenLink returns the two nodes that cannot connect to each other, if that link is the only reason
+// for FaultUnreachable. Otherwise it returns nil.
+func (c *Condition) BrokenLink() []cluster.NodeID {
+	if c.Cause != causeBrokenLink {
+		return nil
+	}
+	return sortedUnique(slices.Concat(c.Nodes, c.Peers))
 }
 
 // addHangingIngresses adds the ingresses that miss a leader, unless the fault of a node explains

@@ -3,14 +3,16 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverlog"
 )
 
-// A Condition is one fact about the health of a cluster. Status.Service and Status.Headline follow
-// from the conditions. Which fields are set depends on Kind, and lists of ids are in ascending
-// order.
+// A Condition is one fact about the health of a cluster: a fault, its consequence, or a limit of the
+// capture. The verdict, the findings and the plan all follow from the one list of conditions. Which
+// fields are set depends on Kind, and lists of ids are in ascending order.
 type Condition struct {
 	Kind Kind `json:"kind"`
 	// Cause refines Kind where the capture shows more. It is empty otherwise.
@@ -27,24 +29,22 @@ type Condition struct {
 	// condition in favour of a more urgent one.
 	Text message.Message `json:"text,omitempty"`
 
-	count, total int            // numbers that only the sentence needs
-	lost         []LostEvidence // for AvailabilityUnknown
+	// DamagedLogs have an untrimmed segment with a member that is UnderReplicated or one of the
+	// UnknownMembers. For OpenLogs, the open segment is among these.
+	DamagedLogs, OpenLogs []cluster.LogID `json:"-"`
+	// Defects are those of StoreDefective or DocumentUndecodable.
+	Defects []integrity.StoreDefect `json:"-"`
+	// Requests are the failed requests of RequestsFailed or AvailabilityUnknown.
+	Requests []LostEvidence `json:"-"`
+
+	count, total int                // numbers that only the sentence needs
+	members      []serverlog.Member // for MembersWithoutQuorum
 }
 
 // IsInHeadline reports whether the headline states the condition.
 func (c *Condition) IsInHeadline() bool { return c.Text != nil }
 
-// ForNode returns the part of the condition that concerns one of its Nodes, without a Text.
-func (c *Condition) ForNode(id cluster.NodeID) Condition {
-	part := *c
-	part.Nodes, part.Text = []cluster.NodeID{id}, nil
-	if len(c.Nodes) > 1 {
-		part.Name, part.Peers = "", nil // these describe the whole group
-	}
-	return part
-}
-
-// A Kind classifies a Condition. Every Fault is a Kind too. The values appear in JSON reports.
+// A Kind classifies a Condition. The values appear in JSON reports.
 type Kind string
 
 // The kinds of outage.
@@ -87,11 +87,13 @@ const (
 
 // The kinds of fault in a cluster that may be available.
 const (
-	// SelfProvisioned is described at Status.SelfProvisioned.
+	// SelfProvisioned means that the only node auto-provisioned its own cluster, although it was
+	// configured with the addresses of other metadata servers. Name is one of these.
 	SelfProvisioned Kind = "self-provisioned"
 	// TooFewLogServers means that no new segment can be placed on the log servers that are up.
 	TooFewLogServers Kind = "too-few-log-servers"
-	// ReplicationTooHigh means that the logs need more copies than the cluster has log servers.
+	// ReplicationTooHigh takes its place if logs have stopped, and need more copies than the cluster has
+	// log servers.
 	ReplicationTooHigh Kind = "replication-too-high"
 	LogsSealed         Kind = "logs-sealed"
 	SchedulerDisabled  Kind = "scheduler-disabled"
@@ -120,13 +122,18 @@ const (
 	RemovedVoters Kind = "removed-voters"
 	// SequencersIsolated means that Nodes cannot write to log servers that have been healthy.
 	SequencersIsolated Kind = "sequencers-isolated"
+	// SequencersBackingOff means that the sequencers of Logs are waiting to retry a write.
+	SequencersBackingOff Kind = "sequencers-backing-off"
 )
 
 // The kinds of condition about data.
 const (
 	// UnderReplicated means that the copies of some records on Nodes are missing.
 	UnderReplicated Kind = "under-replicated"
-	RecordsLost     Kind = "records-lost"
+	// UnknownMembers means that nodesets reference Nodes, which were never registered. No records were
+	// lost, but only a trim removes the references.
+	UnknownMembers Kind = "unknown-members"
+	RecordsLost    Kind = "records-lost"
 	// ReplicasAhead is RecordsLost as the cause of PartitionsUnavailable: replicas applied records
 	// that their logs no longer have.
 	ReplicasAhead  Kind = "replicas-ahead-of-log"
@@ -135,7 +142,8 @@ const (
 	CannotRebuild Kind = "cannot-rebuild"
 	// DisksNeeded means that the partition stores on Nodes may hold the only copy of some data.
 	DisksNeeded Kind = "disks-needed"
-	// PossiblyWiped is described at DataLoss.PossiblyWiped.
+	// PossiblyWiped means that Nodes have no records of some sealed segments, either because they lost
+	// their disks or because they were down while the records were written.
 	PossiblyWiped Kind = "possibly-wiped"
 )
 
@@ -159,6 +167,8 @@ const (
 	// ClaimsUnknown means that the capture does not show whether data is safe, or which failures
 	// the cluster tolerates.
 	ClaimsUnknown Kind = "claims-unknown"
+	// RequestsFailed means that Requests of the capture have to be repeated.
+	RequestsFailed Kind = "requests-failed"
 	// ExternalStoreAssumed is described at snapshots.MetadataStore.IsAssumed. No gate passes with it.
 	ExternalStoreAssumed Kind = "external-store-assumed"
 	// LivenessUnknown means that every registered node is assumed to be up.
@@ -181,10 +191,10 @@ const (
 	causeStoreUnreadable   Cause = "store-unreadable"
 	causeStoreUnresponsive Cause = "store-unresponsive"
 	// NotAssessed
-	causeMixedClusters  Cause = "mixed-clusters"
+	CauseMixedClusters  Cause = "mixed-clusters"
 	causePartlyReadable Cause = "partly-readable"
 	causeStoreDefective Cause = "store-defective"
-	causeOnlyRepository Cause = "only-repository"
+	CauseOnlyRepository Cause = "only-repository"
 	// AvailabilityUnknown and ClaimsUnknown
 	causeLostEvidence         Cause = "lost-evidence"
 	causeQuorumUnknown        Cause = "quorum-unknown"
@@ -238,16 +248,12 @@ type kindTraits struct {
 	// isFault is true if the condition is a defect in its own right, and not the consequence of
 	// another. Some rule then has to report it.
 	isFault bool
-	// perNode is true for a fault that each of the condition's nodes has on its own.
-	perNode bool
 	// isTransient is true if the condition ends unaided, and no node should stop until then.
 	isTransient bool
-	// phrase is set for a fault that each of the condition's partitions, or else of its logs, has on
-	// its own. It is the predicate of a sentence about them.
-	phrase message.Template
 	// yields is true if the headline states the condition only as its main problem: unless it has
 	// stated an outage, or another condition that yields.
-	yields   bool
+	yields bool
+	// sentence is nil if other conditions say all that the headline needs.
 	sentence sentenceFunc
 }
 
@@ -265,10 +271,10 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("The cluster has no partitions, so it serves no requests.")},
 	{kind: OneSidedOutage, topic: TopicOutage, service: Outage, yields: true, sentence: sayOneSidedOutage},
 	{kind: PartitionsUnavailable, topic: TopicOutage, service: Outage, isFault: true, yields: true,
-		phrase: "{is|are} unavailable", sentence: sayPartitionsUnavailable},
+		sentence: sayPartitionsUnavailable},
 	{kind: LogsUnwritable, topic: TopicOutage, service: Outage, isFault: true,
-		phrase: "{is|are} not writable", sentence: sayLogsUnwritable},
-	{kind: ReplicationTooHigh, topic: TopicOutage, isFault: true,
+		sentence: sayLogsUnwritable},
+	{kind: ReplicationTooHigh, topic: TopicOutage,
 		sentence: say("The configured log replication needs {total} log servers, but the cluster has only {count}.")},
 	{kind: MetadataUnavailable, topic: TopicOutage, service: Outage, isFault: true, yields: true, sentence: sayMetadataUnavailable},
 
@@ -279,11 +285,11 @@ var kindTable = slices.Concat([]kindTraits{
 		"The input has only data directories. The logs cannot be fully checked, because the input lacks the log data of {nodes}.")},
 	{kind: AvailabilityUnknown, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
 
-	{kind: ForeignDisks, topic: TopicFault, service: Degraded, isFault: true, perNode: true,
+	{kind: ForeignDisks, topic: TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {runs|run} on the data of another cluster, or of another history of this one.")},
 	{kind: TooFewLogServers, topic: TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
 	{kind: LogsSealed, topic: TopicFault, service: Degraded, isFault: true, yields: true,
-		phrase: "{is|are} sealed", sentence: sayLogsSealed},
+		sentence: sayLogsSealed},
 	{kind: OnlyDataDirs, topic: TopicFault, yields: true, sentence: sayOnlyDataDirs},
 	{kind: SchedulerDisabled, topic: TopicFault, isFault: true,
 		sentence: say("{nodes} {runs|run} with the maintenance option worker.disable-scheduler.")},
@@ -291,40 +297,42 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: DocumentUndecodable, topic: TopicFault, sentence: say("Restate cannot load the {document} from the metadata store. " +
 		"The last valid {document} may exist only in the memory of a running server.")},
 	{kind: RestartUnsafe, topic: TopicFault, sentence: say("Do not restart any node.")},
-	{kind: NodesDown, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayNodesDown},
-	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true, perNode: true,
+	{kind: NodesDown, topic: TopicFault, service: Degraded, isFault: true, sentence: sayNodesDown},
+	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {has|have} lost {its|their} log data.")},
 	{kind: ReplicasUnready, topic: TopicFault, service: Degraded, isFault: true,
-		phrase: "{has a replica that is|have replicas that are} not ready", sentence: sayReplicasUnready},
-}, faultKinds(), []kindTraits{
-	{kind: IngressHangs, topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayIngressHangs},
+		sentence: sayReplicasUnready},
+}, impairmentKinds(), []kindTraits{
+	{kind: IngressHangs, topic: TopicFault, service: Degraded, isFault: true, sentence: sayIngressHangs},
 	{kind: NodesStarting, topic: TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
 	{kind: ReplicasCatchingUp, topic: TopicFault, isTransient: true,
 		sentence: say("Replicas on {nodes} are still catching up, which leaves {partition} without a spare.")},
-	{kind: RemovedVoters, topic: TopicFault, isFault: true, perNode: true,
+	{kind: RemovedVoters, topic: TopicFault, isFault: true,
 		sentence: say("{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")},
-	{kind: SequencersIsolated, topic: TopicFault, isFault: true, perNode: true, sentence: say("{nodes} cannot reach enough log servers.")},
+	{kind: SequencersIsolated, topic: TopicFault, isFault: true, sentence: say("{nodes} cannot reach enough log servers.")},
+	{kind: SequencersBackingOff, topic: TopicFault},
 
 	{kind: UnderReplicated, topic: TopicData, sentence: sayUnderReplicated},
+	{kind: UnknownMembers, topic: TopicData},
 	{kind: RecordsLost, topic: TopicData, isFault: true,
-		phrase: "{has|have} lost records from {its log|their logs}", sentence: sayRecordsLost},
+		sentence: sayRecordsLost},
 	{kind: ReplicasAhead, topic: TopicData, sentence: sayRecordsLost},
 	{kind: SnapshotsAhead, topic: TopicData, isFault: true,
-		phrase:   "{has a snapshot that is|have snapshots that are} newer than the log",
 		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},
 	{kind: CannotRebuild, topic: TopicData, isFault: true,
-		phrase: "cannot be rebuilt on another node", sentence: say(
+		sentence: say(
 			"{Partition} cannot be rebuilt on another node: " +
 				"{its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.")},
 	{kind: DisksNeeded, topic: TopicData, sentence: sayDisksNeeded},
-	{kind: PossiblyWiped, topic: TopicData, isFault: true, perNode: true, sentence: say("{nodes} may have lost records.")},
+	{kind: PossiblyWiped, topic: TopicData, isFault: true, sentence: say("{nodes} may have lost records.")},
 
-	{kind: SinglePointOfFailure, topic: TopicRedundancy, isFault: true, sentence: saySinglePointOfFailure},
+	{kind: SinglePointOfFailure, topic: TopicRedundancy, sentence: saySinglePointOfFailure},
 	{kind: CriticalNodes, topic: TopicRedundancy, sentence: sayCriticalNodes},
 	{kind: SingleNode, topic: TopicRedundancy, sentence: say("The cluster has only one node.")},
 	{kind: FaultTolerant, topic: TopicRedundancy, sentence: sayFaultTolerant},
 
 	{kind: ClaimsUnknown, topic: TopicScope, sentence: sayClaimsUnknown},
+	{kind: RequestsFailed, topic: TopicScope},
 	{kind: ExternalStoreAssumed, topic: TopicScope, sentence: say(
 		"No member has the metadata-server role, so this report assumes that the metadata was migrated to an external store.")},
 	{kind: AllAvailable, topic: TopicScope, sentence: say("All logs are writable and all partitions are available.")},
@@ -339,6 +347,14 @@ var kindIndex = func() map[Kind]int {
 	}
 	return index
 }()
+
+// Kinds returns all kinds, the most urgent first.
+func Kinds() (kinds []Kind) {
+	for i := range kindTable {
+		kinds = append(kinds, kindTable[i].kind)
+	}
+	return kinds
+}
 
 // traits returns the row of kindTable, or the zero value for an unknown kind.
 func (k Kind) traits() kindTraits {
@@ -358,16 +374,28 @@ func (k Kind) Degrades() bool { return k.traits().service == Degraded }
 // to report. The other kinds are consequences, advice, or limits of the capture.
 func (k Kind) IsFault() bool { return k.traits().isFault }
 
-// IsAboutNodes reports whether the kind is a fault that each of a condition's nodes has on its own.
-func (k Kind) IsAboutNodes() bool { return k.traits().perNode }
-
-// Phrase returns the predicate, such as "is unavailable", for the given number of partitions or
-// logs with a fault of this kind. It returns "" for a kind that is not about each of them.
-func (k Kind) Phrase(count int) string { return k.traits().phrase.Inflect(count) }
-
 // Has reports whether the status has a condition of the given kind.
-func (st *Status) Has(kind Kind) bool {
-	return slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Kind == kind })
+func (st *Status) Has(kind Kind) bool { return st.Find(kind).Kind != "" }
+
+// Find returns the first condition of the given kind, or the zero value.
+func (st *Status) Find(kind Kind) Condition {
+	for i := range st.Conditions {
+		if st.Conditions[i].Kind == kind {
+			return st.Conditions[i]
+		}
+	}
+	return Condition{}
+}
+
+// NodesWith returns the nodes of all conditions of the given kinds, in ascending order and in a new
+// slice.
+func (st *Status) NodesWith(kinds ...Kind) (nodes []cluster.NodeID) {
+	for i := range st.Conditions {
+		if slices.Contains(kinds, st.Conditions[i].Kind) {
+			nodes = append(nodes, st.Conditions[i].Nodes...)
+		}
+	}
+	return sortedUnique(nodes)
 }
 
 // add records a condition.
@@ -396,7 +424,7 @@ func (st *Status) conclude() {
 	hasMainProblem := false
 	for i := range st.Conditions {
 		c := &st.Conditions[i]
-		if traits := c.Kind.traits(); !traits.yields || !hasMainProblem {
+		if traits := c.Kind.traits(); traits.sentence != nil && (!traits.yields || !hasMainProblem) {
 			c.Text = traits.sentence(st, c)
 			hasMainProblem = hasMainProblem || traits.yields || traits.topic == TopicOutage
 		}
@@ -404,6 +432,5 @@ func (st *Status) conclude() {
 	}
 }
 
-// Describe returns the sentence for c, which may be a part of one of the status's conditions, such
-// as one of its nodes.
+// Describe returns the sentence for c, even if the headline omits it. Its kind must have one.
 func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }

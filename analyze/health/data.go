@@ -13,25 +13,19 @@ import (
 
 // assessData determines Status.Data, the snapshot coverage and the lost copies of records.
 func (a *assessor) assessData() {
-	loss, st, copies := &a.status.details.DataLoss, a.status, a.status.facts.copies()
+	st, copies := a.status, a.status.facts.copies()
 	st.Data = Safe
-	loss.PossiblyWiped = a.evidence.Durability.LogStores.PossiblyEmptied
-	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
+	if len(a.evidence.Durability.LogStores.PossiblyEmptied)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
 		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) || copies.hasUndecodable {
 		st.worsenData(DataUnknown)
 	}
-	if len(copies.lostOn) > 0 {
+	if len(copies.lost.nodes) > 0 {
 		st.worsenData(AtRisk)
 	}
-	loss.HasUnknownMembers, loss.OpenLogs, loss.Logs = copies.hasUnknownMembers, copies.openLogs, copies.damagedLogs
 	st.withoutWriteQuorum = sync.OnceValue(func() []LogPlacement {
 		return copies.withoutQuorum(st.Scenarios, len(st.Unresponsive)+len(st.Impaired) == 0, (*sim.Scenario).HasWriteQuorum)
 	})
-	if len(a.evidence.EffectivePartitions) > 0 { // otherwise a log may belong to no partition
-		for _, partition := range a.evidence.Durability.Partitions() {
-			st.addPartitionData(partition)
-		}
-	}
+	st.assessPartitionData()
 	corrupt := filter(st.Unresponsive, a.exitedWithCorruptFiles)
 	st.LostDisks = sortedUnique(append(filter(st.Unresponsive, a.evidence.Durability.IsMarkedLost), corrupt...))
 	if len(corrupt) > 0 {
@@ -43,7 +37,6 @@ func (a *assessor) assessData() {
 	if st.LacksEvidence(ClaimDataSafe) || st.PartitionsUnobserved && a.hasUnobservedSnapshots() {
 		st.worsenData(DataUnknown)
 	}
-	loss.Nodes = sortedIDs(copies.lostOn)
 }
 
 // hasUnobservedSnapshots reports whether the cluster may have snapshots, and the query that shows
@@ -61,6 +54,18 @@ func (a *assessor) exitedWithCorruptFiles(id cluster.NodeID) bool {
 
 // dataByVerdict maps the verdicts of package durability to the values of Status.Data.
 var dataByVerdict = [...]Data{durability.Safe: Safe, durability.Undecided: DataUnknown, durability.AtRisk: AtRisk, durability.Lost: Lost}
+
+// assessPartitionData adds the durability of all partitions. It needs no nodes configuration.
+func (st *Status) assessPartitionData() {
+	e := st.evidence
+	for _, p := range e.Durability.Partitions() {
+		// Without a partition table, a log that is merely trimmed may belong to no partition.
+		isInUse := p.Missing != nil || len(p.AheadOfLog) > 0 || p.SnapshotLSN > 0 || e.Snapshot.Repository.Get(p.ID) != nil
+		if len(e.EffectivePartitions) > 0 || isInUse {
+			st.addPartitionData(p)
+		}
+	}
+}
 
 // addPartitionData adds the durability of one partition to Data, SnapshotCoverage and DataRisks.
 func (st *Status) addPartitionData(p *durability.Partition) {
@@ -92,8 +97,7 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 	st.DataRisks = append(st.DataRisks, risk)
 }
 
-// addDataRisks adds the missing copies of records and the causes in DataRisks as conditions, with
-// the disks to keep.
+// addDataRisks adds the causes in DataRisks as conditions, with the disks to keep.
 func (st *Status) addDataRisks() {
 	var keep []cluster.NodeID
 	partitions := make(map[Kind][]cluster.PartitionID)
@@ -103,22 +107,29 @@ func (st *Status) addDataRisks() {
 			kind = ReplicasAhead
 		}
 		partitions[kind], keep = append(partitions[kind], risk.Partition), append(keep, risk.KeepDisks...)
+		if p := st.evidence.Durability.Partition(risk.Partition); kind != CannotRebuild && p.Trimmed != nil &&
+			p.Trimmed.Covered == durability.No && !p.TrimmedByDesign {
+			partitions[CannotRebuild] = append(partitions[CannotRebuild], p.ID) // a second fault
+		}
 	}
 	for _, kind := range []Kind{RecordsLost, ReplicasAhead, SnapshotsAhead, CannotRebuild} {
 		st.addIfAny(Condition{Kind: kind, Partitions: partitions[kind]})
 	}
 	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: sortedUnique(keep)})
-	if st.Data != Lost && !st.hasLostRecords() {
-		c := Condition{Kind: UnderReplicated, Nodes: st.details.DataLoss.Nodes}
-		if !slices.ContainsFunc(c.Nodes, func(id cluster.NodeID) bool {
-			node := st.evidence.Node(id)
-			return node == nil || node.Running != sim.Yes || node.StorageState.HoldsNoData() || node.LacksLogServerRole
-		}) {
-			c.Cause = causeUndetectedLoss
-		}
-		st.addIfAny(c)
+}
+
+// addMissingCopies adds the nodeset members that lack copies of records, or may.
+func (st *Status) addMissingCopies() {
+	c := st.facts.copies().lost.condition(UnderReplicated)
+	if !slices.ContainsFunc(c.Nodes, func(id cluster.NodeID) bool {
+		node := st.evidence.Node(id)
+		return node == nil || node.Running != sim.Yes || node.StorageState.HoldsNoData() || node.LacksLogServerRole
+	}) {
+		c.Cause = causeUndetectedLoss
 	}
-	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.details.DataLoss.PossiblyWiped)})
+	st.addIfAny(c)
+	st.addIfAny(st.facts.copies().unknown.condition(UnknownMembers))
+	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
 }
 
 func (st *Status) hasLostRecords() bool { return st.Has(RecordsLost) || st.Has(ReplicasAhead) }

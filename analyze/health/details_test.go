@@ -58,7 +58,7 @@ func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
 [{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
  {"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"%s\"]"}]
 `, test.autoProvision, snapshots.SettingMetadataAddresses, test.address)))
-		if got := health.Assess(s).SelfProvisioned(); got != test.want {
+		if got := health.Assess(s).Has(health.SelfProvisioned); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}
 	}

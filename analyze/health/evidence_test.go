@@ -87,7 +87,7 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
 	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
-	if !slices.Equal(c.Impaired, []health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || c.FaultTolerance == health.ToleratesAnyNode {
+	if len(c.Impaired) != 1 || !slices.Equal(c.ImpairmentsOf(3), []health.Kind{health.FaultMetadataStandby}) || c.FaultTolerance == health.ToleratesAnyNode {
 		t.Errorf("impaired nodes are %v: %s", c.Impaired, c.Headline)
 	}
 }

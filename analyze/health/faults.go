@@ -4,57 +4,56 @@ import (
 	"slices"
 
 	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
 )
 
-// A Fault is the reason why a running node is not dependable.
-type Fault string
-
-// The values of Fault. A node can have several: see assessor.faultsOf.
+// The kinds of impairment: the reasons why a running node is not dependable. A node can have
+// several: see assessor.faultsOf.
 const (
 	// FaultCrashLoop means that the node exits soon after each start, or that two servers run with
 	// the same node id.
-	FaultCrashLoop Fault = "crash-loop"
+	FaultCrashLoop Kind = "crash-loop"
 	// FaultGenerationReused means that the node runs under a generation whose shutdown its peers
 	// have recorded, so that they refuse its connections until it restarts.
-	FaultGenerationReused Fault = "generation-reused"
+	FaultGenerationReused Kind = "generation-reused"
 	// FaultClockSkew means that peers can connect to the node but consider it dead, and that
 	// timestamps or a server log show clock skew.
-	FaultClockSkew Fault = "clock-skew"
+	FaultClockSkew Kind = "clock-skew"
 	// FaultConsideredDead means that peers can connect to the node but consider it dead, and that
 	// the capture does not show why.
-	FaultConsideredDead Fault = "considered-dead"
+	FaultConsideredDead Kind = "considered-dead"
 	// FaultPartitioned means that a network partition separates the node from the largest
 	// component, or that no component is the largest.
-	FaultPartitioned Fault = "partitioned"
+	FaultPartitioned Kind = "partitioned"
 	// FaultUnreachable means that the node is running but peers cannot connect to it: its
 	// advertised address is wrong, or a link is broken.
-	FaultUnreachable Fault = "unreachable"
+	FaultUnreachable Kind = "unreachable"
 	// FaultWritesRejected means that the node's log server rejects writes because its disk was full
 	// or failed. It does so until it is restarted.
-	FaultWritesRejected Fault = "writes-rejected"
+	FaultWritesRejected Kind = "writes-rejected"
 	// FaultNoLogServerRole means that the node is in the nodeset of an open segment, but runs
 	// without the log-server role.
-	FaultNoLogServerRole Fault = "no-log-server-role"
+	FaultNoLogServerRole Kind = "no-log-server-role"
 	// FaultMetadataStandby means that the node's metadata server lost its data and is on standby,
 	// although its peers still count it as a member.
-	FaultMetadataStandby Fault = "metadata-standby"
+	FaultMetadataStandby Kind = "metadata-standby"
 	// FaultStoreUnreachable means that the node cannot reach the external metadata store, while
 	// other nodes can.
-	FaultStoreUnreachable Fault = "store-unreachable"
+	FaultStoreUnreachable Kind = "store-unreachable"
 	// FaultHanging means that the node accepts connections, but some or all requests time out.
-	FaultHanging Fault = "hanging"
+	FaultHanging Kind = "hanging"
 	// FaultFlaky means that the node responds intermittently.
-	FaultFlaky Fault = "flaky"
+	FaultFlaky Kind = "flaky"
 	// FaultUnreachableFromClient means that peers reach the node, but the machine that made the
 	// capture does not. The cluster itself may be healthy.
-	FaultUnreachableFromClient Fault = "unreachable-from-client"
+	FaultUnreachableFromClient Kind = "unreachable-from-client"
 	// FaultUnexplained means that a request to the node failed with an unrecognized error.
-	FaultUnexplained Fault = "unexplained"
+	FaultUnexplained Kind = "unexplained"
 )
 
-// A faultText holds the wording for a fault. See Fault.Describe and Fault.Label.
+// A faultText holds the wording for a fault. See Kind.Describe and Kind.Label.
 type faultText struct {
-	fault       Fault
+	fault       Kind
 	description message.Template
 	label       string
 }
@@ -77,27 +76,40 @@ var faultTexts = []faultText{
 	{FaultUnexplained, "failed to respond to {a request|requests} for an unknown reason", "request failed"},
 }
 
-// faultKinds returns the rows of kindTable for impaired nodes.
-func faultKinds() (kinds []kindTraits) {
+// impairmentKinds returns the rows of kindTable for impaired nodes.
+func impairmentKinds() (kinds []kindTraits) {
 	for _, known := range faultTexts {
 		kinds = append(kinds, kindTraits{
-			kind: Kind(known.fault), topic: TopicFault, service: Degraded, isFault: true, perNode: true, sentence: sayFault(known.description),
+			kind: known.fault, topic: TopicFault, service: Degraded, isFault: true, sentence: sayFault(known.description),
 		})
 	}
 	return kinds
 }
 
-func (f Fault) text() faultText {
-	if i := slices.IndexFunc(faultTexts, func(known faultText) bool { return known.fault == f }); i >= 0 {
+func (k Kind) text() faultText {
+	if i := slices.IndexFunc(faultTexts, func(known faultText) bool { return known.fault == k }); i >= 0 {
 		return faultTexts[i]
 	}
 	return faultText{}
 }
 
-// Describe returns a verb phrase for the fault, to follow the names of the given number of nodes.
-func (f Fault) Describe(nodes int) string {
-	return f.text().description.Inflect(nodes)
+// Describe returns a verb phrase for an impairment, to follow the names of the given number of nodes.
+func (k Kind) Describe(nodes int) string {
+	return k.text().description.Inflect(nodes)
 }
 
-// Label returns a name of up to three words for the fault, or "" if the fault is empty or unknown.
-func (f Fault) Label() string { return f.text().label }
+// Label returns a name of up to three words for an impairment, or "" for any other kind.
+func (k Kind) Label() string { return k.text().label }
+
+// IsImpairment reports whether the kind is a reason why a running node is not dependable.
+func (k Kind) IsImpairment() bool { return k.text().fault != "" }
+
+// ImpairmentsOf returns the reasons why a node is in Impaired, the most urgent first.
+func (st *Status) ImpairmentsOf(id cluster.NodeID) (kinds []Kind) {
+	for i := range st.Conditions {
+		if c := &st.Conditions[i]; c.Kind.IsImpairment() && slices.Contains(c.Nodes, id) {
+			kinds = append(kinds, c.Kind)
+		}
+	}
+	return kinds
+}

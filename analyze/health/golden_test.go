@@ -112,8 +112,10 @@ func renderStatus(c *health.Status, headline string) string {
 		observer += " " + c.Observer.String()
 	}
 	nodes := "unresponsive " + cmp.Or(wording.Join(c.Unresponsive, ","), "none")
-	for _, weak := range c.Impaired {
-		nodes += fmt.Sprintf(", %s %s", weak.Node, weak.Fault)
+	for _, id := range c.Impaired {
+		for _, kind := range c.ImpairmentsOf(id) {
+			nodes += fmt.Sprintf(", %s %s", id, kind)
+		}
 	}
 	data := "data " + string(c.Data)
 	for i, partitions := range [][]cluster.PartitionID{c.SnapshotCoverage.Missing, c.SnapshotCoverage.Unknown} {

@@ -13,20 +13,39 @@ import (
 type logCopies struct {
 	// logs are the stored logs, or the nodes' cached copy of a log that cannot be decoded.
 	logs []*snapshots.Log
-	// lostOn holds the nodes that lost copies.
-	lostOn nodeSet
-	// openLogs are the logs whose open segment lost copies or has an unknown member, in ascending
-	// order.
-	openLogs []cluster.LogID
-	// damagedLogs are those of which any untrimmed segment did, in ascending order.
-	damagedLogs                       []cluster.LogID
-	hasUndecodable, hasUnknownMembers bool
+	// lost is for the members that lost copies, and unknown for those that were never registered.
+	lost, unknown  absentMembers
+	hasUndecodable bool
 	// members is a buffer for addLog.
 	members []cluster.Member
 }
 
+// absentMembers are nodeset members without copies, and their logs in ascending order.
+type absentMembers struct {
+	nodes          nodeSet
+	logs, openLogs []cluster.LogID
+}
+
+// add records a member of the segment with index i. Logs must be added in ascending order.
+func (m *absentMembers) add(id cluster.NodeID, log *snapshots.Log, i int) {
+	with := func(logs []cluster.LogID) []cluster.LogID {
+		if len(logs) > 0 && logs[len(logs)-1] == log.ID {
+			return logs
+		}
+		return append(logs, log.ID)
+	}
+	m.nodes[id], m.logs = true, with(m.logs)
+	if log.IsOpen(i) {
+		m.openLogs = with(m.openLogs)
+	}
+}
+
+func (m *absentMembers) condition(kind Kind) Condition {
+	return Condition{Kind: kind, Nodes: sortedIDs(m.nodes), DamagedLogs: m.logs, OpenLogs: m.openLogs}
+}
+
 func findLogCopies(e *sim.Evidence) *logCopies {
-	c := &logCopies{lostOn: make(nodeSet)}
+	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unknown: absentMembers{nodes: nodeSet{}}}
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
@@ -45,7 +64,7 @@ func findLogCopies(e *sim.Evidence) *logCopies {
 // addLog checks the untrimmed segments of a log for missing copies.
 func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 	c.logs = append(c.logs, log)
-	model, trimmed, isDamaged := e.Durability, e.TrimPoint(log.ID), false
+	model, trimmed := e.Durability, e.TrimPoint(log.ID)
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
 		if i+1 < len(log.Segments) {
@@ -54,23 +73,16 @@ func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 		if segment.Placement == nil || end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
 		}
-		hasLost, count := false, segment.Placement.MemberCounts
 		if model.MayLackCopies(&segment) && e.Snapshot.Nodes != nil {
 			c.members = model.MembersInto(c.members, &segment)
 			for _, member := range c.members {
-				if member.IsLost() && member.Class != cluster.Unknown { // a node that was never registered lost nothing
-					c.lostOn[member.Node], hasLost = true, true
+				if member.Class == cluster.Unknown {
+					c.unknown.add(member.Node, log, i)
+				} else if member.IsLost() {
+					c.lost.add(member.Node, log, i)
 				}
 			}
 		}
-		c.hasUnknownMembers = c.hasUnknownMembers || count.Unknown > 0
-		isDamaged = isDamaged || hasLost || count.Unknown > 0
-		if log.IsOpen(i) && (hasLost || count.Unknown > 0) {
-			c.openLogs = append(c.openLogs, log.ID)
-		}
-	}
-	if isDamaged {
-		c.damagedLogs = append(c.damagedLogs, log.ID)
 	}
 }
 

@@ -74,7 +74,7 @@ func (st *Status) LacksRowsOf(table documents.Kind, id cluster.NodeID) bool {
 func (st *Status) DescribeLostEvidence(claim Claim) string {
 	lost := st.LostEvidenceFor(claim)
 	// With clock skew, the rows of healthy nodes are missing. Naming them would suggest a second fault.
-	hasClockSkew := len(st.NodesWithFault(FaultClockSkew))+len(st.NodesWithFault(FaultConsideredDead)) > 0
+	hasClockSkew := len(st.NodesWith(FaultClockSkew))+len(st.NodesWith(FaultConsideredDead)) > 0
 	onlyLacksRows := !slices.ContainsFunc(lost, func(l LostEvidence) bool { return len(l.MissingNodes) == 0 })
 	if len(lost) > 0 && hasClockSkew && onlyLacksRows {
 		return lost[0].Request + " returned only partial results"

@@ -87,7 +87,7 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 	}
 	s := answeredAfter("13")
 	now := health.Assess(s)
-	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.FaultStoreUnreachable {
+	if len(now.Impaired) != 1 || !slices.Equal(now.ImpairmentsOf(1), []health.Kind{health.FaultStoreUnreachable}) {
 		t.Errorf("impaired nodes are %+v", now.Impaired)
 	}
 	if then := health.Assess(s, 2); !slices.Equal(then.Partitions.Unavailable, []cluster.PartitionID{1, 3}) {

@@ -271,11 +271,7 @@ func isSporadic(e *sim.Evidence, failed *snapshots.FailedRequest) bool {
 // unreachable. What the cluster can do with such a node is inferred, not observed. Nodes behind a
 // network partition that both sides report are not included.
 func (st *Status) disputedNodes() (ids []cluster.NodeID) {
-	for _, impaired := range st.Impaired {
-		if slices.Contains([]Fault{FaultClockSkew, FaultUnreachable, FaultFlaky, FaultUnexplained}, impaired.Fault) {
-			ids = append(ids, impaired.Node)
-		}
-	}
+	ids = st.NodesWith(FaultClockSkew, FaultUnreachable, FaultFlaky, FaultUnexplained)
 	for _, id := range st.Unresponsive {
 		seenRunning := func(o snapshots.Observation) bool { return o.State.IsRunning() }
 		if st.evidence.Node(id).Running == sim.Unknown &&

@@ -50,9 +50,9 @@ var sayCaptureFailure = sayByCause(map[Cause]message.Template{
 })
 
 // sayMembersWithoutQuorum says which members wait for which others, and at which addresses.
-func sayMembersWithoutQuorum(st *Status, _ *Condition) message.Message {
+func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {
 	var waiting, awaited, addresses []string
-	for _, m := range st.details.MembersWithoutQuorum {
+	for _, m := range c.members {
 		name := m.ID.String()
 		if m.Name != "" {
 			name += " (" + m.Name + ")"
@@ -82,10 +82,10 @@ func sayMembersWithoutQuorum(st *Status, _ *Condition) message.Message {
 
 var sayNotAssessed = sayByCause(map[Cause]message.Template{
 	"":                  "The capture has no nodes configuration.",
-	causeMixedClusters:  "The capture mixes documents of two clusters, so neither cluster can be assessed.",
+	CauseMixedClusters:  "The capture mixes documents of two clusters, so neither cluster can be assessed.",
 	causePartlyReadable: "The nodes configuration is only partly readable. Capture the cluster again.",
 	causeStoreDefective: "The cluster cannot be assessed without its nodes configuration.",
-	causeOnlyRepository: "The capture contains only partition snapshots, which do not show the state of the cluster.",
+	CauseOnlyRepository: "The capture contains only partition snapshots, which do not show the state of the cluster.",
 })
 
 func sayConfigurationOnly(_ *Status, c *Condition) message.Message {
@@ -180,7 +180,7 @@ func sayAvailabilityUnknown(st *Status, c *Condition) message.Message {
 	case len(c.Logs) > 0:
 		template = unknown + "{log names} {is|are} writable."
 	}
-	return st.format(template, c, describeAll(c.lost))
+	return st.format(template, c, describeAll(c.Requests))
 }
 
 var sayTooFewLogServers = sayByCause(map[Cause]message.Template{
@@ -232,10 +232,10 @@ func sayFault(phrase message.Template) sentenceFunc {
 	return func(st *Status, c *Condition) message.Message {
 		template := "{nodes} " + phrase + "."
 		switch {
-		case c.Kind == Kind(FaultPartitioned):
+		case c.Kind == FaultPartitioned:
 			return message.Args{Groups: st.Components}.Expand("{network partition} All of these nodes are running.",
 				st.evidence.EffectiveNodes)
-		case c.Kind == Kind(FaultClockSkew) && c.count > 0:
+		case c.Kind == FaultClockSkew && c.count > 0:
 			template = "The clock of {nodes} is at least {count} s ahead, so the other nodes consider {ids} dead."
 		case c.Cause == causeBrokenLink && len(c.Peers) > 0:
 			template = "{nodes} is running, but unreachable from {other nodes}."
@@ -251,10 +251,15 @@ var sayIngressHangs = sayByCause(map[Cause]message.Template{
 	causeAllReads: "All test requests through the ingress of {nodes} timed out.",
 })
 
-var sayUnderReplicated = sayByCause(map[Cause]message.Template{
-	"":                  "Some records are under-replicated, because their copies on {nodes} are missing.",
-	causeUndetectedLoss: "{nodes} {has|have} lost log data, so some records are under-replicated.",
-})
+func sayUnderReplicated(st *Status, c *Condition) message.Message {
+	switch {
+	case st.Data == Lost || st.hasLostRecords(): // it would understate the loss
+		return nil
+	case c.Cause == causeUndetectedLoss:
+		return st.format("{nodes} {has|have} lost log data, so some records are under-replicated.", c, "")
+	}
+	return st.format("Some records are under-replicated, because their copies on {nodes} are missing.", c, "")
+}
 
 var sayRecordsLost = say("The {log|logs} of {partition} {has|have} lost records.")
 

@@ -45,9 +45,8 @@ type Status struct {
 	Unresponsive []cluster.NodeID
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
 	PossiblyRunning []cluster.NodeID
-	// Impaired are the nodes that are running or crash-looping, but are not dependable, with one
-	// entry for each of their faults.
-	Impaired   []Impairment
+	// Impaired are the nodes that are running or crash-looping, but are not dependable.
+	Impaired   []cluster.NodeID
 	Metadata   Metadata
 	Logs       Group[cluster.LogID]
 	Partitions Group[cluster.PartitionID]
@@ -95,7 +94,6 @@ type Status struct {
 
 	evidence           *sim.Evidence
 	facts              *captureFacts
-	details            Details
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	// impacts maps each critical node to the effect of its failure.
@@ -107,12 +105,6 @@ type nodeSet = map[cluster.NodeID]bool
 // sortedIDs returns the keys of a map of nodes in ascending order.
 func sortedIDs[V any](nodes map[cluster.NodeID]V) []cluster.NodeID {
 	return slices.Sorted(maps.Keys(nodes))
-}
-
-// An Impairment is a node that is running but not dependable, with the reason.
-type Impairment struct {
-	Node  cluster.NodeID `json:"node"`
-	Fault Fault          `json:"fault"`
 }
 
 // SnapshotCoverage lists, in ascending order, the partitions that need a snapshot because their
@@ -200,9 +192,7 @@ func (st *Status) DownPhrases(ids ...cluster.NodeID) (singular, plural string) {
 }
 
 // IsImpaired reports whether a node is running or crash-looping, but is not dependable.
-func (st *Status) IsImpaired(id cluster.NodeID) bool {
-	return slices.ContainsFunc(st.Impaired, func(w Impairment) bool { return w.Node == id })
-}
+func (st *Status) IsImpaired(id cluster.NodeID) bool { return slices.Contains(st.Impaired, id) }
 
 // IsStoreAccessUnverified reports whether the metadata store is external and the capture did not
 // check that every responsive node can reach it. A node without access cannot take over partitions.
@@ -235,10 +225,6 @@ func (st *Status) IsCritical(id cluster.NodeID) bool { return st.impacts[id] != 
 // CriticalNodes returns the nodes for which IsCritical is true, in ascending order and in a new
 // slice.
 func (st *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(st.impacts) }
-
-// SelfProvisioned reports whether the only node auto-provisioned its own cluster, although it was
-// configured with the addresses of other metadata servers.
-func (st *Status) SelfProvisioned() bool { return st.Has(SelfProvisioned) }
 
 // SegmentsWithoutWriteQuorum returns the placements whose working members are no write quorum, by
 // ascending log. The caller must not modify the result.
@@ -386,7 +372,7 @@ func (st *Status) DescribeQuorum() string {
 		return ""
 	case st.Basis == MetadataOnly:
 		state = "usable"
-	case len(st.NodesWithFault(FaultPartitioned)) > 0:
+	case len(st.NodesWith(FaultPartitioned)) > 0:
 		state = "connected" // the other members may be up too
 	}
 	return fmt.Sprintf("%d of %s %s %s, quorum is %d", m.Alive, wording.Count(m.Members, "member"), wording.Plural(m.Alive, "is", "are"),

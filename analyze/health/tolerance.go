@@ -160,7 +160,7 @@ func (a *assessor) addScope() {
 	}
 	if st.Basis == MetadataOnly {
 		st.add(Condition{Kind: LivenessUnknown})
-	} else if len(st.Conditions) == 0 {
+	} else if !slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Kind.traits().sentence != nil }) {
 		st.add(Condition{Kind: AllAvailable})
 	}
 }

@@ -14,12 +14,10 @@ func (st *Status) addReasonWithoutNodes(s *snapshots.Snapshot) {
 		st.addMembersWithoutQuorum(members)
 	} else if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
 		st.add(Condition{Kind: ServersUnjoined, Name: wording.JoinAnd(unjoined), count: len(unjoined)})
-		st.details.UnjoinedServers = unjoined
 	} else if reason := s.NoResponseReason(); reason != "" {
 		st.addCaptureFailure(s, reason)
 	} else if s.HasOnlyRepository() {
-		st.add(Condition{Kind: NotAssessed, Cause: causeOnlyRepository})
-		st.details.OnlyRepository = true
+		st.add(Condition{Kind: NotAssessed, Cause: CauseOnlyRepository})
 	} else if s.HasOnlySettings() {
 		st.add(Condition{Kind: ConfigurationOnly, count: countConfiguredServers(s)})
 		st.Basis = ConfigFilesOnly
@@ -29,7 +27,7 @@ func (st *Status) addReasonWithoutNodes(s *snapshots.Snapshot) {
 }
 
 func (st *Status) addMembersWithoutQuorum(members []serverlog.Member) {
-	c := Condition{Kind: MembersWithoutQuorum}
+	c := Condition{Kind: MembersWithoutQuorum, members: members}
 	for _, member := range members {
 		if member.IsWaiting {
 			c.Nodes = append(c.Nodes, member.ID)
@@ -38,7 +36,6 @@ func (st *Status) addMembersWithoutQuorum(members []serverlog.Member) {
 		}
 	}
 	st.add(c)
-	st.details.MembersWithoutQuorum = members
 }
 
 func countConfiguredServers(s *snapshots.Snapshot) (servers int) {
@@ -71,7 +68,6 @@ var captureFailureKinds = map[snapshots.FailureReason]Kind{
 // addCaptureFailure handles a capture in which no node returned metadata. An unlisted reason is
 // treated like a refused connection.
 func (st *Status) addCaptureFailure(s *snapshots.Snapshot, reason snapshots.FailureReason) {
-	st.details.CaptureFailure = reason
 	if captureFailureKinds[reason] == "" {
 		reason = snapshots.ConnectionRefused
 	}
@@ -90,6 +86,6 @@ func (st *Status) addCaptureFailure(s *snapshots.Snapshot, reason snapshots.Fail
 			offline = append(offline, s.Observations[i].Target.ID)
 		}
 	}
-	st.Metadata.State, st.details.OfflineNodes = Unavailable, sortedUnique(offline)
-	st.addIfAny(Condition{Kind: NodesDown, Cause: causeOffline, Nodes: st.details.OfflineNodes})
+	st.Metadata.State, st.PossiblyRunning = Unavailable, sortedUnique(offline)
+	st.addIfAny(Condition{Kind: NodesDown, Cause: causeOffline, Nodes: st.PossiblyRunning})
 }

@@ -35,7 +35,7 @@ type Finding struct {
 	// Evidence lists other values that support the finding, and examples of Affected.
 	Evidence []Evidence
 	// Actions are the actions that resolve the finding. They never have the operator edit metadata by
-	// hand. A rule need not repeat what the finding's Condition or its causes need.
+	// hand. A rule need not repeat what the finding's Fault or its causes need.
 	Actions actions.List
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
@@ -46,9 +46,8 @@ type Finding struct {
 	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
 	// cluster. It ends in "#2", "#3" and so on where findings share an entity.
 	Fingerprint string
-	// Condition is the kind of the condition of the cluster's status that the finding gives the
-	// details of, or empty. See Rule.Reports and Rule.Details.
-	Condition health.Kind
+	// Fault is the condition of the status for which Rule.OnFault reported the finding, or nil.
+	Fault *health.Condition
 	// CausedBy lists the fingerprints of the findings that explain this one. See Rule.Explains.
 	CausedBy []string
 	// Steps are the finding's part of the remediation plan, in order.
@@ -65,6 +64,14 @@ func (f *Finding) Entity() string {
 		return f.Affected.Unit.plural()
 	}
 	return f.Subject.Key()
+}
+
+// FaultKind returns the kind of Fault, or "" if there is none.
+func (f *Finding) FaultKind() health.Kind {
+	if f.Fault == nil {
+		return ""
+	}
+	return f.Fault.Kind
 }
 
 // A Suppression records the source of and the reason for suppressing a finding.

@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -40,17 +39,16 @@ func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 	}
 }
 
-// A rule that declares a fault must not lose it by reporting nothing.
-func TestCheck_ReportsEachUnwritableLogThatRuleOmits(t *testing.T) {
+func TestCheck_ReportsFaultWithoutRequiredDocument(t *testing.T) {
 	s := testcapture.FindAll(t, "../../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead")[0]
-	diagnosis := health.Assess(s)
-	diagnosis.Conditions = []health.Condition{{Kind: health.LogsUnwritable, Logs: []cluster.LogID{1, 3}, Text: message.New("Stopped.")}}
-	rule := &lint.Rule{ID: "silent", Reports: map[health.Kind]lint.Severity{health.LogsUnwritable: lint.Error}, Run: func(*lint.Pass) {}}
-	var logs []cluster.LogID
-	for _, f := range rule.Check(s, diagnosis, lint.Request{}).Findings {
-		logs = append(logs, *f.Subject.Log)
+	rule := &lint.Rule{
+		Requires: []documents.Kind{documents.ServerConfigs},
+		OnFault: map[health.Kind]func(*lint.Pass, *health.Condition){
+			health.NodesDown: func(pass *lint.Pass, _ *health.Condition) { pass.Report(lint.Finding{Title: "Down"}) },
+		},
 	}
-	if !slices.Equal(logs, []cluster.LogID{1, 3}) {
-		t.Errorf("got the logs %v", logs)
+	findings := rule.Check(s, health.Assess(s), lint.Request{}).Findings
+	if len(findings) != 1 || !slices.Equal(findings[0].Fault.Nodes, []cluster.NodeID{3, 5}) {
+		t.Errorf("got %+v", findings)
 	}
 }

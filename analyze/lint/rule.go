@@ -52,20 +52,17 @@ type Rule struct {
 	Options []Option
 	// Urgency orders the rule's problems in a report.
 	Urgency Urgency
-	// Reports lists the faults of the health assessment that the rule is responsible for. Run may
-	// report them with details. Each one that it leaves out, or cannot report for lack of a
-	// document, becomes a finding with the given severity and the sentence of the condition.
-	Reports map[health.Kind]Severity
-	// Details lists further kinds of condition that the rule's findings give the details of. The
-	// verdict does not repeat such a finding, and its steps include those for the condition.
-	Details []health.Kind
 	// Explains declares the findings of other rules that this rule's findings cause.
 	Explains []Explanation
 	// SimulateRepair adds to repair the change that resolves the finding f, for explanations with
 	// the link FixedByRepair. It may be nil: the engine already restores the node that is the
 	// subject of f.
 	SimulateRepair func(f *Finding, repair *sim.Repair)
-	// Run checks one capture. If it panics, the engine reports the rule as crashed and continues.
+	// OnFault has a function for each kind of fault that the rule reports. It is called for each such
+	// fault of the status, even if a required document is missing, and adds the evidence.
+	OnFault map[health.Kind]func(*Pass, *health.Condition)
+	// Run, if not nil, checks one capture for what the status has no fault about. If a function of the
+	// rule panics, the engine reports the rule as crashed and continues.
 	Run func(*Pass)
 	// RunPartial, if not nil, runs in place of Run when a required document is missing or unusable.
 	// It reports what the remaining evidence proves. Without a finding, the rule stays undecided.
@@ -164,6 +161,7 @@ type Pass struct {
 	rule       *Rule
 	request    Request
 	usedTarget bool
+	fault      *health.Condition // during a call of Rule.OnFault
 	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
 	// Plurals has Predicate.Many, or "", for each of Findings.
@@ -194,13 +192,25 @@ func (r *Rule) Check(snapshot *snapshots.Snapshot, status *health.Status, reques
 			pass.Crash = fmt.Sprint(panicValue)
 		}
 	}()
-	if _, canRun := CheckRequirements(snapshot, r.Requires...); canRun {
-		r.Run(pass)
-	} else if r.RunPartial != nil {
-		r.RunPartial(pass)
+	for i := range status.Conditions {
+		if pass.fault = &status.Conditions[i]; r.OnFault[pass.fault.Kind] != nil {
+			r.OnFault[pass.fault.Kind](pass, pass.fault)
+		}
 	}
-	pass.reportRemainingFaults()
+	pass.fault = nil
+	run := r.RunPartial
+	if _, canRun := CheckRequirements(snapshot, r.Requires...); canRun {
+		run = r.Run
+	}
+	if run != nil {
+		run(pass)
+	}
 	return pass
+}
+
+// HasFaultIn reports whether status has a fault of a kind in OnFault.
+func (r *Rule) HasFaultIn(status *health.Status) bool {
+	return slices.ContainsFunc(status.Conditions, func(c health.Condition) bool { return r.OnFault[c.Kind] != nil })
 }
 
 // Target returns the Restate release of a planned upgrade. If it is zero, rules check against the
@@ -238,6 +248,7 @@ func (p *Pass) ReportAs(says Predicate, finding Finding) {
 	if !finding.Affected.IsZero() {
 		finding.SetAffected(finding.Affected.Map(func(r *Range) { r.Severity = cmp.Or(r.Severity, finding.Severity, p.rule.Severity) }))
 	}
+	finding.Fault = p.fault
 	finding.Evidence = slices.Clone(finding.Evidence[:min(len(finding.Evidence), maxEvidence)])
 	p.Findings, p.Plurals = append(p.Findings, finding), append(p.Plurals, says.Many)
 }

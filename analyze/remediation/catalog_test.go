@@ -27,9 +27,12 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 		}
 		previous = a.phase
 	}
-	for fault, kind := range actionByFault {
-		if definitions[kind] == nil {
-			t.Errorf("action %s for fault %s is not in the catalog", kind, fault)
+}
+
+func TestRemedies_CoverEveryFault(t *testing.T) {
+	for _, kind := range health.Kinds() {
+		if kind.IsFault() && remedies[kind] == nil {
+			t.Errorf("%s has no remedy", kind)
 		}
 	}
 }

@@ -166,7 +166,7 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String())
 	}
 	step.Command = step.Command.SparingInputs(m.snapshot())
-	if critical := m.status.Details().MustKeepRunning; a.warnKeepRunning && len(critical) > 0 {
+	if critical := m.status.NodesToKeepRunning(); a.warnKeepRunning && len(critical) > 0 {
 		step.KeepRunning = critical
 		step.Warning = step.Warning.Append(message.Nodes(critical...).Expand(keepRunningWarning, nodes))
 	} else if a.kind == actions.VerifyNodesOnline {

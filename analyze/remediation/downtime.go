@@ -328,10 +328,7 @@ func (m *simulator) lacksQuorum(state *clusterState) bool {
 // downtime: they have their data, no other server took their place, and downtime does not name
 // them.
 func (m *simulator) repairableNodes(state progress, downtime actions.Downtime) []cluster.NodeID {
-	nodes := slices.Clone(m.status.Details().MissingNodes)
-	for _, impaired := range m.status.Impaired {
-		nodes = append(nodes, impaired.Node)
-	}
+	nodes := append(m.status.NodesWith(health.NodesDown), m.status.Impaired...)
 	return filter(sortedUnique(nodes), func(id cluster.NodeID) bool {
 		node := m.status.Evidence().Node(id)
 		return !slices.Contains(slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes), id) &&

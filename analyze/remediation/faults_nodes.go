@@ -1,7 +1,6 @@
 package remediation
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -15,80 +14,31 @@ import (
 	"restate-lint/snapshots/serverconfig"
 )
 
-// actionByFault maps each fault of an impaired node to the action that repairs it.
-var actionByFault = map[health.Fault]actions.Kind{
-	health.FaultCrashLoop:             actions.DiagnoseCrashLoop,
-	health.FaultGenerationReused:      actions.RenewGeneration,
-	health.FaultConsideredDead:        actions.DiagnoseDeadVerdict,
-	health.FaultClockSkew:             actions.FixClock,
-	health.FaultPartitioned:           actions.RestoreNetwork,
-	health.FaultUnreachable:           actions.FixNodeReachability,
-	health.FaultWritesRejected:        actions.FreeDiskSpace,
-	health.FaultNoLogServerRole:       actions.AddLogServerRole,
-	health.FaultMetadataStandby:       actions.RejoinMetadataStore,
-	health.FaultStoreUnreachable:      actions.ConnectMetadataStore,
-	health.FaultHanging:               actions.DiagnoseHangingNode,
-	health.FaultFlaky:                 actions.DiagnoseFlakyNode,
-	health.FaultUnreachableFromClient: actions.CaptureOnNode,
-	health.FaultUnexplained:           actions.ReadCaptureError,
+// endCrashLoop returns the remedy for the error that each node logged, or else the general advice.
+func (p *triage) endCrashLoop(c *health.Condition) actions.List {
+	list, unexplained := exitErrorActions(p.snapshot, c.Nodes)
+	return append(list, actions.DiagnoseCrashLoop.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 
-// repairsFault reports whether an action is the remedy for a fault of an impaired node.
-func repairsFault(kind actions.Kind) bool {
-	return slices.Contains(faultRepairs, kind)
+func (p *triage) restoreNetwork(c *health.Condition) actions.List {
+	return actions.List{actions.RestoreNetwork.For(message.Args{Nodes: c.Nodes, Groups: p.status.Components})}
 }
 
-var faultRepairs = slices.Collect(maps.Values(actionByFault))
-
-// faultAction returns the action that repairs a fault of the given nodes. A network partition is always
-// repaired as a whole.
-func faultAction(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) actions.Action {
-	args := message.Nodes(nodes...)
-	switch fault {
-	case health.FaultPartitioned:
-		args = message.Args{Nodes: status.NodesWithFault(fault), Groups: status.Components}
-	case health.FaultUnreachable:
-		args.OtherNodes = status.Details().BrokenLink
+// rejoinMetadataStore returns the action for members on standby. They rejoin one at a time, and only
+// while the others form a quorum.
+func (p *triage) rejoinMetadataStore(c *health.Condition) actions.List {
+	if store := p.status.Metadata; store.State == health.Unavailable || len(c.Nodes) > store.Members-store.Quorum {
+		return nil
 	}
-	return actionByFault[fault].For(args)
-}
-
-// repairImpairedNodes returns the actions for all faults of impaired nodes.
-func (p *triage) repairImpairedNodes() (list actions.List) {
-	for _, fault := range slices.Sorted(maps.Keys(actionByFault)) {
-		switch nodes := p.status.NodesWithFault(fault); {
-		case len(nodes) == 0:
-		case fault == health.FaultCrashLoop:
-			// the others are left to remedyExitErrors
-			_, unexplained := exitErrorActions(p.snapshot, nodes)
-			list = append(list, actions.DiagnoseCrashLoop.UnlessEmpty(message.Nodes(unexplained...))...)
-		case fault == health.FaultUnreachable:
-			list = append(list, p.repairUnreachableNodes(nodes)...)
-		case fault == health.FaultMetadataStandby:
-			// Members rejoin one at a time, and only while the others form a quorum.
-			if store := p.status.Metadata; store.State != health.Unavailable && len(nodes) <= store.Members-store.Quorum {
-				list = append(list, faultAction(p.status, fault, nodes[0]))
-			}
-		default:
-			list = append(list, faultAction(p.status, fault, nodes...))
-		}
-	}
-	return list
-}
-
-// remedyExitErrors returns the actions for all nodes that are down or crash-looping and logged a
-// fatal error. Those of startNodes cover only the nodes that are down.
-func (p *triage) remedyExitErrors() actions.List {
-	list, _ := exitErrorActions(p.snapshot, sortedUnique(slices.Concat(p.missing.startable, p.status.NodesWithFault(health.FaultCrashLoop))))
-	return list
+	return actions.List{actions.RejoinMetadataStore.For(message.Nodes(c.Nodes[0]))}
 }
 
 // repairUnreachableNodes returns the actions for nodes to which peers cannot connect: one for all
 // nodes whose address contains an unexpanded placeholder, and the general advice for the others.
-func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (list actions.List) {
+func (p *triage) repairUnreachableNodes(c *health.Condition) (list actions.List) {
 	var unexpanded, unexplained []cluster.NodeID
 	var placeholders []string
-	for _, id := range nodes {
+	for _, id := range c.Nodes {
 		placeholder := serverconfig.PlaceholderPattern.FindString(string(p.node(id).Address))
 		if placeholder == "" {
 			unexplained = append(unexplained, id)
@@ -98,16 +48,13 @@ func (p *triage) repairUnreachableNodes(nodes []cluster.NodeID) (list actions.Li
 	}
 	slices.Sort(placeholders)
 	list = actions.FixAddressPlaceholder.UnlessEmpty(message.Args{Nodes: unexpanded, Text: wording.JoinAnd(slices.Compact(placeholders))})
-	if len(unexplained) > 0 {
-		list = append(list, faultAction(p.status, health.FaultUnreachable, unexplained...))
-	}
-	return list
+	return append(list, actions.FixNodeReachability.UnlessEmpty(message.Args{Nodes: unexplained, OtherNodes: c.BrokenLink()})...)
 }
 
 // redirectRequests returns the actions that keep client requests away from broken links. Restate
 // sends a request directly to the leader of its partition, never through a third node.
 // The ingress reads of the capture decide as far as they go, and otherwise the broken links do.
-func (p *triage) redirectRequests() actions.List {
+func (p *triage) redirectRequests(*health.Condition) actions.List {
 	hanging := p.status.HangingIngresses()
 	var working []cluster.NodeID
 	for _, ingress := range p.status.Ingresses {
@@ -139,12 +86,12 @@ func (p *triage) redirectByLinks(ingresses []cluster.NodeID) (list actions.List)
 	if len(ingresses) == 0 {
 		return nil
 	}
-	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
+	partitioned := p.status.NodesWith(health.FaultPartitioned)
 	if len(partitioned) > 0 && !p.status.HasOutageIn(p.status.Scenarios.Without(partitioned...)) {
 		// the others lead all partitions
 		list = append(list, actions.StopRequests.For(message.Nodes(partitioned...)))
 	}
-	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool {
+	unreachable := filter(p.status.NodesWith(health.FaultUnreachable), func(id cluster.NodeID) bool {
 		return !p.evidence.Node(id).Flaky
 	})
 	if len(unreachable) == 0 {
@@ -200,13 +147,13 @@ func (p *triage) describeRoutes() string {
 	return strings.Join(routes, "; ")
 }
 
-// checkIngressLinks returns the action for ingresses whose reads timed out although no node has a
-// known fault. Only admin nodes report broken links, so the reads are the only sign of the others.
-func (p *triage) checkIngressLinks() actions.List {
-	if len(p.status.Impaired)+len(p.status.Unresponsive) > 0 {
-		return nil
+// restoreMissingNodes returns the actions for all nodes that are down, not only those of c: which of
+// them to start first is one decision.
+func (p *triage) restoreMissingNodes(c *health.Condition) actions.List {
+	if offline := message.Nodes(c.Nodes...); !p.status.IsAssessed() {
+		return actions.List{actions.ProbeNodes.For(offline), actions.StartIfExited.For(offline), {Kind: actions.PreserveRemainingData}}
 	}
-	return actions.ConnectIngresses.UnlessEmpty(message.Nodes(p.status.HangingIngresses()...))
+	return slices.Concat(p.handleUnstartableNodes(), p.startNodes(), p.resumeProcedures())
 }
 
 // handleUnstartableNodes returns the actions for missing nodes that cannot simply be started: those

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -14,31 +15,26 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// repairRemainingOutage returns the actions for the logs and partitions that stay unavailable even
-// after all missing and impaired nodes are repaired. It assumes that those repairs succeed. If they
-// do not, the next capture results in a different plan.
-func (p *triage) repairRemainingOutage() actions.List {
+// afterNodeRepairs returns the scenarios in which all missing and impaired nodes are repaired. If those
+// repairs fail, the next capture results in a different plan.
+func (p *triage) afterNodeRepairs() sim.Scenarios {
+	return p.status.Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(p.missing.withData, p.status.Impaired), Logs: p.status.Logs.Unavailable})
+}
+
+// repairPartitions returns the actions for the partitions that stay unavailable even after their nodes
+// and logs are repaired.
+func (p *triage) repairPartitions(c *health.Condition) actions.List {
 	status := p.status
-	if len(status.Logs.Unavailable)+len(status.Partitions.Unavailable) == 0 &&
-		p.status.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
-		return nil
-	}
-	impaired := p.nodesWhere(func(n *sim.Node) bool { return status.IsImpaired(n.ID) })
-	repaired := p.status.Scenarios.AfterRepair(&sim.Repair{
-		Nodes: slices.Concat(p.missing.withData, impaired),
-		Logs:  status.Logs.Unavailable,
-	})
-	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
-	stoppedDespiteLog := filter(status.Partitions.Unavailable, func(id cluster.PartitionID) bool {
+	stoppedLogs, stoppedPartitions := status.StoppedIn(p.afterNodeRepairs())
+	stoppedDespiteLog := filter(c.Partitions, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		// StoreRepairActions has the actions for a rejected write
+		// repairStore has the actions for a rejected write
 		return !slices.Contains(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(
-		p.repairUnwritableLogs(repaired, stoppedLogs),
-		actions.UnfreezePlacement.UnlessEmpty(message.Partitions(filter(status.Partitions.Unavailable, p.isFrozenOnDownNodes)...)),
+		actions.UnfreezePlacement.UnlessEmpty(message.Partitions(filter(c.Partitions, p.isFrozenOnDownNodes)...)),
 		kill,
 		p.diagnoseFailedStarts(unexplained),
 		p.restoreLeaders(unexplained),
@@ -46,18 +42,20 @@ func (p *triage) repairRemainingOutage() actions.List {
 }
 
 // repairUnwritableLogs returns the action for an unsatisfiable log replication, or for logs that need
-// a new segment although Restate cannot open one. stopped are the logs that are unwritable in the repaired scenarios.
-func (p *triage) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) actions.List {
-	if len(p.details.UnreadableDocuments)+len(p.missing.dataLost) > 0 {
+// a new segment although Restate cannot open one.
+func (p *triage) repairUnwritableLogs(c *health.Condition) actions.List {
+	if p.status.Has(health.DocumentUndecodable) || p.status.Has(health.NodesLostData) {
 		return nil // the steps for these problems come first
 	}
+	repaired := p.afterNodeRepairs()
+	stopped, _ := p.status.StoppedIn(repaired)
 	provider := p.snapshot.Logs.ReplicatedProvider()
 	selectFrom := func(servers []cluster.Member) cluster.Selection {
 		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize))
 	}
 	mayBeRejected := selectFrom(p.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)).MayBeRejected
 	if mayBeRejected && len(stopped) > 0 || repaired.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No {
-		if len(p.undoDrain()) > 0 {
+		if len(p.undoDrain(c)) > 0 {
 			return nil // undoing the cause keeps the replication
 		}
 		logServers := p.evidence.EffectiveNodes.Candidates(func(n *snapshots.Node) bool {
@@ -110,7 +108,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
 		gap := p.evidence.Durability.Partition(id).LastGap()
 		// see ProtectDataActions
-		isExplained := gap != nil && gap.Covered == durability.No && !p.details.ForeignSnapshots
+		isExplained := gap != nil && gap.Covered == durability.No && !p.status.HasForeignSnapshots()
 		return p.evidence.PartitionState(id).CannotStart && !isExplained
 	})
 	switch {
@@ -118,7 +116,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 		return nil
 	case !s.CanReadSchema(p.evidence.Release()):
 		return actions.List{{Kind: actions.StartNewerRelease}, {Kind: actions.VerifyPartitionsActive}}
-	case p.details.ForeignSnapshots:
+	case p.status.HasForeignSnapshots():
 		return actions.List{{Kind: actions.ChangeSnapshotDestination}}
 	}
 	explained, failing := split(failing, p.hasProcessorError)

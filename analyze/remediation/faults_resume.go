@@ -1,8 +1,6 @@
 package remediation
 
 import (
-	"slices"
-
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
@@ -27,13 +25,18 @@ func (p *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 // resumeProcedures returns the remaining actions of removals and replacements that are under way.
 func (p *triage) resumeProcedures() actions.List {
 	list := actions.ContinueRemoval.UnlessEmpty(message.Nodes(p.missing.beingRemoved...))
-	if len(p.missing.dataLost) > 0 {
-		return list // restoreLostCopies covers all nodes that start with an empty disk
+	if len(p.missing.dataLost) > 0 || len(p.missing.awaitingEmptyStart) == 0 { // replaceLostDisks covers both lists
+		return list
 	}
-	if len(p.missing.awaitingEmptyStart) > 0 {
-		return append(list, emptyDiskActions(p.status, p.missing.awaitingEmptyStart)...)
+	return append(list, emptyDiskActions(p.status, p.missing.awaitingEmptyStart)...)
+}
+
+// restoreRedundancy returns the last actions of a replacement, once all its nodes run again.
+func (p *triage) restoreRedundancy(*health.Condition) actions.List {
+	if len(p.missing.dataLost)+len(p.missing.awaitingEmptyStart) > 0 {
+		return nil
 	}
-	return slices.Concat(list, p.restoreThirdMetadataMember(), p.widenNodesets())
+	return append(p.restoreThirdMetadataMember(), p.widenNodesets()...)
 }
 
 // widenNodesets returns the action for logs that have no redundancy only because their open segment
@@ -87,8 +90,8 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 // undoDrain returns the actions that make read-only log servers writable again if the logs need them,
 // and that move the stopped logs to them. Without an outage, starting the nodes that are down is
 // the better remedy.
-func (p *triage) undoDrain() actions.List {
-	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.details.MissingNodes) > 0 {
+func (p *triage) undoDrain(*health.Condition) actions.List {
+	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.status.NodesWith(health.NodesDown, health.NodesLostData, health.FaultCrashLoop)) > 0 {
 		return nil
 	}
 	servers := ReadOnlyServersNeeded(p.status)

@@ -1,7 +1,6 @@
 package remediation
 
 import (
-	"maps"
 	"slices"
 
 	"restate-lint/analyze/durability"
@@ -15,68 +14,96 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// GoalsFor returns the indexes in Goals of the goals for a condition with the given topic
-// and nodes: those that name one of the nodes or, if there are none, those for the topic.
-func GoalsFor(goals []Goal, topic health.Topic, nodes ...cluster.NodeID) []int {
-	var ofTopic, ofNodes []int
-	namesNode := func(action actions.Action) bool {
-		return intersect(nodes, action.Args.Nodes) || intersect(nodes, action.Args.OtherNodes)
-	}
-	for i, goal := range goals {
-		if slices.ContainsFunc(goal.Actions, namesNode) {
-			ofNodes = append(ofNodes, i)
-		}
-		// Anything may be the cause of an outage. No condition asks for more redundancy.
-		if goal.topic == topic || topic == health.TopicOutage || topic == health.TopicFault && goal.topic == health.TopicUnknown {
-			ofTopic = append(ofTopic, i)
-		}
-	}
-	if len(ofNodes) > 0 {
-		return ofNodes
-	}
-	return ofTopic
+// A remedy returns the actions for one condition of a cluster.
+type remedy func(*triage, *health.Condition) actions.List
+
+// remedies maps each kind of condition to its actions. A kind without an entry needs none, or is the
+// consequence of another.
+var remedies = map[health.Kind][]remedy{
+	health.NoResponse:           {(*triage).reachCluster},
+	health.NothingCaptured:      {(*triage).reachCluster},
+	health.NotAssessed:          {(*triage).completeCapture},
+	health.ServersUnjoined:      {(*triage).joinCluster},
+	health.MembersWithoutQuorum: {(*triage).reuniteMembers},
+	health.DataDirsMissing:      {onNodes(actions.CollectDataDirs)},
+	health.OnlyDataDirs:         {(*triage).startStoppedCluster},
+	health.AvailabilityUnknown:  {(*triage).observePartitions},
+	health.RequestsFailed:       {(*triage).repeatRequests},
+
+	health.SelfProvisioned:     {(*triage).keepOneCluster},
+	health.MigratingMetadata:   {onNodes(actions.EndMetadataMigration)},
+	health.NoPartitions:        {(*triage).setPartitionCount},
+	health.MetadataUnavailable: {(*triage).restoreMetadataStore},
+	health.RemovedVoters:       {(*triage).explainRemovedVoters},
+	health.StoreDefective:      {(*triage).repairStore},
+	health.DocumentUndecodable: {(*triage).repairStore},
+
+	health.NodesDown:         {(*triage).restoreMissingNodes},
+	health.NodesLostData:     {(*triage).replaceLostDisks},
+	health.NodesStarting:     {onNodes(actions.AwaitStartup)},
+	health.ForeignDisks:      {onNodes(actions.StopForeignNodes)},
+	health.SchedulerDisabled: {onNodes(actions.EnableScheduler)},
+	health.IngressHangs:      {onNodes(actions.ConnectIngresses), (*triage).redirectRequests},
+
+	health.FaultCrashLoop:             impairment((*triage).endCrashLoop),
+	health.FaultGenerationReused:      impairment(onNodes(actions.RenewGeneration)),
+	health.FaultConsideredDead:        impairment(onNodes(actions.DiagnoseDeadVerdict)),
+	health.FaultClockSkew:             impairment(onNodes(actions.FixClock)),
+	health.FaultPartitioned:           impairment((*triage).restoreNetwork),
+	health.FaultUnreachable:           impairment((*triage).repairUnreachableNodes),
+	health.FaultWritesRejected:        impairment(onNodes(actions.FreeDiskSpace)),
+	health.FaultNoLogServerRole:       impairment(onNodes(actions.AddLogServerRole)),
+	health.FaultMetadataStandby:       impairment((*triage).rejoinMetadataStore),
+	health.FaultStoreUnreachable:      impairment(onNodes(actions.ConnectMetadataStore)),
+	health.FaultHanging:               impairment(onNodes(actions.DiagnoseHangingNode)),
+	health.FaultFlaky:                 impairment(onNodes(actions.DiagnoseFlakyNode)),
+	health.FaultUnreachableFromClient: impairment(onNodes(actions.CaptureOnNode)),
+	health.FaultUnexplained:           impairment(onNodes(actions.ReadCaptureError)),
+
+	health.LogsUnwritable:        {(*triage).repairUnwritableLogs},
+	health.TooFewLogServers:      {(*triage).undoDrain, (*triage).repairUnwritableLogs},
+	health.ReplicationTooHigh:    {(*triage).undoDrain},
+	health.LogsSealed:            {(*triage).reopenLogs},
+	health.SequencersIsolated:    {onNodes(actions.ConnectLogServers)},
+	health.SequencersBackingOff:  {(*triage).endBackoff},
+	health.PartitionsUnavailable: {(*triage).repairPartitions},
+	health.ReplicasUnready:       {(*triage).repairUnreadyReplicas, (*triage).snapshotIfUnknown},
+
+	health.UnderReplicated: {(*triage).retireSegments},
+	health.UnknownMembers:  {(*triage).retireSegments},
+	health.PossiblyWiped:   {(*triage).checkPossiblyWipedNodes},
+	health.RecordsLost:     {(*triage).protectPartitions},
+	health.ReplicasAhead:   {(*triage).protectPartitions},
+	health.SnapshotsAhead:  {(*triage).protectPartitions},
+	health.CannotRebuild:   {(*triage).protectPartitions},
+	health.CriticalNodes:   {(*triage).restoreRedundancy},
 }
 
-// Goals returns one goal for each kind of problem that the status has. The result is
-// never nil.
+// onNodes returns the remedy that applies one kind of action to the nodes of the condition.
+func onNodes(kind actions.Kind) remedy {
+	return func(_ *triage, c *health.Condition) actions.List {
+		return actions.List{kind.For(message.Nodes(c.Nodes...))}
+	}
+}
+
+// impairment returns the remedies for an impaired node, which clients may have to avoid until the repair.
+func impairment(repair remedy) []remedy { return []remedy{repair, (*triage).redirectRequests} }
+
+// Goals returns one goal for each of the conditions of status, in their order.
 func Goals(status *health.Status) []Goal {
-	s, details, goals := status.Evidence().Snapshot, status.Details(), []Goal{}
-	add := func(topic health.Topic, lists ...actions.List) {
-		for _, list := range lists {
-			if len(list) > 0 {
-				goals = append(goals, Goal{Actions: list, topic: topic})
-			}
+	p, goals := newTriage(status), make([]Goal, len(status.Conditions))
+	for i := range goals {
+		goals[i].Fault = &status.Conditions[i]
+		for _, remedy := range remedies[goals[i].Fault.Kind] {
+			goals[i].Actions = append(goals[i].Actions, remedy(p, goals[i].Fault)...)
 		}
-	}
-	add(health.TopicFault, StoreRepairActions(status.StoreDefects...))
-	if !status.IsAssessed() {
-		add(health.TopicUnknown, actionsWithoutCluster(s, details))
-	} else {
-		p := newTriage(status)
-		add(health.TopicFault, p.isolateForeignData(), p.startStoppedCluster(),
-			actions.CollectDataDirs.UnlessEmpty(message.Nodes(details.MissingDataDirs...)),
-			p.resumeWork(), p.repairImpairedNodes(), p.checkIngressLinks(), p.redirectRequests(), p.restoreMetadataStore(),
-			p.handleUnstartableNodes(), p.startNodes(), p.remedyExitErrors(), p.resumeLogs(), p.resumeProcedures(), p.undoDrain(),
-			p.repairRemainingOutage(), p.checkReplicas())
-		add(health.TopicData, p.restoreLostCopies(), p.protectPartitions(), p.checkPossiblyWipedNodes())
-		if len(goals) == 0 && status.Basis == health.Observed && len(status.Partitions.Unknown) > 0 && status.LostEvidence == nil {
-			add(health.TopicUnknown, actions.List{{Kind: actions.AwaitNewLeaders}}) // a failover may be in progress
-		}
-		if status.Service == health.Outage {
-			goals = append(goals, Goal{topic: health.TopicOutage}) // see run.planStage
-		}
-	}
-	if !status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains the failed requests
-		add(health.TopicUnknown, repeatActions(status.LostEvidence))
 	}
 	return goals
 }
 
-// A triage works out what the conditions of an assessed cluster need. It is not modified after
-// newTriage. Each of its methods that returns actions covers one kind of problem.
+// A triage holds what the remedies of one status share. It is not modified after newTriage.
 type triage struct {
 	status   *health.Status
-	details  *health.Details
 	evidence *sim.Evidence
 	snapshot *snapshots.Snapshot
 	missing  missingNodes
@@ -104,16 +131,13 @@ type missingNodes struct {
 }
 
 func newTriage(status *health.Status) *triage {
-	p := &triage{status: status, details: status.Details(), evidence: status.Evidence(), snapshot: status.Evidence().Snapshot}
-	for _, id := range p.details.MissingNodes {
+	p := &triage{status: status, evidence: status.Evidence(), snapshot: status.Evidence().Snapshot}
+	if !status.IsAssessed() {
+		return p
+	}
+	p.missing.dataLost = status.NodesWith(health.NodesLostData)
+	for _, id := range status.NodesWith(health.NodesDown) {
 		node, m := p.node(id), &p.missing
-		if node.StorageState.AwaitsRepair() {
-			m.dataLost = append(m.dataLost, id)
-			continue
-		}
-		if status.IsImpaired(id) {
-			continue
-		}
 		if p.awaitsEmptyStart(node) {
 			m.awaitingEmptyStart = append(m.awaitingEmptyStart, id)
 			continue
@@ -151,136 +175,142 @@ func (p *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
 	return ids
 }
 
-// isolateForeignData returns the actions of servers that provisioned their own cluster, or that run on
-// the data of another one. Any other step would put the wrong cluster into service, or spread the
-// foreign records.
-func (p *triage) isolateForeignData() actions.List {
-	if p.status.SelfProvisioned() {
-		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
-		return actions.List{actions.ProbeOtherServers.For(probe), {Kind: actions.KeepOneCluster}}
-	}
-	return actions.StopForeignNodes.UnlessEmpty(message.Nodes(slices.Sorted(maps.Keys(p.evidence.Durability.LogStores.Foreign))...))
+// keepOneCluster returns the actions for a server that provisioned its own cluster. Any other step
+// would put the wrong cluster into service.
+func (p *triage) keepOneCluster(c *health.Condition) actions.List {
+	return actions.List{actions.ProbeOtherServers.For(message.Args{Nodes: p.status.Unresponsive, Text: c.Name}), {Kind: actions.KeepOneCluster}}
 }
 
 // startStoppedCluster returns the actions of a cluster whose data directories show no defect.
-func (p *triage) startStoppedCluster() actions.List {
-	if !p.details.HealthyDataDirs || len(p.status.StoreDefects) > 0 {
+func (p *triage) startStoppedCluster(*health.Condition) actions.List {
+	if p.status.Service != health.ServiceAvailable || len(p.status.StoreDefects) > 0 {
 		return nil
 	}
 	return actions.List{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...)),
 		{Kind: actions.VerifyNodesOnline}}
 }
 
-// restoreMetadataStore returns the actions for an unavailable metadata store, and for nodes that are
-// still starting, which are usually waiting for it.
-func (p *triage) restoreMetadataStore() actions.List {
-	list := actions.AwaitStartup.UnlessEmpty(message.Nodes(p.details.StartingNodes...))
-	if p.status.Metadata.State != health.Unavailable {
-		return list
-	}
+// restoreMetadataStore returns the actions for an unavailable metadata store, other than those for
+// its members.
+func (p *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
 	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
 		list = append(list, actions.Action{Kind: actions.PreserveRemainingData})
 	}
-	knownCauses := len(p.details.StartingNodes) + len(p.details.UnreadableDocuments) +
-		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
+	isExplained := p.status.Has(health.NodesStarting) || p.status.Has(health.DocumentUndecodable) ||
+		len(p.missing.startable)+len(p.missing.dataLost)+len(p.status.Impaired) > 0
 	switch {
-	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // StoreRepairActions has the step
+	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // repairStore has the step
 	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
 		list = append(list, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
-	case knownCauses == 0:
+	case !isExplained:
 		list = append(list, actions.Action{Kind: actions.FindOfflineNodes})
 	}
 	return list
 }
 
-// resumeLogs returns the actions for logs that are sealed or whose sequencers are backing off.
-func (p *triage) resumeLogs() actions.List {
-	list := actions.ConnectLogServers.UnlessEmpty(message.Nodes(p.details.IsolatedSequencers...))
-	if len(list) == 0 {
-		list = actions.EndSequencerBackoff.UnlessEmpty(message.Logs(p.details.BackoffLogs...))
+// endBackoff returns the action for sequencers that are waiting to retry, unless a retry would fail too.
+func (p *triage) endBackoff(c *health.Condition) actions.List {
+	if p.status.Has(health.SequencersIsolated) {
+		return nil
 	}
-	if p.status.Service == health.Degraded {
-		list = append(list, actions.ReopenLogs.UnlessEmpty(message.Logs(p.status.SealedLogs...))...)
+	return actions.EndSequencerBackoff.UnlessEmpty(message.Logs(c.Logs...))
+}
+
+// reopenLogs returns the optional action for logs that the next write would extend anyway.
+func (p *triage) reopenLogs(c *health.Condition) actions.List {
+	if p.status.Service != health.Degraded {
+		return nil
+	}
+	return actions.ReopenLogs.UnlessEmpty(message.Logs(c.Logs...))
+}
+
+// awaitsMetadataQuorum reports whether no metadata can be changed until nodes are back.
+func (p *triage) awaitsMetadataQuorum() bool {
+	return p.status.Metadata.State == health.Unavailable && len(p.missing.startable) > 0
+}
+
+// retireSegments returns the actions that take the segments with missing copies out of their chains.
+func (p *triage) retireSegments(c *health.Condition) actions.List {
+	if p.awaitsMetadataQuorum() {
+		return nil
+	}
+	restored := filter(c.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
+	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{TrimAction(p.snapshot)},
+		actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...)))
+	if isSubset(c.Nodes, p.missing.dataLost) { // the old disks would restore every copy
+		return list.In(actions.DiskLost)
 	}
 	return list
 }
 
-// restoreLostCopies returns the actions that restore the redundancy of records whose copies were
-// lost, and that let nodes without their data rejoin.
-func (p *triage) restoreLostCopies() (list actions.List) {
-	if p.status.Metadata.State == health.Unavailable && len(p.missing.startable) > 0 {
-		return nil // no metadata can be changed until those nodes are back
+// replaceLostDisks returns the actions that let nodes without their data rejoin.
+func (p *triage) replaceLostDisks(c *health.Condition) actions.List {
+	if p.awaitsMetadataQuorum() {
+		return nil
 	}
-	loss, dataLost := &p.details.DataLoss, p.missing.dataLost
-	if len(loss.Logs) > 0 {
-		list = append(actions.MoveLogWrites.UnlessEmpty(message.Logs(loss.OpenLogs...)), TrimAction(p.snapshot))
-	}
-	restored := filter(loss.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
-	list = append(list, actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...))...)
-	if len(dataLost) == 0 {
+	return LostDataActions(p.status, nil, union(c.Nodes, p.missing.awaitingEmptyStart)...)
+}
+
+// protectPartitions returns the actions for partitions that cannot be rebuilt.
+func (p *triage) protectPartitions(c *health.Condition) actions.List {
+	if list := ProtectDataActions(p.evidence, c.Partitions...); len(list) > 0 {
 		return list
 	}
-	if !isSubset(loss.Nodes, dataLost) || loss.HasUnknownMembers { // the old disks would not restore every copy
-		return append(list, LostDataActions(p.status, nil, union(dataLost, p.missing.awaitingEmptyStart)...)...)
-	}
-	return LostDataActions(p.status, list, union(dataLost, p.missing.awaitingEmptyStart)...)
+	return actions.List{actions.Inspect.Described("Look for the old disk of a node that had a replica of the partition.")}
 }
 
-// protectPartitions returns the actions of partitions that cannot be rebuilt. If a replica is not
-// ready, that includes those whose snapshot is unknown: a restart makes the nodes forget that there
-// is none, and a new snapshot does no harm.
-func (p *triage) protectPartitions() actions.List {
-	list := ProtectDataActions(p.evidence, atRiskPartitions(p.status)...)
-	if len(p.details.UnreadyNodes) > 0 {
-		unknown := ProtectDataActions(p.evidence, p.status.SnapshotCoverage.Unknown...)
-		list = append(list, filter(unknown, func(action actions.Action) bool { return action.Kind == actions.CreateMissingSnapshots })...)
-	}
-	return list
+// snapshotIfUnknown returns the action for the partitions whose snapshot is unknown while a replica is
+// not ready: a restart makes the nodes forget that there is none, and a new snapshot does no harm.
+func (p *triage) snapshotIfUnknown(*health.Condition) actions.List {
+	list := ProtectDataActions(p.evidence, p.status.SnapshotCoverage.Unknown...)
+	return filter(list, func(action actions.Action) bool { return action.Kind == actions.CreateMissingSnapshots })
 }
 
-// checkReplicas returns the actions of partitions whose state was not captured, or whose replicas do
-// not become ready.
-func (p *triage) checkReplicas() (list actions.List) {
+// observePartitions returns the action for partitions whose state is unknown, although no request failed.
+func (p *triage) observePartitions(c *health.Condition) actions.List {
+	hasFault := slices.ContainsFunc(p.status.Conditions, func(c health.Condition) bool { return c.Kind.IsFault() })
+	switch {
+	case p.status.LostEvidence != nil || p.status.Service != health.ServiceUnknown:
+	case p.status.PartitionsUnobserved:
+		return actionsOf(actions.VerifyPartitionsActive)
+	case !hasFault && p.status.Basis == health.Observed && len(c.Partitions) > 0:
+		return actionsOf(actions.AwaitNewLeaders) // a failover may be in progress
+	}
+	return nil
+}
+
+// repairUnreadyReplicas returns the actions for the needed replicas that do not become ready: the
+// logged error where a server log has one, and the general advice for the other nodes.
+func (p *triage) repairUnreadyReplicas(c *health.Condition) actions.List {
 	// A snapshot that no replica reports may exist in a repository that the nodes cannot read.
 	mayBeUnreadable := p.snapshot.Repository == nil && p.evidence.Durability.Destinations == durability.SharedDestination &&
 		slices.ContainsFunc(p.status.SnapshotCoverage.Missing, func(id cluster.PartitionID) bool {
 			return p.evidence.Durability.Partition(id).SnapshotLSN == 0
 		})
-	// otherwise the missing snapshots explain the unready replicas
-	if len(ProtectDataActions(p.evidence, atRiskPartitions(p.status)...)) == 0 || mayBeUnreadable {
-		list = p.repairUnreadyReplicas()
+	if len(ProtectDataActions(p.evidence, atRiskPartitions(p.status)...)) > 0 && !mayBeUnreadable {
+		return nil // the missing snapshots explain the unready replicas
 	}
-	if p.status.PartitionsUnobserved && p.status.Service == health.ServiceUnknown && p.status.LostEvidence == nil {
-		list = append(list, actions.Action{Kind: actions.VerifyPartitionsActive})
-	}
-	return list
-}
-
-// repairUnreadyReplicas returns the actions for the needed replicas that do not become ready: the
-// logged error where a server log has one, and the general advice for the other nodes.
-func (p *triage) repairUnreadyReplicas() actions.List {
 	var explained []cluster.NodeID
 	var partitions []cluster.PartitionID
 	for i := range p.snapshot.UnresolvedErrors {
 		m := &p.snapshot.UnresolvedErrors[i]
 		if node := p.snapshot.WriterOf(m); m.Kind == serverlog.ProcessorFailed && m.Quote != "" &&
-			slices.Contains(p.details.UnreadyNodes, node) {
+			slices.Contains(c.Nodes, node) {
 			explained, partitions = append(explained, node), append(partitions, cluster.PartitionID(m.ID))
 		}
 	}
-	unexplained := filter(p.details.UnreadyNodes, func(id cluster.NodeID) bool { return !slices.Contains(explained, id) })
+	unexplained := filter(c.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(explained, id) })
 	return append(actions.FixReplicaError.UnlessEmpty(message.Partitions(sortedUnique(partitions)...)),
 		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 
 // checkPossiblyWipedNodes returns the actions for log servers that lack the records of older
 // segments. It returns none during an outage, which is more urgent.
-func (p *triage) checkPossiblyWipedNodes() actions.List {
-	logletsByNode := p.details.DataLoss.PossiblyWiped
-	if len(logletsByNode) == 0 || p.status.Service == health.Outage {
+func (p *triage) checkPossiblyWipedNodes(c *health.Condition) actions.List {
+	if p.status.Service == health.Outage {
 		return nil
 	}
-	nodes := slices.Sorted(maps.Keys(logletsByNode))
+	nodes, logletsByNode := c.Nodes, p.evidence.Durability.LogStores.PossiblyEmptied
 	var logs []cluster.LogID
 	for _, id := range nodes {
 		for _, loglet := range logletsByNode[id] {

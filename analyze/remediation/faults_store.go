@@ -1,15 +1,16 @@
 package remediation
 
 import (
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 )
 
-// StoreRepairActions returns the actions for defects of the metadata store. No node may restart until
+// repairStore returns the actions for defects of the metadata store. No node may restart until
 // they are met.
-func StoreRepairActions(defects ...integrity.StoreDefect) (list actions.List) {
-	for _, defect := range defects {
+func (*triage) repairStore(c *health.Condition) (list actions.List) {
+	for _, defect := range c.Defects {
 		switch defect.Kind {
 		case integrity.StoreDocumentUndecodable:
 			list = append(list, RepairDocumentActions(defect.Document)...)
@@ -28,15 +29,17 @@ func StoreRepairActions(defects ...integrity.StoreDefect) (list actions.List) {
 	return list
 }
 
-// resumeWork returns the actions for the settings and states that stop all work on healthy nodes.
-func (p *triage) resumeWork() actions.List {
-	list := actions.EnableScheduler.UnlessEmpty(message.Nodes(p.details.DisabledSchedulers...))
-	if p.evidence.MigratingMetadata {
-		list = append(list, actions.Action{Kind: actions.EndMetadataMigration})
+// setPartitionCount returns the action for a cluster without partitions. A store that lost its contents
+// may be recreated with 0 partitions, to be filled by hand, and the count cannot be changed again.
+func (p *triage) setPartitionCount(*health.Condition) actions.List {
+	if p.status.Has(health.MigratingMetadata) || len(p.status.StoreDefects) > 0 {
+		return actions.List{actions.EditConfiguration.Described(
+			"Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")}
 	}
-	// A store that lost its contents may be recreated with 0 partitions, to be filled by hand.
-	if p.snapshot.HasNoPartitions() && !p.evidence.MigratingMetadata && len(p.status.StoreDefects) == 0 {
-		list = append(list, actions.Action{Kind: actions.SetPartitionCount})
-	}
-	return list
+	return actionsOf(actions.SetPartitionCount)
+}
+
+// explainRemovedVoters returns a pointer to the rule's page, because no repair has been tested.
+func (*triage) explainRemovedVoters(*health.Condition) actions.List {
+	return actions.List{{Kind: actions.Inspect, Do: message.New("Read what to do about a removed member."), Command: message.New("restate-lint explain metadata-quorum")}}
 }

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"slices"
+	"sync"
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
@@ -18,6 +19,8 @@ import (
 type model struct {
 	*simulator
 	progress
+	// faults returns the Goals of the captured status.
+	faults func() []Goal
 	// actions are those of the steps so far.
 	actions []actions.Kind
 	// isOpenEnded is true after a step whose outcome the model cannot predict.
@@ -70,7 +73,8 @@ func (s selection[ID]) includes(ids ...ID) bool {
 
 // capturedModel returns the model before the first step.
 func capturedModel(status *health.Status) model {
-	return model{simulator: &simulator{status: status}, destinations: status.Evidence().Durability.Destinations}
+	faults := sync.OnceValue(func() []Goal { return Goals(status) })
+	return model{simulator: &simulator{status: status}, faults: faults, destinations: status.Evidence().Durability.Destinations}
 }
 
 // expect records those actions of a stage that the preconditions of its other actions depend on. It

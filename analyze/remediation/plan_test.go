@@ -272,7 +272,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	s.Live.Settings = []snapshots.Setting{{Node: 2, Key: snapshots.SettingSnapshotDestination, Value: "null"}}
 	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
-	if len(diagnosis.Details().DataLoss.PossiblyWiped) == 0 || len(critical) == 0 {
+	if len(diagnosis.NodesWith(health.PossiblyWiped)) == 0 || len(critical) == 0 {
 		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis.Headline)
 	}
 	if step := findStep(remediation.Steps(diagnosis), actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
@@ -290,7 +290,7 @@ func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
 	status := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar"))
 	for _, hasUnknownMembers := range []bool{false, true} {
 		if hasUnknownMembers {
-			status.Details().DataLoss.Logs = []cluster.LogID{0}
+			status.Conditions = append(status.Conditions, health.Condition{Kind: health.UnknownMembers, Nodes: []cluster.NodeID{9}})
 		}
 		trim := findStep(remediation.Steps(status), actions.TrimLogs)
 		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {
@@ -376,7 +376,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 		status := health.Assess(s)
 		m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
 		m.Process.Node.ID = 1
-		s.UnresolvedErrors, status.Details().UnreadyNodes = []serverlog.Message{m}, test.unready
+		s.UnresolvedErrors, status.Conditions = []serverlog.Message{m}, []health.Condition{{Kind: health.ReplicasUnready, Nodes: test.unready}}
 		d := status
 		if !slices.Equal(findStep(remediation.Steps(d), actions.FixReplicaError).Args.Partitions, test.explained) ||
 			!slices.Equal(findStep(remediation.Steps(d), actions.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
@@ -388,7 +388,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 // Some nodes respond, but no metadata server and no admin node does.
 func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
 	status := health.Assess(new(snapshots.Snapshot))
-	status.Details().CaptureFailure = snapshots.NoControlPlane
+	status.Conditions = []health.Condition{{Kind: health.NoResponse, Cause: health.Cause(snapshots.NoControlPlane)}}
 	if got := actionsOf(remediation.Steps(status)); !slices.Equal(got, []actions.Kind{"start-all-servers", "capture-at-other-address"}) {
 		t.Errorf("the plan is %v", got)
 	}

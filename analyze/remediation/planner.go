@@ -13,9 +13,8 @@ import (
 type Goal struct {
 	Actions actions.List
 	Stage   Stage
-
-	// topic is that of the conditions that made the goal, or 0 for any other goal.
-	topic health.Topic
+	// Fault is the condition of the status that the actions remedy, or nil.
+	Fault *health.Condition
 }
 
 // A Stage is a section of a plan. The actions of one stage are merged and ordered together, and all
@@ -242,7 +241,7 @@ func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 			r.enqueue(*unrepaired, next.goals, -1)
 		}
 	}
-	outages := filter(members, func(i int) bool { return goals[i].topic == health.TopicOutage })
+	outages := filter(members, func(i int) bool { return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == health.TopicOutage })
 	if len(outages) > 0 {
 		if remains := r.model.remainingOutage(); remains != nil {
 			r.apply(queuedAction{Action: actions.Action{Kind: actions.NoKnownRepair, Do: remains}, goals: outages, follows: -1}, nil)

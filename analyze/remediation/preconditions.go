@@ -149,7 +149,7 @@ var restartIsAllowed = &precondition{
 // precondition of a later step may ask for. An empty list of nodes means any node.
 func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
 	list := startActions(m.status.Evidence(), m.downMembers()...)
-	for _, goal := range Goals(m.status) {
+	for _, goal := range m.faults() {
 		list = append(list, goal.Actions...)
 	}
 	return filter(list, func(action actions.Action) bool {
@@ -293,9 +293,9 @@ func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.
 // copies of a record. Measured with Restate 1.8.1: with an empty stand-in, such a segment was sealed
 // before its end, and 21 of 31 acknowledged writes were lost without any error.
 func (m *model) isStandInSafe(id cluster.NodeID) bool {
-	loss := &m.status.Details().DataLoss
+	emptied := m.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)
 	mayBeEmpty := func(member cluster.Member) bool {
-		return member.IsLost() || member.State.IsProvisioning() || slices.Contains(loss.Nodes, member.Node) || len(loss.PossiblyWiped[member.Node]) > 0
+		return member.IsLost() || member.State.IsProvisioning() || has(emptied, member.Node)
 	}
 	return !slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
 		p := segment.Placement
@@ -623,10 +623,10 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 	with := func(remedy nodeRemedy) []cluster.NodeID {
 		return filter(ids, func(id cluster.NodeID) bool { return m.remedyFor(id) == remedy })
 	}
-	for _, impaired := range m.status.Impaired {
-		if slices.Contains(with(repairNode), impaired.Node) {
-			list = append(list, faultAction(m.status, impaired.Fault, impaired.Node))
-		}
+	for _, goal := range m.faults() {
+		list = append(list, filter(goal.Actions, func(action actions.Action) bool {
+			return isNodeRepair(goal.Fault, action) && intersect(action.Args.Nodes, with(repairNode))
+		})...)
 	}
 	if down := with(startNode); len(down) > 0 {
 		list = append(append(list, startActions(m.status.Evidence(), down...)...), recreateAction(down))

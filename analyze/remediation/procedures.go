@@ -85,7 +85,7 @@ func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
 	})
 	list := slices.Concat(retire, emptyDiskActions(status, ids)).In(actions.DiskLost)
-	if intersect(marked, status.Details().DataLoss.Nodes) {
+	if intersect(marked, status.NodesWith(health.UnderReplicated)) {
 		list = append(list, actions.Action{Kind: actions.RestoreOldDisk, Args: message.Nodes(marked...), Branch: actions.DiskKept})
 	}
 	return list

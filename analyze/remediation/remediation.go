@@ -32,10 +32,16 @@ func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals
 	for _, goal := range Goals(status) {
 		goals = append(goals, Goal{Actions: filter(goal.Actions, func(action actions.Action) bool {
 			return definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore ||
-				(repairsFault(action.Kind) || remediesExit(action.Kind)) && !isSubset(action.Args.Nodes, leaving)
+				(isNodeRepair(goal.Fault, action) || remediesExit(action.Kind)) && !isSubset(action.Args.Nodes, leaving)
 		})})
 	}
 	return goals
+}
+
+// isNodeRepair reports whether an action for the fault repairs impaired nodes, and does not merely
+// route around them.
+func isNodeRepair(fault *health.Condition, action actions.Action) bool {
+	return fault.Kind.IsImpairment() && definitionOf(action.Kind).phase != phaseMitigate
 }
 
 // filter returns the items for which keep is true, in a new slice.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
@@ -197,7 +198,8 @@ func varyRepositoryCheck(a *definition, m *model, _ *message.Args) message.Messa
 
 // varyTrim adds a warning if some records have lost a copy, or may have.
 func varyTrim(a *definition, m *model, _ *message.Args) message.Message {
-	if loss := &m.status.Details().DataLoss; len(loss.Logs)+len(loss.PossiblyWiped) > 0 || slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
+	if len(m.status.NodesWith(health.UnderReplicated, health.UnknownMembers, health.PossiblyWiped)) > 0 ||
+		slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
 		a.warning = keepLogServersWarning
 	}
 	return nil
@@ -205,10 +207,10 @@ func varyTrim(a *definition, m *model, _ *message.Args) message.Message {
 
 // varyEmptyDisk states what the old records of the nodes are still needed for.
 func varyEmptyDisk(a *definition, m *model, args *message.Args) message.Message {
-	switch loss := &m.status.Details().DataLoss; {
+	switch loss := m.status.Find(health.UnderReplicated); {
 	case !intersect(loss.Nodes, args.Nodes) && m.status.IsDataIntact():
 		a.do, a.warning, a.risk = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records.", "", ""
-	case !m.trimmed.includes(loss.Logs...):
+	case !m.trimmed.includes(loss.DamagedLogs...):
 		a.warning = "After this command, a record is permanently lost unless a running node has a copy. " +
 			"Keep the other log servers and their disks until the logs are trimmed."
 	}

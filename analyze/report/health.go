@@ -17,7 +17,7 @@ type Health struct {
 	Conditions           []health.Condition                `json:"conditions"`
 	Unresponsive         []cluster.NodeID                  `json:"unresponsive_nodes"`
 	PossiblyRunning      []cluster.NodeID                  `json:"possibly_running_nodes,omitempty"`
-	Impaired             []health.Impairment               `json:"impaired_nodes"`
+	Impaired             []Impairment                      `json:"impaired_nodes"`
 	Metadata             health.Metadata                   `json:"metadata"`
 	Logs                 health.Group[cluster.LogID]       `json:"logs"`
 	Partitions           health.Group[cluster.PartitionID] `json:"partitions"`
@@ -31,4 +31,10 @@ type Health struct {
 	UnknownReasons       []health.UnknownReason            `json:"unknown_reasons,omitempty"`
 	StoreDefects         []integrity.StoreDefect           `json:"store_defects,omitempty"`
 	LostEvidence         []health.LostEvidence             `json:"lost_evidence,omitempty"`
+}
+
+// An Impairment is a node that is running but not dependable, with one reason.
+type Impairment struct {
+	Node  cluster.NodeID `json:"node"`
+	Fault health.Kind    `json:"fault"`
 }

@@ -63,8 +63,10 @@ func (s *factSheet) addStatus(st *health.Status) {
 		listed("critical", st.CriticalNodes()); nodes != "" {
 		fmt.Fprintf(&s.Builder, "nodes%s\n", nodes[1:])
 	}
-	for _, impaired := range st.Impaired {
-		fmt.Fprintf(&s.Builder, "impaired %v %s\n", impaired.Node, impaired.Fault)
+	for _, id := range st.Impaired {
+		for _, kind := range st.ImpairmentsOf(id) {
+			fmt.Fprintf(&s.Builder, "impaired %v %s\n", id, kind)
+		}
 	}
 }
 

@@ -114,7 +114,7 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 	isNamed := func(f *lint.Finding) bool {
 		return states(f.Title) || states(problems[0].Title) || f.IsAboutMember() && states("nodesets reference") ||
 			f.Affected.Unit == lint.PartitionUnit && len(problems[0].Causes) > 1 && states("partitions") ||
-			slices.ContainsFunc(r.Health.Conditions, func(c health.Condition) bool { return c.Kind == f.Condition && states(c.Text.String()) })
+			f.Fault != nil && states(f.Fault.Text.String()) || r.Health.Find(health.PartitionsUnavailable).Cause != ""
 	}
 	if r.Verdict.Severity < problems[0].Severity || !slices.ContainsFunc(problems[0].Causes, isNamed) {
 		return []string{"the verdict does not name " + problems[0].Causes[0].Fingerprint}
@@ -122,12 +122,14 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 	return nil
 }
 
-// checkFaultsAreFindings requires a finding for each stated fault whose rule is selected.
+// checkFaultsAreFindings requires a finding for each fault whose rule is selected.
 func checkFaultsAreFindings(r *analyze.Result, selected []*lint.Rule) (violations []string) {
 	for _, rule := range selected {
-		if rule.HasFaultIn(r.Health) &&
-			!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Rule == rule.ID && f.Condition != "" }) {
-			violations = append(violations, "a stated fault has no finding of "+rule.ID)
+		for i := range r.Health.Conditions {
+			if c := &r.Health.Conditions[i]; c.Kind.IsFault() && rule.OnFault[c.Kind] != nil &&
+				!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.FaultKind() == c.Kind }) {
+				violations = append(violations, fmt.Sprintf("%s has no finding of %s", c.Kind, rule.ID))
+			}
 		}
 	}
 	return violations

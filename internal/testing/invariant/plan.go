@@ -139,7 +139,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 			return !nodes.Get(id).StorageState.IsProvisioning() && !r.didFor(id, actions.AllowEmptyDisk)
 		}), "starts a node that Restate expects to have data")
 	case actions.AllowEmptyDisk:
-		objectIf(!warns && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(r.Details().DataLoss.Nodes, id) }),
+		objectIf(!warns && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(r.NodesWith(health.UnderReplicated), id) }),
 			"gives up copies without a warning")
 	case actions.LowerLogReplication, actions.LowerPartitionReplication, actions.RecreateLostNode, actions.StartStandIn,
 		actions.RestoreOldDisk, actions.EnableLogServerReads:
