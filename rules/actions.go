@@ -58,13 +58,13 @@ func adviseRestart(nodes []*snapshots.Node, sentence message.Template, values ..
 // recaptureCommand returns the restatectl command that captures the document d again.
 func recaptureCommand(d *documents.Document) message.Message {
 	if table, ok := d.Kind.Table(); ok {
-		return message.New("restatectl sql --json 'SELECT * FROM {}'", table).RedirectTo("sql-" + table + ".json")
+		return message.New("restatectl sql --json 'SELECT * FROM {}'", table).RedirectTo("sql-" + table + ".new")
 	}
 	return metadataGetCommand(d.Key())
 }
 
 // metadataGetCommand returns the restatectl command that saves a key of the metadata store to a
-// file.
+// file. Its name does not match *.json, where a second export would conflict with the first.
 func metadataGetCommand[Key ~string](key Key) message.Message {
-	return message.New("restatectl metadata get -k {}", key).RedirectTo(string(key) + ".json")
+	return message.New("restatectl metadata get -k {}", key).RedirectTo(string(key) + ".new")
 }

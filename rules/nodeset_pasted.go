@@ -62,20 +62,23 @@ var pastedAbsences = map[pasted.Presence]lint.Predicate{
 // references.
 func exportMetadata(s *snapshots.Snapshot) actions.List {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
+	export := func(kind documents.Kind) message.Message {
+		return message.New("restatectl metadata get -k {}", kind).RedirectTo(string(kind) + ".json")
+	}
 	if s.Logs != nil {
 		return actions.List{{
 			Kind:    actions.Recapture,
 			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
-			Command: metadataGetCommand(documents.NodesConfig),
+			Command: export(documents.NodesConfig),
 		}}
 	}
 	return actions.List{{
 		Kind:    actions.Recapture,
 		Do:      message.New("Export the log metadata. " + reason),
-		Command: metadataGetCommand(documents.BifrostConfig),
+		Command: export(documents.BifrostConfig),
 	}, {
 		Kind:    actions.Recapture,
 		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
-		Command: metadataGetCommand(documents.NodesConfig),
+		Command: export(documents.NodesConfig),
 	}}
 }

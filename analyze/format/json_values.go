@@ -115,9 +115,14 @@ func ChangesJSON(changes []statediff.FindingChange) []report.Change {
 
 func stepJSON(s actions.Step) report.Step {
 	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they only fill in the wording
+	var checks []string
+	for _, check := range s.Checks {
+		checks = append(checks, string(check))
+	}
 	return report.Step{
 		ID: s.Number, Action: string(s.Action), Args: s.Args, Branch: string(s.Branch), When: s.When.String(), Do: s.Do.String(),
 		Command: s.Command.String(), Warning: s.Warning.String(), Risk: string(s.Risk), Verification: s.Verification.String(),
+		Checks: checks,
 	}
 }
 

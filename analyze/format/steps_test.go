@@ -22,7 +22,7 @@ import (
 const healthSamples = "../../internal/testing/testdata/health/*/*.txtar"
 
 // redirectionPattern matches the target of a shell redirection in a suggested command.
-var redirectionPattern = regexp.MustCompile(`\s>\s+([\w{}-]+\.(?:json|tar))\b`)
+var redirectionPattern = regexp.MustCompile(`\s>\s+([\w{}-]+\.(?:json|tar|new|saved))\b`)
 
 // Each capture is checked as capture.tar, with a file for every name that a command would otherwise
 // write to. No output of any command may redirect into one of those files.
@@ -45,7 +45,7 @@ func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
 			t.Fatal(err)
 		}
 		inputs := map[string]bool{"capture.tar": true}
-		for _, name := range []string{"nodes.json", "logs.json", "partitions.json"} {
+		for _, name := range []string{"nodes.saved", "logs.saved", "partitions.saved", "nodes_config.new"} {
 			archive.Files = append(archive.Files, txtar.File{Name: "sql/" + name, Data: []byte("[]\n")})
 		}
 		for _, file := range archive.Files {
@@ -59,7 +59,7 @@ func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []string{"capture-2.tar", "nodes_config-2.json", "logs-2.json"} {
+	for _, want := range []string{"capture-2.tar", "nodes_config-2.new", "logs-2.saved"} {
 		if !targets[want] {
 			t.Errorf("no command writes to %s; the targets are %v", want, targets)
 		}

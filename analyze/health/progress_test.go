@@ -268,7 +268,7 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 		{`N2","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", actions.FixNodeReachability},
 		// N1 is the leader
 		{`N1","partition_id":0`, "timed-out", health.Degraded, "aAAAaa", actions.ConnectIngresses},
-		{`N\d","partition_id":0`, "timed-out", health.Outage, "UAAAaa", actions.AwaitNewLeaders},
+		{`N\d","partition_id":0`, "timed-out", health.Outage, "UAAAaa", actions.RestartNodes},
 	} {
 		d := health.Assess(readProgressCapture(t, "healthy", func(_ string, data []byte) []byte {
 			return regexp.MustCompile(`(`+test.pattern+`,"ingress_read":")responded`).ReplaceAll(data, []byte("${1}"+test.result))

@@ -69,7 +69,6 @@ func Partitions(ids ...cluster.PartitionID) Args { return Args{Partitions: ids} 
 //	{network partition}     a sentence that names the components in Groups
 //	{log names}             "logs 1 and 3"; {Log names} is the capitalized form
 //	{logs}                  Logs as --log-id options (see RangeArgs)
-//	{log args}              Logs as positional arguments (see RangeArgs)
 //	{partition}             "partitions 1 and 3"; {Partition} is the capitalized form
 //	{partition args}        Partitions as positional arguments (see RangeArgs)
 //	{exact partition args}  the same, but a long list is truncated instead of widened
@@ -261,8 +260,6 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 		return a.describeNetworkPartition(mentioned)
 	case "{logs}":
 		return RangeArgs(" --log-id ", a.Logs)
-	case "{log args}":
-		return RangeArgs(" ", a.Logs)
 	case "{log names}":
 		return wording.NounWithIDs("log", a.Logs)
 	case "{Log names}":

@@ -26,7 +26,6 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 		"{network partition}":      "A network partition separates N3 from N1 and N2.",
 		"{log names}":              "logs 0-2 and 7",
 		"{logs}":                   " --log-id 0-2 --log-id 7",
-		"{log args}":               " 0-2 7",
 		"{partition}, {Partition}": "partitions 1 and 3, Partitions 1 and 3",
 		"{partition args}":         " 1 3",
 		"{exact partition args}":   " 1 3",

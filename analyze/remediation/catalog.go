@@ -7,39 +7,37 @@ import (
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning   = "Never start an existing node with an empty data directory: its records would be lost."
-	onlyWithDataWarning = "Run this command only if the node has its original data directory. Otherwise records are lost."
-	keepRunningWarning  = "Keep {nodes} running until the fault is fixed: the cluster depends on {it|each of them}."
-	keepDataDirsWarning = "Do not delete any data directory: it may hold the only copy of the data."
-	gracefulStopWarning = "Restart each node gracefully, never with SIGKILL. " +
-		"A killed node may have to replay the log, which fails if the records that it needs were already trimmed."
-	keepLogServersWarning = "Do not remove any log server until the logs are trimmed: some records may have only one copy left."
+	neverEmptyWarning     = "Never use an empty data directory: records would be lost."
+	onlyWithDataWarning   = "Only with the original data directory: otherwise records are lost."
+	keepRunningWarning    = "Keep {nodes} running until then."
+	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
+	gracefulStopWarning   = "Never use SIGKILL: a killed node may need records that were already trimmed."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
 // untestedNotice ends the instruction of an action that no test has run.
-const untestedNotice = "This step is untested: it has not been run on a test cluster."
+const untestedNotice = "This step is untested."
 
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
 // fail, so the operator has to read their output.
 const (
-	verifyReconfigured = "The command prints \"Log reconfiguration\" for each log, and no ERROR."
-	verifySnapshotted  = "The command prints \"Snapshot created\" for each partition. If it prints an ERROR, retry: " +
-		"another snapshot may be in progress."
+	verifyReconfigured   = "It prints no ERROR."
+	verifySnapshotted    = "It prints no ERROR. Otherwise retry."
+	verifyWritable       = "`restatectl nodes list --extra` shows {nodes} as Alive and read-write."
 	verifyNoneOffline    = "`restatectl status` shows no node as offline."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
 )
 
 // Instructions and commands that are used more than once.
 const (
-	probeCommand          = "restatectl --address {} status"
-	killHungInstruction   = "If {any} does not respond although its process is running, kill that process."
-	killInvocationCommand = "restate invocations kill "
-	allowEmptyDiskCommand = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	awaitWritableCommand  = "restatectl nodes list --extra"
-	trimCommand           = "restatectl snapshots create{partition args} --trim-log"
-	removableCommand      = "restate-lint capture | sh | restate-lint removable {ids} -"
+	probeCommand               = "restatectl --address {} status"
+	killHungInstruction        = "If its process runs and does not respond, kill it."
+	killInvocationCommand      = "restate invocations kill "
+	allowEmptyDiskCommand      = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
+	checkCaptureCommand        = "restate-lint capture | sh | restate-lint check -"
+	shareRepositoryInstruction = "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time."
+	removableCommand           = "restate-lint capture | sh | restate-lint removable {ids} -"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -56,7 +54,7 @@ var catalog = []definition{
 		kind: actions.SaveCachedMetadata, phase: phasePreserve,
 		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
-		outputFile: "{table}.json",
+		outputFile: "{table}.saved",
 		warning:    "Do not restart any server until the metadata store is repaired: a restart discards the server's valid copy.",
 		risk:       actions.RiskRestart,
 	},
@@ -250,10 +248,8 @@ var catalog = []definition{
 	// the other documents.
 	{
 		kind: actions.RecaptureNodes, phase: phaseInvestigate,
-		do: "The exported nodes configuration may be outdated. Export it again, and repeat the check with the new file " +
-			"in place of the old one. If the findings change, follow the new report.",
-		command:    "restatectl metadata get -k nodes_config",
-		outputFile: "nodes_config.json",
+		do:      "The nodes configuration may be outdated. If a full capture has other findings, follow its report.",
+		command: checkCaptureCommand,
 
 		isDone: areNodesCurrent,
 	},
@@ -261,20 +257,11 @@ var catalog = []definition{
 	{kind: actions.Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
 	// Inspect has the operator look something up, without changing anything.
 	{kind: actions.Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
-	// CheckNodesOnline applies when a later step depends on nodes that were not seen running.
-	{
-		kind: actions.CheckNodesOnline, phase: phaseInvestigate,
-		do: "Check that the nodes are online, because the next steps depend on them. " +
-			"If one is offline unexpectedly, capture the running cluster, and follow that report instead.",
-		command: "restatectl status",
-
-		effect: confirms,
-	},
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	{
 		kind: actions.ProbeNodes, phase: phaseInvestigate,
-		do: "Check whether {nodes} {is|are} still running: query {it|them} from your own machine and from another node. " +
-			"If {it|one of them} returns a status, it is running but isolated from its peers: restore connectivity first.",
+		do: "Query {nodes} from your machine and from another node. A node that responds is running, but isolated: " +
+			"restore connectivity first.",
 		command: probeCommand,
 		warning: noRestartWarning,
 
@@ -290,7 +277,7 @@ var catalog = []definition{
 	// from the captured ones.
 	{
 		kind: actions.CollectDataDirs, phase: phaseInvestigate,
-		do: "Add {a copy|copies} of the data {directory|directories} of {nodes} to the directory that you checked, then check it again. " +
+		do: "Add {a copy|copies} of the data {directory|directories} of {nodes}, and check again. " +
 			"If {that disk is|those disks are} permanently lost, no repair is known: keep all remaining disks.",
 
 		effect: leavesOutcomeOpen,
@@ -372,8 +359,7 @@ var catalog = []definition{
 	// branch DiskKept.
 	{
 		kind: actions.RestoreOldDisk, phase: phaseFixConfiguration,
-		do: "Restore the data of {nodes}: reattach the {disk|disks}, run the command below, " +
-			"start the {node|nodes}, and check a new capture.",
+		do:      "Reattach the {disk|disks} of {nodes}, run this command, and start the {node|nodes}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    actions.RiskCommand,
@@ -384,8 +370,7 @@ var catalog = []definition{
 	// intact.
 	{
 		kind: actions.EnableLogServerReads, phase: phaseFixConfiguration,
-		do: "Make the data of {nodes} readable again: run this command, " +
-			"then start the {node with its|nodes with their} existing data {directory|directories}. " +
+		do: "Run this command, then start {nodes} with {its|their} existing data {directory|directories}. " +
 			"Keep the {node|nodes} until the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
@@ -396,7 +381,7 @@ var catalog = []definition{
 	// FixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
 	{
 		kind: actions.FixClock, phase: phaseFixConfiguration,
-		do:           "Synchronize the {clock|clocks} of {nodes} with the other nodes, for example with NTP.",
+		do:           "Synchronize the {clock|clocks} of {nodes}, for example with NTP.",
 		verification: "`restatectl nodes list` shows {nodes} as Alive.",
 
 		warnKeepRunning: true,
@@ -478,8 +463,7 @@ var catalog = []definition{
 	// is broken, Args.OtherNodes are its ends.
 	{
 		kind: actions.FixNodeReachability, phase: phaseFixReachability,
-		do: "Find out why other nodes cannot connect to {nodes}. " +
-			"Check the advertised-address{} and the network link.",
+		do:           "Check the advertised-address{} and the network link of {nodes}.",
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true,
@@ -615,8 +599,7 @@ var catalog = []definition{
 	// their processes may still be running.
 	{
 		kind: actions.KillHungProcess, phase: phaseStartNodes,
-		do: "Check whether {any} is hung: query {it|them} from another node. " +
-			killHungInstruction,
+		do:      "Query {any} from another node. " + killHungInstruction,
 		command: probeCommand,
 
 		vary: varyHungProcess,
@@ -634,17 +617,18 @@ var catalog = []definition{
 		vary: varyUnjoinedServer,
 	},
 	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
+	// Args.OtherNodes, which may include them, all run after the step.
 	{
 		kind: actions.StartAnyNode, phase: phaseStartNodes,
-		do:      "Start {any} with its existing data directory. Starting {this node|any one of them} is enough to end the outage.",
+		do:      "Start {any} with its existing data directory: {that|one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
 
-		effect: leavesOutcomeOpen,
+		vary: appendIf(hasOtherNodes, "Then start the rest."), effect: effects(restoresOtherNodes, leavesOutcomeOpen),
 	},
 	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
 	{
 		kind: actions.StartNodes, phase: phaseStartNodes,
-		do:      "Start {nodes} with {its|their} existing data {directory|directories}.",
+		do:      "Start {nodes} with {its|their} existing data {directory|directories}. If {it|one} exits, read its server log.",
 		warning: neverEmptyWarning,
 
 		vary:   varyStart,
@@ -676,13 +660,6 @@ var catalog = []definition{
 		warning: neverEmptyWarning,
 
 		effect: restoresNodes, isDone: areNodesRestored,
-	},
-	// StartOtherNodes follows StartAnyNode and starts the rest of Args.Nodes.
-	{
-		kind: actions.StartOtherNodes, phase: phaseStartNodes,
-		do: "Start any node that is still down.",
-
-		effect: restoresNodes,
 	},
 	// The next five actions replace the start of Args.Nodes, whose server logs end with a fatal
 	// error. FixLoggedError applies if none of the others does.
@@ -730,16 +707,6 @@ var catalog = []definition{
 		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
-	// VerifyNodesOnline checks that the started nodes stay up. Args.Nodes, which may be empty, must
-	// not be stopped in the meantime.
-	{
-		kind: actions.VerifyNodesOnline, phase: phaseStartNodes,
-		do:      "Check that all nodes are online. If a node exits after you start it, look for the cause in its server log.",
-		command: "restatectl status",
-		warning: "Do not stop {any} until all nodes are back online.",
-
-		vary: varyVerifyOnline, effect: confirms,
-	},
 
 	// PreservePartitionStores applies to Args.Nodes, whose disks may have the only copies of some
 	// records of Args.Partitions, in replicas that do not run.
@@ -780,7 +747,7 @@ var catalog = []definition{
 	// destination or different ones.
 	{
 		kind: actions.ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
-		do:      "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
+		do:      shareRepositoryInstruction,
 		warning: gracefulStopWarning,
 
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
@@ -789,9 +756,9 @@ var catalog = []definition{
 	// outdated. An empty list means all partitions.
 	{
 		kind: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
-		do:           "Create {a new snapshot|new snapshots} of {partition}, so that other nodes can rebuild {it|them}.",
+		do:           "Create {a snapshot|snapshots} of {partition}.",
 		command:      "restatectl snapshots create{partition args}",
-		warning:      "Keep the nodes that host {partition} running until this command succeeds: they hold the only copies of the data.",
+		warning:      "Until then, keep the nodes that host {partition} running: they hold the only copies.",
 		verification: verifySnapshotted,
 
 		vary: varySnapshotWarning, requires: requires(snapshotsMatchLogs, repositoryIsShared),
@@ -851,10 +818,9 @@ var catalog = []definition{
 	// standby and does not vote.
 	{
 		kind: actions.RejoinMetadataStore, phase: phaseRepairNodes,
-		do: "{nodes} {is|are} still listed as {a member|members} of the metadata store, but {does|do} not vote. " +
-			"Remove that stale membership with this command. {nodes} then {rejoins|rejoin} automatically, as {a voting member|voting members}.",
+		do:           "Remove the stale metadata membership of {nodes}, which then {rejoins|rejoin} as {a voter|voters}.",
 		command:      "restatectl metadata-server remove-node {ids}",
-		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
+		warning:      "Remove no other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
 
 		requires: requires(metadataIsWritable), effect: restoresNodes, isSingular: true,
@@ -880,17 +846,9 @@ var catalog = []definition{
 	// CopyDataDirs applies when the nodes that are down may fail to start.
 	{
 		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss,
-		do:      "If the nodes fail to start, copy all data directories and run `restate-lint check` on the copies.",
-		warning: "Do not change a data directory until you have a copy of it.",
-	},
-	// PreserveRemainingData applies when a majority of the metadata servers may be permanently
-	// lost. It warns against provisioning.
-	{
-		kind: actions.PreserveRemainingData, phase: phaseHandlePermanentLoss,
-		do: "If most disks are permanently lost, no repair is known. " +
-			"Keep all remaining disks, and copy their data directories and the snapshots.",
-		warning: "Do not run `restatectl provision`, even if an error message suggests it. " +
-			"It creates a new, empty cluster with the same name.",
+		do: "If the nodes do not start, run `restate-lint check` on copies of all data directories. If most disks are lost, " +
+			"no repair is known.",
+		warning: "Keep all disks and snapshots unchanged. Do not run `restatectl provision`, even if an error suggests it.",
 	},
 	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
 	// Args.Nodes, no longer exists.
@@ -919,22 +877,19 @@ var catalog = []definition{
 	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
 	{
 		kind: actions.ReplaceLostNode, phase: phaseHandlePermanentLoss,
-		do: "If {any} is permanently lost or its data is corrupt, add a new node to replace it. " +
-			"Then run this command, which prints the steps to remove the old node.",
+		do:      "If {any} is permanently lost or corrupt, add a new node, and get the steps to remove the old one.",
 		command: removableCommand,
 
-		vary: appendIf(hasSeveralNodes, "In the command, list only the nodes that are lost."),
+		vary: appendIf(hasSeveralNodes, "List only the lost nodes."),
 	},
 	// RecreateLostNode applies to Args.Nodes, a single node that a quorum needs and whose disk may
 	// be lost. The same applies to Args.OtherNodes, which are recreated one at a time.
 	{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss,
-		do: "If the disk of {nodes} is permanently lost, recreate the node: " +
-			"run this command, then start a server with the same node-name and an empty data directory.",
-		command: allowEmptyDiskCommand,
-		warning: "Run this command only if the disk is permanently lost. " +
-			"Before you run it, start all other nodes. After the command, a record is permanently lost unless a running node has a copy.",
-		verification: "`restatectl nodes list --extra` shows {nodes} as Alive and read-write.",
+		do:           "Only if the disk of {nodes} is permanently lost: run this command, then start the node with an empty data directory.",
+		command:      allowEmptyDiskCommand,
+		warning:      "Start all other nodes first. A record is then permanently lost unless a running node has a copy.",
+		verification: verifyWritable,
 		risk:         actions.RiskCommand,
 
 		vary:     appendIf(hasOtherNodes, "The same applies to {other nodes}. Recreate one node at a time, and capture again after each."),
@@ -955,7 +910,7 @@ var catalog = []definition{
 	// satisfy.
 	{
 		kind: actions.LowerLogReplication, phase: phaseReopenLogs,
-		do:      "Lower the log replication to a value that suits the log servers.",
+		do:      "Lower the log replication.",
 		command: "restatectl config set --log-replication {replication}",
 		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
 		risk:    actions.RiskRedundancy,
@@ -966,7 +921,7 @@ var catalog = []definition{
 	// LowerPartitionReplication is like LowerLogReplication, for the partitions and the workers.
 	{
 		kind: actions.LowerPartitionReplication, phase: phaseReopenLogs,
-		do:      "Lower the partition replication to a value that the workers can satisfy.",
+		do:      "Lower the partition replication.",
 		command: "restatectl config set --partition-replication {replication}",
 		warning: "Each partition then has fewer replicas. To keep the replication, add workers instead.",
 		risk:    actions.RiskRedundancy,
@@ -988,7 +943,8 @@ var catalog = []definition{
 	// 1.8.1 or later.
 	{
 		kind: actions.StartNewerRelease, phase: phaseRecoverPartitions,
-		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
+		do:           "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data directories.",
+		verification: verifyAllHaveLeaders,
 
 		takesDown: restartsNodes,
 		requires:  restartPreconditions, effect: leavesOutcomeOpen,
@@ -1049,7 +1005,7 @@ var catalog = []definition{
 	// RestartNodes applies to Args.Nodes, whose partitions are stalled.
 	{
 		kind: actions.RestartNodes, phase: phaseRecoverPartitions,
-		do:           "If a partition still has no leader that applies records, restart {nodes}.",
+		do:           "Wait a minute for a new leader. If a partition is still stalled, restart {nodes}.",
 		warning:      "Restart one node at a time, with its existing data directory.",
 		verification: verifyAllHaveLeaders,
 
@@ -1091,8 +1047,7 @@ var catalog = []definition{
 	// ConfigureSnapshots applies when a trim is needed, and no snapshot repository is configured.
 	{
 		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
-		do: "Configure a snapshot repository, so that the affected log segments can be trimmed. " +
-			"On all nodes, set worker.snapshots.destination to a bucket, such as s3://BUCKET/PREFIX. Then restart the nodes one at a time.",
+		do: shareRepositoryInstruction,
 
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
@@ -1108,9 +1063,9 @@ var catalog = []definition{
 	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
 	{
 		kind: actions.RaiseReplication, phase: phasePrepareRemoval,
-		do:           "Raise the replication of the logs and the partitions.",
+		do:           "Raise the replication.",
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
-		verification: "After a while, `restatectl logs list` shows the new replication for each log.",
+		verification: "`restatectl logs list` soon shows it for each log.",
 
 		requires: requires(metadataIsWritable, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
 		effect:   effects(matchesLogServers, matchesWorkers), isSingular: true,
@@ -1156,8 +1111,7 @@ var catalog = []definition{
 		kind: actions.RemoveMetadataMember, phase: phaseDrain,
 		do:      "Remove {nodes} from the metadata store.",
 		command: "restatectl metadata-server remove-node {ids}",
-		warning: "First check that `restatectl status` lists the remaining metadata servers as Member and online. " +
-			"If they are not, the removal can break the metadata quorum.",
+		warning: "Unless `restatectl status` shows the others as Member and online, this can break the quorum.",
 
 		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
@@ -1174,7 +1128,7 @@ var catalog = []definition{
 	// DrainLogServer makes the log servers Args.Nodes read-only.
 	{
 		kind: actions.DrainLogServer, phase: phaseDrain,
-		do:      "Make {nodes} read-only, so that new log segments are placed on other nodes.",
+		do:      "Keep new log segments off {nodes}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
 
 		requires: requires(metadataIsWritable, logServersSuffice), effect: drainsLogServers,
@@ -1191,7 +1145,7 @@ var catalog = []definition{
 	// DrainWorker moves all partitions off the workers Args.Nodes.
 	{
 		kind: actions.DrainWorker, phase: phaseDrain,
-		do:      "Drain {nodes}, so that {its|their} partitions move to other nodes.",
+		do:      "Move the partitions off {nodes}.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
 		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
@@ -1227,11 +1181,11 @@ var catalog = []definition{
 	// configuration. An empty list means all logs.
 	{
 		kind: actions.MoveLogWrites, phase: phaseMoveWrites,
-		do:           "Reconfigure the logs, so that new records go only to writable log servers.",
+		do:           "Give the logs a new segment.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		vary:     instructionIf(hasLogs, "Reconfigure {log names}, so that new records go only to writable log servers."),
+		vary:     instructionIf(hasLogs, "Give {log names} a new segment."),
 		requires: requires(metadataIsWritable, logsAreComplete, logsCanBeSealed, segmentCanBePlaced), effect: movesLogs, isDone: areLogsMoved,
 	},
 
@@ -1252,51 +1206,24 @@ var catalog = []definition{
 			"Start a stand-in {for it|for each}: a new server with an empty data directory, a new node-name, " +
 			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id. " +
 			"Its metadata-client.addresses must not include its own address, or it may exit at startup.",
-		command: awaitWritableCommand,
 		warning: "A stand-in has none of the old records, although Restate counts it as a member. " +
 			"Keep the other log servers and their disks until a later step has trimmed the logs.",
-		verification: "The command lists {nodes} as Alive and read-write.",
+		verification: verifyWritable,
 		risk:         actions.RiskRedundancy,
 
 		vary: varyStandIn, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
 		then: followedBy(actions.RemoveStandIn),
 	},
-	// CheckSnapshotRepository applies when the capture does not show whether the workers share a
-	// snapshot repository.
-	{
-		kind: actions.CheckSnapshotRepository, phase: phaseTrim,
-		do: "Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. " +
-			"If they do not, set it on all of them, and restart them one at a time.",
-
-		vary: varyRepositoryCheck, requires: requires(restartIsAllowed), effect: sharesRepository, takesDown: restartsNodes,
-	},
-	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction.
+	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction. Measured
+	// with Restate 1.7.12 and 1.8.1: the first trim after a restart usually does nothing and reports
+	// success, an idle partition creates no new snapshot, and each retained snapshot takes a round.
 	{
 		kind: actions.TrimLogs, phase: phaseTrim,
-		do:           "Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.",
-		command:      trimCommand,
-		verification: verifySnapshotted,
+		do:      "Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log.",
+		command: "restatectl snapshots create{partition args} --trim-log",
 
 		vary: varyTrim, requires: requires(metadataIsWritable, logsAreComplete, trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
-		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, then: followedBy(actions.RepeatTrim, actions.VerifyLogsTrimmed),
-	},
-	// RepeatTrim trims the logs of Args.Partitions a second time. Measured with Restate 1.7.12 and
-	// 1.8.1: the first trim of a segment that a node has not read since its start usually does
-	// nothing, and reports success.
-	{
-		kind: actions.RepeatTrim, phase: phaseTrim,
-		do:      "Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.",
-		command: trimCommand,
-
-		requires: requires(trimHasWriteQuorums, repositoryIsShared), effect: trimsLogs,
-	},
-	// VerifyLogsTrimmed checks that Args.Logs were trimmed. An idle partition creates no new
-	// snapshot, so one attempt may not be enough.
-	{
-		kind: actions.VerifyLogsTrimmed, phase: phaseTrim,
-		do: "Check that each log has only one segment left. If not, send a few invocations and trim again. " +
-			"This can take several rounds if Restate retains more than one snapshot.",
-		command: "restatectl logs describe{log args}",
+		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed,
 	},
 	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
 	{
@@ -1324,7 +1251,7 @@ var catalog = []definition{
 		kind: actions.AllowEmptyDisk, phase: phaseRejoin,
 		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
 		command: allowEmptyDiskCommand,
-		warning: "Run this command only after the logs are trimmed. Running it earlier can lose records.",
+		warning: "Only after the logs are trimmed: earlier, this can lose records.",
 		risk:    actions.RiskCommand,
 
 		vary: varyEmptyDisk, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: allowsEmptyDisks,
@@ -1332,15 +1259,10 @@ var catalog = []definition{
 	// StartEmpty starts Args.Nodes with an empty data directory.
 	{
 		kind: actions.StartEmpty, phase: phaseRejoin,
-		do: "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
+		do:           "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
+		verification: verifyWritable,
 
 		vary: varyStartEmpty, requires: requires(mayRejoinEmpty), effect: recreatesNodes, then: rejoinActions,
-	},
-	// AwaitWritable waits until the log servers Args.Nodes accept writes.
-	{
-		kind: actions.AwaitWritable, phase: phaseRejoin,
-		do:      "Wait until {nodes} {is|are} listed as Alive and read-write.",
-		command: awaitWritableCommand,
 	},
 	// JoinMetadataStore adds Args.Nodes to the metadata store after StartEmpty, or as its third
 	// member.
@@ -1354,7 +1276,7 @@ var catalog = []definition{
 	// UseAllLogServers gives Args.Logs new segments that include the log servers that are back.
 	{
 		kind: actions.UseAllLogServers, phase: phaseRejoin,
-		do:           "Reconfigure the logs so that they use all log servers again.",
+		do:           "Spread the logs over all log servers again.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
@@ -1376,8 +1298,8 @@ var catalog = []definition{
 	// ContinueRemoval applies to Args.Nodes, which are down and were already drained.
 	{
 		kind: actions.ContinueRemoval, phase: phaseRemove,
-		do: "Finish removing {nodes} from the cluster: {it has|they have} already been drained. " +
-			"This command prints the remaining steps. Keep the {disk|disks} until those steps are done.",
+		do: "Finish removing {nodes}, which {is|are} already drained. Keep the {disk|disks} until then. " +
+			"This command prints the steps.",
 		command: removableCommand,
 	},
 	// RemoveStandIn follows StartStandIn. The stand-ins Args.Nodes join new nodesets within seconds,
@@ -1391,8 +1313,7 @@ var catalog = []definition{
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
 	{
 		kind: actions.RecheckRemovable, phase: phaseRemove,
-		do: "Capture the cluster and check again. " +
-			"Once {nodes} can be removed safely, the report shows the command for the removal.",
+		do:      "Ask again, to get the command that removes {nodes}.",
 		command: removableCommand,
 	},
 	// StopNodes stops Args.Nodes, which are being removed and still running.
@@ -1415,7 +1336,7 @@ var catalog = []definition{
 	{
 		kind: actions.RepeatRequest, phase: phaseRecapture,
 		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
-		verification: "The command prints neither an error nor \"WARNING (partial results)\".",
+		verification: "It prints no error and no \"partial results\".",
 	},
 	// CaptureAgain ends a plan whose further steps depend on a new capture.
 	{kind: actions.CaptureAgain, phase: phaseRecapture, isGeneral: true},

@@ -92,10 +92,10 @@ func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *health.S
 				haveCommonNode(step.Args.Nodes, other.Args.Nodes):
 				fail(step, "a node starts that must not")
 			case slices.Contains(restartActions, step.Action) && i < k &&
-				other.Action != actions.VerifyNodesOnline && haveCommonNode(step.Args.Nodes, other.KeepRunning) && len(step.Interruption.Nodes) == 0:
+				haveCommonNode(step.Args.Nodes, other.KeepRunning) && len(step.Interruption.Nodes) == 0:
 				fail(step, "a node restarts that must keep running")
 			case strings.HasPrefix(step.Command.String(), "restatectl provision") &&
-				(other.Action == actions.PreserveRemainingData ||
+				(other.Action == actions.CopyDataDirs ||
 					strings.Contains(other.Warning.String(), "Do not run `restatectl provision`,")):
 				fail(step, "one step provisions the cluster, another forbids it")
 			}

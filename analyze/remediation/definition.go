@@ -155,10 +155,13 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		Warning:      word(action.Warning, a.warning, nodes),
 		Verification: word(action.Verification, a.verification, nodes),
 		Risk:         cmp.Or(action.Risk, a.risk),
+		Checks:       a.checks(m, action.Args),
+		KeepRunning:  action.KeepRunning,
 		Action:       a.kind,
 		Args:         action.Args,
 		Downtime:     a.downtime(m, args.Nodes),
 	}
+	step.Do = step.Do.Append(m.describeChecks(step.Checks))
 	if a.isUntested {
 		step.Do = step.Do.Append(message.New(untestedNotice))
 	}
@@ -166,11 +169,11 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String())
 	}
 	step.Command = step.Command.SparingInputs(m.snapshot())
-	if critical := m.status.NodesToKeepRunning(); a.warnKeepRunning && len(critical) > 0 {
-		step.KeepRunning = critical
-		step.Warning = step.Warning.Append(message.Nodes(critical...).Expand(keepRunningWarning, nodes))
-	} else if a.kind == actions.VerifyNodesOnline {
-		step.KeepRunning = args.Nodes
+	if a.warnKeepRunning {
+		step.KeepRunning = m.status.NodesToKeepRunning()
+	}
+	if len(step.KeepRunning) > 0 {
+		step.Warning = step.Warning.Append(message.Nodes(step.KeepRunning...).Expand(keepRunningWarning, nodes))
 	}
 	m.simulateDowntime(&step)
 	return step

@@ -25,6 +25,5 @@ func ExampleSteps() {
 	}
 	// Output:
 	// start-nodes
-	// verify-nodes-online
 	// replace-lost-node
 }

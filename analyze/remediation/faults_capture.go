@@ -68,17 +68,16 @@ func (p *triage) reachCluster(c *health.Condition) actions.List {
 // cause.
 const maxRepeatSteps = 3
 
-// repeatRequests returns the actions that repeat failed requests. Requests that failed in the same way,
-// or because of a known fault of the cluster, get one step, because they share their cause.
+// repeatRequests returns the actions that repeat failed requests. Requests that failed in the same way
+// get one step, because they share their cause. Those that a known fault explains get none.
 func (p *triage) repeatRequests(c *health.Condition) (list actions.List) {
 	if p.status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains them
 		return nil
 	}
-	for i, request := range c.Requests {
-		if len(list) == maxRepeatSteps || slices.ContainsFunc(c.Requests[:i], func(earlier health.LostEvidence) bool {
-			return earlier.IsExplainedByFault() && request.IsExplainedByFault() ||
-				slices.Equal(earlier.MissingNodes, request.MissingNodes) &&
-					(request.MissingNodes != nil || earlier.Error == request.Error)
+	lost := filter(c.Requests, func(request health.LostEvidence) bool { return !request.IsExplainedByFault() })
+	for i, request := range lost {
+		if len(list) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
+			return slices.Equal(earlier.MissingNodes, request.MissingNodes) && (request.MissingNodes != nil || earlier.Error == request.Error)
 		}) {
 			continue
 		}
@@ -89,9 +88,7 @@ func (p *triage) repeatRequests(c *health.Condition) (list actions.List) {
 			description = request.Request + ", whose output is missing or damaged"
 		}
 		action := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
-		if request.IsExplainedByFault() {
-			action.Do = message.New("After the repair, run {}. When it returns full results, take a new capture.", request.Request)
-		} else if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
+		if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
 			// A truncated error lacks its cause, which restatectl prints last.
 			action.Do = action.Do.Append(message.New(`The error was: "{}"`, request.Error))
 		}

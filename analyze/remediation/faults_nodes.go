@@ -151,7 +151,7 @@ func (p *triage) describeRoutes() string {
 // them to start first is one decision.
 func (p *triage) restoreMissingNodes(c *health.Condition) actions.List {
 	if offline := message.Nodes(c.Nodes...); !p.status.IsAssessed() {
-		return actions.List{actions.ProbeNodes.For(offline), actions.StartIfExited.For(offline), {Kind: actions.PreserveRemainingData}}
+		return actions.List{actions.ProbeNodes.For(offline), actions.StartIfExited.For(offline), {Kind: actions.CopyDataDirs}}
 	}
 	return slices.Concat(p.handleUnstartableNodes(), p.startNodes(), p.resumeProcedures())
 }
@@ -175,7 +175,7 @@ func (p *triage) handleUnstartableNodes() (list actions.List) {
 }
 
 // startNodes returns the actions that start the missing nodes that still have their data, and the
-// fallbacks in case they do not start.
+// fallback in case they do not start.
 func (p *triage) startNodes() actions.List {
 	startable := p.missing.startable
 	if len(startable) == 0 {
@@ -188,21 +188,18 @@ func (p *triage) startNodes() actions.List {
 	}
 	if p.status.Service != health.Outage {
 		list = append(list, actions.StartNodes.UnlessEmpty(startOrder)...)
-		return append(list, actions.VerifyNodesOnline.For(message.Nodes(p.nodesToKeepRunning()...)),
-			actions.ReplaceLostNode.For(message.Nodes(startable...)))
-	}
-	list = append(list, actions.Action{Kind: actions.VerifyNodesOnline})
-	if store := p.status.Metadata.State; store == health.Unavailable || store == health.Unknown || len(p.status.Logs.Unavailable) > 0 {
-		list = append(list, actions.Action{Kind: actions.CopyDataDirs})
+		slices.SortFunc(list, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
+		list[0].KeepRunning = p.nodesToKeepRunning()
+		return append(list, actions.ReplaceLostNode.For(message.Nodes(startable...)))
 	}
 	// startOrder.OtherNodes may be unable to join alone.
 	if sufficient := filter(startOrder.Nodes, p.endsOutageAlone); len(sufficient) > 0 {
-		list = append(list, actions.StartAnyNode.For(message.Nodes(sufficient...)))
+		args := message.Nodes(sufficient...)
 		// of the nodes that share an address, only one can run
 		if slices.ContainsFunc(startable, func(id cluster.NodeID) bool { return !p.evidence.Node(id).AddressHeldByUnjoinedServer }) {
-			list = append(list, actions.StartOtherNodes.For(message.Nodes(exited...)))
+			args.OtherNodes = exited
 		}
-		return append(list, p.handlePermanentLoss(sufficient)...)
+		return slices.Concat(list, actions.StartAnyNode.UnlessEmpty(args), p.handlePermanentLoss(sufficient))
 	}
 	return slices.Concat(list, actions.StartNodes.UnlessEmpty(startOrder), p.handlePermanentLoss(startable))
 }
@@ -260,11 +257,11 @@ func (p *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 
 // handlePermanentLoss returns the actions that make stopped logs writable if the missing nodes are
 // permanently lost. If too few members of an open segment are left to find its tail, one of candidates
-// has to return with an empty disk. Otherwise a new segment can use a new node. It returns none
-// without a metadata quorum, because nothing can be reconfigured then.
+// has to return with an empty disk. Otherwise a new segment can use a new node. Without a metadata
+// quorum nothing can be reconfigured, and the operator can only keep the data.
 func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	if p.status.Metadata.State == health.Unavailable {
-		return nil
+		return actionsOf(actions.CopyDataDirs)
 	}
 	for _, log := range union(p.status.Logs.Unavailable, p.status.Logs.Unknown) {
 		placement := p.evidence.TailSegment(log).Placement

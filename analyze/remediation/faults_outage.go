@@ -115,7 +115,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 	case len(failing) == 0:
 		return nil
 	case !s.CanReadSchema(p.evidence.Release()):
-		return actions.List{{Kind: actions.StartNewerRelease}, {Kind: actions.VerifyPartitionsActive}}
+		return actions.List{{Kind: actions.StartNewerRelease}}
 	case p.status.HasForeignSnapshots():
 		return actions.List{{Kind: actions.ChangeSnapshotDestination}}
 	}
@@ -163,8 +163,7 @@ func (p *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 	}
 	list := actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(frozen...))
 	if len(stalledNodes) > 0 {
-		list = append(list, actions.Action{Kind: actions.AwaitNewLeaders},
-			actions.RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
+		list = append(list, actions.RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
 	}
 	return list
 }

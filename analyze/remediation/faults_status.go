@@ -186,15 +186,14 @@ func (p *triage) startStoppedCluster(*health.Condition) actions.List {
 	if p.status.Service != health.ServiceAvailable || len(p.status.StoreDefects) > 0 {
 		return nil
 	}
-	return actions.List{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...)),
-		{Kind: actions.VerifyNodesOnline}}
+	return actions.List{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...))}
 }
 
 // restoreMetadataStore returns the actions for an unavailable metadata store, other than those for
 // its members.
 func (p *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
 	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
-		list = append(list, actions.Action{Kind: actions.PreserveRemainingData})
+		list = append(list, actions.Action{Kind: actions.CopyDataDirs})
 	}
 	isExplained := p.status.Has(health.NodesStarting) || p.status.Has(health.DocumentUndecodable) ||
 		len(p.missing.startable)+len(p.missing.dataLost)+len(p.status.Impaired) > 0

@@ -23,6 +23,8 @@ type model struct {
 	faults func() []Goal
 	// actions are those of the steps so far.
 	actions []actions.Kind
+	// checked are the checks of the steps so far.
+	checked []actions.Check
 	// isOpenEnded is true after a step whose outcome the model cannot predict.
 	isOpenEnded bool
 	// hasRestarted is true after a step that restarts running nodes.
@@ -189,7 +191,7 @@ func effects(all ...effect) effect {
 // something outside the model. The next capture shows its outcome.
 func leavesOutcomeOpen(m *model, _ message.Args) { m.isOpenEnded = true }
 
-// confirms is the effect of a step of which the model records only that it is done, such as a check.
+// confirms is the effect of a step of which the model records only that it is done.
 func confirms(*model, message.Args) {}
 
 func probesNodes(m *model, args message.Args) { m.probed = union(m.probed, args.Nodes) }
@@ -275,8 +277,10 @@ func areNodesRestored(m *model, args message.Args) bool {
 	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), m.repaired)
 }
 
+// haveLeftMetadataStore is also true of nodes that have since rejoined with an empty disk.
 func haveLeftMetadataStore(m *model, args message.Args) bool {
-	return isSubset(args.Nodes, m.leftMetadata)
+	rejoined := filter(m.joinedMetadata, func(id cluster.NodeID) bool { return has(m.mayStartEmpty, id) })
+	return isSubset(args.Nodes, union(m.leftMetadata, rejoined))
 }
 
 func haveJoinedMetadataStore(m *model, args message.Args) bool {

@@ -129,13 +129,13 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 	for _, step := range remediation.Steps(diagnosis) {
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == actions.StartAnyNode {
-			for _, id := range nodes {
+			for _, id := range step.Args.Nodes {
 				if repairedState := applyRepair(sim.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
 					t.Errorf("without %v, %s is not enough", diagnosis.Unresponsive, id)
 				}
 			}
 		}
-		if step.Action == actions.VerifyNodesOnline && len(step.KeepRunning) > 0 {
+		if step.Action == actions.StartNodes && len(step.KeepRunning) > 0 {
 			for _, id := range responsiveNodes(s, diagnosis) {
 				if !slices.Contains(step.KeepRunning, id) &&
 					health.Assess(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {
@@ -162,8 +162,6 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 			repair.Nodes = append(repair.Nodes, nodes...)
 		case slices.Contains(reconfigureActions, step.Action):
 			repair.Logs = diagnosis.Logs.Unavailable
-		case step.Action == actions.StartOtherNodes:
-			repair.Nodes = append(repair.Nodes, diagnosis.Unresponsive...)
 		}
 	}
 	repairedState := applyRepair(repair, s, assumedDown...)
@@ -441,7 +439,7 @@ func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 		}
 		status := health.Assess(s, 9)
 		status.RedundancyIncomplete = isIncomplete
-		got := findStep(remediation.Steps(status), actions.VerifyNodesOnline).Args.Nodes
+		got := findStep(remediation.Steps(status), actions.StartNodes).KeepRunning
 		if slices.Equal(got, []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8}) != isIncomplete {
 			t.Errorf("incomplete: %t. The nodes to keep running are %v", isIncomplete, got)
 		}

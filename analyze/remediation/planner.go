@@ -71,9 +71,9 @@ type placedStep struct {
 // NewPlan merges and orders the actions of the goals, and runs them on a model of the cluster.
 //
 // Within a stage, actions are ordered by the phases of their kinds. A step whose precondition fails
-// in the model is preceded by the steps that establish it, and one whose precondition is unknown by
-// a check. If nothing can establish it, the step is left out, and the stage ends with a step of the
-// action NoKnownRepair that states what remains. Actions that earlier steps have met get no step.
+// in the model is preceded by the steps that establish it. If nothing can, the step is left out, and
+// the stage ends with a step of the kind NoKnownRepair that states what remains. A precondition that
+// is unknown becomes a check of the step. Actions that earlier steps have met get no step.
 //
 // To include what the conditions of the cluster need, pass the result of Goals.
 func NewPlan(status *health.Status, goals ...Goal) *Plan {
@@ -140,27 +140,33 @@ func runStage(runs []*run, goals []Goal, members []int) []*placedStep {
 	if len(runs) == 1 {
 		return added[0]
 	}
-	kept, lost := added[0], added[1]
-	common := func(k, l int) bool {
-		if !kept[k].Equal(lost[l].Step) {
-			return false
+	var steps []*placedStep
+	addBranch := func(r *run, own []*placedStep) {
+		for _, placed := range own {
+			placed.Branch, placed.When = r.branch, branchCondition(r.branch, runs[0].model.disks, r.model.nodes())
 		}
-		runs[1].replace(lost[l], kept[k])
-		return true
+		steps = append(steps, own...)
 	}
-	before, after, shorter := 0, 0, min(len(kept), len(lost))
-	for before < shorter && common(before, before) {
-		before++
-	}
-	for before+after < shorter && common(len(kept)-1-after, len(lost)-1-after) {
-		after++
-	}
-	for i, branch := range [][]*placedStep{kept[before : len(kept)-after], lost[before : len(lost)-after]} {
-		for _, placed := range branch {
-			placed.Branch, placed.When = runs[i].branch, branchCondition(runs[i].branch, runs[0].model.disks, runs[0].model.nodes())
+	lost := added[1]
+	for _, kept := range added[0] {
+		i := slices.IndexFunc(lost, kept.isCoveredBy)
+		if i < 0 {
+			addBranch(runs[0], []*placedStep{kept})
+			continue
 		}
+		addBranch(runs[1], lost[:i])
+		runs[0].replace(kept, lost[i])
+		steps, lost = append(steps, lost[i]), lost[i+1:]
 	}
-	return slices.Concat(kept[:len(kept)-after], lost[before:len(lost)-after], kept[len(kept)-after:])
+	addBranch(runs[1], lost)
+	return steps
+}
+
+// isCoveredBy reports whether other, a step of another run, does the same with all the checks and
+// warnings of s.
+func (s *placedStep) isCoveredBy(other *placedStep) bool {
+	return s.Equal(other.Step) || s.Action == other.Action && s.Command != nil && s.Command.Equal(other.Command) &&
+		isSubset(s.Checks, other.Checks) && (s.Warning == nil || s.Warning.Equal(other.Warning))
 }
 
 // A run follows the steps of a plan on the model, for one outcome of its choice. A copy is
@@ -208,7 +214,7 @@ func (r *run) fork() *run {
 	return &fork
 }
 
-// replace makes the run refer to a step of another run that is equal to its own.
+// replace makes the run refer to a step of another run in place of its own.
 func (r *run) replace(own, other *placedStep) {
 	r.done = slices.Clone(r.done)
 	r.done[slices.IndexFunc(r.done, func(s doneStep) bool { return s.placed == own })].placed = other
@@ -362,21 +368,24 @@ func (r *run) stepThatAchieved(holds func(*model) bool) int {
 // maxDepth limits how many steps can wait for each other's preconditions.
 const maxDepth = 6
 
-// place adds a step for the action, after the steps that establish or check its preconditions. If one
+// place adds a step for the action, after the steps that establish its preconditions. If one
 // cannot be established, it returns the action that states what remains, and the run must be
 // discarded. depth is the number of steps that wait for this one.
 func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
 	a, start := definitionOf(action.Kind), len(r.done)
-	var attempts []unmetPrecondition
+	var attempts []*precondition
 	for {
 		if a.isDone != nil && r.reuseEarlierStep(action) { // a prerequisite may have met it
 			return nil
 		}
-		unmet := a.firstUnmet(&r.model, action.Args)
-		if unmet.precondition == nil {
+		unmet := a.firstFailed(&r.model, action.Args)
+		if unmet == nil {
 			break
 		}
-		remedy := unmet.remedy(&r.model, action.Args)
+		var remedy actions.List
+		if unmet.establish != nil {
+			remedy = unmet.establish(&r.model, action.Args)
+		}
 		if len(remedy) == 0 || depth == maxDepth || slices.Contains(attempts, unmet) {
 			return unmet.unrepaired(&r.model, action.Args)
 		}
@@ -392,7 +401,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 		prerequisites = append(prerequisites, i)
 	}
 	for _, p := range a.requires {
-		if i := r.stepThatAchieved(func(m *model) bool { return p.holds(m, action.Args) == sim.Yes }); i >= 0 {
+		if i := r.stepThatAchieved(func(m *model) bool { return p.holds(m, action.Args) != sim.No }); i >= 0 {
 			prerequisites = append(prerequisites, i)
 		}
 	}
@@ -405,6 +414,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	a, before := definitionOf(action.Kind), r.model
 	step := a.instantiate(&before, &action.Action)
 	r.model = before.after(&action.Action)
+	r.model.checked = slices.Concat(before.checked, step.Checks)
 	r.assignments = append(r.assignments, assignment{len(r.done), action.goals})
 	r.done = append(r.done, doneStep{&placedStep{Step: step}, action.Action, before, prerequisites, action.follows})
 	if a.then != nil {

@@ -61,13 +61,13 @@ func TestPlan_AcceptsAnyArguments(t *testing.T) {
 }
 
 // Metadata does not show which nodes run, nor where the workers store their snapshots.
-func TestPlan_ChecksUnknownPreconditionsFirst(t *testing.T) {
-	d := diagnoseMetadata(t)
-	want := []actions.Kind{
-		actions.CheckNodesOnline, actions.CheckSnapshotRepository, actions.TrimLogs, actions.RepeatTrim,
-		actions.VerifyLogsTrimmed, actions.CompactStorage,
+func TestPlan_ChecksEachUnknownPreconditionOnce(t *testing.T) {
+	steps := stepsFor(diagnoseMetadata(t), actions.CompactStorage.For(message.Logs(1)), actions.UnpinLeader.For(message.Partitions(1)))
+	var got []string
+	for _, step := range steps {
+		got = append(got, fmt.Sprint(step.Action, step.Checks))
 	}
-	if got := actionsOf(stepsFor(d, actions.CompactStorage.For(message.Logs(1)))); !slices.Equal(got, want) {
+	if want := []string{"unpin-leader[nodes-up]", "trim-logs[shared-repository]", "compact-storage[]"}; !slices.Equal(got, want) {
 		t.Errorf("the plan is %v, want %v", got, want)
 	}
 }
@@ -203,7 +203,7 @@ func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 	d := diagnoseSegment(t, 3, [3]string{"read-write", "gone", "read-write"}, 2)
 	planned := actionsOf(stepsFor(d, actions.StartNodes.For(message.Nodes(2)), actions.TrimLogs.For(message.Logs(0))))
 	want := []actions.Kind{actions.StartNodes, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
-		actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore, actions.TrimLogs}
+		actions.StartEmpty, actions.JoinMetadataStore, actions.TrimLogs}
 	if got := slices.DeleteFunc(slices.Clone(planned), func(kind actions.Kind) bool { return !slices.Contains(want, kind) }); !slices.Equal(got, want) {
 		t.Errorf("the plan is %v", planned)
 	}
@@ -213,7 +213,7 @@ func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 	d := diagnoseSegment(t, 2, [3]string{"read-write", "data-loss", "read-write"}, 4, 5)
 	planned := actionsOf(stepsFor(d, remediation.LostDataActions(d, nil, 2)...))
-	for _, kind := range []actions.Kind{actions.AllowEmptyDisk, actions.StartEmpty, actions.AwaitWritable, actions.JoinMetadataStore} {
+	for _, kind := range []actions.Kind{actions.AllowEmptyDisk, actions.StartEmpty, actions.JoinMetadataStore} {
 		if slices.Contains(planned, kind) {
 			t.Errorf("the plan has %s: %v", kind, planned)
 		}

@@ -22,48 +22,60 @@ type precondition struct {
 	// establish returns the actions that make a failed precondition hold, or none if no repair is known.
 	// It may be nil.
 	establish func(m *model, args message.Args) actions.List
-	// check is the action that has the operator confirm a precondition that is unknown. It is empty
-	// if holds never returns Unknown.
-	check actions.Kind
-	// obstacle returns a sentence that states what cannot be done, and why.
+	// check is what the step has the operator confirm if holds returns Unknown.
+	check actions.Check
+	// obstacle returns a sentence that states what cannot be done, and why. It is nil if holds never
+	// returns No.
 	obstacle func(m *model, args message.Args) message.Message
 	// mayPass is true if other steps can remove the obstacle, although the model does not show that.
 	mayPass bool
 }
 
-// An unmetPrecondition is a precondition with a value other than Yes, which a run tries to change.
-type unmetPrecondition struct {
-	*precondition
-	value sim.Tristate
-}
-
-// firstUnmet returns the first precondition of the action that does not hold, or the zero value.
-func (a *definition) firstUnmet(m *model, args message.Args) unmetPrecondition {
+// firstFailed returns the first precondition of the action that fails, or nil.
+func (a *definition) firstFailed(m *model, args message.Args) *precondition {
 	for _, p := range a.requires {
-		if value := p.holds(m, args); value != sim.Yes {
-			return unmetPrecondition{p, value}
+		if p.holds(m, args) == sim.No {
+			return p
 		}
-	}
-	return unmetPrecondition{}
-}
-
-// remedy returns the actions that establish or check the precondition.
-func (u unmetPrecondition) remedy(m *model, args message.Args) actions.List {
-	switch {
-	case u.value == sim.Unknown:
-		return actions.List{{Kind: u.check}}
-	case u.establish != nil:
-		return u.establish(m, args)
 	}
 	return nil
 }
 
-// unrepaired returns the action that takes the place of a step whose precondition cannot be established.
-func (u unmetPrecondition) unrepaired(m *model, args message.Args) *actions.Action {
-	if u.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
-		return &actions.Action{Kind: actions.CaptureAgain, Do: u.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
+// checks returns the checks for the unknown preconditions of the action that no step has had yet.
+func (a *definition) checks(m *model, args message.Args) (checks []actions.Check) {
+	for _, p := range a.requires {
+		if p.check != "" && !slices.Contains(m.checked, p.check) && p.holds(m, args) == sim.Unknown {
+			checks = append(checks, p.check)
+		}
 	}
-	return &actions.Action{Kind: actions.NoKnownRepair, Do: u.obstacle(m, args)}
+	return checks
+}
+
+// describeChecks returns the sentences that ask for checks, or nil if there are none.
+func (m *model) describeChecks(checks []actions.Check) (sentences message.Message) {
+	if slices.Contains(checks, actions.NodesAreUp) {
+		sentences = message.New("All nodes must be up.")
+		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
+			sentences = message.New("No further node may be down.")
+		}
+	}
+	if slices.Contains(checks, actions.RepositoryIsShared) {
+		// Setting the destination takes restarts, whose downtime this plan has not simulated.
+		otherwise := message.New("If you set it, ask `restate-lint whatif` before each restart.")
+		if m.status.Basis == health.MetadataOnly {
+			otherwise = message.New("Otherwise check a full capture.")
+		}
+		sentences = sentences.Append(message.New("All workers need the same worker.snapshots.destination, not null."), otherwise)
+	}
+	return sentences
+}
+
+// unrepaired returns the action that takes the place of a step whose precondition cannot be established.
+func (p *precondition) unrepaired(m *model, args message.Args) *actions.Action {
+	if p.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
+		return &actions.Action{Kind: actions.CaptureAgain, Do: p.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
+	}
+	return &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(m, args)}
 }
 
 func requires(all ...*precondition) []*precondition { return all }
@@ -88,24 +100,15 @@ func yesIf(condition bool) sim.Tristate {
 	return sim.No
 }
 
-// unlessChecked returns Yes if a step has had the operator check the nodes, and otherwise Unknown.
-func (m *model) unlessChecked() sim.Tristate {
-	if m.hasDone(actions.CheckNodesOnline, actions.VerifyNodesOnline) {
-		return sim.Yes
-	}
-	return sim.Unknown
-}
-
 // livenessIsKnown requires that the simulation of a restart rests on nodes that were seen running.
 var livenessIsKnown = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate {
 		if m.isAssessed() && m.status.Basis == health.MetadataOnly {
-			return m.unlessChecked()
+			return sim.Unknown
 		}
 		return sim.Yes
 	},
-	check:    actions.CheckNodesOnline,
-	obstacle: says("The capture does not show which nodes are running."),
+	check: actions.NodesAreUp,
 }
 
 const noQuorumObstacle = "No step gives the metadata store a quorum, so no metadata can be changed. " +
@@ -115,14 +118,14 @@ const noQuorumObstacle = "No step gives the metadata store a quorum, so no metad
 var metadataIsWritable = &precondition{
 	holds: func(m *model, _ message.Args) sim.Tristate {
 		if !m.isAssessed() {
-			return m.unlessChecked()
+			return sim.Unknown
 		}
 		quorum := m.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum)
 		switch {
 		case quorum == sim.No && !m.isOpenEnded:
 			return sim.No
 		case quorum != sim.Yes || m.status.Basis == health.MetadataOnly:
-			return m.unlessChecked()
+			return sim.Unknown
 		}
 		return sim.Yes
 	},
@@ -131,7 +134,7 @@ var metadataIsWritable = &precondition{
 			return m.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
 		})
 	},
-	check:    actions.CheckNodesOnline,
+	check:    actions.NodesAreUp,
 	obstacle: says(noQuorumObstacle),
 }
 
@@ -224,7 +227,7 @@ var repositoryIsShared = &precondition{
 		}
 		return actions.List{{Kind: actions.ShareSnapshotRepository}}
 	},
-	check:    actions.CheckSnapshotRepository,
+	check:    actions.RepositoryIsShared,
 	obstacle: says("The workers do not share a snapshot repository."),
 }
 
@@ -496,7 +499,7 @@ func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
 var otherCopiesAreReadable = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.downLogServers(args.Nodes)) == 0) },
 	establish: func(m *model, args message.Args) actions.List {
-		return append(startActions(m.status.Evidence(), m.downLogServers(args.Nodes)...), actions.Action{Kind: actions.VerifyNodesOnline})
+		return startActions(m.status.Evidence(), m.downLogServers(args.Nodes)...)
 	},
 	obstacle: says("{nodes} must not start with an empty disk while other log servers are down."),
 }
@@ -560,7 +563,7 @@ var nodesAreUnused = &precondition{
 var logsAreTrimmed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
 	establish: func(m *model, args message.Args) actions.List {
-		return followedBy(actions.TrimLogs, actions.RepeatTrim, actions.VerifyLogsTrimmed)(m, TrimAction(m.snapshot(), args.Logs...).Args)
+		return actions.List{TrimAction(m.snapshot(), args.Logs...)}
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }

@@ -97,15 +97,15 @@ func emptyDiskActions(status *health.Status, ids []cluster.NodeID) actions.List 
 	return append(actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(members...)), actions.StartEmpty.For(message.Nodes(ids...)))
 }
 
-// rejoinActions returns the actions that put Args.Nodes back into use once they run with an empty disk.
+// rejoinActions returns the action that gives Args.Nodes their votes back once they run with an empty
+// disk. Restate usually adds them to narrow nodesets by itself. Otherwise see widenNodesets.
 func rejoinActions(m *model, args message.Args) actions.List {
 	voters := filter(args.Nodes, func(id cluster.NodeID) bool {
 		// a node that has already been removed from the store has to rejoin too
 		node := m.nodes().Get(id)
 		return node != nil && (node.IsMetadataMember() || node.HasRole(cluster.RoleMetadataServer) && m.status.Metadata.Members > 0)
 	})
-	return slices.Concat(actions.List{actions.AwaitWritable.For(args)}, actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...)),
-		actions.UseAllLogServers.UnlessEmpty(message.Logs(allLogs(m.snapshot())...)))
+	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...))
 }
 
 // RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose only

@@ -47,7 +47,7 @@ func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
 // have allowed.
 func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	if hasOtherNodes(args) {
-		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories."
+		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories. If one exits, read its server log."
 	}
 	all := union(args.Nodes, args.OtherNodes)
 	mayBeEmpty := filter(all, func(id cluster.NodeID) bool {
@@ -64,18 +64,10 @@ func varyStart(a *definition, m *model, args *message.Args) message.Message {
 		"Restate does not expect {it|them} to have log data.", m.nodes())
 }
 
-// varyVerifyOnline drops the warning if no node has to keep running.
-func varyVerifyOnline(a *definition, _ *model, args *message.Args) message.Message {
-	if len(args.Nodes) == 0 {
-		a.warning = ""
-	}
-	return nil
-}
-
 // varyReachability names the broken link, or else the address of the node.
 func varyReachability(a *definition, m *model, args *message.Args) message.Message {
 	if len(args.OtherNodes) > 0 {
-		a.do = "Find out why the connection between {other nodes} fails. Check the network link and the advertised-address of both nodes."
+		a.do = "Check the network link between {other nodes}, and the advertised-address of both."
 	} else if len(args.Nodes) == 1 && safeAddress(m.nodes(), args.Nodes[0]) != "" {
 		args.Text = " (currently " + safeAddress(m.nodes(), args.Nodes[0]) + ")"
 	}
@@ -131,7 +123,7 @@ func varyProbe(a *definition, m *model, args *message.Args) message.Message {
 // varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
 func varyHungProcess(a *definition, m *model, args *message.Args) message.Message {
 	if varyProbe(a, m, args); a.command != "" && m.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
-		a.do = "Check whether {any} is hung: the other nodes get no response from {it|them}. " + killHungInstruction
+		a.do = "Check whether {any} is hung, as it seems to the other nodes. " + killHungInstruction
 	}
 	return nil
 }
@@ -176,8 +168,7 @@ func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Me
 	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return slices.Contains(m.unprotectedPartitions(), id) }):
 		a.warning = ""
 	case m.hasRestarted:
-		a.warning = "After the restarts, keep the nodes that host {partition} running until this command succeeds: " +
-			"they hold the only copies of the data."
+		a.warning = "From now until it succeeds, keep the nodes that host {partition} running: they hold the only copies."
 	}
 	return nil
 }
@@ -188,19 +179,11 @@ func varyStandIn(a *definition, m *model, args *message.Args) message.Message {
 	return nil
 }
 
-// varyRepositoryCheck adds the query for the setting, unless the release lacks its table.
-func varyRepositoryCheck(a *definition, m *model, _ *message.Args) message.Message {
-	if m.snapshot().Release().MayHave(cluster.NodeTables) {
-		a.command = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
-	}
-	return nil
-}
-
 // varyTrim adds a warning if some records have lost a copy, or may have.
 func varyTrim(a *definition, m *model, _ *message.Args) message.Message {
 	if len(m.status.NodesWith(health.UnderReplicated, health.UnknownMembers, health.PossiblyWiped)) > 0 ||
 		slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-		a.warning = keepLogServersWarning
+		a.warning = "Until then, remove no log server."
 	}
 	return nil
 }
@@ -250,7 +233,7 @@ func varyNoKnownRepair(_ *definition, m *model, _ *message.Args) message.Message
 	if m.hasDone(actions.NoKnownRepair) {
 		return message.New("No tested repair is known for that either.")
 	}
-	return message.New("No tested repair is known. Send this capture to Restate's developers, and ask for their help.")
+	return message.New("No tested repair is known. Send this capture to Restate's developers.")
 }
 
 // maxProbes is the largest number of nodes that one step has a command to query.

@@ -14,6 +14,7 @@ type Step struct {
 	Branch       string       `json:"branch,omitempty"`
 	When         string       `json:"when,omitempty"`
 	Do           string       `json:"do,omitempty"`
+	Checks       []string     `json:"checks,omitempty"`
 	Command      string       `json:"command,omitempty"`
 	Warning      string       `json:"warning,omitempty"`
 	Risk         string       `json:"risk,omitempty"`

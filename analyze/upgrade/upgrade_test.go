@@ -97,9 +97,8 @@ func findingIDs(items []Finding) (names []string) {
 func stepsText(r *Report) string {
 	var all []string
 	for _, step := range r.Steps {
-		if step.Action != actions.CheckNodesOnline { // most of these captures have no liveness data
-			all = append(all, step.Do.String(), step.Command.String())
-		}
+		// most of these captures have no liveness data
+		all = append(all, strings.TrimSuffix(step.Do.String(), " All nodes must be up."), step.Command.String())
 	}
 	return strings.Join(all, "\n")
 }

@@ -148,15 +148,11 @@ func stepCommands(removal whatif.NodeRemoval) (commands []string) {
 func TestRemoval_OrdersCommands(t *testing.T) {
 	removal := removalOf(t, openCapture(t, "removed-node-1.7.12/0-before"), 4)
 	want := []string{
-		"restatectl status",
 		"restatectl nodes set-storage-state --nodes N4 --storage-state read-only",
 		"restatectl nodes set-worker-state --nodes N4 --worker-state draining",
 		"restatectl partitions list",
 		"restatectl logs reconfigure --log-id 0 --log-id 3",
-		`restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`,
 		"restatectl snapshots create 0-3 --trim-log",
-		"restatectl snapshots create 0-3 --trim-log",
-		"restatectl logs describe 0-3",
 		"restate-lint capture | sh | restate-lint removable N4 -",
 	}
 	if !slices.Equal(stepCommands(removal), want) {
@@ -248,8 +244,8 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 	if removal.Verdict != whatif.RemovalSafe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
-	want := []string{"restatectl status", "# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}
-	if !slices.Equal(stepLines(removal)[1:], want) {
+	want := []string{"# Stop N4. All nodes must be up.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}
+	if !slices.Equal(stepLines(removal), want) {
 		t.Errorf("got %q", stepLines(removal))
 	}
 }
@@ -740,7 +736,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 				return strings.Contains(s.Do.String()+s.Command.String(), part)
 			})
 		}
-		restart := place("restart the nodes one at a time")
+		restart := place("restart them one at a time")
 		if len(answer.Status.Unresponsive) != dead || restart < place("logs reconfigure") ||
 			restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
 			t.Errorf("without %v: the steps are %+v", answer.Status.Unresponsive, answer.Nodes[0].Steps)

@@ -88,7 +88,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 		}
 		for _, id := range analyze.ResponsiveNodes(s, now) {
 			after := health.AssessEvidence(now.Evidence(), id)
-			steps := remediation.NewPlan(now, remediation.Goal{Actions: actions.CheckSnapshotRepository.UnlessEmpty(message.Nodes(id))}).Steps
+			steps := remediation.NewPlan(now, remediation.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart
 			}

@@ -23,7 +23,7 @@ func commandsAt(t *testing.T, args []string, paths ...string) (commands []string
 func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 	capture := "../testing/testdata/repairs/upgrade-step-order.tar.gz"
 	want := commandsAt(t, []string{"check", capture}, `captures.0.plan.#(stage=="repair")#|@this`)
-	if len(want) < 3 {
+	if len(want) < 2 {
 		t.Fatalf("the plan has the commands %q", want)
 	}
 	if got := commandsAt(t, []string{"removable", "N4", capture}, "nodes.0.steps"); !slices.Equal(got, want) {

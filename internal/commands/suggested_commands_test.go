@@ -226,11 +226,10 @@ func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 			}
 		}
 	}
-	if len(tried) < 30 {
+	if len(tried) < 25 {
 		t.Errorf("only %d commands were suggested", len(tried))
 	}
-	w.assertFilesUnchanged("nodes_config-2.json", "sql-logs-2.json", "sql-partitions-2.json", "logs.json",
-		"sql-logs.json", "partitions.json", "sql-partitions.json")
+	w.assertFilesUnchanged("nodes_config.new", "sql-logs.new", "sql-partitions.new", "logs.saved", "partitions.saved")
 }
 
 // Suggested commands must work even if the capture or plan directory has a name that needs quoting.

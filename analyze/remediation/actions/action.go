@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/message"
+	"restate-lint/snapshots/cluster"
 )
 
 // An Action is what a fault or a finding asks the operator to do, with the nodes, logs or partitions
@@ -18,6 +19,8 @@ type Action struct {
 	Do, Command, Warning, Verification message.Message
 	// Risk classifies Warning.
 	Risk Risk
+	// KeepRunning are nodes that must not stop until the action is done. Its step warns of that.
+	KeepRunning []cluster.NodeID
 }
 
 // List is a list of actions. Its order matters only for independent actions, which keep their position

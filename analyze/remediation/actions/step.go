@@ -19,6 +19,9 @@ type Step struct {
 	// Verification describes how to confirm that the step succeeded. It is nil if the next step
 	// confirms it, or if a failure is reported as an error.
 	Verification message.Message
+	// Checks are the preconditions that the capture does not show, and that Do asks the operator to
+	// confirm first.
+	Checks []Check
 	// Risk classifies the warning. It is empty for most steps.
 	Risk Risk
 	// Action identifies the catalog entry.
@@ -39,6 +42,15 @@ type Step struct {
 	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
 	KeepRunning []cluster.NodeID
 }
+
+// A Check identifies a precondition that the operator confirms. Its value appears in JSON reports.
+type Check string
+
+// The checks.
+const (
+	NodesAreUp         Check = "nodes-up"          // no node is down, apart from those that the report names
+	RepositoryIsShared Check = "shared-repository" // all workers have one snapshot destination
+)
 
 // A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps
 // of one branch, and skips those of the other.

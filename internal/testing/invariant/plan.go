@@ -62,6 +62,9 @@ func CheckSteps(st *health.Status, steps []actions.Step) (violations []string) {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
 		}
+		if k := slices.IndexFunc(steps[:i], step.Equal); k >= 0 {
+			violations = append(violations, fmt.Sprintf("step %d (%s) repeats step %d", i+1, step.Action, k+1))
+		}
 	}
 	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
 		branch := slices.DeleteFunc(slices.Clone(steps), func(step actions.Step) bool { return step.Branch == skipped })
@@ -92,6 +95,12 @@ func (r *replay) didFor(id cluster.NodeID, kinds ...actions.Kind) bool {
 	})
 }
 
+// checked reports whether step, or an earlier one, has the check.
+func (r *replay) checked(step *actions.Step, check actions.Check) bool {
+	hasCheck := func(s actions.Step) bool { return slices.Contains(s.Checks, check) }
+	return hasCheck(*step) || slices.ContainsFunc(r.before, hasCheck)
+}
+
 // objections returns the reasons why step cannot succeed, or does harm of which it does not warn.
 func (r *replay) objections(step *actions.Step) (reasons []string) {
 	objectIf := func(condition bool, reason string) {
@@ -115,11 +124,11 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 	snapshotsAhead := len(e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.SnapshotAheadOfLog })) > 0
 	warns := step.Risk != "" && step.Warning != nil
 	switch step.Action {
-	case actions.TrimLogs, actions.RepeatTrim:
+	case actions.TrimLogs:
 		shared := e.Durability.Destinations == durability.SharedDestination || r.did(actions.ConfigureSnapshots,
 			actions.ShareSnapshotRepository, actions.ChangeSnapshotDestination, actions.AbandonSnapshots)
 		mayBeShared := e.Durability.Destinations == durability.UnknownDestinations || e.Durability.Destinations == durability.DifferentEndpoints
-		objectIf(!shared && (!mayBeShared || !r.did(actions.CheckSnapshotRepository)), "trims without a shared snapshot repository")
+		objectIf(!shared && (!mayBeShared || !r.checked(step, actions.RepositoryIsShared)), "trims without a shared snapshot repository")
 		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "trims although a snapshot is newer than its log")
 		objectIf(r.lacksWriteQuorum(step.Args.Logs), "trims a segment without a write quorum")
 	case actions.ConfigureSnapshots, actions.ShareSnapshotRepository:

@@ -37,7 +37,6 @@ type operator struct {
 	lost       map[int]bool // nodes that are permanently lost
 	note       string       // see recording.Situation
 	repository string       // TOML for the snapshot repository
-	trim       string       // the last command that trimmed logs
 	// captureFlags are passed to restate-lint capture.
 	captureFlags []string
 	// previousServer is the server binary from before a downgrade.

@@ -213,7 +213,7 @@ func TestScenario_FailsOnPlantedStep(t *testing.T) {
 			_, err := scenario{nodes: 1, run: func(op *operator) {
 				op.ask(check, recording.Expectation{})
 				command := strings.Replace(test.command, "INVOCATION", op.ledger.acknowledged[0][0].invocation, 1)
-				op.take(recording.Step{Action: actions.TrimLogs, Command: command})
+				op.take(recording.Step{Action: actions.ManageServices, Command: command})
 				op.repair(check, recording.Expectation{})
 			}}.play(t)
 			if errors.Is(err, errNotRun) {

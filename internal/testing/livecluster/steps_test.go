@@ -24,6 +24,9 @@ const commandPatience = 15 * time.Second
 
 // execute carries out a step, and waits until restatectl shows its effect.
 func (op *operator) execute(step recording.Step) {
+	if !op.passesChecks(step) {
+		op.restartAllGracefully(op.repository)
+	}
 	isKnown := op.workBeforeCommand(step)
 	if step.HasChangingCommand() {
 		op.runChange(step.Command)
@@ -35,14 +38,17 @@ func (op *operator) execute(step recording.Step) {
 	op.awaitEffect(step)
 }
 
+// passesChecks reports whether the workers share a snapshot repository, if the step asks for that.
+func (op *operator) passesChecks(step recording.Step) bool {
+	return !slices.Contains(step.Checks, string(actions.RepositoryIsShared)) ||
+		!slices.ContainsFunc(op.running(), func(n *node) bool { return !n.isStandIn && n.settings != op.repository })
+}
+
 // runChange runs a command that changes the cluster.
 func (op *operator) runChange(command string) {
 	patience := commandPatience
 	if strings.Contains(command, "snapshots create") { // its steps say to retry
 		patience = waitTimeout
-	}
-	if strings.Contains(command, "--trim-log") {
-		op.trim = command
 	}
 	op.within(patience, "change the cluster", func() error {
 		if _, err := op.runChecked(strings.Replace(command, "COUNT", fmt.Sprint(partitions), 1)); err != nil {
@@ -80,7 +86,8 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		op.startIfDown(nodes...)
 	case actions.StartAnyNode:
 		op.startIfDown(nodes[0])
-	case actions.StartOtherNodes, actions.FindOfflineNodes, "start-all-servers", "start-remaining-nodes":
+		op.startIfDown(nodes[len(step.Args.Nodes):]...)
+	case actions.FindOfflineNodes, "start-all-servers", "start-remaining-nodes":
 		op.startIfDown(op.nodeIDs()...)
 	case actions.StartEmpty, actions.RecreateLostNode:
 		for _, id := range nodes[:len(step.Args.Nodes)] { // the other nodes follow after the next capture
@@ -105,10 +112,6 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		}
 	case actions.ConfigureSnapshots, actions.ShareSnapshotRepository:
 		op.restartAllGracefully(op.repository)
-	case actions.CheckSnapshotRepository:
-		if slices.ContainsFunc(op.running(), func(n *node) bool { return !n.isStandIn && n.settings != op.repository }) {
-			op.restartAllGracefully(op.repository)
-		}
 	case actions.UndoDowngrade, actions.StartNewerRelease:
 		if op.previousServer != "" {
 			op.server, op.previousServer = op.previousServer, ""
@@ -145,12 +148,12 @@ func (op *operator) awaitEffect(step recording.Step) {
 		op.Eventually("see the effect of "+string(step.Action), func() error { return op.expect(command, holds) })
 	}
 	switch nodes := step.Nodes(); step.Action {
-	case actions.VerifyNodesOnline:
-		await(step.Command, func(output string) bool {
+	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited:
+		await("restatectl status", func(output string) bool {
 			op.restartOnFullDisks()
 			return op.showsNoneOffline(output)
 		})
-	case actions.AwaitWritable, actions.StartStandIn, actions.RecreateLostNode:
+	case actions.StartEmpty, actions.StartStandIn, actions.RecreateLostNode:
 		for _, id := range nodes[:len(step.Args.Nodes)] {
 			await("restatectl nodes list --extra", showsNode(id, ` .* read-write .* Alive `))
 		}
@@ -164,13 +167,14 @@ func (op *operator) awaitEffect(step recording.Step) {
 		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), partitions+1))
 	case actions.RejoinMetadataStore:
 		await("restatectl status", showsNode(nodes[0], `:.* Member `))
-	case actions.VerifyLogsTrimmed:
-		await(step.Command, func(output string) bool {
+	case actions.TrimLogs:
+		logs := strings.TrimSuffix(strings.TrimPrefix(step.Command, "restatectl snapshots create"), " --trim-log")
+		await("restatectl logs describe"+logs, func(output string) bool {
 			if strings.Count(output, "\n1/1 segments") == strings.Count(output, " segments shown") {
 				return true
 			}
 			op.Load(10 * partitions)
-			_, _ = op.runChecked(op.trim) // the next round shows whether it worked
+			_, _ = op.runChecked(step.Command) // the next round shows whether it worked
 			return false
 		})
 	}
@@ -187,7 +191,7 @@ func (c *Cluster) nodeIDs() (ids []int) {
 // hasServer reports whether id belongs to a server. A renamed server runs under another id.
 func (c *Cluster) hasServer(id int) bool { return id <= len(c.nodes) && c.node(id).renamed == "" }
 
-// restartWhileStalled waits up to a minute for new leaders, as the preceding step says. It then
+// restartWhileStalled waits up to a minute for new leaders, as the step says. It then
 // restarts the nodes one at a time, for as long as a partition is unavailable.
 func (op *operator) restartWhileStalled(nodes []int) {
 	patience := time.Minute

@@ -81,7 +81,7 @@ func (a *Answer) addCapture(c *report.Capture) {
 	a.Health = Health(c.Health)
 	byID := make(map[int]Step)
 	for _, s := range c.Plan {
-		step := Step{Action: actions.Kind(s.Action), Command: s.Command, Branch: actions.Branch(s.Branch)}
+		step := Step{Action: actions.Kind(s.Action), Command: s.Command, Branch: actions.Branch(s.Branch), Checks: s.Checks}
 		step.Args = StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes}
 		if s.Args.Replication != (cluster.Replication{}) {
 			step.Args.Replication = s.Args.Replication.String()

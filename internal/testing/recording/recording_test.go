@@ -102,13 +102,13 @@ func TestReplay_FailsOnSwappedCaptures(t *testing.T) {
 var provedUnrecorded = strings.Fields(`
 	abandon-snapshots add-log-server-role add-metadata-member add-node add-worker allow-empty-disk
 	await-active-replicas await-partitions-moved change-snapshot-destination check-snapshot-destination
-	check-snapshot-repository compact-storage configure-snapshots create-missing-snapshots
+	compact-storage configure-snapshots create-missing-snapshots
 	drain-former-log-server drain-log-server drain-unlocated-servers drain-worker enable-log-server-reads
 	enable-scheduler end-metadata-migration end-sequencer-backoff fix-address-placeholder free-disk-space
 	join-metadata-store lower-log-replication lower-partition-replication move-log-writes
 	move-to-writable-servers raise-partition-replication raise-replication reactivate-worker recreate-lost-node
 	rejoin-metadata-store remove-metadata-member remove-nodes remove-stand-in renew-generation reopen-logs
-	repeat-trim replicate-logs restart-nodes restart-with-change restore-node-name restore-old-disk
+	replicate-logs restart-nodes restart-with-change restore-node-name restore-old-disk
 	restore-writable set-partition-count share-snapshot-repository start-empty start-newer-release start-nodes start-stand-in
 	stop-nodes trim-logs undo-downgrade unfreeze-leadership unfreeze-placement unpin-leader use-all-log-servers`)
 

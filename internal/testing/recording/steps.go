@@ -16,6 +16,7 @@ type Step struct {
 	Command string         `json:"command,omitempty"`
 	Args    StepArgs       `json:"args,omitzero"`
 	Branch  actions.Branch `json:"branch,omitempty"`
+	Checks  []string       `json:"checks,omitempty"`
 	// WasNeedless is true in a recording if the condition of a manual step did not hold, so that the
 	// operator did nothing. Such a step does not prove its action.
 	WasNeedless bool `json:"needless,omitempty"`

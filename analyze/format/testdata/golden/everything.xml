@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="9" failures="1" errors="0" skipped="3">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time. Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Some records are under-replicated, because their copies on N4 are missing. Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log. All workers need the same worker.snapshots.destination, not null. If you set it, ask `restate-lint whatif` before each restart. Warning: Until then, remove no log server. Run: restatectl snapshots create --trim-log]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -26,16 +26,9 @@ error: N4 was removed, but 6 log segments still need it
   evidence   metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   evidence   restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies of records on N4 are lost. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
-  fix        Check that all workers have the same worker.snapshots.destination, because every worker must be able to read every snapshot. If they do not, set it on all of them, and restart them one at a time.
-  fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
-  fix        Create snapshots and trim the logs, so that the cluster no longer needs the old log segments.
-  fix        Warning: Do not remove any log server until the logs are trimmed: some records may have only one copy left.
+  fix        Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log. All workers need the same worker.snapshots.destination, not null. If you set it, ask `restate-lint whatif` before each restart.
+  fix        Warning: Until then, remove no log server.
   fix        Run: restatectl snapshots create --trim-log
-  fix        Verify: The command prints "Snapshot created" for each partition. If it prints an ERROR, retry: another snapshot may be in progress.
-  fix        Trim a second time. If a node was restarted recently, the first trim may have reported success without any effect.
-  fix        Run: restatectl snapshots create --trim-log
-  fix        Check that each log has only one segment left. If not, send a few invocations and trim again. This can take several rounds if Restate retains more than one snapshot.
-  fix        Run: restatectl logs describe
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
@@ -49,7 +42,7 @@ error: N4 was removed, but 6 log segments still need it
   </testsuite>
   <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Check that the nodes are online, because the next steps depend on them. If one is offline unexpectedly, capture the running cluster, and follow that report instead. Warning: While N1 or N3 restarts, part of the cluster may be unavailable. Run: restatectl status]]></system-out>
+      <system-out><![CDATA[1 WARNING: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Data is at risk. Give log 0 a new segment. All nodes must be up. Warning: Until then, remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR.]]></system-out>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>

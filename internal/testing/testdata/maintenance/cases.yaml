@@ -13,11 +13,9 @@
       - 'restatectl nodes set-storage-state --nodes N4,N5 --storage-state read-only'
       - 'restatectl logs reconfigure --log-id 0-3'
       - 'restatectl snapshots create 0-3 --trim-log'
-      - 'restatectl snapshots create 0-3 --trim-log'
-      - 'restatectl logs describe 0-3'
 - run: removable N3 captures.tar.zst/scaled-down/1-two-stopped
   exit: [0, 1]
-  says: ['(?s)Start N4 .* Check that all nodes are online.* Make N3 .* read-only']
+  says: ['(?s)Start N4 .* --nodes N3 --storage-state read-only']
 
 # Done: The steps of removable N4,N5 run in their order.
 # Measured: All partitions are available. The reconfigure for N4 put a new segment of log 3 on N5,
@@ -104,9 +102,7 @@
     captures.0.health.partitions.unavailable: []
     'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force'
-      - 'restatectl nodes list --extra'
       - 'restatectl metadata-server add-node N3'
-      - 'restatectl logs reconfigure --log-id 0-3'
   says: ['add-node', 'N3 held no records that the logs still need']
   never: ['provided the disk of N3 is intact']
 
@@ -212,7 +208,6 @@
     'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state read-write'
       - 'restatectl logs reconfigure --log-id 1-3'
-      - 'restatectl status'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state provisioning --force'
 
 # Done: A running N3 with all its data forced to data-loss, then to provisioning.
@@ -251,7 +246,7 @@
     captures.0.health.partitions.unavailable: []
 - run: removable N3 captures.tar.zst/typed/4-one-dead
   exit: [0, 1]
-  says: ['(?s)Start N2 .* Check that all nodes are online.* Make N3 .* read-only']
+  says: ['(?s)Start N2 .* --nodes N3 --storage-state read-only']
   never: ['(?s)Start N2 .* Start N2', 'recreate the node']
 
 # Done: metadata-server remove-node N3 while N2 is dead.

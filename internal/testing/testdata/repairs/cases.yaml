@@ -11,12 +11,8 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
-      - check-nodes-online
       - enable-log-server-reads
-      - check-snapshot-repository
       - trim-logs
-      - repeat-trim
-      - verify-logs-trimmed
     'captures.0.plan.#(stage=="repair")#|#(branch=="disk-kept")#.args.nodes': [[N4]]
 
 # The snapshots are newer than the logs. Restarting one worker at a time lost acknowledged writes.
@@ -36,8 +32,8 @@
 - run: check trim-before-shared-destination.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, share-snapshot-repository, trim-logs, repeat-trim, verify-logs-trimmed]
-    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2, 3, 4, 5]
+    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, share-snapshot-repository, trim-logs]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2, 3]
 - run: removable N3 trim-before-shared-destination.tar.gz
   exit: [1]
   json:
@@ -47,7 +43,7 @@
 - run: check trim-needs-write-quorum-before.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-stand-in, trim-logs, repeat-trim, verify-logs-trimmed, remove-stand-in]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-stand-in, trim-logs, remove-stand-in]
     captures.0.plan.0.args.nodes: [N3]
 - run: check trim-needs-write-quorum.tar.gz
   exit: [0]
@@ -69,8 +65,6 @@
       - start-stand-in
       - move-log-writes
       - trim-logs
-      - repeat-trim
-      - verify-logs-trimmed
       - remove-stand-in
 
 # The previous step has allowed N3 to start with an empty disk. The next report must not forbid
@@ -85,20 +79,20 @@
 - run: check removed-worker-never-leaves.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
-    'captures.0.findings.#(rule=="absent-node-referenced").steps': [1, 2, 3, 4, 5]
+    'captures.0.plan.#(stage=="repair")#|#.action': [add-worker, await-partitions-moved, trim-logs]
+    'captures.0.findings.#(rule=="absent-node-referenced").steps': [1, 2, 3]
 - run: removable N2 removed-worker-never-leaves.tar.gz
   exit: [1]
   json:
-    'nodes.0.steps.#.action': [add-worker, await-partitions-moved, trim-logs, repeat-trim, verify-logs-trimmed]
+    'nodes.0.steps.#.action': [add-worker, await-partitions-moved, trim-logs]
 
 # The only node has local logs. When a node was added before the trim, its replicas never caught up.
 - run: removable N1 local-logs.tar.gz
   exit: [1]
   json:
     nodes.0.steps.0.action: replicate-logs
-    'nodes.0.steps.#(action%"*trim*")#.id': [4, 5, 6]
-    nodes.0.steps.6.action: add-node
+    'nodes.0.steps.#(action%"*trim*")#.id': [3]
+    nodes.0.steps.3.action: add-node
 
 # The new node N4 is still starting. The next capture had a plan that ended well.
 - run: removable N3 gone-member-and-starting-node.tar.gz
@@ -112,7 +106,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#(action=="recreate-lost-node").args.nodes': [N4]
-    captures.0.plan.2.action: recreate-lost-node
+    captures.0.plan.1.action: recreate-lost-node
     'captures.0.plan.#(stage=="repair")#|#(action=="restart-nodes")': null
     'captures.0.plan.#(stage=="repair")#|#(action=="no-known-repair")': null
 
@@ -122,7 +116,7 @@
   exit: [1]
   json:
     captures.0.health.logs.unknown: [2, 3]
-    captures.0.plan.2.action: recreate-lost-node
+    captures.0.plan.1.action: recreate-lost-node
 
 # N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost
 # records. Restarts did not help.
@@ -145,7 +139,7 @@
 - run: check unknown-node-in-full-capture.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs, repeat-trim, verify-logs-trimmed, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs, no-known-repair]
 
 # All four logs are long, and the disks stay full after a trim until they are compacted.
 - run: check four-long-chains.tar.gz
