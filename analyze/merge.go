@@ -96,7 +96,7 @@ func mergeKey(f *lint.Finding, plural string) (key string, ok bool) {
 	if unit != lint.LogUnit && unit != lint.PartitionUnit || plural == "" || !f.Affected.IsZero() {
 		return "", false
 	}
-	words := []string{f.Rule, string(unit), f.Subject.WithoutElement().Key(), plural}
+	words := []string{f.Rule, string(f.FaultKind()), string(unit), f.Subject.WithoutElement().Key(), plural}
 	for i := range f.Actions {
 		action := &f.Actions[i]
 		words = action.Warning.AppendTemplates(action.Command.AppendTemplates(action.Do.AppendTemplates(append(words, string(action.Kind)))))

@@ -9,11 +9,10 @@ import (
 	"restate-lint/rules"
 )
 
-func TestRules_ReportEveryKindOfFaultOnce(t *testing.T) {
+func TestRules_ReportEveryKindOfFault(t *testing.T) {
 	for _, kind := range health.Kinds() {
-		owners := slices.DeleteFunc(rules.All(), func(r *lint.Rule) bool { return r.OnFault[kind] == nil })
-		if len(owners) > 1 || kind.IsFault() && len(owners) == 0 {
-			t.Errorf("%d rules report %s", len(owners), kind)
+		if kind.IsFault() && !slices.ContainsFunc(rules.All(), func(r *lint.Rule) bool { return r.OnFault[kind] != nil }) {
+			t.Errorf("no rule reports %s", kind)
 		}
 	}
 }

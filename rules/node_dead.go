@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -21,7 +20,7 @@ var _ = register(lint.Rule{
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
 	Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 60},
-	OnFault:  faults{health.NodesDown: reportDownNodes},
+	OnFault:  faults{health.NodesDown: reportDownNodes, health.NodesLostData: reportDownNodes},
 	Explains: []lint.Explanation{
 		nodeLossCausesOutage,
 		nodeLossAffectsNodesets,
@@ -34,23 +33,26 @@ var _ = register(lint.Rule{
 			pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
 			return
 		}
-		var others []*snapshots.Node // drained, or unable to start because they lost their data
+		var drained []*snapshots.Node // no fault of the cluster, which does not depend on them
 		for _, node := range registeredNodes(pass) {
 			switch reported := live.Node(node.ID); {
 			case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
 				pass.MarkMissing(documents.LiveNodes)
 			case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
-				node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown):
-				others = append(others, node)
+				node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData):
+				drained = append(drained, node)
 			case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
 				pass.MarkMissing(documents.LiveNodes)
 			}
 		}
-		reportDeadNodes(pass, others, "")
+		reportDeadNodes(pass, drained, "")
 	},
 })
 
 func reportDownNodes(pass *lint.Pass, fault *health.Condition) {
+	if fault.Kind == health.NodesLostData && pass.Health.Basis == health.MetadataOnly {
+		return // only inferred from the storage state
+	}
 	reportDeadNodes(pass, mapSlice(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
 		return cmp.Or(nodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Snapshot)}) // an outage can hide the nodes configuration
 	}), fault.Name)
@@ -80,7 +82,6 @@ func reportDeadNodes(pass *lint.Pass, dead []*snapshots.Node, zone string) {
 		}
 		if node.StorageState.AwaitsRepair() {
 			f.Why = "The node's log server lost its data and refuses to start."
-			f.Actions = remediation.LostDataActions(pass.Health, nil, node.ID)
 		}
 		addLogEvidence(pass, &f, node.ID, nil)
 		pass.ReportAs(says, f)

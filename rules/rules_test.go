@@ -407,7 +407,7 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 				}
 				result, _ := runRule(t, rule, without, c.target, c.options)
 				outcome := result.Outcomes[0]
-				if rule.HasFaultIn(result.Health) {
+				if rule.HasFaultIn(result.Health) && len(result.Findings) > 0 {
 					return // other evidence shows the fault
 				}
 				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {

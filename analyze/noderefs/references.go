@@ -63,8 +63,9 @@ func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
 	for log := range s.Logs.All() {
 		index.addLog(log, s.Live.TrimPoint(log))
 	}
+	hasTable := s.Partitions.Len() > 0 && s.IsFullyCaptured(documents.PartitionTable)
 	for _, epoch := range s.Epochs {
-		if s.Partitions.Len() == 0 || !s.IsFullyCaptured(documents.PartitionTable) || s.Partitions.Get(epoch.Partition) != nil {
+		if !hasTable || s.Partitions.Get(epoch.Partition) != nil {
 			index.addEpoch(epoch) // epochs of partitions that do not exist are ignored
 		}
 	}

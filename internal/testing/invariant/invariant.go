@@ -122,11 +122,12 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 	return nil
 }
 
-// checkFaultsAreFindings requires a finding for each fault whose rule is selected.
+// checkFaultsAreFindings requires a finding for each fault whose rule is selected and decided.
 func checkFaultsAreFindings(r *analyze.Result, selected []*lint.Rule) (violations []string) {
 	for _, rule := range selected {
+		isUndecided := slices.ContainsFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.Rule == rule.ID && o.State == analyze.Undecided })
 		for i := range r.Health.Conditions {
-			if c := &r.Health.Conditions[i]; c.Kind.IsFault() && rule.OnFault[c.Kind] != nil &&
+			if c := &r.Health.Conditions[i]; c.Kind.IsFault() && !isUndecided && rule.OnFault[c.Kind] != nil &&
 				!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.FaultKind() == c.Kind }) {
 				violations = append(violations, fmt.Sprintf("%s has no finding of %s", c.Kind, rule.ID))
 			}
