@@ -10,11 +10,6 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// maxForecastWork limits the simulation of node failures, measured as the number of responsive
-// nodes times the size of the layout. A cluster of 100 nodes and 512 partitions stays below the
-// limit.
-const maxForecastWork = 1 << 20
-
 // FillLayout computes r.Layout if the capture has a nodes configuration, and r.Timeline if the
 // capture has server logs. Fields that are already set stay unchanged.
 func (r *Result) FillLayout() {
@@ -26,14 +21,10 @@ func (r *Result) FillLayout() {
 		return
 	}
 	r.Layout = &Layout{Nodes: LayoutNodes(s, r.Health), Partitions: partitionPlacements(s, r.Health)}
-	responsive := ResponsiveNodes(s, r.Health)
-	layoutSize := len(responsive)
-	for _, p := range r.Layout.Partitions {
-		layoutSize += 1 + len(p.Nodeset) + len(p.Replicas)
-	}
+	// The map offers a forecast for every node, or for none.
 	r.Layout.Incomplete = true
-	if len(responsive)*layoutSize <= maxForecastWork {
-		r.Layout.Failures, r.Layout.Incomplete = forecastFailures(s, r.Health, responsive)
+	if new(sim.Budget).Reserve(r.Health.Evidence(), len(r.Layout.Nodes)) {
+		r.Layout.Failures, r.Layout.Incomplete = forecastFailures(s, r.Health)
 		r.Layout.Restarts = forecastRestarts(s, r.Health)
 	}
 }
@@ -70,42 +61,41 @@ func partitionPlacements(s *snapshots.Snapshot, status *health.Status) []Partiti
 	return list
 }
 
-// forecastFailures simulates the failure of each responsive node, of each pair of them, and of each
-// zone and region. A pair is listed only if it causes an outage that neither node causes alone.
-// incomplete is true if the search for pairs reached its limit.
-func forecastFailures(s *snapshots.Snapshot, status *health.Status, responsive NodeList) (list []Forecast, incomplete bool) {
-	simulate := func(domain string, nodes NodeList) *health.Status {
-		after := status.Reassess(nodes...)
-		list = append(list, Forecast{domain, nodes, health.Impact{
-			Metadata:   after.Metadata.State == health.Unavailable && status.Metadata.State != health.Unavailable,
-			Partitions: subtract(unavailablePartitions(after), unavailablePartitions(status)),
-		}, max(len(after.Partitions.Unknown)-len(status.Partitions.Unknown), 0)})
-		return after
+// forecastFailures simulates the failure of each responsive node, of each zone and region, and of
+// each pair of nodes. A pair is listed only with what neither node causes alone. incomplete is true
+// if the search reached its limit.
+func forecastFailures(s *snapshots.Snapshot, status *health.Status) (list []Forecast, incomplete bool) {
+	var budget sim.Budget
+	responsive := ResponsiveNodes(s, status)
+	for _, id := range responsive {
+		list = append(list, Forecast{Nodes: NodeList{id}, Loss: status.LossWithout(&budget, id)})
 	}
-	afterSingleFailure := make([]*health.Status, len(responsive))
-	for i, id := range responsive {
-		afterSingleFailure[i] = simulate("", NodeList{id})
-		incomplete = incomplete || afterSingleFailure[i].RedundancyIncomplete
+	for domain, nodes := range responsive.Domains(s.Nodes) {
+		list = append(list, Forecast{domain, nodes, status.LossWithout(&budget, nodes...)})
 	}
-	for i, after := range afterSingleFailure {
+	for i := range responsive {
 		for k := i + 1; k < len(responsive); k++ {
-			loss := after.ImpactOfLosing(responsive[k])
-			loss.Metadata = loss.Metadata && !list[k].Metadata
-			loss.Partitions = subtract(loss.Partitions, list[k].Partitions)
-			if loss.Metadata || len(loss.Partitions) > 0 {
-				list = append(list, Forecast{Nodes: NodeList{responsive[i], responsive[k]}, Impact: loss})
+			pair := NodeList{responsive[i], responsive[k]}
+			both := status.LossWithout(&budget, pair...)
+			if both.Incomplete {
+				return list, true
+			}
+			if more := lossBeyond(lossBeyond(both, list[i].Loss), list[k].Loss); more.IsCertain() || more.Uncertain {
+				list = append(list, Forecast{Nodes: pair, Loss: more})
 			}
 		}
 	}
-	for domain, nodes := range responsive.Domains(s.Nodes) {
-		simulate(domain, nodes)
-	}
-	return list, incomplete
+	return list, false
 }
 
-// maxRestartForecasts is the largest number of unresponsive nodes for which restarts are simulated.
-// With more nodes down, restarting a single one does not end the outage.
-const maxRestartForecasts = 100
+// lossBeyond returns what loss has in addition to other, apart from logs.
+func lossBeyond(loss, other sim.Loss) sim.Loss {
+	partitions := slices.DeleteFunc(slices.Clone(loss.Partitions), func(id cluster.PartitionID) bool {
+		_, found := slices.BinarySearch(other.Partitions, id)
+		return found
+	})
+	return sim.Loss{Metadata: loss.Metadata && !other.Metadata, Partitions: partitions, Uncertain: loss.Uncertain && !other.Uncertain}
+}
 
 // forecastRestarts simulates restarting each unresponsive node with its data intact, and reports
 // which partitions become available and whether the metadata quorum is restored. It uses only the
@@ -116,38 +106,18 @@ func forecastRestarts(s *snapshots.Snapshot, status *health.Status) (list []Fore
 		return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(id) }) == sim.No
 	}
 	for node := range s.EffectiveMetadata().Nodes.All() {
-		if node.Removed || !status.IsUnresponsive(node.ID) || len(status.Unresponsive) > maxRestartForecasts {
+		if node.Removed || !status.IsUnresponsive(node.ID) {
 			continue
 		}
 		after := current.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{node.ID}})
-		restored := health.Impact{Metadata: current.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No &&
+		restored := sim.Loss{Metadata: current.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No &&
 			after.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No}
 		for _, partition := range status.Evidence().EffectivePartitions {
 			if isUnavailable(current, partition.ID) && !isUnavailable(after, partition.ID) {
 				restored.Partitions = append(restored.Partitions, partition.ID)
 			}
 		}
-		list = append(list, Forecast{Nodes: NodeList{node.ID}, Impact: restored})
+		list = append(list, Forecast{Nodes: NodeList{node.ID}, Loss: restored})
 	}
 	return list
-}
-
-// unavailablePartitions returns the partitions that are down. Without a partition table, it returns
-// the ids of the unwritable logs instead.
-func unavailablePartitions(status *health.Status) (list []cluster.PartitionID) {
-	if status.Partitions.Total > 0 {
-		return slices.Clone(status.Partitions.Unavailable)
-	}
-	for _, id := range status.Logs.Unavailable {
-		list = append(list, cluster.PartitionID(id))
-	}
-	return list
-}
-
-// subtract removes the ids in other, which must be sorted, from list. It modifies list.
-func subtract(list, other []cluster.PartitionID) []cluster.PartitionID {
-	return slices.DeleteFunc(list, func(id cluster.PartitionID) bool {
-		_, found := slices.BinarySearch(other, id)
-		return found
-	})
 }

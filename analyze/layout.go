@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -44,9 +45,7 @@ type Forecast struct {
 	// Domain names the failure domain, such as "zone:eu.a" or "region:eu", if a whole one fails.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
-	health.Impact
-	// Undecided counts the additional partitions whose availability the capture does not determine.
-	Undecided int `json:"unknown,omitempty"`
+	sim.Loss
 }
 
 // A NodeDescription combines a node's entry in the nodes configuration with its use by logs. For a

@@ -52,7 +52,7 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 					// A partition that the first failure leaves unknown is shown as unknown for the pair.
 					unknown := health.Assess(snapshot, a.Nodes[0]).Partitions.Unknown
 					want := slices.DeleteFunc(slices.Clone(after.Partitions.Unavailable), func(id cluster.PartitionID) bool {
-						return a.Undecided > 0 && slices.Contains(unknown, id) && !slices.Contains(stops, id)
+						return a.Uncertain && slices.Contains(unknown, id) && !slices.Contains(stops, id)
 					})
 					if majority != (after.Metadata.State != health.Unavailable) {
 						t.Errorf("without %v and %v: majority %v, and the status is %+v", a.Nodes, b.Nodes, majority, after.Metadata)
@@ -88,7 +88,7 @@ func TestFillLayout_OmitsForecastsForVeryLargeClusters(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 30, NodesetSize: 30, Segments: 1, Logs: 4000}); forecasts > 0 {
+	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 100, Segments: 1, Logs: 4000}); forecasts > 0 {
 		t.Errorf("a very large cluster has %d forecasts", forecasts)
 	}
 }

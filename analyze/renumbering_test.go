@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -74,6 +75,11 @@ func conclusions(r *analyze.Result, rename func(cluster.NodeID) cluster.NodeID) 
 	lines := []string{
 		fmt.Sprint("status ", h.Service, " ", h.Data, " ", h.Basis, h.Metadata, h.Logs, h.Partitions, h.SnapshotCoverage),
 		fmt.Sprint("unresponsive ", nodes(h.Unresponsive...), " critical ", nodes(h.CriticalNodes()...), " observer ", nodes(h.Observer)),
+	}
+	for _, node := range h.Evidence().NodeStates {
+		d := r.MayStop(new(sim.Budget), node.ID)
+		lines = append(lines, fmt.Sprint("without ", nodes(node.ID), d.Answer, " ", d.Obstacle, " ", h.FaultTolerance, " ",
+			d.Loss.Metadata, d.Loss.Logs, d.Loss.Partitions, d.Loss.Uncertain))
 	}
 	for _, impaired := range h.Impaired {
 		lines = append(lines, fmt.Sprint("impaired ", nodes(impaired), " ", h.ImpairmentsOf(impaired)))

@@ -190,7 +190,9 @@ func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string,
 		return partitions, true
 	case f.Metadata:
 		return "metadata", true
-	case f.Undecided > 0:
+	case len(f.Logs) > 0:
+		return "writes to " + wording.Count(len(f.Logs), "log"), true
+	case f.Uncertain || f.LeavesUnknown():
 		return "unknown", false
 	}
 	return "nothing", false

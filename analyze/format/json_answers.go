@@ -22,17 +22,10 @@ func whatIfJSON(r *whatif.WhatIf) any {
 }
 
 func surveyJSON(r *whatif.FailureSurvey) any {
-	type failure struct {
-		whatif.FailureCase
-		Health report.Health `json:"health"`
-	}
 	return struct {
 		*whatif.FailureSurvey
-		Before   report.Health `json:"before"`
-		Failures []failure     `json:"failures"`
-	}{r, healthJSON(r.Before), convertAll(r.Failures, func(c whatif.FailureCase) failure {
-		return failure{c, healthJSON(c.Status)}
-	})}
+		Before report.Health `json:"before"`
+	}{r, healthJSON(r.Before)}
 }
 
 func removalJSON(r *whatif.RemovalReport) any {

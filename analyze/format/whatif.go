@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -42,26 +43,26 @@ func WhatIf(r *whatif.WhatIf) Answer {
 func (p *page) addRestartAdvice(r *whatif.WhatIf) {
 	nodes := wording.JoinAnd(r.AssumedDown)
 	switch {
-	case r.Answer == whatif.Yes:
+	case r.Answer == health.Yes:
 		p.addRestartPermission(r)
-	case r.Answer == whatif.Wait:
+	case r.Answer == health.Wait:
 		var reasons []string
 		for _, c := range r.Before.Awaited() {
 			reasons = append(reasons, c.Text.String())
 		}
 		p.addParagraph("Wait before you restart ", nodes, ", and capture again. ", strings.Join(reasons, " ")).IsHeadline = true
-	case r.Obstacle == whatif.CurrentOutage:
-	case r.Obstacle == whatif.StoreDefect:
+	case r.Obstacle == health.CurrentOutage:
+	case r.Obstacle == health.StoreDefect:
 		p.addParagraph("Do not restart " + nodes + ": the metadata store cannot start a node.")
-	case r.Answer == whatif.Unknown:
+	case r.Answer == health.Undecided:
 		p.addParagraph("It is unknown whether " + nodes + " can be restarted safely.")
 	case len(r.Steps) > 0:
 		p.addParagraph("Complete the steps above before you restart " + nodes + ".")
-	case r.Obstacle == whatif.PredictedOutage, r.Obstacle == whatif.NoRedundancy:
+	case r.Obstacle == health.PredictedOutage, r.Obstacle == health.TooLittleRedundancy:
 		p.addParagraph("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage." +
-			textIf(r.Obstacle == whatif.NoRedundancy, " Waiting cannot help: the cluster has too little redundancy."))
+			textIf(r.Obstacle == health.TooLittleRedundancy, " Waiting cannot help: the cluster has too little redundancy."))
 	default:
-		p.addParagraph("Do not restart " + nodes + textIf(r.Obstacle == whatif.DataAtRisk, " while data is at risk") + ".")
+		p.addParagraph("Do not restart " + nodes + textIf(r.Obstacle == health.DataAtRisk, " while data is at risk") + ".")
 	}
 }
 
@@ -157,11 +158,11 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		// fewest failed nodes that cause an outage, and that leave the status undecided
 		minOutage, minUndecided := 0, 0
 		for _, loss := range v.Failures {
-			outage := loss.Status.Service == health.Outage
+			outage := loss.Service == health.Outage
 			if outage && loss.Domain == "" && minOutage == 0 {
 				minOutage = len(loss.Nodes)
 			}
-			if loss.Status.Service == health.ServiceUnknown && loss.Domain == "" && minOutage+minUndecided == 0 {
+			if loss.Service == health.ServiceUnknown && loss.Domain == "" && minOutage+minUndecided == 0 {
 				minUndecided = len(loss.Nodes)
 			}
 			if outage || len(loss.Nodes) == 1 || loss.Domain != "" {
@@ -189,15 +190,37 @@ func Survey(v *whatif.FailureSurvey) Answer {
 				wording.Count(v.MaxSetSizeTried, "node"), ". Select nodes with --without.")
 		}
 		addTable(p, []string{"FAILURE", "CLUSTER", "METADATA", "LOGS-NOT-WRITABLE", "PARTITIONS-UNAVAILABLE"}, shown,
-			func(loss *whatif.FailureCase) []string {
-				name, c := cmp.Or(loss.Domain, wording.Join(loss.Nodes, "+")), loss.Status
-				metadata := string(c.Metadata.State) +
-					textIf(c.Metadata.Members > 0, fmt.Sprintf(" (%d of %d)", c.Metadata.Alive, c.Metadata.Members))
-				return []string{name, string(c.Service), metadata, wording.IDRanges(c.Logs.Unavailable),
-					wording.IDRanges(c.Partitions.Unavailable)}
-			}, showAllHint)
+			func(c *whatif.FailureCase) []string { return surveyRow(v.Before, c) }, showAllHint)
 		p.addGaps(v.Gaps)
 	}).withJSON(surveyJSON(v))
+}
+
+// surveyRow returns the cells for a failure of the cluster with the status before.
+func surveyRow(before *health.Status, c *whatif.FailureCase) []string {
+	store, members := health.Available, before.Metadata.Members
+	if c.Loss.Incomplete || before.LacksEvidence(health.ClaimFaultTolerant) {
+		store = health.Unknown
+	} else if members > 0 && c.Loss.Voters <= before.Metadata.Quorum {
+		store = health.NoRedundancy
+	}
+	var logs []cluster.LogID
+	var partitions []cluster.PartitionID
+	for effect := range c.Loss.Effects {
+		switch isStopped := effect.After.Unanimous == sim.No; {
+		case isStopped && effect.Kind == sim.MetadataPart:
+			store = health.Unavailable
+		case effect.Kind == sim.MetadataPart:
+			store = health.Unknown
+		case isStopped && effect.Kind == sim.LogPart:
+			logs = append(logs, effect.Log)
+		case isStopped:
+			partitions = append(partitions, effect.Partition)
+		}
+	}
+	metadata := string(store) + textIf(members > 0 && store != health.Unknown, fmt.Sprintf(" (%d of %d)", c.Loss.Voters, members))
+	slices.Sort(logs)
+	slices.Sort(partitions)
+	return []string{cmp.Or(c.Domain, wording.Join(c.Nodes, "+")), string(c.Service), metadata, wording.IDRanges(logs), wording.IDRanges(partitions)}
 }
 
 // Replication formats whether the cluster's nodes can satisfy a replication property.

@@ -65,16 +65,16 @@ func TestReplication_HeadlineNamesEffectOfOneFailure(t *testing.T) {
 
 func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 	for _, test := range []struct {
-		decision           whatif.Decision
+		decision           health.Decision
 		paused             []cluster.PartitionID
 		permits, prohibits bool
 	}{
-		{whatif.Decision{Answer: whatif.Yes}, nil, true, false},
-		{whatif.Decision{Answer: whatif.Yes}, []cluster.PartitionID{77}, false, false},
-		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.DataAtRisk}, nil, false, true},
-		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.RestartForbidden}, nil, false, true},
-		{whatif.Decision{Answer: whatif.No, Obstacle: whatif.StoreDefect}, nil, false, true},
-		{whatif.Decision{Answer: whatif.Unknown, Obstacle: whatif.LostEvidence}, nil, false, false},
+		{health.Decision{Answer: health.Yes}, nil, true, false},
+		{health.Decision{Answer: health.Yes}, []cluster.PartitionID{77}, false, false},
+		{health.Decision{Answer: health.No, Obstacle: health.DataAtRisk}, nil, false, true},
+		{health.Decision{Answer: health.No, Obstacle: health.RestartForbidden}, nil, false, true},
+		{health.Decision{Answer: health.No, Obstacle: health.StoreDefect}, nil, false, true},
+		{health.Decision{Answer: health.Undecided, Obstacle: health.MissingEvidence}, nil, false, false},
 	} {
 		r := must(whatif.NewWhatIf("1", must(load.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
@@ -114,7 +114,7 @@ func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
 			}
 		}
 		r := must(whatif.NewWhatIf("1", s, nil, []string{"N1"}))
-		r.Decision = whatif.Decision{Answer: whatif.Yes}
+		r.Decision = health.Decision{Answer: health.Yes}
 		if got := (format.TextOptions{}).Render(format.WhatIf(r)); strings.Contains(got, "This assumes that N2 and N3 can reach") != hasOneAdmin {
 			t.Errorf("only N1 is an admin node: %t\n%s", hasOneAdmin, got)
 		}

@@ -26,12 +26,6 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 	return newCaptureFacts(e).assess(assumedDown)
 }
 
-// Reassess returns the status of the same capture with the nodes assumedDown treated as failed,
-// instead of those that st assumes. The result equals that of AssessEvidence, which is slower.
-func (st *Status) Reassess(assumedDown ...cluster.NodeID) *Status {
-	return st.facts.assess(assumedDown)
-}
-
 // captureFacts are the inputs of an assessment that do not depend on assumed failures.
 type captureFacts struct {
 	evidence     *sim.Evidence
@@ -102,13 +96,11 @@ func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
 	if e.HasLivenessData {
 		st.Basis = Observed
 	}
-	failure := e.Sweep().Without(assumedDown...)
-	st.Scenarios, st.AssumedDown = failure.Scenarios(), assumedDown
+	st.Scenarios, st.AssumedDown = e.Scenarios().Without(assumedDown...), assumedDown
 	a := &assessor{
 		snapshot:     e.Snapshot,
 		evidence:     e,
 		status:       st,
-		failure:      failure,
 		unresponsive: make(nodeSet),
 	}
 	for i := range e.NodeStates {

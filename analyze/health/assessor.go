@@ -21,8 +21,7 @@ type assessor struct {
 	snapshot *snapshots.Snapshot
 	evidence *sim.Evidence
 	status   *Status
-	// failure is the cluster without the nodes that the caller assumed to be down.
-	failure *sim.Failure
+	budget   sim.Budget // for all simulated failures
 	// unresponsive is Status.Unresponsive as a set.
 	unresponsive nodeSet
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
@@ -105,49 +104,23 @@ func (a *assessor) singleBrokenLink(unreachable []cluster.NodeID) (ends []cluste
 
 // predictStates sets a.predicted, and finds the critical nodes.
 func (a *assessor) predictStates() {
-	a.status.impacts = make(map[cluster.NodeID]*Impact)
-	sharedDependencies := a.predictMetadataStore()
-	for _, role := range []cluster.Role{cluster.RoleAdmin, cluster.RoleHTTPIngress} {
-		if only := a.upNodesWithRole(role); len(only) == 1 {
-			sharedDependencies = append(sharedDependencies, only[0])
+	scenarios, fragile := a.status.Scenarios, a.findCriticalNodes()
+	predict := func(part sim.Part) State {
+		if fragile[part] {
+			return NoRedundancy
 		}
+		return stateByAvailability[scenarios.Availability(part).Unanimous]
 	}
-	// any node may be the only path between two others
-	if a.status.Scenarios.HasNetworkPartition() {
-		sharedDependencies = append(sharedDependencies, a.upNodes(anyNode)...)
-	}
-	shared := a.failure.GroupNodes(sharedDependencies)
-	writers := a.upNodes((*snapshots.Node).IsNodesetCandidate)
-	nodeset := func(id cluster.LogID) []cluster.NodeID {
-		if placement := a.evidence.TailSegment(id).Placement; placement != nil {
-			return placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)]
-		}
-		return writers // a new segment may need any of them
-	}
-	// If quorum and placement are both known, an unknown outcome after a failure means that a
-	// partition may not be able to bootstrap. That does not count as redundancy.
-	unknownIsCritical := a.status.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
-		a.status.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
+	a.predicted.metadata = metadataIn(scenarios, predict(sim.Part{Kind: sim.MetadataPart}))
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
-		if a.status.Scenarios.LogSurvivesAnyFailure(log.ID) {
-			a.predicted.logs.add(log.ID, Available)
-			continue
-		}
-		a.predicted.logs.add(log.ID, a.assessRedundancy(sim.LogPart(log.ID), a.evidence.PartitionOfLog(log.ID), unknownIsCritical,
-			shared, nodeset(log.ID), []cluster.NodeID{a.evidence.TailSegment(log.ID).Sequencer.ID}))
+		a.predicted.logs.add(log.ID, predict(sim.Part{Kind: sim.LogPart, Log: log.ID, Partition: a.evidence.PartitionOfLog(log.ID)}))
 	}
 	isolated := a.isolatedSequencers()
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
 		partitionState := a.evidence.PartitionState(partition.ID)
 		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.ReplicasKnown
-		var sources []cluster.NodeID
-		// a new replica has to read the old segments
-		if !slices.ContainsFunc(partitionState.Replicas, a.status.IsUp) {
-			sources = a.evidence.SourceLogServers(partition)
-		}
-		state := a.assessRedundancy(sim.PartitionPart(partition.ID), partition.ID, unknownIsCritical && partitionState.ReplicasKnown,
-			shared, nodeset(partition.Log), partitionState.Replicas, []cluster.NodeID{partitionState.Leader}, sources)
+		state := predict(sim.Part{Kind: sim.PartitionPart, Log: partition.Log, Partition: partition.ID})
 		isInferred := a.status.hasAssumedFailures || a.evidence.ObservedAvailability(partition.ID) == sim.Unknown
 		if state != Unavailable && isInferred && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
 			return slices.Contains(isolated, id)
@@ -156,84 +129,49 @@ func (a *assessor) predictStates() {
 		}
 		a.predicted.partitions.add(partition.ID, state)
 	}
-	a.status.RedundancyIncomplete = a.failure.IsExhausted()
 }
 
 // stateByAvailability maps the result of an availability query to a State.
 var stateByAvailability = [...]State{sim.No: Unavailable, sim.Unknown: Unknown, sim.Yes: Available}
 
-// assessRedundancy returns the state of a log or partition. It simulates the failure of each node
-// in shared and own, and records the critical ones as affecting partition. If unknownIsCritical is
-// set, a failure with an unknown outcome counts as critical.
-func (a *assessor) assessRedundancy(
-	part sim.Part, partition cluster.PartitionID, unknownIsCritical bool, shared *sim.NodeGroups, own ...[]cluster.NodeID,
-) State {
-	prediction := a.failure.Predict(part)
-	state := stateByAvailability[prediction.Unanimous]
-	if state != Available {
-		return state
+// findCriticalNodes simulates the failure of each node that is up, and records the critical ones. It
+// returns the available parts that depend on one of them.
+func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
+	st, scenarios := a.status, a.status.Scenarios
+	// If quorum and placement are both known, an unknown outcome after a failure means that a
+	// partition may not be able to bootstrap. That does not count as redundancy.
+	isClusterKnown := scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
+		scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
+	isKnown := func(part sim.Part) bool {
+		return part.Kind == sim.MetadataPart ||
+			isClusterKnown && (part.Kind == sim.LogPart || a.evidence.PartitionState(part.Partition).ReplicasKnown)
 	}
-	record := func(id cluster.NodeID, after sim.Availability) {
-		if after.Worst == sim.No || after.Worst == sim.Unknown && unknownIsCritical {
-			state = NoRedundancy
-			impact := a.recordCritical(id, after.Unanimous)
-			impact.Partitions = append(impact.Partitions, partition)
+	st.critical, fragile = make(nodeSet), make(map[sim.Part]bool)
+	for _, id := range a.upNodes(anyNode) {
+		loss := st.LossWithout(&a.budget, id)
+		st.RedundancyIncomplete = st.RedundancyIncomplete || loss.Incomplete
+		if loss.IsCertain() {
+			st.critical[id] = true
 		}
-	}
-	for _, loss := range prediction.HarmfulLosses(shared) {
-		record(loss.Node, loss.Availability)
-	}
-	for _, ids := range own {
-		for _, id := range ids {
-			if a.failure.IsExhausted() {
-				return state
-			} else if !shared.Contains(id) && a.status.IsUp(id) {
-				record(id, prediction.AfterLosing(id))
+		for effect := range loss.Effects {
+			if effect.Before == sim.Yes && (effect.After.Worst == sim.No || isKnown(effect.Part)) {
+				st.critical[id], fragile[effect.Part] = true, true
 			}
 		}
 	}
-	return state
+	return fragile
 }
 
-// recordCritical marks a node as critical and returns its Impact for the caller to fill in.
-// available is the availability after the node's failure, over all scenarios.
-func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Impact {
-	impact := a.status.impacts[id]
-	if impact == nil {
-		impact = new(Impact)
-		a.status.impacts[id] = impact
+// metadataIn describes a metadata store that has the given state in scenarios.
+func metadataIn(scenarios sim.Scenarios, state State) Metadata {
+	store := Metadata{State: state}
+	if store.Alive, store.Members = scenarios[0].MetadataVoters(); store.Members > 0 {
+		store.Quorum = cluster.Majority(store.Members)
 	}
-	impact.certain = impact.certain || available == sim.No
-	return impact
-}
-
-// predictMetadataStore sets a.predicted.metadata. It returns the members that the quorum depends on,
-// whose failure can affect every log and partition.
-func (a *assessor) predictMetadataStore() (sharedDependencies []cluster.NodeID) {
-	alive, members := a.status.Scenarios[0].MetadataVoters()
-	store := Metadata{State: Available, Alive: alive, Members: members}
-	if members > 0 {
-		store.Quorum = cluster.Majority(members)
+	if state == Unavailable && store.Alive >= store.Quorum { // the failure detectors have not caught up yet
+		return Metadata{State: Unavailable}
 	}
-	switch hasQuorum := a.status.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum); {
-	case hasQuorum == sim.Unknown:
-		store.State = Unknown
-	// the failure detectors have not caught up yet
-	case hasQuorum == sim.No && alive >= store.Quorum:
-		store = Metadata{State: Unavailable}
-	case hasQuorum == sim.No:
-		store.State = Unavailable
-	case members > 0 && (alive <= store.Quorum || a.status.Scenarios.HasNetworkPartition()):
-		prediction := a.failure.Predict(sim.MetadataPart())
-		for _, member := range a.upNodes((*snapshots.Node).IsMetadataMember) {
-			if after := prediction.AfterLosing(member); after.Worst != sim.Yes {
-				store.State, sharedDependencies = NoRedundancy, append(sharedDependencies, member)
-				a.recordCritical(member, after.Unanimous).Metadata = true
-			}
-		}
-	}
-	a.predicted.metadata = store
-	return sharedDependencies
+	return store
 }
 
 // isOutageOneSided reports whether the responsive nodes see an outage that may not exist for

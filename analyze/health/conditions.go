@@ -25,6 +25,8 @@ type Condition struct {
 	Document documents.Kind   `json:"document,omitempty"`
 	// Name is the zone, release, store, address or rule that the condition is about.
 	Name string `json:"name,omitempty"`
+	// Domains is set for a CriticalDomain that is certain.
+	Domains *CriticalDomains `json:"-"`
 	// Text states the condition in one or two sentences. It is nil if the headline omits the
 	// condition in favour of a more urgent one.
 	Text message.Message `json:"text,omitempty"`
@@ -155,6 +157,12 @@ const (
 	// CriticalNodes means that the loss of any one of Nodes would, or could, cause an outage.
 	CriticalNodes Kind = "critical-nodes"
 	SingleNode    Kind = "single-node"
+	// CriticalDomain means that any one node can be lost, but not the zones or regions in Name, over
+	// which the replication spreads copies.
+	CriticalDomain Kind = "critical-domain"
+	// SoleCopies means that the cluster stays available without any one node, but that records which a
+	// new replica needs are, or may be, on only one node that is up.
+	SoleCopies Kind = "sole-copies"
 	// FaultTolerant means that any one node can be lost. Name is a zone that cannot.
 	FaultTolerant Kind = "fault-tolerant"
 )
@@ -220,7 +228,7 @@ const (
 	causeOnlyMetadataServer Cause = "only-metadata-server"
 	causeTwoVoters          Cause = "two-voters"
 	causeOnlyIngress        Cause = "only-ingress"
-	// CriticalNodes
+	// CriticalNodes, CriticalDomain and SoleCopies
 	causeUncertain Cause = "uncertain"
 	causeAllNodes  Cause = "all-nodes"
 )
@@ -329,6 +337,12 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: SinglePointOfFailure, topic: TopicRedundancy, sentence: saySinglePointOfFailure},
 	{kind: CriticalNodes, topic: TopicRedundancy, sentence: sayCriticalNodes},
 	{kind: SingleNode, topic: TopicRedundancy, sentence: say("The cluster has only one node.")},
+	{kind: CriticalDomain, topic: TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
+		"": "Losing {} would cause an outage.", causeUncertain: "Losing {} could cause an outage.",
+	})},
+	{kind: SoleCopies, topic: TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
+		"": "Losing one node can leave some log records unreadable.", causeUncertain: "Losing one node might leave some log records unreadable.",
+	})},
 	{kind: FaultTolerant, topic: TopicRedundancy, sentence: sayFaultTolerant},
 
 	{kind: ClaimsUnknown, topic: TopicScope, sentence: sayClaimsUnknown},

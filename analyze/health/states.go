@@ -26,10 +26,11 @@ type prediction struct {
 // unknown states.
 func (a *assessor) decideStates() {
 	st := a.status
+	proof := a.outageProof()
+	st.simulator = sim.NewSimulator(slices.Concat(st.Scenarios, proof))
 	a.predictStates()
 	a.explainUnknownPredictions()
 	a.lostAvailability = a.lostAvailabilityEvidence()
-	proof := a.outageProof()
 
 	st.Metadata = a.decideMetadata(proof)
 	for log := range a.snapshot.EffectiveMetadata().Logs.All() {

@@ -29,7 +29,8 @@ type Status struct {
 	// Observer is the node through which the outage was observed. It is 0 unless Basis is
 	// SingleObserver.
 	Observer cluster.NodeID
-	// FaultTolerance says whether the cluster survives the failure of one more node.
+	// FaultTolerance says whether the cluster survives the failure of one more node, and of one zone or
+	// region if its replication asks for that.
 	FaultTolerance FaultTolerance
 	// Inconclusive is true if the capture tried to determine the availability of the cluster and
 	// could not, or if lost evidence leaves the safety of its data unknown. Input that was never
@@ -96,8 +97,8 @@ type Status struct {
 	facts              *captureFacts
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
-	// impacts maps each critical node to the effect of its failure.
-	impacts map[cluster.NodeID]*Impact
+	simulator          *sim.Simulator        // nil unless assessed
+	critical           nodeSet               // see IsCritical
 }
 
 type nodeSet = map[cluster.NodeID]bool
@@ -144,27 +145,6 @@ const (
 	// SnapshotAheadOfLog means that the newest snapshot is from a history that a restore abandoned.
 	SnapshotAheadOfLog RiskCause = "snapshot-ahead-of-log"
 )
-
-// An Impact describes what becomes unavailable when nodes fail.
-type Impact struct {
-	// Metadata is true if the metadata store loses its quorum.
-	Metadata bool `json:"metadata,omitempty"`
-	// Partitions become unavailable, in ascending order. Without a partition table, the ids are
-	// those of their logs.
-	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-
-	certain bool // something becomes unavailable in every scenario, rather than in only some
-}
-
-// ImpactOfLosing returns what becomes unavailable if the given node also fails. The result is zero
-// for a node that is not critical.
-func (st *Status) ImpactOfLosing(id cluster.NodeID) (impact Impact) {
-	if st.impacts[id] != nil {
-		impact = *st.impacts[id]
-		impact.Partitions = sortedUnique(impact.Partitions)
-	}
-	return impact
-}
 
 // IsAssessed reports whether the capture has a complete nodes configuration of a single cluster.
 // Otherwise the status has no scenarios, and its conditions say why.
@@ -220,11 +200,11 @@ func (st *Status) NonObservers() (ids []cluster.NodeID) {
 
 // IsCritical reports whether the failure of a node that is up would, or might, make the metadata
 // store, a log or a partition unavailable.
-func (st *Status) IsCritical(id cluster.NodeID) bool { return st.impacts[id] != nil }
+func (st *Status) IsCritical(id cluster.NodeID) bool { return st.critical[id] }
 
 // CriticalNodes returns the nodes for which IsCritical is true, in ascending order and in a new
 // slice.
-func (st *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(st.impacts) }
+func (st *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(st.critical) }
 
 // SegmentsWithoutWriteQuorum returns the placements whose working members are no write quorum, by
 // ascending log. The caller must not modify the result.

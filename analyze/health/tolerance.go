@@ -1,10 +1,8 @@
 package health
 
 import (
-	"maps"
 	"slices"
 
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
@@ -15,10 +13,11 @@ type FaultTolerance string
 // The values of FaultTolerance.
 const (
 	// ToleratesAnyNode means that the cluster stays available, and that all needed records
-	// stay readable, if any single node fails.
+	// stay readable, if any single node fails. If the replication spreads copies over zones or
+	// regions, the cluster also stays available without any one of those.
 	ToleratesAnyNode FaultTolerance = "any-one-node"
-	// ToleratesNone means that the capture shows an outage, data at risk, or a node whose failure
-	// causes an outage or leaves needed records unreadable.
+	// ToleratesNone means that the capture shows an outage, data at risk, or a node, zone or
+	// region whose failure causes an outage or leaves needed records unreadable.
 	ToleratesNone FaultTolerance = "none"
 	// TolerancePending means that the cluster is available and still recovering from a restart. No
 	// node should stop until a later capture has another answer. Status.Awaited has the reasons.
@@ -34,14 +33,6 @@ func (st *Status) ObservedFaultTolerance() FaultTolerance {
 	}
 	return st.FaultTolerance
 }
-
-// Awaited returns the conditions that end unaided, and for which the next restart has to wait.
-func (st *Status) Awaited() []Condition {
-	return filter(st.Conditions, func(c Condition) bool { return c.Kind.traits().isTransient })
-}
-
-// MustWait reports whether the next restart has to wait. Every gate takes this decision from here.
-func (st *Status) MustWait() bool { return st.FaultTolerance == TolerancePending }
 
 // catchingUpReplicas returns the partitions that have at most one active replica and are about to
 // get another, and the nodes of those replicas. Measured with Restate 1.8.1: a partition whose
@@ -61,33 +52,46 @@ func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cl
 	return sortedUnique(nodes), partitions
 }
 
-// faultTolerance decides Status.FaultTolerance. Both definite answers need evidence.
+// faultTolerance decides Status.FaultTolerance. It requires that each node may stop. Unlike a
+// restart, a failure can be permanent and can hit a whole zone, so it also requires that all needed
+// records stay readable, and that the cluster survives at the scope of its replication.
 func (a *assessor) faultTolerance() FaultTolerance {
-	st, critical := a.status, a.status.CriticalNodes()
-	switch service := st.service(); {
-	case service == Outage, st.Data == AtRisk, st.Data == Lost, len(st.StoreDefects) > 0:
-		return ToleratesNone
-	case service != ServiceUnknown && len(st.Awaited()) > 0:
-		return TolerancePending
-	case st.Has(TooFewLogServers):
-		return ToleratesNone
-	case service == ServiceUnknown:
-		return ToleranceUnknown
+	st := a.status
+	answers := make(map[Answer]bool)
+	for _, id := range a.upNodes(anyNode) {
+		decision := st.Decide(st.LossWithout(&a.budget, id), Objections{})
+		if decision.Obstacle != MissingEvidence || st.LacksEvidence(ClaimFaultTolerant) {
+			answers[decision.Answer] = true
+		}
+	}
 	// a node can seem critical only because the rows of the others are lost
-	case st.LacksEvidence(ClaimFaultTolerant) && len(st.Unresponsive)+len(st.Impaired) == 0 && st.Metadata.State != NoRedundancy:
-		return ToleranceUnknown
-	case slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return st.impacts[id].certain }):
+	isLossUnproven := st.service() == ServiceUnknown ||
+		st.LacksEvidence(ClaimFaultTolerant) && len(st.Unresponsive)+len(st.Impaired) == 0 && st.Metadata.State != NoRedundancy
+	switch {
+	case answers[Wait]:
+		return TolerancePending
+	case st.Decide(sim.Loss{}, Objections{}).Answer == No, st.Has(TooFewLogServers), answers[No] && !isLossUnproven:
 		return ToleratesNone
-	case len(critical) > 0, st.LacksEvidence(ClaimFaultTolerant), st.RedundancyIncomplete, len(st.HangingIngresses()) > 0,
-		st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved(), a.snapshot.MetadataStore.IsAssumed:
+	case isLossUnproven, answers[Undecided], st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved():
 		return ToleranceUnknown
 	}
-	return toleranceByAnswer[st.readsAfterAnyFailure()]
+	return toleranceByAnswer[min(a.keepsRecordsReadable(), a.survivesAtReplicationScope())]
 }
 
-var toleranceByAnswer = [...]FaultTolerance{
-	durability.No: ToleratesNone, durability.Unknown: ToleranceUnknown, durability.Yes: ToleratesAnyNode,
+// keepsRecordsReadable reports whether all needed records stay readable without any one node. If
+// not, it adds that as a condition.
+func (a *assessor) keepsRecordsReadable() sim.Tristate {
+	readable := sim.Tristate(a.status.readsAfterAnyFailure())
+	switch readable {
+	case sim.No:
+		a.status.add(Condition{Kind: SoleCopies})
+	case sim.Unknown:
+		a.status.add(Condition{Kind: SoleCopies, Cause: causeUncertain})
+	}
+	return readable
 }
+
+var toleranceByAnswer = [...]FaultTolerance{sim.No: ToleratesNone, sim.Unknown: ToleranceUnknown, sim.Yes: ToleratesAnyNode}
 
 // isPlacementUnobserved reports whether the capture does not show which replicas could take over.
 func (a *assessor) isPlacementUnobserved() bool {
@@ -112,10 +116,10 @@ func (a *assessor) addRedundancy() {
 	case len(a.evidence.NodeStates) == 1 && len(st.Impaired) == 0:
 		st.add(Condition{Kind: SingleNode, Nodes: critical.Nodes})
 	default:
-		if len(critical.Nodes) == len(a.upNodes(anyNode)) {
-			critical.Cause = causeAllNodes
-		} else if slices.ContainsFunc(critical.Nodes, func(id cluster.NodeID) bool { return !st.impacts[id].certain }) {
+		if slices.ContainsFunc(critical.Nodes, func(id cluster.NodeID) bool { return !st.LossWithout(&a.budget, id).IsCertain() }) {
 			critical.Cause = causeUncertain
+		} else if len(critical.Nodes) == len(a.upNodes(anyNode)) {
+			critical.Cause = causeAllNodes
 		}
 		st.add(critical)
 		a.addSinglePointsOfFailure(service)
@@ -163,27 +167,4 @@ func (a *assessor) addScope() {
 	} else if !slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Kind.traits().sentence != nil }) {
 		st.add(Condition{Kind: AllAvailable})
 	}
-}
-
-// maxSimulatedZones is the largest number of zones for which zone failures are simulated.
-const maxSimulatedZones = 16
-
-// criticalZone returns the first zone whose loss would cause an outage. It returns "" if there is
-// none, if the cluster has only one zone or too many, or if the caller assumed failures.
-func (a *assessor) criticalZone() string {
-	zones := make(map[cluster.Location][]cluster.NodeID)
-	for _, id := range a.upNodes(anyNode) {
-		if zone, located := a.evidence.Node(id).Location.Domain(cluster.ZoneScope); located {
-			zones[zone] = append(zones[zone], id)
-		}
-	}
-	if len(zones) < 2 || len(zones) > maxSimulatedZones || a.status.hasAssumedFailures {
-		return ""
-	}
-	for _, zone := range slices.SortedFunc(maps.Keys(zones), cluster.Location.Compare) {
-		if a.status.HasOutageIn(a.status.Scenarios.Without(zones[zone]...)) {
-			return zone.String()
-		}
-	}
-	return ""
 }

@@ -15,22 +15,21 @@ func restartOf(ids ...cluster.NodeID) actions.Downtime {
 	return actions.Downtime{Nodes: ids, AnyNode: len(ids) == 0}
 }
 
+// interrupts reports whether clients or the metadata store are certain to be affected by a loss.
+func interrupts(l sim.Loss) bool { return l.Metadata || len(l.Partitions) > 0 }
+
 // addLoss records in i what is lost while the given nodes are down.
-func addLoss(i *actions.Interruption, lost loss, nodes ...cluster.NodeID) {
-	if lost.isCertain() || lost.uncertain {
-		i.Nodes, i.Partitions = append(i.Nodes, nodes...), sortedUnique(append(i.Partitions, lost.partitions...))
-		i.Quorum, i.Uncertain = i.Quorum || lost.quorum, i.Uncertain || lost.uncertain
+func addLoss(i *actions.Interruption, lost sim.Loss, nodes ...cluster.NodeID) {
+	if interrupts(lost) || lost.Uncertain {
+		i.Nodes, i.Partitions = append(i.Nodes, nodes...), sortedUnique(append(i.Partitions, lost.Partitions...))
+		i.Quorum, i.Uncertain = i.Quorum || lost.Metadata, i.Uncertain || lost.Uncertain
 	}
 }
-
-// maxSimulationWork limits the work of one simulator, measured as the simulated node failures times
-// the size of the cluster. Beyond it, the effect of a restart is reported as unknown.
-const maxSimulationWork = 1 << 22
 
 // A simulator predicts the effect of steps on one assessed cluster.
 type simulator struct {
 	status *health.Status
-	work   int
+	budget sim.Budget // beyond it, the effect of a restart is reported as unknown
 	// states caches the results of stateAfter, because many findings have the same steps.
 	states []*clusterState
 }
@@ -39,10 +38,8 @@ type simulator struct {
 type clusterState struct {
 	progress
 	scenarios sim.Scenarios
-	// losses caches the results of lossWithout.
-	losses map[cluster.NodeID]loss
-	// fragileLogs caches the result of logsToSimulate. It is nil before the first call.
-	fragileLogs []cluster.LogID
+	// failures simulates node failures in scenarios. It is nil before the first call of simulate.
+	failures *sim.Simulator
 }
 
 // progress is the effect of the steps that are done. Its lists are in ascending order.
@@ -52,19 +49,6 @@ type progress struct {
 	drained      []cluster.NodeID // log servers that were made read-only
 	movedLogs    []cluster.LogID  // logs that got a new segment
 }
-
-// A loss is what becomes unavailable while a node is down.
-type loss struct {
-	quorum     bool
-	partitions []cluster.PartitionID
-	// uncertain is true if more may become unavailable, or if the loss could not be simulated.
-	uncertain bool
-	// shortfall measures all that is not available meanwhile, even if it was not before either: 2
-	// for each unavailable part of the cluster, and 1 for each unknown one.
-	shortfall int
-}
-
-func (l loss) isCertain() bool { return l.quorum || len(l.partitions) > 0 }
 
 // stateAfter returns the state of the cluster once the steps have made the given progress.
 func (m *simulator) stateAfter(done progress) *clusterState {
@@ -77,11 +61,11 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 			return state
 		}
 	}
-	state := &clusterState{progress: done, scenarios: m.status.Scenarios, losses: make(map[cluster.NodeID]loss)}
-	if m.spendWork(m.status.Logs.Total) && len(done.repaired)+len(done.leftMetadata) > 0 {
-		state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired}), done)
-	}
-	if m.work <= maxSimulationWork {
+	state := &clusterState{progress: done, scenarios: m.status.Scenarios}
+	if m.budget.ReserveRepair(m.status.Evidence()) {
+		if len(done.repaired)+len(done.leftMetadata) > 0 {
+			state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired}), done)
+		}
 		m.states = append(m.states, state)
 	}
 	return state
@@ -96,119 +80,64 @@ func (m *simulator) withoutFormerMembers(scenarios sim.Scenarios, done progress)
 	return scenarios
 }
 
-// spendWork accounts for one simulation of all partitions and of the given number of logs, and
-// reports whether it is within maxSimulationWork.
-func (m *simulator) spendWork(logs int) bool {
-	nodes := len(m.status.Evidence().NodeStates)
-	m.work = min(m.work+nodes*min(nodes, 256)+logs+m.status.Partitions.Total, maxSimulationWork+1)
-	return m.work <= maxSimulationWork
-}
-
 func (m *simulator) isRunning(state *clusterState, id cluster.NodeID) bool {
 	return m.status.IsUp(id) || slices.Contains(state.repaired, id)
 }
 
-// lossWithout returns what becomes unavailable in state while a node is down. Without a partition
-// table, the partitions are those of the logs.
-func (m *simulator) lossWithout(state *clusterState, id cluster.NodeID) loss {
-	if cached, known := state.losses[id]; known {
-		return cached
+// lossWithout returns what becomes unavailable in state while the nodes ids are down.
+func (m *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.Loss {
+	var loss sim.Loss
+	if former := filter(ids, func(id cluster.NodeID) bool { return has(state.leftMetadata, id) }); len(former) > 0 {
+		loss = sim.NewSimulator(state.scenarios.WithoutVoters(former...)).LossWithout(&m.budget, ids...)
+	} else {
+		loss = m.simulate(state, ids)
 	}
-	if m.work > maxSimulationWork || !m.spendWork(len(m.logsToSimulate(state))) {
-		return loss{uncertain: true}
-	}
-	without := state.scenarios.Without
-	if slices.Contains(state.leftMetadata, id) {
-		without = state.scenarios.AfterRemoval
-	}
-	meanwhile := without(id)
-	state.losses[id] = m.lossIn(state, meanwhile, m.logsToSimulate(state), m.availabilityAfterMove(state, meanwhile, id))
-	return state.losses[id]
+	loss = m.afterMove(state, loss, ids)
+	// in metadata alone, what is unknown with all nodes up is no effect of the restart
+	loss.Uncertain = loss.Uncertain || m.status.Basis != health.MetadataOnly && loss.LeavesUnknown()
+	return loss
 }
 
-// lossIn returns what is available in state and not in meanwhile, among the partitions and the
-// given logs. afterMove evaluates the logs that got a new segment: see availabilityAfterMove.
-func (m *simulator) lossIn(
-	state *clusterState, meanwhile sim.Scenarios, logs []cluster.LogID, afterMove func(scenarioQuery) sim.Tristate,
-) (lost loss) {
-	e := m.status.Evidence()
-	isLost := func(query scenarioQuery, moved bool) bool {
-		after := meanwhile.Unanimous(query)
-		if after == sim.Yes {
-			return false
-		}
-		before := state.scenarios.Unanimous(query)
-		if moved {
-			after = max(after, afterMove(query))
-		}
-		lost.shortfall += int(sim.Yes - after)
-		// in metadata alone, what is unknown with all nodes up is no effect of the restart
-		lost.uncertain = lost.uncertain ||
-			after == sim.Unknown && (before == sim.Yes || before == sim.Unknown && m.status.Basis != health.MetadataOnly)
-		return before != sim.No && after == sim.No
+// simulate returns what stops without the nodes ids in the scenarios of state.
+func (m *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss {
+	if len(state.repaired) == 0 && len(filter(state.leftMetadata, m.status.IsUp)) == len(state.leftMetadata) {
+		return m.status.LossWithout(&m.budget, ids...)
 	}
-	lost.quorum = isLost((*sim.Scenario).HasMetadataQuorum, false)
-	for i := range e.EffectivePartitions {
-		partition := e.EffectivePartitions[i].ID
-		_, moved := slices.BinarySearch(state.movedLogs, e.EffectivePartitions[i].Log)
-		if isLost(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(partition) }, moved) {
-			lost.partitions = append(lost.partitions, partition)
-		}
+	if state.failures == nil {
+		state.failures = sim.NewSimulator(state.scenarios)
 	}
-	for _, log := range logs {
-		_, moved := slices.BinarySearch(state.movedLogs, log)
-		if isLost(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }, moved) {
-			lost.partitions = append(lost.partitions, e.PartitionOfLog(log))
-		}
-	}
-	return lost
+	return state.failures.LossWithout(&m.budget, ids...)
 }
 
-// logsToSimulate returns the logs of logsWithoutTable, except those that certainly stay writable in
-// state while any one node is down.
-func (m *simulator) logsToSimulate(state *clusterState) []cluster.LogID {
-	if state.fragileLogs == nil {
-		state.fragileLogs = m.logsWithoutTable(func(id cluster.LogID) bool {
-			// stopping a node that left the metadata store also changes the size of the quorum
-			return len(state.leftMetadata) > 0 || !state.scenarios.LogSurvivesAnyFailure(id)
-		})
-	}
-	return state.fragileLogs
-}
-
-// logsWithoutTable returns the logs that satisfy want, if logs stand for their partitions because
-// there is no partition table. Otherwise the result is empty. It is never nil.
-func (m *simulator) logsWithoutTable(want func(cluster.LogID) bool) []cluster.LogID {
-	logs := []cluster.LogID{}
-	if e := m.status.Evidence(); e.EffectivePartitions == nil {
-		for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
-			if want(log.ID) {
-				logs = append(logs, log.ID)
-			}
-		}
-	}
-	return logs
-}
-
-type scenarioQuery = func(*sim.Scenario) sim.Tristate
-
-// availabilityAfterMove returns a function that evaluates a query about a log that got a new
-// segment, or about its partition, in meanwhile: state without the node id. If no node that is down
-// can be selected, the new nodeset is as good as the old one with all members running, provided
-// that enough log servers and a metadata quorum remain. Otherwise the function returns No.
-func (m *simulator) availabilityAfterMove(
-	state *clusterState, meanwhile sim.Scenarios, id cluster.NodeID,
-) func(scenarioQuery) sim.Tristate {
+// afterMove corrects the loss of the nodes ids for the logs that got a new segment in state, and for
+// their partitions. If no node that is down can be selected, the new nodeset is as good as the old
+// one with all members running, provided that enough log servers and a metadata quorum remain.
+func (m *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.NodeID) sim.Loss {
 	down := filter(m.status.Unresponsive, func(other cluster.NodeID) bool { return !m.isRunning(state, other) })
 	maySelectDownNode := slices.ContainsFunc(down, func(other cluster.NodeID) bool {
 		return m.status.Evidence().Node(other).IsNodesetCandidate() && !slices.Contains(state.drained, other)
 	})
-	if len(state.movedLogs) == 0 || len(down) == 0 || maySelectDownNode {
-		return func(scenarioQuery) sim.Tristate { return sim.No }
+	if len(state.movedLogs) == 0 || len(down) == 0 || maySelectDownNode || loss.Incomplete {
+		return loss
 	}
+	meanwhile := state.scenarios.WithoutVoters(state.leftMetadata...).Without(ids...)
 	capacity := min(meanwhile.Unanimous((*sim.Scenario).CanPlaceSegment), meanwhile.Unanimous((*sim.Scenario).HasMetadataQuorum))
-	withFullNodesets := m.status.Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(state.repaired, down)}).Without(id)
-	return func(query scenarioQuery) sim.Tristate { return min(capacity, withFullNodesets.Unanimous(query)) }
+	withFullNodesets := m.stateAfter(progress{repaired: union(state.repaired, down)}).scenarios.Without(ids...)
+	return loss.Mitigated(func(part sim.Part) sim.Tristate {
+		if part.Kind == sim.MetadataPart || !has(state.movedLogs, part.Log) {
+			return sim.No
+		}
+		return min(capacity, withFullNodesets.Availability(part).Unanimous)
+	})
+}
+
+// lossDuring returns what becomes unavailable in state while id is down, as one of the nodes that a
+// step takes down in turn.
+func (m *simulator) lossDuring(state *clusterState, nodes []cluster.NodeID, id cluster.NodeID) sim.Loss {
+	if len(nodes) > 1 {
+		return m.lossWithout(state, id).InRollingRestart()
+	}
+	return m.lossWithout(state, id)
 }
 
 // nodesTakenDown returns the nodes that are running in state and that downtime applies to.
@@ -223,10 +152,15 @@ func (m *simulator) nodesTakenDown(state *clusterState, downtime actions.Downtim
 	return filter(nodes, func(id cluster.NodeID) bool { return m.isRunning(state, id) })
 }
 
-// harm sums the shortfalls while each node of downtime is down. It serves to compare two states.
+// harm measures all that is not available while each node of downtime is down: 2 for each unavailable
+// part of the cluster, and 1 for each unknown one. It serves to compare two states.
 func (m *simulator) harm(state *clusterState, downtime actions.Downtime) (sum int) {
 	for _, id := range m.nodesTakenDown(state, downtime) {
-		sum += m.lossWithout(state, id).shortfall
+		for effect := range m.lossWithout(state, id).Effects {
+			if effect.Kind != sim.LogPart || m.status.Partitions.Total == 0 { // otherwise its partition counts
+				sum += int(sim.Yes - effect.After.Unanimous)
+			}
+		}
 	}
 	return sum
 }
@@ -245,23 +179,13 @@ func (m *model) simulateDowntime(step *actions.Step) {
 func (m *simulator) interruption(state *clusterState, downtime actions.Downtime) (all actions.Interruption) {
 	nodes := m.nodesTakenDown(state, downtime)
 	if downtime.Together && len(nodes) > 0 {
-		addLoss(&all, m.jointLoss(state, nodes), nodes...)
+		addLoss(&all, m.lossWithout(state, nodes...), nodes...)
 		return all
 	}
 	for _, id := range nodes {
-		addLoss(&all, m.lossWithout(state, id), id)
+		addLoss(&all, m.lossDuring(state, nodes, id), id)
 	}
 	return all
-}
-
-// jointLoss returns what becomes unavailable in state while all of nodes are down.
-func (m *simulator) jointLoss(state *clusterState, nodes []cluster.NodeID) loss {
-	if !m.spendWork(m.status.Logs.Total) {
-		return loss{uncertain: true}
-	}
-	// a log that survives any one failure may not survive several
-	logs := m.logsWithoutTable(func(cluster.LogID) bool { return true })
-	return m.lossIn(state, state.scenarios.Without(nodes...), logs, func(scenarioQuery) sim.Tristate { return sim.No })
 }
 
 // warning describes the effect of the step's downtime in state, or returns nil if there is none. If
@@ -293,22 +217,22 @@ func (m *simulator) warning(state *clusterState, step *actions.Step) (warning me
 // describeJointly returns a sentence about the effect of nodes that are down together, or nil if
 // there is none.
 func describeJointly(i actions.Interruption) message.Message {
-	lost := loss{quorum: i.Quorum, partitions: i.Partitions, uncertain: i.Uncertain}
+	lost := sim.Loss{Metadata: i.Quorum, Partitions: i.Partitions, Uncertain: i.Uncertain}
 	effect := message.Template("part of the cluster may be unavailable")
-	if lost.isCertain() {
-		effect = lost.effect("{partition} {is|are} unavailable", "the metadata store has no quorum")
-	} else if !lost.uncertain {
+	if interrupts(lost) {
+		effect = describeLoss(lost, "{partition} {is|are} unavailable", "the metadata store has no quorum")
+	} else if !lost.Uncertain {
 		return nil
 	}
-	return message.Partitions(lost.partitions...).Expand("While the nodes are stopped, "+effect+".", nil)
+	return message.Partitions(lost.Partitions...).Expand("While the nodes are stopped, "+effect+".", nil)
 }
 
-// effect returns the clauses that apply to a certain loss, joined by "and".
-func (l loss) effect(partitionsLost, quorumLost message.Template) message.Template {
+// describeLoss returns the clauses that apply to a certain loss, joined by "and".
+func describeLoss(l sim.Loss, partitionsLost, quorumLost message.Template) message.Template {
 	switch {
-	case !l.quorum:
+	case !l.Metadata:
 		return partitionsLost
-	case len(l.partitions) == 0:
+	case len(l.Partitions) == 0:
 		return quorumLost
 	}
 	return partitionsLost + " and " + quorumLost
@@ -344,23 +268,23 @@ const maxLossSentences = 3
 // describeLosses returns one sentence for each group of nodes whose absence loses the same.
 func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, permanent bool) (sentences message.Message) {
 	type group struct {
-		loss
+		sim.Loss
 		nodes []cluster.NodeID
 	}
 	var groups []group
 	var union group
 	var doubtful []cluster.NodeID
 	for _, id := range nodes {
-		lost := m.lossWithout(state, id)
-		if !lost.isCertain() {
-			if lost.uncertain {
+		lost := m.lossDuring(state, nodes, id)
+		if !interrupts(lost) {
+			if lost.Uncertain {
 				doubtful = append(doubtful, id)
 			}
 			continue
 		}
-		union.quorum, union.nodes = union.quorum || lost.quorum, append(union.nodes, id)
-		union.partitions = sortedUnique(append(union.partitions, lost.partitions...))
-		i := slices.IndexFunc(groups, func(g group) bool { return g.quorum == lost.quorum && slices.Equal(g.partitions, lost.partitions) })
+		union.Metadata, union.nodes = union.Metadata || lost.Metadata, append(union.nodes, id)
+		union.Partitions = sortedUnique(append(union.Partitions, lost.Partitions...))
+		i := slices.IndexFunc(groups, func(g group) bool { return g.Metadata == lost.Metadata && slices.Equal(g.Partitions, lost.Partitions) })
 		if i >= 0 {
 			groups[i].nodes = append(groups[i].nodes, id)
 		} else if len(groups) <= maxLossSentences {
@@ -379,8 +303,8 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 		sentences = message.New("Even if all goes well, this step causes downtime.")
 	}
 	for _, g := range groups {
-		effect := g.effect(partitionsLost, quorumLost)
-		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.partitions}.Expand(when+effect+".", names))
+		effect := describeLoss(g.Loss, partitionsLost, quorumLost)
+		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.Partitions}.Expand(when+effect+".", names))
 	}
 	if len(doubtful) > 0 {
 		sentences = sentences.Append(message.Nodes(doubtful...).Expand(when+"part of the cluster may be unavailable.", names))

@@ -12,26 +12,26 @@ import (
 
 // The cluster of five nodes survives the loss of N5. Beyond the limit of work, that is not
 // simulated.
-func TestJointLoss_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
+func TestLossWithout_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
 	for work, want := range map[int]string{
-		0:                 "",
-		maxSimulationWork: "While the nodes are stopped, part of the cluster may be unavailable.",
+		0:       "",
+		1 << 30: "While the nodes are stopped, part of the cluster may be unavailable.",
 	} {
 		m := capturedModel(health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")))
-		state := m.stateAfter(m.progress)
-		m.work = work
+		state := m.stateAfter(m.withRepaired([]cluster.NodeID{1}))
+		m.budget.Reserve(m.status.Evidence(), work)
 		if got := describeJointly(m.interruption(state, actions.Downtime{Nodes: []cluster.NodeID{5}, Together: true})).String(); got != want {
-			t.Errorf("after %d units of work: got %q, want %q", work, got, want)
+			t.Errorf("after %d simulations: got %q, want %q", work, got, want)
 		}
 	}
 }
 
 // N5 is down, and log 0 got a new segment. That does not keep partition 0 available while the other
 // nodes are stopped.
-func TestJointLoss_IncludesPartitionsOfMovedLogs(t *testing.T) {
+func TestLossWithout_IncludesPartitionsOfMovedLogs(t *testing.T) {
 	m := capturedModel(health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar"), 5))
 	m.movedLogs = []cluster.LogID{0}
-	if lost := m.jointLoss(m.stateAfter(m.progress), []cluster.NodeID{1, 2, 3, 4}); !slices.Contains(lost.partitions, 0) {
+	if lost := m.lossWithout(m.stateAfter(m.progress), 1, 2, 3, 4); !slices.Contains(lost.Partitions, 0) {
 		t.Errorf("the loss is %+v", lost)
 	}
 }

@@ -279,25 +279,10 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	return actions.List{actions.ReplaceLostNode.For(message.Nodes(p.missing.startable...))}
 }
 
-// nodesToKeepRunning returns the nodes whose failure would or might cause an outage. The critical
-// nodes of the status are not enough while others are down: they omit the log servers that only the
-// next segment needs, and the nodes of a log or partition whose state is unknown.
-//
-// If the cluster is too large to simulate every failure, the result is all nodes that are up.
+// nodesToKeepRunning returns the nodes whose failure would or might cause an outage. If the cluster
+// is too large to simulate every failure, the result is all nodes that are up.
 func (p *triage) nodesToKeepRunning() []cluster.NodeID {
-	nodes, up := p.status.CriticalNodes(), p.nodesWhere(func(n *sim.Node) bool { return p.status.IsUp(n.ID) })
-	failure := p.evidence.Sweep().Without(p.status.AssumedDown...)
-	others := failure.GroupNodes(filter(up, func(id cluster.NodeID) bool { return !p.status.IsCritical(id) }))
-	for _, partition := range p.evidence.EffectivePartitions {
-		prediction := failure.Predict(sim.PartitionWithLogPart(partition.ID))
-		for _, loss := range prediction.HarmfulLosses(others) {
-			if loss.Unanimous == sim.No {
-				nodes = append(nodes, loss.Node)
-			}
-		}
-	}
-	if p.status.RedundancyIncomplete || failure.IsExhausted() {
-		return up
-	}
-	return sortedUnique(nodes)
+	return p.nodesWhere(func(n *sim.Node) bool {
+		return p.status.IsCritical(n.ID) || p.status.RedundancyIncomplete && p.status.IsUp(n.ID)
+	})
 }

@@ -356,14 +356,7 @@ func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
 // Args.Replication, or else the configured replication.
 var logServersSuffice = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
-		provider := m.snapshot().Logs.ReplicatedProvider()
-		replication := cmp.Or(args.Replication, provider.Replication)
-		servers := m.nodes().Candidates(func(n *snapshots.Node) bool {
-			return (n.IsNodesetCandidate() || m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)) &&
-				!has(m.drained, n.ID) && !slices.Contains(args.Nodes, n.ID)
-		})
-		return yesIf(!m.isAssessed() || m.hasLogServers || replication.Copies() == 0 ||
-			cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)).Possible())
+		return yesIf(m.logServerShortage(args) == nil)
 	},
 	establish: needing(actions.AddLogServer),
 	obstacle:  says("Too few log servers would remain."),
@@ -373,16 +366,7 @@ var logServersSuffice = &precondition{
 // Args.Replication, or else the partition replication. Restate moves no replica until they can.
 var workersSuffice = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
-		table := m.snapshot().EffectiveMetadata().Partitions
-		if !m.isAssessed() || m.hasWorkers || table == nil {
-			return sim.Yes
-		}
-		// the default is one replica, and "everywhere" needs no more than one worker
-		replication, isCandidate := cmp.Or(args.Replication, table.Replication, cluster.Replication{Node: 1}), m.nodes().ReplicaCandidateFilter()
-		workers := m.nodes().Candidates(func(n *snapshots.Node) bool {
-			return isCandidate(n) && !has(m.drainedWorkers, n.ID) && !slices.Contains(args.Nodes, n.ID)
-		})
-		return yesIf(cluster.SelectReplicas(workers, replication).Possible())
+		return yesIf(m.workerShortage(args) == nil)
 	},
 	establish: func(m *model, args message.Args) actions.List {
 		if args.Replication.Copies() > 0 || len(m.drainedWorkers) > 0 {

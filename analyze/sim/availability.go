@@ -28,7 +28,7 @@ func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuoru
 // still sealed its segments.
 func (s *Scenario) respondsToSeal(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
-	skewedButResponsive := i >= 0 && s.running[i] && s.evidence.NodeStates[i].ClockSkewed &&
+	skewedButResponsive := i >= 0 && s.isRunning(i) && s.evidence.NodeStates[i].ClockSkewed &&
 		s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
 	return member.State.CanRespond() && (skewedButResponsive || s.logServerResponds(c, from, member))
 }
@@ -64,7 +64,7 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 		return s.canExtend(c, log)
 	// the segment is on one node, which the metadata does not name
 	case snapshots.Local, snapshots.InMemory:
-		if slices.Contains(s.running, false) {
+		if s.isAnyNodeDown() {
 			return s.decide(ruleLocalLoglet, Unknown)
 		}
 		return Yes

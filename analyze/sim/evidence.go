@@ -19,8 +19,7 @@
 // they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and [Scenarios.AfterRepair] derive
 // hypothetical clusters without changing the original.
 //
-// A [Sweep] serves callers that try many sets of failures. It evaluates a log or partition once for
-// all sets that differ only in interchangeable nodes.
+// [Simulator.LossWithout] returns what stops without a set of nodes. Every command asks it.
 //
 // # Rules
 //
@@ -145,7 +144,6 @@ type Evidence struct {
 	roster             *roster
 
 	// The cached results of the methods of the same names.
-	sweep            *Sweep
 	connectedGroups  [][]cluster.NodeID
 	unreachablePeers map[cluster.NodeID][]cluster.NodeID
 }

@@ -13,7 +13,7 @@ import (
 
 // A log server that has sealed the open segment, or a sequencer in backoff, can stop a log that has
 // spare log servers.
-func TestLogSurvivesAnyFailure_CountsOnlyForUndisturbedSegment(t *testing.T) {
+func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 5, Logs: 1, Segments: 1}
 	for name, disturb := range map[string]func(*Evidence){
 		"":        func(*Evidence) {},
@@ -26,7 +26,7 @@ func TestLogSurvivesAnyFailure_CountsOnlyForUndisturbedSegment(t *testing.T) {
 		}
 		e := NewEvidence(s)
 		disturb(e)
-		if got := e.Scenarios().LogSurvivesAnyFailure(0); got != (name == "") {
+		if got := e.Scenarios().toleratedFailures(0) > 0; got != (name == "") {
 			t.Errorf("%q: got %t", name, got)
 		}
 	}

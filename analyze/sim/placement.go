@@ -38,7 +38,7 @@ func (e *Evidence) newNodesetSelector() *nodesetSelector {
 		replication: provider.Replication,
 		targetSize:  int(provider.TargetNodesetSize),
 	}
-	// Ties in selectBy must not depend on node ids, or equal nodes would not be interchangeable.
+	// Ties in selectBy must not depend on node ids, or renumbering the nodes would change results.
 	slices.SortStableFunc(selector.candidates, func(a, b cluster.Member) int { return a.Location.Compare(b.Location) })
 	for _, m := range selector.candidates {
 		if len(selector.locations) < maxTieBreakers && !slices.Contains(selector.locations, m.Location) {

@@ -370,14 +370,14 @@ func (s *Scenario) overrideByObservation(partition *snapshots.Partition) Tristat
 	switch leader := s.evidence.nodeIndex(state.Leader); {
 	case observed.available == Yes: // a leader with a disabled scheduler applies records too
 		return s.decide(observed.rule, s.bestComponentResult(func(c *component) Tristate {
-			if leader >= 0 && s.running[leader] && !c.contains(leader) {
+			if leader >= 0 && s.isRunning(leader) && !c.contains(leader) {
 				return No
 			}
 			return min(tristateOf(c.hasIngress), s.runsInvocationsIn(c, partition.ID))
 		}))
 	case observed.available == Unknown:
 		return min(s.inferAvailability(partition), s.decide(observed.rule, Unknown))
-	case !s.unmodified && leader >= 0 && s.evidence.NodeStates[leader].Running == Yes && !s.running[leader]:
+	case !s.unmodified && leader >= 0 && s.evidence.NodeStates[leader].Running == Yes && !s.isRunning(leader):
 		return min(s.inferAvailability(partition), s.decide(ruleStallMayEnd, Unknown))
 	}
 	return s.decide(observed.rule, No)

@@ -14,7 +14,7 @@ import (
 )
 
 // A randomCluster draws the configuration and the state of a cluster. Its nodes are of a few kinds
-// and mostly healthy, so that many are interchangeable and results depend on further failures.
+// and mostly healthy, so that results depend on further failures.
 type randomCluster struct {
 	*rand.Rand
 	nodes  int

@@ -2,17 +2,19 @@ package sim
 
 import (
 	"math"
-	"slices"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-// LogSurvivesAnyFailure reports whether the log is writable in all scenarios, and stays so after
-// the failure of any one node. It only counts spare log servers, which is much faster than
-// simulating each failure. False means that counting does not prove it.
-func (ss Scenarios) LogSurvivesAnyFailure(id cluster.LogID) bool {
-	return !slices.ContainsFunc(ss, func(s *Scenario) bool { return s.toleratedFailures(s.evidence.logState(id)) < 1 })
+// toleratedFailures returns the lowest result of Scenario.toleratedFailures for a log. It only counts
+// spare log servers, which is much faster than simulating each failure.
+func (ss Scenarios) toleratedFailures(id cluster.LogID) int {
+	tolerated := math.MaxInt
+	for _, s := range ss {
+		tolerated = min(tolerated, s.toleratedFailures(s.evidence.logState(id)))
+	}
+	return tolerated
 }
 
 // logRedundancy holds what toleratedFailures needs to know of a component, for all logs.

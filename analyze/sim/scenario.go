@@ -40,20 +40,29 @@ type Scenario struct {
 	skipsProofs bool
 	// decisions collects the decisions of a traced query. It is nil otherwise.
 	decisions *[]decision
+	// probe is nil outside a Simulator. Queries must test nodes with isRunning or component.contains,
+	// which report to it.
+	probe *probe
 }
 
 // A component is a set of running nodes that consider each other alive, directly or through others.
 // Without a network partition there is one component.
 type component struct {
-	members          []bool
-	voters           int            // most votes that one metadata server can collect
-	metadataQuorum   Tristate       // whether the component can commit metadata changes
-	hasController    bool           // an admin node can elect leaders and assign replicas
-	hasIngress       bool           // some node accepts client requests
-	canPlaceSegment  Tristate       // there are enough log servers for a new segment
-	canPlaceReplicas bool           // there are enough workers for a new replica set
+	members []bool
+	voters  int // most votes that one metadata server can collect
+	capabilities
+	probe            *probe         // that of the scenario
 	withoutEndpoints []component    // cached result of withoutEachBrokenEndpoint
 	logRedundancy    *logRedundancy // created on first use
+}
+
+// capabilities are all that a query knows about a component without looking at its nodes.
+type capabilities struct {
+	metadataQuorum   Tristate // whether the component can commit metadata changes
+	hasController    bool     // an admin node can elect leaders and assign replicas
+	hasIngress       bool     // some node accepts client requests
+	canPlaceSegment  Tristate // there are enough log servers for a new segment
+	canPlaceReplicas bool     // there are enough workers for a new replica set
 }
 
 // findBrokenLinks returns the value of Scenario.brokenLinks for the matrix reachable.
@@ -163,7 +172,7 @@ func (s *Scenario) computeComponents() {
 
 // newComponent computes the capabilities of the component that consists of the nodes in nodeMask.
 func (s *Scenario) newComponent(nodeMask []bool) component {
-	c := component{members: nodeMask, voters: s.countVoters(nodeMask)}
+	c := component{members: nodeMask, voters: s.countVoters(nodeMask), probe: s.probe}
 	c.metadataQuorum = s.hasMetadataQuorumIn(&c)
 	c.hasController = s.anyHasRole(nodeMask, cluster.RoleAdmin)
 	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.evidence.roster.hasIngressRole ||
@@ -256,7 +265,33 @@ func (s *Scenario) canSelectNodeset(nodeMask []bool) Tristate {
 
 // contains reports whether the node at the given index belongs to the component. It returns false
 // for the index -1.
-func (c *component) contains(node int) bool { return node >= 0 && c.members[node] }
+func (c *component) contains(node int) bool {
+	if node < 0 {
+		return false
+	}
+	c.probe.lookAt(node)
+	return c.members[node]
+}
+
+// isRunning reports whether the node at the given index runs, in any component.
+func (s *Scenario) isRunning(node int) bool {
+	s.probe.lookAt(node)
+	return s.running[node]
+}
+
+func (s *Scenario) isAnyNodeDown() bool {
+	for node := range s.running {
+		if !s.isRunning(node) {
+			return true
+		}
+	}
+	return false
+}
+
+// isTraced reports whether the decisions of queries, or their looks at nodes, are being recorded.
+func (s *Scenario) isTraced() bool {
+	return s.decisions != nil || s.probe != nil && s.probe.isRecording
+}
 
 // A Repair lists the faults to assume fixed in a simulation. The zero value fixes nothing.
 type Repair struct {

@@ -111,6 +111,12 @@ func (ss Scenarios) Without(ids ...cluster.NodeID) Scenarios {
 // AfterRemoval returns the scenarios that result if the given nodes are removed from the cluster
 // and from the membership of its metadata store.
 func (ss Scenarios) AfterRemoval(ids ...cluster.NodeID) Scenarios {
+	return ss.WithoutVoters(ids...).Without(ids...)
+}
+
+// WithoutVoters returns the scenarios in which the metadata quorum is that of the members other than
+// ids. The votes of those nodes count until they stop.
+func (ss Scenarios) WithoutVoters(ids ...cluster.NodeID) Scenarios {
 	next := make(Scenarios, len(ss))
 	for i, s := range ss {
 		evidence, rest := *s.evidence, *s
@@ -118,7 +124,7 @@ func (ss Scenarios) AfterRemoval(ids ...cluster.NodeID) Scenarios {
 			return slices.Contains(ids, id)
 		})
 		rest.evidence = &evidence
-		next[i] = rest.without(ids...)
+		next[i] = rest.without()
 	}
 	return next
 }
@@ -167,7 +173,7 @@ func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	log := s.evidence.logState(id)
 	// Counting spare log servers decides most logs, but makes no decisions that could be traced.
 	// It first has to index all nodes, which pays only if there are more logs than nodes.
-	if s.decisions == nil && s.evidence.logCount > len(s.running) && s.toleratedFailures(log) >= 0 {
+	if !s.isTraced() && s.evidence.logCount > len(s.running) && s.toleratedFailures(log) >= 0 {
 		return Yes
 	}
 	if s.unmodified && s.evidence.ObservedAvailability(log.partitionID) == Yes {

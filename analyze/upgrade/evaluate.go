@@ -214,68 +214,6 @@ func (e *evaluator) checkCompleteness() {
 	}
 }
 
-// checkClusterStatus blocks a rolling restart while needed nodes are down, nodes are impaired, data
-// is at risk, or a partition's leadership is frozen.
-func (e *evaluator) checkClusterStatus() {
-	now := e.status
-	item := newFinding(upgradeBlockedID, "health", now.Headline.String())
-	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
-	if len(e.unneeded) > 0 {
-		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
-			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
-				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.", e.Nodes).String()))
-	}
-	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
-	switch {
-	case e.upgradeEndsOutage:
-	case now.Service == health.Outage, len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0,
-		now.Data == health.AtRisk, now.Data == health.Lost:
-		e.report.add(Blocker, item)
-	case now.MustWait():
-		item.Gate, item.Title = "wait", "Wait, and capture again. "+item.Title
-		e.report.add(Blocker, item)
-	case now.LacksEvidence(health.ClaimRestartable):
-		e.report.add(Unknown, item) // its steps repeat the failed requests
-	case now.Has(health.ExternalStoreAssumed):
-		item.Title, item.Source = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
-		item.goals, item.Actions = nil, actions.List{actions.CaptureAgain.Described(
-			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")}
-		e.report.add(Unknown, item)
-	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
-		item.Actions = captureAgain
-		e.report.add(Unknown, item)
-	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
-		e.report.addUndecided(item, "sql/nodes, sql/partition_state")
-	case len(e.nodes) == 1: // a rule reports other single points of failure
-		item.Title = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
-		e.report.add(Warning, item)
-	case hasOtherFault && slices.ContainsFunc(e.nodes, func(n *snapshots.Node) bool { return now.IsCritical(n.ID) }):
-		// a cluster designed without redundancy is not degraded; a rule warns about its restarts
-		e.report.add(Blocker, item)
-	case now.RedundancyIncomplete:
-		item.Title = "The cluster is too large to simulate the restart of every node."
-		e.report.add(Warning, item)
-	}
-	var frozen detection
-	var partitions []cluster.PartitionID
-	for _, epoch := range e.Epochs {
-		if epoch.LeadershipFreeze != nil {
-			frozen.add(epoch.LeadershipFreeze.Pos, "partition %d", epoch.Partition)
-			partitions = append(partitions, epoch.Partition)
-		}
-	}
-	if len(partitions) > 0 {
-		e.reportGate(&gate{
-			id: "leadership-frozen", isBlocker: true,
-			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
-			plannedActions: actions.List{actions.UnfreezeLeadership.For(message.Partitions(partitions...)), {
-				Kind: actions.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
-			}},
-			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
-		}, upgradeBlockedID, frozen)
-	}
-}
-
 // finding returns the finding of the gate under the given rule id, with the observations of a and
 // the first position in each of their files.
 func (g *gate) finding(rule string, a detection) Finding {

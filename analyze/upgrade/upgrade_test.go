@@ -651,6 +651,7 @@ func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 	s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
 	for _, isIncomplete := range []bool{false, true} {
 		e := &evaluator{Snapshot: s, status: health.Assess(s), nodes: registeredNodes(s), report: new(Report)}
+		e.report.checked = &analyze.Result{Health: e.status}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()
 		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool {

@@ -170,7 +170,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w.Answer == whatif.Yes {
+	if w.Answer == health.Yes {
 		t.Errorf("N1 may stop: %s", w.After.Headline)
 	}
 }

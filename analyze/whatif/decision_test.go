@@ -10,6 +10,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
@@ -23,14 +25,14 @@ import (
 func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
 	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
 	both, err := whatif.NewWhatIf("", s, nil, []string{"N1", "N2"})
-	if err != nil || both.Decision != (whatif.Decision{Answer: whatif.No, Obstacle: whatif.NoRedundancy}) {
+	if err != nil || both.Answer != health.No || both.Obstacle != health.TooLittleRedundancy {
 		t.Fatalf("a healthy cluster: %+v, %v", both.Decision, err)
 	}
 	one, err := whatif.NewWhatIf("", s, nil, []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := whatif.Decide(one.After, both.After, false); got.Obstacle != whatif.PredictedOutage {
+	if got := one.After.Decide(one.After.LossWithout(new(sim.Budget), 2), health.Objections{}); got.Obstacle != health.PredictedOutage {
 		t.Errorf("with a node down: %+v", got)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -72,7 +73,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 			capture.manifest = nil
 		}
 		whole := answersFor(capture.load(t))
-		if whole.restart[1] != whatif.Yes || whole.status.FaultTolerance != health.ToleratesAnyNode {
+		if whole.restart[1] != health.Yes || whole.status.FaultTolerance != health.ToleratesAnyNode {
 			t.Fatalf("the whole capture is not healthy: %s", whole.status.Headline)
 		}
 		for _, table := range nodeTables {
@@ -82,7 +83,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 				losses[damage] = capture.withDamagedFile(file, damage)
 			}
 			for name, damaged := range losses {
-				if got := answersFor(damaged.load(t)); got.restart[1] != whatif.Unknown || got.status.FaultTolerance == health.ToleratesAnyNode ||
+				if got := answersFor(damaged.load(t)); got.restart[1] != health.Undecided || got.status.FaultTolerance == health.ToleratesAnyNode ||
 					len(got.status.LostEvidence) != 1 {
 					t.Errorf("%s %s (manifest: %t): restart %s, lost %v", table, name, hasManifest, got.restart[1], got.status.LostEvidence)
 				}
@@ -108,7 +109,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 		t.Errorf("%s\n%v", result.Verdict.Text(), result.Steps)
 	}
 	for id, answer := range answersFor(s).restart {
-		if answer == whatif.Yes {
+		if answer == health.Yes {
 			t.Errorf("%v may be restarted", id)
 		}
 	}
@@ -156,17 +157,17 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 type answers struct {
 	capture   *snapshots.Snapshot
 	status    *health.Status
-	restart   map[cluster.NodeID]whatif.Answer
+	restart   map[cluster.NodeID]health.Answer
 	removable map[cluster.NodeID]whatif.RemovalVerdict
 }
 
 func answersFor(s *snapshots.Snapshot) answers {
 	a := answers{
 		capture: s, status: health.Assess(s),
-		restart: make(map[cluster.NodeID]whatif.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
+		restart: make(map[cluster.NodeID]health.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
 	}
 	for _, node := range a.status.Evidence().NodeStates {
-		a.restart[node.ID] = whatif.Decide(a.status, health.AssessEvidence(a.status.Evidence(), node.ID), false).Answer
+		a.restart[node.ID] = a.status.Decide(a.status.LossWithout(new(sim.Budget), node.ID), health.Objections{IsUnchecked: analyze.WhyUnchecked(s) != nil}).Answer
 		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
 			continue // the metadata alone blocks the removal
 		}
@@ -209,7 +210,7 @@ func (whole answers) reversalsIn(got answers) (reversals []string) {
 	}
 	for id, was := range whole.restart {
 		is := got.restart[id]
-		report(was == whatif.Yes && is == whatif.No || was == whatif.No && is == whatif.Yes, "without %v: %s became %s", id, was, is)
+		report(was == health.Yes && is == health.No || was == health.No && is == health.Yes, "without %v: %s became %s", id, was, is)
 	}
 	for id, was := range whole.removable {
 		is := got.removable[id]

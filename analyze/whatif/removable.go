@@ -1,7 +1,6 @@
 package whatif
 
 import (
-	"fmt"
 	"slices"
 
 	"restate-lint/analyze"
@@ -73,12 +72,8 @@ type NodeRemoval struct {
 	RemainingRisk *RemainingRisk `json:"remaining_risk,omitempty"`
 }
 
-// Limits of a report on all nodes: the loglets listed for each blocker, and the number of nodes up
-// to which removals are simulated.
-const (
-	maxListedLoglets     = 8
-	maxSimulatedRemovals = 1000
-)
+// maxListedLoglets limits the loglets listed for each blocker in a report on all nodes.
+const maxListedLoglets = 8
 
 // NewRemovalReport evaluates the removal of the selected nodes, or, if selectors is empty, of each
 // node that is configured or still needed. The parameters and errors are those of NewWhatIf.
@@ -117,9 +112,8 @@ func newRemovalChecker(s *snapshots.Snapshot, ids []cluster.NodeID) *removalChec
 // not meant to be removed together.
 func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, all bool) *RemovalReport {
 	s := r.snapshot
-	if all && len(ids) > maxSimulatedRemovals {
-		r.undecided.Add("capacity", fmt.Sprintf("the cluster has more than %d nodes. Name the nodes to remove, to check whether enough "+
-			"nodes would remain", maxSimulatedRemovals))
+	if all && r.status.RedundancyIncomplete {
+		r.undecided.Add("capacity", "the cluster is too large to simulate the removal of every node. Name the nodes to remove")
 		r.canSimulate = false
 	}
 	answer := &RemovalReport{
@@ -223,7 +217,7 @@ func (r *removalChecker) verdictFor(blockers []Blocker) RemovalVerdict {
 	switch {
 	case len(blockers) > 0:
 		return RemovalBlocked
-	case len(r.undecided) > 0:
+	case len(r.undecided) > 0, r.budget.IsSpent():
 		return RemovalUndecided
 	}
 	return RemovalSafe

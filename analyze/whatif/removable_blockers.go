@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -60,6 +61,7 @@ type removalChecker struct {
 	snapshot   *snapshots.Snapshot
 	status     *health.Status
 	scenarios  sim.Scenarios
+	budget     sim.Budget
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index
 	data       partitionData
@@ -97,9 +99,8 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 		if r.status.Service == health.Outage {
 			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+r.status.Headline.String())
 		} else if r.canSimulate {
-			without := r.status.Reassess(node.ID)
-			b.addIf(without.Service == health.Outage, BlockedByOutage,
-				"removing the node would cause an outage: "+without.Headline.String())
+			loss := r.status.LossWithout(&r.budget, node.ID)
+			b.addIf(loss.IsCertain(), BlockedByOutage, "removing the node would cause an outage of "+loss.Describe())
 		}
 		r.addDataBlockers(&b, node)
 		b.addIf(node.StorageState.IsActive(), BlockedByStorageState,
@@ -161,9 +162,16 @@ func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSu
 	}
 	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
 	b.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))
-	logs, partitions := r.logShortage(leaving), r.partitionShortage(leaving)
-	b.addIf(logs != "", BlockedByLogCapacity, logs)
-	b.addIf(partitions != "", BlockedByPartitionCapacity, partitions)
+	logServers, workers := remediation.RemovalShortages(r.status, leaving...)
+	isLogServer := func(node *snapshots.Node) bool {
+		return node.HasRole(cluster.RoleLogServer) || node.IsNodesetCandidate()
+	}
+	if logServers != nil && r.anyNodeMatches(leaving, isLogServer) {
+		b.addIf(true, BlockedByLogCapacity, describeShortage(leaving, "read-write log servers", "log replication", logServers))
+	}
+	if workers != nil && r.anyNodeMatches(leaving, func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }) {
+		b.addIf(true, BlockedByPartitionCapacity, describeShortage(leaving, "active workers", "partition replication", workers))
+	}
 	return b
 }
 
@@ -188,57 +196,17 @@ func (r *removalChecker) anyNodeMatches(leaving analyze.NodeList, holds func(*sn
 	})
 }
 
-// logShortage explains why no nodeset could be selected without the leaving nodes. It returns "" if
-// a nodeset could be selected, or if none of them is a log server.
-func (r *removalChecker) logShortage(leaving analyze.NodeList) string {
-	provider := r.snapshot.Logs.ReplicatedProvider()
-	if provider.Kind != snapshots.Replicated || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
-		return node.HasRole(cluster.RoleLogServer) || node.IsNodesetCandidate()
-	}) {
-		return ""
-	}
-	answer := selectNodeset(r.snapshot, provider.Replication, leaving)
-	return describeShortage(leaving, "read-write log servers", "log replication", provider.Replication, &answer)
-}
-
-// partitionShortage explains why no replica set could be selected without the leaving nodes. It
-// returns "" if a replica set could be selected, or if none of them is a worker.
-func (r *removalChecker) partitionShortage(leaving analyze.NodeList) string {
-	table := r.snapshot.Partitions
-	if !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }) || table == nil {
-		return ""
-	}
-	replication := table.Replication
-	if replication == (cluster.Replication{}) {
-		// the default is one replica, and "everywhere" needs no more than one worker
-		replication = cluster.Replication{Node: 1}
-	}
-	return describeShortage(leaving, "active workers", "partition replication", replication,
-		selectReplicaSet(r.snapshot, replication, leaving))
-}
-
-func describeShortage(
-	leaving analyze.NodeList, candidates, property string, replication cluster.Replication, answer *NodeSelection,
-) string {
+// describeShortage explains why the candidates other than leaving cannot satisfy the named property.
+func describeShortage(leaving analyze.NodeList, candidates, property string, s *remediation.Shortage) string {
 	switch {
-	case answer.Possible:
-		return ""
-	case answer.MayBeRejected:
-		return fmt.Sprintf("for %s %v, Restate may select the remaining %s from too few zones", property, replication, candidates)
-	case len(answer.Shortfalls) == 0:
-		return fmt.Sprintf("%s %v cannot be satisfied while %s no location", property, replication,
-			wording.ListWithVerb(answer.WithoutLocation, "has", "have"))
+	case s.MayBeRejected:
+		return fmt.Sprintf("for %s %v, Restate may select the remaining %s from too few zones", property, s.Replication, candidates)
+	case len(s.Shortfalls) == 0:
+		return fmt.Sprintf("%s %v cannot be satisfied while %s no location", property, s.Replication,
+			wording.ListWithVerb(s.Unlocated, "has", "have"))
 	}
-	return fmt.Sprintf("without %s, the remaining %s provide only %s for %s %v",
-		wording.Plural(len(leaving), "this node", "these nodes"), candidates, wording.JoinAnd(answer.Shortfalls), property, replication)
-}
-
-// keepsMetadataQuorum reports whether the metadata cluster has a quorum in every scenario after the
-// leaving nodes are removed. It is true if no member remains, because the last members hand over to
-// another node first.
-func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList) bool {
-	return len(r.remainingMetadataMembers(leaving)) == 0 ||
-		r.scenarios.AfterRemoval(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
+	return fmt.Sprintf("without %s, the remaining %s provide only %s for %s %v", wording.Plural(len(leaving), "this node", "these nodes"),
+		candidates, wording.JoinAnd(cluster.FormatShortfalls(s.Shortfalls)), property, s.Replication)
 }
 
 // RemainingRisk lists the single points of failure that remain after nodes are drained and removed.
@@ -275,22 +243,27 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 		return nil
 	}
 	rest := r.scenarios.AfterRemoval(leaving...)
-	// criticalNodes returns the live nodes whose failure makes the property uncertain or false, or
-	// nil if the property does not hold in the first place.
-	criticalNodes := func(holds func(*sim.Scenario) sim.Tristate) []cluster.NodeID {
+	var budget sim.Budget
+	simulator := sim.NewCapacitySimulator(rest)
+	// criticalNodes returns the live nodes whose failure ends a property, or nil if the property does
+	// not hold in the first place.
+	criticalNodes := func(holds func(*sim.Scenario) sim.Tristate, ends func(sim.Loss) bool) []cluster.NodeID {
 		if rest.Worst(holds) != sim.Yes {
 			return nil
 		}
 		return slices.DeleteFunc(analyze.OrEmpty(analyze.ResponsiveNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
-			return rest.Without(id).Worst(holds) == sim.Yes
+			return !ends(simulator.LossWithout(&budget, id))
 		})
 	}
 	a := &RemainingRisk{}
 	if r.snapshot.Logs.ReplicatedProvider().Kind == snapshots.Replicated {
-		a.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment)
+		a.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment, func(l sim.Loss) bool { return l.NewSegments })
 	}
 	if r.status.Metadata.Members > 0 {
-		a.CriticalForMetadata = criticalNodes((*sim.Scenario).HasMetadataQuorum)
+		a.CriticalForMetadata = criticalNodes((*sim.Scenario).HasMetadataQuorum, func(l sim.Loss) bool { return l.Metadata || l.Uncertain })
+	}
+	if budget.IsSpent() {
+		return nil
 	}
 	var warnings []string
 	if len(a.CriticalForWrites) > 0 {
@@ -327,7 +300,9 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	var b blockerSummaries
 	if len(registered) > 1 { // otherwise the verdict on the one node has these blockers
 		b = r.capacityBlockers(registered)
-		b.addIf(r.canSimulate && !r.keepsMetadataQuorum(registered), BlockedByOutage,
+		// the last members hand over to another node first
+		keepsQuorum := len(r.remainingMetadataMembers(registered)) == 0 || remediation.QuorumSurvivesRemoval(r.status, registered...)
+		b.addIf(r.canSimulate && !keepsQuorum, BlockedByOutage,
 			"without these nodes, the remaining metadata servers have no quorum")
 	}
 	return &JointRemoval{

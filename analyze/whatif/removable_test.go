@@ -690,7 +690,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 			t.Errorf("%s names %d of %d", b.Kind, len(b.Loglets), b.Count)
 		}
 	}
-	for nodes, known := range map[int]bool{5: true, 1001: false} {
+	for nodes, known := range map[int]bool{5: true, 1100: false} {
 		made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
 		s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
 		if err != nil {
@@ -701,7 +701,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		if isUndecided := slices.ContainsFunc(answer.Undecided, func(u analyze.UndecidedPart) bool {
-			return strings.HasPrefix(u.Reason, "the cluster has more than 1000 nodes")
+			return strings.HasPrefix(u.Reason, "the cluster is too large")
 		}); isUndecided == known || len(answer.Nodes) != nodes {
 			t.Errorf("%d nodes: undecided %+v", nodes, answer.Undecided)
 		}

@@ -3,6 +3,7 @@ package whatif
 import (
 	"strings"
 
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -13,7 +14,7 @@ const restartLoop = `set -e
 gate() { # asks up to 60 times, unless waiting cannot help
   for _ in $(seq 60); do
     restate-lint capture | sh | restate-lint "$@" --format text --format json=gate.json - && return
-    grep -q '"obstacle": "` + string(NoRedundancy) + `"' gate.json && return 1
+    grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && return 1
     sleep 5
   done
   return 1

@@ -83,28 +83,28 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Steps)
 				}
 			}
-			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Status) {
-				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Status)
+			if !equalAsJSON(t, w.Before, now) || now.Service != health.Outage && (w.After.Service == health.Outage) != (loss.Service == health.Outage) {
+				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
 			// be sealed keeps working if no node attempts the seal. So is a log whose next nodeset
 			// may change; see TestWhatIf_LossOfLeaderMayChangeNextNodeset.
 			stopped := now.Metadata.State == health.Unavailable || slices.ContainsFunc(now.Logs.Unavailable, func(id cluster.LogID) bool {
-				return !awaitsNodeset(loss.Status.UnknownReasons, id)
+				return !awaitsNodeset(w.After.UnknownReasons, id)
 			})
-			if stopped && loss.Status.Service != health.Outage {
+			if stopped && w.After.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
 			}
 			if len(loss.Nodes) > 1 || loss.Domain != "" {
 				continue
 			}
-			survives = survives && loss.Status.Service != health.Outage
+			survives = survives && w.After.Service != health.Outage
 			r, err := whatif.NewRemovalReport("", s, nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := r.Nodes[0]; loss.Status.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
-				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, loss.Status.Headline)
+			if got := r.Nodes[0]; w.After.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
+				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, w.After.Headline)
 			}
 		}
 		if strings.Contains(now.Headline.String(), "tolerates the loss of any one node.") && !survives {
@@ -140,7 +140,7 @@ func TestWhatIf_LossOfLeaderMayChangeNextNodeset(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if w.Before.Logs.State(0) != health.Unavailable || w.After.Logs.State(0) != want || w.Decision.Answer == whatif.Yes ||
+		if w.Before.Logs.State(0) != health.Unavailable || w.After.Logs.State(0) != want || w.Decision.Answer == health.Yes ||
 			awaitsNodeset(w.After.UnknownReasons, 0) != (want == health.Unknown) {
 			t.Errorf("without %s: %+v becomes %+v, %+v", node, w.Before.Logs, w.After.Logs, w.Decision)
 		}
@@ -171,8 +171,7 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 	}
 }
 
-// The work budget includes nodeset sizes, because every simulated failure examines every nodeset
-// member.
+// Counting spare log servers decides each single failure, but there are too many logs for all pairs.
 func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
@@ -182,7 +181,7 @@ func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil); err != nil || len(survey.Failures) > 12 {
+	if survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil); err != nil || len(survey.Failures) != 30 || !survey.Incomplete {
 		t.Errorf("%v, tried %d losses of 4,000 nodesets with 30 members", err, len(survey.Failures))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -28,7 +29,7 @@ type WhatIf struct {
 	Steps, LaterSteps []actions.Step `json:"-"`
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current analyze.Verdict `json:"-"`
-	Decision
+	health.Decision
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
@@ -53,10 +54,12 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 		return nil, err
 	}
 	result := analyze.Check(s, checks, analyze.Options{})
-	evidence := result.Health.Evidence()
 	w := &WhatIf{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
-		Before: result.Health, After: health.AssessEvidence(evidence, down...), Gaps: analyze.ListGaps(s),
+		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(s),
+	}
+	if len(down) > 0 {
+		w.After = health.AssessEvidence(result.Health.Evidence(), down...)
 	}
 	w.Unreadable, w.Bootstraps = w.After.UnreadableSegments(), w.After.Bootstraps()
 	for _, epoch := range s.EffectiveMetadata().Epochs {
@@ -65,7 +68,7 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selec
 		}
 	}
 	w.Current, w.Steps, w.LaterSteps = result.Verdict, result.Steps, result.LaterSteps
-	w.Decision = Decide(w.Before, w.After, w.isRestartForbidden(result.Findings))
+	w.Decision = result.MayStop(new(sim.Budget), down...)
 	return w, nil
 }
 
@@ -87,7 +90,7 @@ type FailureSurvey struct {
 	Current analyze.Verdict `json:"-"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
 	// A set is skipped if one of its subsets already causes an outage.
-	Failures []FailureCase `json:"-"`
+	Failures []FailureCase `json:"failures"`
 	// MaxSetSizeTried is the largest size for which all sets of nodes were tried: 3, or less in
 	// small and in very large clusters.
 	MaxSetSizeTried int `json:"max_set_size_tried"`
@@ -99,17 +102,16 @@ type FailureSurvey struct {
 	Gaps       []analyze.Gap      `json:"gaps"`
 }
 
-// A FailureCase is the simulated status of a cluster after some of its live nodes fail.
+// A FailureCase is what a cluster loses when some of its live nodes fail.
 type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
-	Status *health.Status   `json:"-"`
+	// Service is the availability of the cluster meanwhile: degraded, unknown or outage.
+	Service health.Service `json:"service"`
+	// Loss omits what FailureSurvey.Before shows as unavailable.
+	Loss sim.Loss `json:"loss"`
 }
-
-// surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.
-// It corresponds to a few seconds if no two nodes are interchangeable.
-const surveyWorkBudget = 1_500_000
 
 // NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
 // nodes. The parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes if an entry of
@@ -133,43 +135,50 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 	if v.Current = base.Current; len(v.AssumedDown) > 0 {
 		v.Current = analyze.StatusVerdict(v.Before)
 	}
-	living := analyze.ResponsiveNodes(s, v.Before)
-	work := 1 + len(living) + v.Before.Logs.Total + v.Before.Partitions.Total
-	for log := range s.EffectiveMetadata().Logs.All() {
-		if tail := log.Tail(); tail != nil && tail.Placement != nil {
-			work += len(tail.Placement.Nodeset)
-		}
-	}
-	budget := surveyWorkBudget / work
+	v.simulate(analyze.ResponsiveNodes(s, v.Before))
+	return v, nil
+}
+
+// simulate adds the failures of the nodes living. It begins with the sets of a size only if all of
+// them are likely to fit into the budget.
+func (v *FailureSurvey) simulate(living analyze.NodeList) {
+	var budget, estimate sim.Budget
 	var fatal []analyze.NodeList
+	evidence := v.Before.Evidence()
 	try := func(domain string, nodes analyze.NodeList) {
-		after := v.Before.Reassess(slices.Concat(v.AssumedDown, nodes)...)
-		v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Status: after})
-		if after.Service == health.Outage && domain == "" {
+		loss := v.Before.LossWithout(&budget, nodes...)
+		failure := FailureCase{domain, nodes, serviceAfter(v.Before, loss), loss}
+		v.Failures, v.Incomplete = append(v.Failures, failure), v.Incomplete || loss.Incomplete
+		if failure.Service == health.Outage {
 			fatal = append(fatal, nodes)
 		}
 	}
 	for sets := 1; v.MaxSetSizeTried < min(maxFailureSetSize, len(living)); v.MaxSetSizeTried++ {
 		sets = sets * (len(living) - v.MaxSetSizeTried) / (v.MaxSetSizeTried + 1)
-		if sets > budget {
+		if !estimate.Reserve(evidence, sets) {
 			v.Incomplete = true
 			break
 		}
-		budget -= sets
 		for set := range subsets(living, v.MaxSetSizeTried+1) {
 			if !slices.ContainsFunc(fatal, func(smaller analyze.NodeList) bool { return isSuperset(set, smaller) }) {
 				try("", set)
 			}
 		}
 	}
-	for domain, nodes := range living.Domains(s.Nodes) {
-		if budget--; budget < 0 {
-			v.Incomplete = true
-			break
-		}
+	for domain, nodes := range living.Domains(evidence.Snapshot.Nodes) {
 		try(domain, nodes)
 	}
-	return v, nil
+}
+
+// serviceAfter returns the availability of a cluster with the status before, once it suffers loss.
+func serviceAfter(before *health.Status, loss sim.Loss) health.Service {
+	switch {
+	case before.Service == health.Outage, loss.IsCertain():
+		return health.Outage
+	case before.Service == health.ServiceUnknown, loss.LeavesUnknown(), before.LacksEvidence(health.ClaimFaultTolerant):
+		return health.ServiceUnknown
+	}
+	return health.Degraded
 }
 
 func isSuperset(set, smaller analyze.NodeList) bool {

@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
@@ -260,16 +261,16 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 	for _, c := range []struct {
 		capture *snapshots.Snapshot
 		node    string
-		want    whatif.Decision
+		want    health.Decision
 		advice  string
 	}{
-		{drained, "N1", whatif.Decision{Answer: whatif.Yes}, "N1 can be restarted safely, even before the steps above are done."},
-		{read("network/etcd-cut-off-from-n1"), "N2", whatif.Decision{Answer: whatif.Yes},
+		{drained, "N1", health.Decision{Answer: health.Yes}, "N1 can be restarted safely, even before the steps above are done."},
+		{read("network/etcd-cut-off-from-n1"), "N2", health.Decision{Answer: health.Yes},
 			"as far as the capture shows.\nNot checked: whether the other nodes can reach the external metadata store."},
-		{read("gray/gap-and-restart-2-all-restarted"), "N1", whatif.Decision{Answer: whatif.Yes},
+		{read("gray/gap-and-restart-2-all-restarted"), "N1", health.Decision{Answer: health.Yes},
 			"as far as the capture shows.\nNot checked: the snapshots of partitions 1 and 3."},
-		{read("network/renamed"), "N1", whatif.Decision{Answer: whatif.No, Obstacle: whatif.PredictedOutage}, "Complete the steps above"},
-		{read("network/two-against-three-three-copies"), "N1", whatif.Decision{Answer: whatif.No, Obstacle: whatif.RestartForbidden},
+		{read("network/renamed"), "N1", health.Decision{Answer: health.No, Obstacle: health.PredictedOutage}, "Complete the steps above"},
+		{read("network/two-against-three-three-copies"), "N1", health.Decision{Answer: health.No, Obstacle: health.RestartForbidden},
 			"Complete the steps above"},
 	} {
 		w, err := whatif.NewWhatIf("", c.capture, nil, []string{c.node})
@@ -277,7 +278,7 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := format.TextOptions{}.Render(format.WhatIf(w))
-		if w.Decision != c.want || !strings.Contains(text, c.advice) {
+		if w.Answer != c.want.Answer || w.Obstacle != c.want.Obstacle || !strings.Contains(text, c.advice) {
 			t.Errorf("%s without %s: got %+v, want %+v and %q\n%s", c.capture.Name, c.node, w.Decision, c.want, c.advice, text)
 		}
 	}

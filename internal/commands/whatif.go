@@ -68,6 +68,6 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	if err != nil {
 		return analysisError(s, "--without", err)
 	}
-	c.raiseExitCodeIf(a.Answer == whatif.Unknown, exitUnknown)
-	return answer(format.WhatIf(a), a.Answer == whatif.No || a.Answer == whatif.Wait, whatif.HasUndecidedParts(a.After))
+	c.raiseExitCodeIf(a.Answer == health.Undecided, exitUnknown)
+	return answer(format.WhatIf(a), a.Answer == health.No || a.Answer == health.Wait, whatif.HasUndecidedParts(a.After))
 }

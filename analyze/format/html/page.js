@@ -54,7 +54,7 @@
       const forecasts = [domain, ...nodes, nodes.length > 1 ? keyOf(nodes) : ""].map(key => failures.get(key)).filter(Boolean);
       return {
         metadata: forecasts.some(f => f.metadata),
-        unknown: forecasts.some(f => f.unknown),
+        unknown: forecasts.some(f => f.uncertain) || (layout.incomplete && nodes.length > 1),
         partitions: [...new Set(forecasts.flatMap(f => f.partitions ?? []))].sort((a, b) => a - b),
       };
     }

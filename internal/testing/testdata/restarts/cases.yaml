@@ -32,3 +32,17 @@
   exit: [0]
   json:
     'bootstraps.#.source': [unknown]
+
+# Four nodes in two regions, with copies in both. Without one region, no partition was available.
+- run: check --all region-loss-not-named/capture.tar.gz
+  exit: [0]
+  says: ['single-point-of-failure', 'loss\s+of\s+region\s+region1\s+or\s+region2']
+- run: check --require-fault-tolerance region-loss-not-named/capture.tar.gz
+  exit: [1]
+  says: ['region1']
+
+# N3 of three log servers is read-only. No partition was available while N1, and then N2, restarted.
+- run: upgrade --to 1.8.1 read-only-server-stops-every-restart/capture.tar.gz
+  exit: [0]
+  says: ['stops\s+all\s+partitions', 'N3[^.]*\s+is\s+read-only']
+  never: ['partial', 'partitions\s+1-3']

@@ -1,0 +1,120 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Decision states whether nodes may stop, keeping their disks, and why. Every gate takes its
+// answer from one.
+type Decision struct {
+	Answer Answer `json:"answer"`
+	// Obstacle is the reason for the answer. It is empty for Yes.
+	Obstacle Obstacle `json:"obstacle,omitempty"`
+	// Loss is what would stop without the nodes, whatever the answer.
+	Loss sim.Loss `json:"loss"`
+	// Causes are the conditions of the captured cluster behind Obstacle, the most urgent first, such as
+	// NodesStarting. Status.Describe puts one into words. The list may be empty.
+	Causes []Condition `json:"-"`
+}
+
+// An Answer states whether the cluster can do without some nodes.
+type Answer string
+
+// The answers. Yes needs the evidence for ClaimRestartable and ClaimDataSafe, as far as the capture
+// requested it. No needs proof, and outranks Undecided. Wait means that the cluster is still
+// recovering, and that a later capture may give Yes.
+const (
+	Yes       Answer = "yes"
+	No        Answer = "no"
+	Wait      Answer = "wait"
+	Undecided Answer = "unknown"
+)
+
+// An Obstacle is a reason not to stop nodes.
+type Obstacle string
+
+// The obstacles, in order of precedence.
+const (
+	StoreDefect   Obstacle = "store-defect"   // the metadata store cannot start a node
+	CurrentOutage Obstacle = "current-outage" // the captured cluster has an outage
+	Recovering    Obstacle = "recovering"     // a node is starting, or a replica is catching up
+	// TooLittleRedundancy means that the failure of the nodes causes an outage although the cluster
+	// has no fault, so that waiting cannot help.
+	TooLittleRedundancy Obstacle = "no-redundancy"
+	// PredictedOutage is like TooLittleRedundancy, but the cluster has or may have a fault.
+	PredictedOutage  Obstacle = "predicted-outage"
+	DataAtRisk       Obstacle = "data-at-risk"      // data is at risk or lost
+	RestartForbidden Obstacle = "restart-forbidden" // a finding or a step forbids the restart
+	// UnknownAvailability means that the capture does not show whether the cluster stays available.
+	UnknownAvailability Obstacle = "unknown-availability"
+	// MissingEvidence means that a request of the capture failed, or that its input is unreadable.
+	MissingEvidence Obstacle = "lost-evidence"
+)
+
+// Objections are the reasons not to stop nodes that only the rules and the plan can show.
+type Objections struct {
+	IsForbidden bool // a finding or a step forbids the restart
+	IsUnchecked bool // the nodesets of the capture could not be checked
+}
+
+// LossWithout returns what stops if the nodes ids fail too, as [sim.Simulator.LossWithout] does. It
+// is Uncertain if the cluster was not assessed.
+func (st *Status) LossWithout(budget *sim.Budget, ids ...cluster.NodeID) sim.Loss {
+	if st.simulator == nil {
+		return sim.Loss{Uncertain: true}
+	}
+	return st.simulator.LossWithout(budget, ids...)
+}
+
+// Decide decides whether nodes may stop whose failure causes loss.
+func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
+	decision := func(answer Answer, obstacle Obstacle, causes []Condition) Decision {
+		return Decision{answer, obstacle, loss, causes}
+	}
+	on := func(topic Topic) []Condition {
+		return filter(st.Conditions, func(c Condition) bool { return c.Kind.Topic() == topic })
+	}
+	of := func(kinds ...Kind) []Condition {
+		return filter(st.Conditions, func(c Condition) bool { return slices.Contains(kinds, c.Kind) })
+	}
+	lacksEvidence := st.LacksEvidence(ClaimRestartable) || st.LacksEvidence(ClaimDataSafe)
+	switch service := st.service(); {
+	case len(st.StoreDefects) > 0:
+		return decision(No, StoreDefect, of(StoreDefective, DocumentUndecodable))
+	case service == Outage:
+		return decision(No, CurrentOutage, on(TopicOutage))
+	case st.MustWait():
+		return decision(Wait, Recovering, st.Awaited())
+	case loss.IsCertain() && service == ServiceAvailable && !lacksEvidence:
+		return decision(No, TooLittleRedundancy, of(SinglePointOfFailure, SingleNode))
+	case loss.IsCertain():
+		return decision(No, PredictedOutage, on(TopicFault))
+	case st.isDataAtRisk():
+		return decision(No, DataAtRisk, on(TopicData))
+	case objections.IsForbidden:
+		return decision(No, RestartForbidden, on(TopicFault))
+	case service == ServiceUnknown, loss.LeavesUnknown(), st.PartitionsUnobserved, len(st.HangingIngresses()) > 0,
+		st.evidence.Snapshot.MetadataStore.IsAssumed:
+		return decision(Undecided, UnknownAvailability, slices.Concat(on(TopicUnknown), of(IngressHangs, ExternalStoreAssumed)))
+	case lacksEvidence, objections.IsUnchecked:
+		return decision(Undecided, MissingEvidence, of(ClaimsUnknown))
+	}
+	return decision(Yes, "", nil)
+}
+
+func (st *Status) isDataAtRisk() bool { return st.Data == AtRisk || st.Data == Lost }
+
+// Awaited returns the conditions that end unaided, and for which the next restart has to wait.
+func (st *Status) Awaited() []Condition {
+	return filter(st.Conditions, func(c Condition) bool { return c.Kind.traits().isTransient })
+}
+
+// MustWait reports whether the cluster is available and still recovering from a restart, and has no
+// fault that forbids the next restart anyway.
+func (st *Status) MustWait() bool {
+	service := st.service()
+	return (service == ServiceAvailable || service == Degraded) && !st.isDataAtRisk() && len(st.StoreDefects) == 0 && len(st.Awaited()) > 0
+}

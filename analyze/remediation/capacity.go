@@ -1,0 +1,68 @@
+package remediation
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Shortage is a replication property that the remaining nodes cannot satisfy, with the selection
+// that fails or that Restate may reject.
+type Shortage struct {
+	Replication cluster.Replication
+	cluster.Selection
+}
+
+// RemovalShortages returns the shortages of log servers and of workers that keep the planner from
+// draining the nodes leaving. Each is nil if there is none.
+func RemovalShortages(status *health.Status, leaving ...cluster.NodeID) (logServers, workers *Shortage) {
+	m := capturedModel(status)
+	return m.logServerShortage(message.Nodes(leaving...)), m.workerShortage(message.Nodes(leaving...))
+}
+
+// QuorumSurvivesRemoval reports whether the planner would take the nodes leaving out of the metadata
+// store as it was captured.
+func QuorumSurvivesRemoval(status *health.Status, leaving ...cluster.NodeID) bool {
+	m := capturedModel(status)
+	return quorumSurvivesRemoval.holds(&m, message.Nodes(leaving...)) == sim.Yes
+}
+
+// logServerShortage returns why logServersSuffice does not hold, or nil if it does.
+func (m *model) logServerShortage(args message.Args) *Shortage {
+	provider := m.snapshot().Logs.ReplicatedProvider()
+	replication := cmp.Or(args.Replication, provider.Replication)
+	if !m.status.IsAssessed() || m.hasLogServers || replication.Copies() == 0 {
+		return nil
+	}
+	servers := m.nodes().Candidates(func(n *snapshots.Node) bool {
+		return (n.IsNodesetCandidate() || m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)) &&
+			!has(m.drained, n.ID) && !slices.Contains(args.Nodes, n.ID)
+	})
+	return shortageOf(replication, cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)))
+}
+
+// workerShortage returns why workersSuffice does not hold, or nil if it does.
+func (m *model) workerShortage(args message.Args) *Shortage {
+	table := m.snapshot().EffectiveMetadata().Partitions
+	if !m.status.IsAssessed() || m.hasWorkers || table == nil {
+		return nil
+	}
+	// the default is one replica, and "everywhere" needs no more than one worker
+	replication, isCandidate := cmp.Or(args.Replication, table.Replication, cluster.Replication{Node: 1}), m.nodes().ReplicaCandidateFilter()
+	workers := m.nodes().Candidates(func(n *snapshots.Node) bool {
+		return isCandidate(n) && !has(m.drainedWorkers, n.ID) && !slices.Contains(args.Nodes, n.ID)
+	})
+	return shortageOf(replication, cluster.SelectReplicas(workers, replication))
+}
+
+func shortageOf(replication cluster.Replication, selection cluster.Selection) *Shortage {
+	if selection.Possible() && !selection.MayBeRejected {
+		return nil
+	}
+	return &Shortage{replication, selection}
+}

@@ -1,0 +1,127 @@
+package sim
+
+import (
+	"iter"
+	"slices"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Loss is what stops while some nodes are down. It omits what is unavailable with these nodes too.
+// Its lists are in ascending order, and must not be modified. The zero value means that nothing stops.
+type Loss struct {
+	// Metadata is true if the metadata store loses its quorum.
+	Metadata bool `json:"metadata,omitempty"`
+	// Voters is the number of metadata servers that can still work together.
+	Voters int `json:"-"`
+	// Logs are no longer writable.
+	Logs []cluster.LogID `json:"logs,omitempty"`
+	// Partitions become unavailable. Without a partition table, the ids are those of Logs.
+	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	// NewSegments is true if too few log servers are left for a new segment. That alone stops nothing.
+	NewSegments bool `json:"-"`
+	// Uncertain is true if other parts that are available may stop, or if Incomplete is true.
+	Uncertain bool `json:"uncertain,omitempty"`
+	// Incomplete is true if nothing was simulated, because the Budget was spent.
+	Incomplete bool `json:"incomplete,omitempty"`
+
+	evidence *Evidence
+	effects  iter.Seq[Effect]
+}
+
+// An Effect is the availability of a part before and after nodes fail.
+type Effect struct {
+	Part
+	Before Tristate
+	After  Availability
+}
+
+// IsCertain reports whether something stops in every scenario.
+func (l Loss) IsCertain() bool { return l.Metadata || len(l.Logs)+len(l.Partitions) > 0 }
+
+// Describe names what is certain to stop, such as "the metadata store and partitions 0-3". It names
+// logs only if no partition stops, and returns "" if nothing is certain.
+func (l Loss) Describe() string {
+	var parts []string
+	if l.Metadata {
+		parts = append(parts, "the metadata store")
+	}
+	if len(l.Partitions) > 0 {
+		parts = append(parts, wording.NounWithIDs("partition", l.Partitions))
+	} else if len(l.Logs) > 0 {
+		parts = append(parts, wording.NounWithIDs("log", l.Logs))
+	}
+	return wording.JoinAnd(parts)
+}
+
+// Effects yields each part that is not certain to be available while the nodes are down, even if it
+// was not before either. The order is unspecified.
+func (l Loss) Effects(yield func(Effect) bool) {
+	if l.effects != nil {
+		l.effects(yield)
+	}
+}
+
+// LeavesUnknown reports whether the availability of some part is unknown while the nodes are down,
+// even if it was unknown before too.
+func (l Loss) LeavesUnknown() bool {
+	for effect := range l.Effects {
+		if effect.After.Unanimous == Unknown && effect.Before != No {
+			return true
+		}
+	}
+	return l.Incomplete
+}
+
+// withEffects returns the loss that has the given effects instead of those of l.
+func (l Loss) withEffects(effects iter.Seq[Effect]) Loss {
+	l.effects, l.Metadata, l.Logs, l.Partitions, l.Uncertain = effects, false, nil, nil, l.Incomplete
+	for effect := range effects {
+		switch {
+		case effect.Before == No:
+		case effect.After.Unanimous == Unknown:
+			l.Uncertain = l.Uncertain || effect.Before == Yes
+		case effect.Kind == MetadataPart:
+			l.Metadata = true
+		case effect.Kind == PartitionPart:
+			l.Partitions = append(l.Partitions, effect.Partition)
+		default:
+			l.Logs = append(l.Logs, effect.Log)
+			if l.evidence.EffectivePartitions == nil {
+				l.Partitions = append(l.Partitions, effect.Partition)
+			}
+		}
+	}
+	slices.Sort(l.Logs)
+	slices.Sort(l.Partitions)
+	return l
+}
+
+// Mitigated returns the loss that remains if each part is at least as available as atLeast returns.
+func (l Loss) Mitigated(atLeast func(Part) Tristate) Loss {
+	var remaining []Effect
+	for effect := range l.Effects {
+		floor := atLeast(effect.Part)
+		effect.After = Availability{max(effect.After.Unanimous, floor), max(effect.After.Worst, floor)}
+		if effect.After.Worst != Yes {
+			remaining = append(remaining, effect)
+		}
+	}
+	return l.withEffects(slices.Values(remaining))
+}
+
+// InRollingRestart returns the loss with the Partitions that stop if other nodes have restarted
+// before. Those restarts replace the open segments, so a node that every new segment needs stops
+// all partitions. Measured with Restate 1.7.12: with one of three log servers read-only, no partition
+// was available during the restart of either other, although a captured segment had a write quorum.
+func (l Loss) InRollingRestart() Loss {
+	if l.NewSegments {
+		l.Partitions = nil
+		for log := range l.evidence.Snapshot.EffectiveMetadata().Logs.All() {
+			l.Partitions = append(l.Partitions, l.evidence.PartitionOfLog(log.ID))
+		}
+		slices.Sort(l.Partitions)
+	}
+	return l
+}

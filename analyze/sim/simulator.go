@@ -1,0 +1,239 @@
+package sim
+
+import (
+	"math"
+	"slices"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// maxWork limits one search of node failures to about a second. A unit of work is one look at the
+// state of a node or link. All single failures of a healthy cluster take about 300 units per partition.
+const maxWork = 1 << 25
+
+// partWork is the work of evaluating one part, apart from its looks at nodes, and that of copying one
+// node into a scenario.
+const partWork = 32
+
+// A Budget counts the work of one search of node failures. The zero value is unspent.
+type Budget struct{ work int }
+
+// IsSpent reports whether the search has reached its limit.
+func (b *Budget) IsSpent() bool { return b.work > maxWork }
+
+// Reserve accounts for count simulations of the whole cluster that e describes, and reports whether
+// they are within the limit.
+func (b *Budget) Reserve(e *Evidence, count int) bool {
+	return b.spend(int64(count) * partWork * int64(len(e.NodeStates)+2*(1+e.logCount+len(e.EffectivePartitions))))
+}
+
+// ReserveRepair is like Reserve for one call of [Scenarios.AfterRepair].
+func (b *Budget) ReserveRepair(e *Evidence) bool {
+	return b.spend(int64(len(e.NodeStates)*(partWork+len(e.links)) + len(e.EffectivePartitions)*partWork/4))
+}
+
+func (b *Budget) spend(work int64) bool {
+	b.work = int(min(int64(b.work)+work, maxWork+1))
+	return !b.IsSpent()
+}
+
+// A Simulator predicts what a cluster loses when nodes fail. It evaluates each part once, and
+// indexes it by the nodes that the evaluation looked at. After a failure it evaluates only the parts
+// of the failed nodes, unless a capability of the whole cluster has changed, such as its metadata
+// quorum. The results equal those of [Scenarios.Without]. It is not safe for concurrent use.
+type Simulator struct {
+	before Scenarios
+	// baseline is before as a prediction sees it: no node has failed, but the observed states of the
+	// partitions no longer apply.
+	baseline Scenarios
+	probe    probe
+
+	// parts has the effect of the baseline on each indexed part. The next lists are indexes into it.
+	parts []Effect
+	// byNode has the parts that depend on each of Evidence.NodeStates, and onAnyNode those that depend
+	// on too many nodes to list.
+	byNode    [][]int32
+	onAnyNode []int32
+	// doubtful are the parts that are not certain to be available in the baseline.
+	doubtful []int32
+	// indexedFailures is the largest number of failed nodes so far. A log that has so many spare log
+	// servers is not indexed.
+	indexedFailures int
+	singleLosses    map[cluster.NodeID]Loss
+}
+
+// A probe observes which nodes the queries of a scenario look at. A nil probe observes nothing.
+type probe struct {
+	looks int
+	// nodes collects indexes into Evidence.NodeStates while isRecording is set.
+	nodes       []int
+	isRecording bool
+}
+
+func (p *probe) lookAt(node int) {
+	if p == nil {
+		return
+	}
+	p.looks++
+	if p.isRecording {
+		p.nodes = append(p.nodes, node)
+	}
+}
+
+// NewSimulator returns a simulator in which nodes fail on top of the scenarios ss.
+func NewSimulator(ss Scenarios) *Simulator {
+	m := &Simulator{before: ss, byNode: make([][]int32, len(ss[0].running)), singleLosses: make(map[cluster.NodeID]Loss)}
+	for _, s := range ss {
+		observed := *s
+		observed.unmodified, observed.probe = false, &m.probe
+		m.baseline = append(m.baseline, observed.without())
+	}
+	return m
+}
+
+// NewCapacitySimulator is like NewSimulator, but ignores the captured logs and partitions, for a
+// cluster in which they will have moved.
+func NewCapacitySimulator(ss Scenarios) *Simulator {
+	m := NewSimulator(ss)
+	m.add(Part{Kind: MetadataPart})
+	m.indexedFailures = math.MaxInt
+	return m
+}
+
+// LossWithout returns what stops if the nodes ids fail at the same time. Ids that are not registered
+// are ignored. The result is Incomplete if budget was spent before the call, so a new Budget always
+// gets an answer.
+func (m *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
+	e := m.before[0].evidence
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return e.nodeIndex(id) < 0 })
+	if len(ids) == 0 {
+		return Loss{}
+	}
+	if loss, known := m.singleLosses[ids[0]]; known && len(ids) == 1 {
+		return loss
+	}
+	if budget.IsSpent() {
+		return Loss{Uncertain: true, Incomplete: true}
+	}
+	m.probe.looks = 0
+	m.index(len(ids))
+	after := m.baseline.Without(ids...)
+	affected := m.affectedParts(after, ids)
+	loss := m.evaluate(after, affected)
+	budget.work += m.probe.looks + len(affected)*partWork + len(m.doubtful) + len(e.NodeStates)*(partWork+len(after[0].reachable)/8)
+	if len(ids) == 1 {
+		m.singleLosses[ids[0]] = loss
+	}
+	return loss
+}
+
+// evaluate returns the loss in the scenarios after, which differ from the baseline at most in the
+// parts affected.
+func (m *Simulator) evaluate(after Scenarios, affected []int32) Loss {
+	var changed []int32
+	var results []Availability
+	for _, i := range affected {
+		if result := after.Availability(m.parts[i].Part); result != m.parts[i].After {
+			changed, results = append(changed, i), append(results, result)
+		}
+	}
+	loss := Loss{evidence: after[0].evidence}
+	loss.Voters, _ = after[0].MetadataVoters()
+	loss.NewSegments = after.Worst((*Scenario).CanPlaceSegment) == No && m.before.Worst((*Scenario).CanPlaceSegment) == Yes
+	return loss.withEffects(func(yield func(Effect) bool) {
+		for k, i := range changed {
+			if results[k].Worst != Yes && !yield(Effect{m.parts[i].Part, m.parts[i].Before, results[k]}) {
+				return
+			}
+		}
+		for _, i := range m.doubtful {
+			if _, isChanged := slices.BinarySearch(changed, i); !isChanged && !yield(m.parts[i]) {
+				return
+			}
+		}
+	})
+}
+
+// index adds the parts that the given number of failures may affect.
+func (m *Simulator) index(failures int) {
+	if failures <= m.indexedFailures {
+		return
+	}
+	e, isFirst := m.before[0].evidence, m.indexedFailures == 0
+	if isFirst {
+		m.add(Part{Kind: MetadataPart})
+		for i := range e.EffectivePartitions {
+			m.add(Part{PartitionPart, e.EffectivePartitions[i].Log, e.EffectivePartitions[i].ID})
+		}
+	}
+	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+		if spare := m.before.toleratedFailures(log.ID); spare < failures && (isFirst || spare >= m.indexedFailures) {
+			m.add(Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
+		}
+	}
+	m.indexedFailures = failures
+}
+
+// maxIndexedNodes is the largest number of nodes by which one part is indexed.
+const maxIndexedNodes = 24
+
+// add evaluates part in the baseline, and indexes it by the nodes on which the result depends.
+func (m *Simulator) add(part Part) {
+	m.probe.nodes, m.probe.isRecording = m.probe.nodes[:0], true
+	effect := Effect{part, m.before.Availability(part).Unanimous, m.baseline.Availability(part)}
+	m.probe.isRecording = false
+
+	i := int32(len(m.parts))
+	m.parts = append(m.parts, effect)
+	if effect.After.Worst != Yes {
+		m.doubtful = append(m.doubtful, i)
+	}
+	slices.Sort(m.probe.nodes)
+	nodes := slices.Compact(m.probe.nodes)
+	if len(nodes) > maxIndexedNodes {
+		m.onAnyNode = append(m.onAnyNode, i)
+		return
+	}
+	for _, node := range nodes {
+		m.byNode[node] = append(m.byNode[node], i)
+	}
+}
+
+// affectedParts returns, in ascending order, the parts that may differ between the baseline and the
+// scenarios after, in which the nodes failed are down.
+func (m *Simulator) affectedParts(after Scenarios, failed []cluster.NodeID) (affected []int32) {
+	if !slices.EqualFunc(m.baseline, after, (*Scenario).keepsCapabilitiesIn) {
+		for i := range m.parts {
+			affected = append(affected, int32(i))
+		}
+		return affected
+	}
+	affected = slices.Clone(m.onAnyNode)
+	for _, id := range failed {
+		affected = append(affected, m.byNode[after[0].evidence.nodeIndex(id)]...)
+	}
+	slices.Sort(affected)
+	return slices.Compact(affected)
+}
+
+// keepsCapabilitiesIn reports whether after, which is s without some nodes, differs from s only for
+// the queries that look at those nodes.
+func (s *Scenario) keepsCapabilitiesIn(after *Scenario) bool {
+	isSame := func(a, b component) bool {
+		for node, isRunning := range after.running {
+			if isRunning && a.members[node] != b.members[node] {
+				return false
+			}
+		}
+		return a.capabilities == b.capabilities
+	}
+	if s.failoverRace != after.failoverRace || !slices.EqualFunc(s.components, after.components, isSame) {
+		return false
+	}
+	for i := range s.components {
+		if !slices.EqualFunc(s.withoutEachBrokenEndpoint(&s.components[i]), after.withoutEachBrokenEndpoint(&after.components[i]), isSame) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,112 @@
+package sim
+
+import (
+	"maps"
+	"math/rand/v2"
+	"testing"
+
+	"restate-lint/internal/testing/property"
+	"restate-lint/snapshots/cluster"
+)
+
+func nodeIDs(e *Evidence) (ids []cluster.NodeID) {
+	for i := range e.NodeStates {
+		ids = append(ids, e.NodeStates[i].ID)
+	}
+	return ids
+}
+
+// exhaustiveEffects evaluates every part without the nodes failed, and uses no index.
+func exhaustiveEffects(ss Scenarios, failed []cluster.NodeID) map[Effect]bool {
+	e, parts := ss[0].evidence, []Part{{Kind: MetadataPart}}
+	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+		parts = append(parts, Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
+	}
+	for _, partition := range e.EffectivePartitions {
+		parts = append(parts, Part{PartitionPart, partition.Log, partition.ID})
+	}
+	effects, after := make(map[Effect]bool), ss.Without(failed...)
+	for _, part := range parts {
+		if result := after.Availability(part); result.Worst != Yes {
+			effects[Effect{part, ss.Availability(part).Unanimous, result}] = true
+		}
+	}
+	return effects
+}
+
+// A query that tests a node without reporting it to the probe makes this test fail.
+func TestLossWithout_AgreesWithExhaustiveSearch(t *testing.T) {
+	foundByIndex := 0
+	for seed := range property.Seeds(200) {
+		e, random := randomEvidence(t, seed), rand.New(rand.NewPCG(seed, 1))
+		ids, scenarios := nodeIDs(e), e.Scenarios()
+		if seed%4 == 0 {
+			scenarios = scenarios.Without(ids[1]).AfterRepair(&Repair{Nodes: ids[:1]})
+		}
+		m := NewSimulator(scenarios)
+		for _, failed := range failureSets(e) {
+			if len(failed) == 0 || len(failed) > 2 && random.IntN(20) > 0 {
+				continue
+			}
+			loss, got := m.LossWithout(new(Budget), failed...), make(map[Effect]bool)
+			for effect := range loss.Effects {
+				got[effect] = true
+			}
+			if want := exhaustiveEffects(scenarios, failed); !maps.Equal(got, want) {
+				t.Fatalf("seed %d, without %v: got %v, want %v", seed, failed, got, want)
+			}
+			if loss.IsCertain() && len(m.affectedParts(m.baseline.Without(failed...), failed)) < len(m.parts) {
+				foundByIndex++
+			}
+		}
+	}
+	if foundByIndex == 0 {
+		t.Error("the clusters do not exercise the index")
+	}
+}
+
+func TestCandidatePool_SampleDecidesLikeAllCandidates(t *testing.T) {
+	locations := []cluster.Location{{}, {Region: "r"}, {Region: "r", Zone: "a"}, {Region: "r", Zone: "b"}, {Region: "s", Zone: "a"}}
+	random, possible := property.Rand(2), 0
+	const rounds = 2000
+	for range rounds {
+		var pool candidatePool
+		var usable []bool
+		var all []cluster.Member
+		for _, location := range locations[random.IntN(4):] {
+			var candidates []candidate
+			for range random.IntN(7) {
+				member := cluster.Member{Node: cluster.NodeID(len(usable) + 1), Class: cluster.Registered, Location: location}
+				candidates, usable = append(candidates, candidate{member, len(usable)}), append(usable, random.IntN(2) == 0)
+				if usable[len(usable)-1] {
+					all = append(all, member)
+				}
+			}
+			pool = append(pool, candidates)
+		}
+		replication := cluster.Replication{Node: uint8(random.IntN(6)), Zone: uint8(random.IntN(4)), Region: uint8(random.IntN(3))}
+		sample := pool.sample(replication, func(i int) bool { return usable[i] })
+		decide := func(members []cluster.Member) [2]bool {
+			return [2]bool{cluster.SelectNodeset(members, replication, 0).Possible(),
+				cluster.SelectReplicas(members, replication).Possible()}
+		}
+		if got, want := decide(sample), decide(all); got != want {
+			t.Fatalf("%v from %v: the sample %v gives %v, want %v", replication, all, sample, got, want)
+		} else if want[0] {
+			possible++
+		}
+	}
+	if possible < rounds/10 {
+		t.Errorf("only %d of %d selections are possible", possible, rounds)
+	}
+}
+
+func TestLossWithout_IsIncompleteBeyondTheBudget(t *testing.T) {
+	m, budget := NewSimulator(NewEvidence(readCapture(t, "network/cut-one-node-1-whole")).Scenarios()), &Budget{maxWork}
+	if loss := m.LossWithout(budget, 1, 2); !loss.Metadata || loss.Incomplete {
+		t.Errorf("within the budget: %+v", loss)
+	}
+	if loss := m.LossWithout(budget, 3); !loss.Incomplete || !loss.Uncertain || !loss.LeavesUnknown() {
+		t.Errorf("beyond the budget: %+v", loss)
+	}
+}

@@ -1,0 +1,102 @@
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// This file holds all that makes an upgrade differ from the restart of one node, which
+// analyze.Result.MayStop decides.
+//
+// An upgrade allows more in two cases. A cluster without a fault may restart although it has too
+// little redundancy, because it could otherwise never be upgraded: the rule single-point-of-failure
+// and the restart step then state the downtime. And an upgrade may go ahead during an outage that it
+// ends.
+//
+// It demands more because every node restarts, and because the way back may close: no needed node
+// may be down, none may be impaired, and no leadership may be frozen.
+
+// restartObstacles returns the obstacles to stopping each node on its own.
+func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
+	var budget sim.Budget
+	obstacles := map[health.Obstacle]bool{e.report.checked.MayStop(&budget).Obstacle: true}
+	for _, node := range e.nodes {
+		obstacles[e.report.checked.MayStop(&budget, node.ID).Obstacle] = true
+	}
+	return obstacles
+}
+
+// checkClusterStatus applies the policy of this file. The obstacles StoreDefect and RestartForbidden
+// have findings of their own, which checkRules reports.
+func (e *evaluator) checkClusterStatus() {
+	now := e.status
+	item := newFinding(upgradeBlockedID, "health", now.Headline.String())
+	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
+	if len(e.unneeded) > 0 {
+		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
+			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
+				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.", e.Nodes).String()))
+	}
+	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
+	switch has := e.restartObstacles(); {
+	case e.upgradeEndsOutage:
+	case has[health.CurrentOutage], has[health.DataAtRisk], len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0:
+		e.report.add(Blocker, item)
+	case has[health.Recovering]:
+		item.Gate, item.Title = "wait", "Wait, and capture again. "+item.Title
+		e.report.add(Blocker, item)
+	case now.LacksEvidence(health.ClaimRestartable):
+		e.report.add(Unknown, item) // its steps repeat the failed requests
+	case now.Has(health.ExternalStoreAssumed):
+		item.Title, item.Source = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
+		item.goals, item.Actions = nil, actions.List{actions.CaptureAgain.Described(
+			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")}
+		e.report.add(Unknown, item)
+	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
+		item.Actions = captureAgain
+		e.report.add(Unknown, item)
+	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
+		e.report.addUndecided(item, "sql/nodes, sql/partition_state")
+	case len(e.nodes) == 1: // a rule reports other single points of failure
+		item.Title = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
+		e.report.add(Warning, item)
+	case hasOtherFault && (has[health.PredictedOutage] || len(now.CriticalNodes()) > 0):
+		e.report.add(Blocker, item)
+	case hasOtherFault && has[health.UnknownAvailability]:
+		e.report.add(Unknown, item)
+	case now.RedundancyIncomplete:
+		item.Title = "The cluster is too large to simulate the restart of every node."
+		e.report.add(Warning, item)
+	}
+	e.checkFrozenLeaders()
+}
+
+// checkFrozenLeaders blocks the restarts while the leadership of a partition is frozen.
+func (e *evaluator) checkFrozenLeaders() {
+	var frozen detection
+	var partitions []cluster.PartitionID
+	for _, epoch := range e.Epochs {
+		if epoch.LeadershipFreeze != nil {
+			frozen.add(epoch.LeadershipFreeze.Pos, "partition %d", epoch.Partition)
+			partitions = append(partitions, epoch.Partition)
+		}
+	}
+	if len(partitions) > 0 {
+		e.reportGate(&gate{
+			id: "leadership-frozen", isBlocker: true,
+			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
+			plannedActions: actions.List{actions.UnfreezeLeadership.For(message.Partitions(partitions...)), {
+				Kind: actions.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
+			}},
+			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
+		}, upgradeBlockedID, frozen)
+	}
+}
