@@ -48,7 +48,7 @@ func (p *triage) repairUnwritableLogs(c *health.Condition) actions.List {
 		return nil // the steps for these problems come first
 	}
 	repaired := p.afterNodeRepairs()
-	stopped, _ := p.status.StoppedIn(repaired)
+	stopped := filter(p.status.Logs.Unavailable, repaired.IsLogUnwritable)
 	provider := p.snapshot.Logs.ReplicatedProvider()
 	selectFrom := func(servers []cluster.Member) cluster.Selection {
 		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize))
@@ -73,8 +73,7 @@ func (p *triage) repairUnwritableLogs(c *health.Condition) actions.List {
 	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return nil
 	}
-	unsealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
-	return actions.MoveLogWrites.UnlessEmpty(message.Logs(unsealable...))
+	return actions.MoveLogWrites.UnlessEmpty(message.Logs(stopped...))
 }
 
 // isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
