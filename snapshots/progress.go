@@ -128,57 +128,58 @@ func (p *Progress) CompleteObservers(withTails bool) (observers []cluster.NodeID
 	return observers
 }
 
-// StableLeader returns the node that leads partition id in all samples that show a leader, in the
-// same epoch. sampled is false if no sample shows one, and leader is 0 if they disagree.
-func (p *Progress) StableLeader(id cluster.PartitionID) (leader cluster.NodeID, sampled bool) {
-	return p.commonLeader(id, func(a, b leaderSample) bool { return a.node == b.node && a.epoch == b.epoch })
+// Leadership describes who led a partition while a capture sampled and read it.
+type Leadership struct {
+	// Node is the node whose process leads in all samples, even if it was elected again between
+	// them, or 0 if the samples disagree. Without samples, it is the leader in the epoch metadata.
+	Node cluster.NodeID
+	// IsSampled is true if some sample shows a leader.
+	IsSampled bool
+	// HasChanged is true if a leader was elected during the capture: one observer saw that, or the
+	// epoch metadata names another node than all samples. Observers that merely disagree, as they do
+	// across a network partition, show no change.
+	HasChanged bool
 }
 
-// LastingLeader returns the process that leads partition id in all samples that show a leader, even
-// if it was elected again between them. It returns 0 if there is none.
-func (p *Progress) LastingLeader(id cluster.PartitionID) cluster.NodeID {
-	leader, _ := p.commonLeader(id, func(a, b leaderSample) bool { return a.node == b.node })
-	return leader
-}
-
-// SawElection reports whether the samples of one observer show partition id in more than one leader
-// epoch. Observers that merely disagree, as they do across a network partition, show no election.
-func (p *Progress) SawElection(id cluster.PartitionID) bool {
-	if p == nil {
-		return false
-	}
-	for _, samples := range p.series {
-		epochs := make(map[cluster.LeaderEpoch]bool)
-		for _, sample := range samples {
-			if leader, ok := sample.leaders[id]; ok {
-				epochs[leader.epoch] = true
-			}
-		}
-		if len(epochs) > 1 {
-			return true
-		}
-	}
-	return false
-}
-
-// commonLeader is StableLeader with same as the comparison of two samples.
-func (p *Progress) commonLeader(id cluster.PartitionID, same func(a, b leaderSample) bool) (leader cluster.NodeID, sampled bool) {
-	if p == nil {
-		return 0, false
-	}
-	var first leaderSample
-	for _, samples := range p.series {
-		for _, sample := range samples {
-			switch other, ok := sample.leaders[id]; {
-			case !ok:
-			case !sampled:
-				first, sampled = other, true
-			case !same(first, other):
-				return 0, true
+// Leadership returns who led partition id during the capture.
+func (s *Snapshot) Leadership(id cluster.PartitionID) (result Leadership) {
+	var common cluster.GenerationalNodeID
+	for _, samples := range cmp.Or(s.Progress, new(Progress)).series {
+		terms := splitByLeader(samples, id)
+		result.HasChanged = result.HasChanged || len(terms) > 1
+		for _, term := range terms {
+			if process := term[0].leaders[id].node; !result.IsSampled {
+				common, result.IsSampled = process, true
+			} else if process != common {
+				common = cluster.GenerationalNodeID{}
 			}
 		}
 	}
-	return first.node.ID, sampled
+	result.Node = common.ID
+	if epoch := s.Epoch(id); epoch != nil && epoch.Leader != nil {
+		if !result.IsSampled {
+			result.Node = epoch.Leader.Node.ID
+		}
+		result.HasChanged = result.HasChanged || result.Node != 0 && result.Node != epoch.Leader.Node.ID
+	}
+	return result
+}
+
+// splitByLeader returns the samples of one observer that show a leader of partition id, in order of
+// time, and split at each change of leader: another process, or the same one in another epoch.
+func splitByLeader(samples map[uint8]*progressSample, id cluster.PartitionID) (terms [][]*progressSample) {
+	var previous leaderSample
+	for _, number := range slices.Sorted(maps.Keys(samples)) {
+		leader, ok := samples[number].leaders[id]
+		if !ok {
+			continue
+		}
+		if terms == nil || leader.node != previous.node || leader.epoch != previous.epoch {
+			terms = append(terms, nil)
+		}
+		terms[len(terms)-1], previous = append(terms[len(terms)-1], samples[number]), leader
+	}
+	return terms
 }
 
 // A Trend is the result of comparing two samples of a partition's leader.
@@ -232,8 +233,8 @@ func (p *Progress) OfLeader(id cluster.PartitionID, log *Log, isTrusted func(obs
 		}
 	}
 	for _, observer := range p.observers {
-		if earlier, later := comparableSamples(p.series[observer], id); earlier != nil && later.leaders[id].epoch == newest {
-			if found := compareSamples(earlier, later, id, log); found.Trend > result.Trend && isTrusted(observer) {
+		for _, term := range splitByLeader(p.series[observer], id) {
+			if found := progressDuring(term, id, log); term[0].leaders[id].epoch == newest && found.Trend > result.Trend && isTrusted(observer) {
 				result = found
 			}
 		}
@@ -241,24 +242,20 @@ func (p *Progress) OfLeader(id cluster.PartitionID, log *Log, isTrusted func(obs
 	return result
 }
 
-// comparableSamples returns the last sample with a leader of partition id, and the last one before
-// it that is minSampleInterval older and has the same leader. earlier is nil if there is none.
-func comparableSamples(samples map[uint8]*progressSample, id cluster.PartitionID) (earlier, later *progressSample) {
-	for number := maxSamples - 1; number >= 0; number-- {
-		sample := samples[uint8(number)]
-		if sample == nil || sample.time.IsZero() || sample.leaders[id].applied == cluster.InvalidLSN {
-			continue
-		}
-		if later == nil {
+// progressDuring compares the last usable sample of one leader of partition id with the last one
+// that is minSampleInterval older.
+func progressDuring(term []*progressSample, id cluster.PartitionID, log *Log) LeaderProgress {
+	var later *progressSample
+	for _, sample := range slices.Backward(term) {
+		switch {
+		case sample.time.IsZero() || sample.leaders[id].applied == cluster.InvalidLSN:
+		case later == nil:
 			later = sample
-			continue
-		}
-		if before, after := sample.leaders[id], later.leaders[id]; before.node == after.node && before.epoch == after.epoch &&
-			later.time.Sub(sample.time) >= minSampleInterval {
-			return sample, later
+		case later.time.Sub(sample.time) >= minSampleInterval:
+			return compareSamples(sample, later, id, log)
 		}
 	}
-	return nil, later
+	return LeaderProgress{}
 }
 
 // compareSamples returns the progress of the leader of partition id between two samples.

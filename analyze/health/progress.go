@@ -83,7 +83,7 @@ func (a *assessor) summarizeIngresses() (list []Ingress) {
 	timedOut := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, partition := range a.evidence.EffectivePartitions {
 		reads := a.evidence.IngressReads(partition.ID)
-		if a.status.Partitions.State(partition.ID) == Unavailable || a.snapshot.Progress.SawElection(partition.ID) ||
+		if a.status.Partitions.State(partition.ID) == Unavailable || a.snapshot.Leadership(partition.ID).HasChanged ||
 			!slices.ContainsFunc(reads, hasResponded) && a.evidence.LeaderProgress(&partition).Trend != snapshots.Advancing {
 			continue
 		}

@@ -300,7 +300,7 @@ func TestAssess_TimeoutDuringElection(t *testing.T) {
 }
 
 // Across a network partition, observers can disagree about a leader although none sees it change.
-func TestSawElection_ComparesSamplesOfOneObserver(t *testing.T) {
+func TestLeadership_ComparesSamplesOfOneObserver(t *testing.T) {
 	for files, want := range map[string]bool{"-by-N3-leaders": false, "sample-2-by-N3-leaders": true} {
 		s := readProgressCapture(t, "broken-link-1.6.2", func(file string, data []byte) []byte {
 			if !strings.Contains(file, files) {
@@ -308,10 +308,7 @@ func TestSawElection_ComparesSamplesOfOneObserver(t *testing.T) {
 			}
 			return bytes.ReplaceAll(data, []byte(`"leader_epoch":`), []byte(`"leader_epoch":1`))
 		})
-		if leader, _ := s.Progress.StableLeader(0); leader != 0 {
-			t.Fatalf("a later epoch in %s: all samples still agree on %v", files, leader)
-		}
-		if got := s.Progress.SawElection(0); got != want {
+		if got := s.Leadership(0).HasChanged; got != want {
 			t.Errorf("a later epoch in %s: got %t, want %t", files, got, want)
 		}
 	}

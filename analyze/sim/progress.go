@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"slices"
 
 	"restate-lint/snapshots"
@@ -151,7 +150,10 @@ func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 	served := make(map[cluster.NodeID]bool)
 	for _, read := range e.Snapshot.Progress.Reads() {
 		if read.Result == snapshots.ReadResponded {
-			served[read.Node], served[e.Snapshot.Progress.LastingLeader(read.Partition)] = true, true
+			served[read.Node] = true
+			if leadership := e.Snapshot.Leadership(read.Partition); leadership.IsSampled {
+				served[leadership.Node] = true
+			}
 		}
 	}
 	return served
@@ -170,8 +172,9 @@ func (e *Evidence) inferLinksFromReads() {
 	responded := func(read snapshots.IngressRead) bool { return read.Result == snapshots.ReadResponded }
 	works := make(map[[2]int]Tristate) // Unknown if the reads of two partitions disagree
 	for partition := range e.Snapshot.EffectiveMetadata().Partitions.All() {
-		reads, leader := e.IngressReads(partition.ID), e.nodeIndex(e.leaderDuringReads(partition.ID))
-		if !isSteady(leader) || !slices.ContainsFunc(reads, responded) {
+		leadership := e.Snapshot.Leadership(partition.ID)
+		reads, leader := e.IngressReads(partition.ID), e.nodeIndex(leadership.Node)
+		if leadership.HasChanged || leadership.Node == 0 || !isSteady(leader) || !slices.ContainsFunc(reads, responded) {
 			continue
 		}
 		for _, read := range reads {
@@ -200,19 +203,6 @@ func (e *Evidence) inferLinksFromReads() {
 			forward.canConnect = Yes
 		}
 	}
-}
-
-// leaderDuringReads returns the leader of partition id, or NoNode if it is unknown or if the
-// samples and the epoch metadata disagree, as they do during a change of leader.
-func (e *Evidence) leaderDuringReads(id cluster.PartitionID) cluster.NodeID {
-	leader, sampled := e.Snapshot.Progress.StableLeader(id)
-	if epoch := e.Snapshot.Epoch(id); epoch != nil && epoch.Leader != nil {
-		if sampled && leader != epoch.Leader.Node.ID {
-			return NoNode
-		}
-		leader = epoch.Leader.Node.ID
-	}
-	return cmp.Or(leader, NoNode)
 }
 
 // applyProgress corrects the states of all partitions by the progress samples and the ingress
