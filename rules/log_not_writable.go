@@ -75,6 +75,8 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 			f.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.", needed, wording.ListWithVerb(ids, "is", "are"))
 		} else if slices.Contains(status.Find(health.SequencersBackingOff).Logs, log.ID) {
 			f.Why = "An append has failed, and the sequencer is waiting to retry it."
+		} else if status.Evidence().IsSequencerGone(log.ID) {
+			f.Why = fmt.Sprintf("The sequencer %v is gone, and the segment cannot be sealed and replaced.", tail.Sequencer)
 		} else {
 			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
 		}
@@ -83,6 +85,9 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 		says.One, says.Many = "is permanently sealed", "are permanently sealed"
 		f.Why = "The log can never get another segment, so its partition stays unavailable."
 		f.Actions = actions.List{unrepairable("A log that is permanently sealed cannot be reopened.")}
+	case status.Logs.State(log.ID) == health.Unknown:
+		f.Severity, says = lint.Warning, lint.Predicate{One: "is sealed", Many: "are sealed"}
+		f.Why = "The capture does not show whether Restate can open a new segment."
 	case !stopped:
 		f.Severity = lint.Warning
 		says.One = "is sealed. Restate opens a new segment automatically at the next write"

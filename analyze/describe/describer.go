@@ -183,11 +183,14 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 // unfinished seal. The result is nil if the capture does not determine the quorums.
 func (w *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums {
 	scenarios, placement := w.evidence.Scenarios(), log.Segments[i].Placement
-	stopped := log.IsOpen(i) && scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
-	writes := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.HasWriteQuorum(placement) })
-	seals := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) })
+	writes := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(placement) })
+	seals := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.HasFMajority(placement) })
+	if log.IsOpen(i) {
+		writes = min(writes, scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log.ID).Write }))
+		seals = scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log.ID).Seal })
+	}
 	if !w.evidence.HasLivenessData || integrity.ClusterMismatch(w.snapshot) != nil || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}
-	return &ObservedQuorums{analyze.OrEmpty(scenarios[0].WritableMembers(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
+	return &ObservedQuorums{analyze.OrEmpty(scenarios[0].WritableMembers(placement)), writes == sim.Yes, seals == sim.Yes}
 }

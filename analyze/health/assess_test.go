@@ -317,15 +317,7 @@ func checkMonotonic(t rapid.TB, fewer, more *health.Status) {
 	t.Helper()
 	worse := []string{"available", "degraded", "unknown", "outage"}
 	states := []health.State{health.Available, health.NoRedundancy, health.Unknown, health.Unavailable}
-	// The model's exception "next-segment": another sequencer may get another nodeset.
-	var awaitNodeset []cluster.LogID
-	for _, reason := range more.UnknownReasons {
-		if reason.Rule == "next-segment" {
-			awaitNodeset = append(awaitNodeset, reason.Logs...)
-		}
-	}
-	excepted := more.Service == health.ServiceUnknown && len(awaitNodeset) > 0
-	if slices.Index(worse, string(fewer.Service)) > slices.Index(worse, string(more.Service)) && !excepted {
+	if slices.Index(worse, string(fewer.Service)) > slices.Index(worse, string(more.Service)) {
 		t.Errorf("service is %s without %v and %s without %v", fewer.Service, fewer.Unresponsive, more.Service, more.Unresponsive)
 	}
 	if fewer.Data != more.Data {
@@ -336,7 +328,7 @@ func checkMonotonic(t rapid.TB, fewer, more *health.Status) {
 			more.Metadata.State, more.Unresponsive)
 	}
 	for _, id := range fewer.Logs.Unavailable {
-		if !slices.Contains(more.Logs.Unavailable, id) && !slices.Contains(awaitNodeset, id) {
+		if !slices.Contains(more.Logs.Unavailable, id) {
 			t.Errorf("log %d is unavailable without %v, but %s without %v", id, fewer.Unresponsive, more.Logs.State(id), more.Unresponsive)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // This file holds the wording of the conditions that need more than one template. Nothing here
@@ -132,6 +133,9 @@ func sayLogsUnwritable(st *Status, c *Condition) message.Message {
 }
 
 func sayLogsSealed(st *Status, c *Condition) message.Message {
+	if slices.ContainsFunc(c.Logs, func(id cluster.LogID) bool { return st.Logs.State(id) == Unknown }) {
+		return st.format("{} {is|are} sealed.", c, wording.NounWithIDs("Log", c.Logs))
+	}
 	return st.format("{} {is|are} sealed. Restate opens a new segment automatically at the next write.", c, wording.NounWithIDs("Log", c.Logs))
 }
 

@@ -265,8 +265,8 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	}
 	for _, log := range union(p.status.Logs.Unavailable, p.status.Logs.Unknown) {
 		placement := p.evidence.TailSegment(log).Placement
-		findsTail := func(s *sim.Scenario) bool { return s.CanFindTail(placement) == sim.Yes }
-		if p.evidence.QuorumChecker(placement) == nil || slices.ContainsFunc(p.status.Scenarios, findsTail) {
+		findsTail := func(s *sim.Scenario) bool { return !s.LogOutlook(log).LacksMembers() }
+		if placement == nil || slices.ContainsFunc(p.status.Scenarios, findsTail) {
 			continue
 		}
 		if members := filter(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); len(members) > 0 {

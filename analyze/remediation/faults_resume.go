@@ -99,8 +99,7 @@ func (p *triage) undoDrain(*health.Condition) actions.List {
 		return nil
 	}
 	sealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool {
-		placement := p.evidence.TailSegment(id).Placement
-		return p.status.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No
+		return p.status.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).Reconfigure }) != sim.No
 	})
 	return append(actions.List{actions.RestoreWritable.For(message.Nodes(servers...))},
 		actions.MoveToWritableServers.UnlessEmpty(message.Logs(sealable...))...)

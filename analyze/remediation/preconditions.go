@@ -238,25 +238,12 @@ var trimHasWriteQuorums = segmentPrecondition("{Log names} cannot be trimmed, be
 		return s.HasWriteQuorum(segment.Placement)
 	})
 
-// logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed. If its
-// sequencer is gone, Restate also needs a write quorum to complete the last records. Measured with
-// Restate 1.8.1: without one, `logs reconfigure` fails with "cannot find the tail of the loglet".
+// logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
+// found. See [sim.LogOutlook].
 var logsCanBeSealed = segmentPrecondition("{Log names} cannot get a new segment, because too few members of the open segment are left.",
 	func(m *model, s *sim.Scenario, segment health.LogPlacement) sim.Tristate {
-		switch {
-		case !segment.IsOpen || has(m.movedLogs, segment.Log):
-			return sim.Yes
-		case !m.hasSequencer(segment.Log):
-			return min(s.CanSeal(segment.Placement), s.HasWriteQuorum(segment.Placement))
-		}
-		return s.CanSeal(segment.Placement)
+		return yesIf(!segment.IsOpen || has(m.movedLogs, segment.Log) || s.LogOutlook(segment.Log).Reconfigure == sim.Yes)
 	})
-
-// hasSequencer reports whether the node runs that sequences the open segment of a log.
-func (m *model) hasSequencer(id cluster.LogID) bool {
-	sequencer := m.status.Evidence().TailSegment(id).Sequencer
-	return m.status.Evidence().Node(sequencer.ID) != nil && m.status.IsUp(sequencer.ID)
-}
 
 // segmentPrecondition returns the precondition that hasQuorum is not No for any segment of
 // Args.Logs. It asks only about the segments that have no write quorum in the capture.

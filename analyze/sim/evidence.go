@@ -33,8 +33,9 @@
 //
 // # When a partition is available
 //
-// A partition needs a node that accepts requests, and a writable log: the open segment has a write
-// quorum, or Restate can seal and replace that segment. In addition:
+// A partition needs a node that accepts requests, and a writable log: the open segment has its
+// sequencer and a write quorum, or Restate can seal and replace that segment. See [LogOutlook]. In
+// addition:
 //
 //   - With a metadata quorum, the cluster controller replaces dead replicas and moves the leader,
 //     which seals the log. So the open segment needs an f-majority unless no replica has died. A
@@ -212,6 +213,8 @@ type logState struct {
 	trimPoint   cluster.LSN // highest LSN known to be trimmed; 0 if none
 	partitionID cluster.PartitionID
 	sealedOn    []cluster.NodeID // log servers that have sealed the open segment
+	// sequencerRuns is whether the process that sequences the open segment ran during the capture.
+	sequencerRuns Tristate
 }
 
 // tail returns the last segment of the log's chain, or an empty segment if the chain is not known.
@@ -382,14 +385,6 @@ func (e *Evidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
 		}
 	}
 	return e.quorums[placement]
-}
-
-// QuorumChecker returns the quorum checker for placement, or nil if placement is nil or incomplete.
-func (e *Evidence) QuorumChecker(placement *snapshots.Placement) *cluster.Checker {
-	if quorum := e.quorumOf(placement); quorum != nil {
-		return quorum.Checker
-	}
-	return nil
 }
 
 // connectedComponents returns the connected components of the graph whose vertices are the indexes

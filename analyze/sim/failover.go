@@ -17,7 +17,6 @@ type failoverFacts struct {
 
 	replicasKnown        bool // the capture has the replica set
 	canSeal              bool // the open segment has an f-majority
-	sequencerDown        bool // the sequencer is registered, and not in the component
 	sequencerUnreachable bool // the leader cannot connect to the sequencer
 	hasController        bool // an admin node runs
 	canPlaceReplicas     bool // there are enough workers for a new replica set
@@ -50,7 +49,7 @@ var failoverCases = []failoverCase{
 	{
 		// The log can be neither written nor extended with a new segment.
 		rule:    &Rule{Name: "sequencer-lost", MeasuredOn: on181, Source: trialsSource},
-		applies: func(f failoverFacts) bool { return !f.canSeal && (f.sequencerDown || f.sequencerUnreachable) },
+		applies: func(f failoverFacts) bool { return !f.canSeal && f.sequencerUnreachable },
 		limit:   No,
 	},
 	{
@@ -80,7 +79,7 @@ var failoverCases = []failoverCase{
 		// Another replica takes over without reconfiguring the log.
 		rule: &Rule{Name: "takeover-without-seal", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
 		applies: func(f failoverFacts) bool {
-			return f.leaderAlive == No && f.ready > 0 && f.hasController && !f.leadershipFrozen && !f.canPlaceReplicas && !f.sequencerDown
+			return f.leaderAlive == No && f.ready > 0 && f.hasController && !f.leadershipFrozen && !f.canPlaceReplicas
 		},
 		limit: Yes,
 	},
@@ -198,9 +197,6 @@ var (
 	ruleNextSegment = &Rule{
 		Name: "next-segment", Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
 		Doubt: "The log needs a new segment, and the capture does not show which log servers it would get.",
-		// A further failure can change the next sequencer, which Restate puts first in the new
-		// nodeset, where it may displace a dead member. This follows from Restate's source.
-		MayImprove: true,
 	}
 	ruleTailRepair = &Rule{
 		Name: "tail-repair", MeasuredOn: on181,
@@ -241,12 +237,12 @@ func (s *Scenario) availableAfterFailover(
 func (s *Scenario) gatherFailoverFacts(c *component, partition *snapshots.Partition, state *PartitionState) failoverFacts {
 	e := s.evidence
 	log := e.logState(partition.Log)
-	leader, sequencer := e.nodeIndex(state.Leader), e.nodeIndex(log.tail().Sequencer.ID)
+	leader := e.nodeIndex(state.Leader)
+	_, sequencer := s.sequencerIn(c, log)
+	seal, _ := s.closesIn(c, sequencer, log)
 	f := failoverFacts{
-		replicasKnown: state.ReplicasKnown,
-		canSeal:       s.canSealTail(c, log.tail()),
-		// a sequencer that is no longer registered has already been replaced
-		sequencerDown:        sequencer >= 0 && !c.contains(sequencer),
+		replicasKnown:        state.ReplicasKnown,
+		canSeal:              seal != No,
 		sequencerUnreachable: c.contains(leader) && c.contains(sequencer) && !s.canConnect(leader, sequencer),
 		hasController:        c.hasController,
 		canPlaceReplicas:     c.canPlaceReplicas,

@@ -28,7 +28,6 @@ func TestFailoverCases(t *testing.T) {
 		want    Tristate
 		changes changes
 	}{
-		{"sequencer-lost", No, changes{leaderDies, unsealable, tooFewWorkers, func(f *failoverFacts) { f.sequencerDown = true }}},
 		{"sequencer-lost", No, changes{unsealable, func(f *failoverFacts) { f.sequencerUnreachable = true }}},
 		{"failover-race", Unknown, changes{followerDies, unsealable, tooFewWorkers, race}},
 		{"leader-stays", Yes, nil},

@@ -26,7 +26,7 @@ func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
 		}
 		e := NewEvidence(s)
 		disturb(e)
-		if got := e.Scenarios().toleratedFailures(0) > 0; got != (name == "") {
+		if got := e.Scenarios().ToleratedFailures(0) > 0; got != (name == "") {
 			t.Errorf("%q: got %t", name, got)
 		}
 	}

@@ -74,7 +74,7 @@ func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
 
 func (e *Evidence) newLogState(log *snapshots.Log) *logState {
 	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Snapshot.Live.NodesWithSealedTail(log)}
-	state.trimPoint = durability.TrimPoint(e.Snapshot, log)
+	state.trimPoint, state.sequencerRuns = durability.TrimPoint(e.Snapshot, log), e.sequencerRuns(state.tail())
 	sequencer := e.Node(state.tail().Sequencer.ID)
 	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.HasRole(cluster.RoleLogServer)
 	inBackoff := e.Snapshot.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {

@@ -95,6 +95,10 @@ var (
 		Name: "leader-opens-segment", MeasuredOn: on1712And181,
 		Source: "A new leader sealed the log and opened a segment with itself as the sequencer, although the old one had a write quorum.",
 	}
+	ruleSegmentNeedsSequencer = &Rule{
+		Name: "segment-needs-sequencer", MeasuredOn: on181,
+		Source: "A segment with a write quorum and no f-majority took records until the node of its sequencer restarted.",
+	}
 	ruleSequencerFollowsLeader = &Rule{
 		Name: "sequencer-follows-leader", MeasuredOn: on181,
 		Source: "A leader that was not the sequencer opened a segment within seconds, and took the place of a live member of the nodeset.",
@@ -126,13 +130,13 @@ var (
 // component c although that segment has a write quorum, or nil if it does not. A new leader does so
 // to become the sequencer. A leader also does so once a member is no longer read-write, unless the
 // new nodeset would be smaller (Restate 1.7, may_improve_params). A captured cluster is assessed by
-// the segment that it has, so only a dead sequencer counts there.
+// the segment that it has, so only a sequencer that is gone counts there.
 func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *nodesetQuorum) *Rule {
 	e, tail := s.evidence, log.tail()
 	isDown := func(id cluster.NodeID) bool { return e.nodeIndex(id) >= 0 && !c.contains(e.nodeIndex(id)) }
 	state := e.PartitionState(log.partitionID)
 	switch {
-	case isDown(tail.Sequencer.ID):
+	case log.sequencerRuns == No, isDown(tail.Sequencer.ID):
 		return ruleLeaderOpensSegment
 	case s.unmodified:
 		return nil
@@ -190,15 +194,33 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	always := func(writable bool, sequencer cluster.NodeID) bool {
 		return selector.isAlways(writable, sequencer, previous, responds)
 	}
-	// Leadership may pass through other replicas while failures are detected one by one, so a Yes
-	// must not depend on which node becomes the sequencer.
+	mayBeWritable := func(sequencer cluster.NodeID) bool { return !always(false, sequencer) }
+	// Leadership may pass through other replicas while failures are detected one by one, so the
+	// result must not depend on which node becomes the sequencer.
 	switch sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
-	case always(false, sequencer):
+	case always(false, NoNode) && !slices.ContainsFunc(s.distinctSequencers(c, previous), mayBeWritable):
 		return s.decide(ruleNodesetIgnoresLiveness, No)
 	case !s.skipsProofs && always(true, sequencer) && always(true, NoNode):
 		return Yes
 	}
 	return Unknown
+}
+
+// distinctSequencers returns the working log servers of component c that are also workers, so that
+// they may sequence the segment after one with the placement previous, which may be nil. Of those
+// outside previous, it returns one for each location.
+func (s *Scenario) distinctSequencers(c *component, previous *snapshots.Placement) (ids []cluster.NodeID) {
+	seen := make(map[cluster.Location]bool)
+	for _, m := range s.evidence.selector.candidates {
+		switch {
+		case !s.logServerResponds(c, -1, m), s.evidence.lacksWorkerRole(m.Node):
+		case previous != nil && slices.Contains(previous.Nodeset, m.Node):
+			ids = append(ids, m.Node)
+		case !seen[m.Location]:
+			ids, seen[m.Location] = append(ids, m.Node), true
+		}
+	}
+	return ids
 }
 
 // nextLeader returns the node that leads a partition in component c after a failover, or NoNode if

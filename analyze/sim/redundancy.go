@@ -7,9 +7,10 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// toleratedFailures returns the lowest result of Scenario.toleratedFailures for a log. It only counts
-// spare log servers, which is much faster than simulating each failure.
-func (ss Scenarios) toleratedFailures(id cluster.LogID) int {
+// ToleratedFailures returns a lower bound, possibly negative, on the number of nodes that may fail
+// while a log stays writable in all scenarios. It only counts spare nodes, which is much faster
+// than simulating each failure.
+func (ss Scenarios) ToleratedFailures(id cluster.LogID) int {
 	tolerated := math.MaxInt
 	for _, s := range ss {
 		tolerated = min(tolerated, s.toleratedFailures(s.evidence.logState(id)))
@@ -28,7 +29,8 @@ type logRedundancy struct {
 
 // toleratedFailures returns a lower bound on the number of nodes that may fail while log stays
 // writable, or a negative number if it cannot even tell that log is writable now. The open segment
-// must keep its write quorum, and so must any segment that Restate may replace it with.
+// must keep its write quorum, and so must any segment that Restate may replace it with. The
+// sequencer may be among the failed nodes only if the segment can then be replaced.
 func (s *Scenario) toleratedFailures(log *logState) int {
 	tail := log.tail()
 	if s.reachable != nil || tail.Kind != snapshots.Replicated || !hasKnownQuorums(tail.Placement) ||
@@ -39,12 +41,34 @@ func (s *Scenario) toleratedFailures(log *logState) int {
 	if c.logRedundancy == nil {
 		c.logRedundancy = s.newLogRedundancy(c)
 	}
-	// Without a metadata quorum, Restate cannot open a segment.
-	forNewSegments := c.logRedundancy.forNewSegments
-	if c.metadataQuorum == No {
-		forNewSegments = math.MaxInt
+	forWrites := c.logRedundancy.writers.ToleratedFailures(tail.Placement.Nodeset, tail.Placement.Replication)
+	return min(forWrites, s.toleratedFailuresForSequencer(c, log), c.logRedundancy.forNewSegments)
+}
+
+// toleratedFailuresForSequencer returns a lower bound, possibly negative, on the number of nodes that
+// may fail while log has a sequencer in component c: the present one, or a new one, which takes an
+// f-majority and a metadata quorum.
+func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) int {
+	e, tail := s.evidence, log.tail()
+	forSeal := tail.Placement.Replication.Copies() - 1
+	forMetadata := forSeal
+	for _, id := range tail.Placement.Nodeset {
+		if member := e.EffectiveNodes.Member(id); member.Class != cluster.Removed && !s.storesRecords(c, -1, member) {
+			forSeal--
+		}
 	}
-	return min(forNewSegments, c.logRedundancy.writers.ToleratedFailures(tail.Placement.Nodeset, tail.Placement.Replication))
+	if voters := len(e.metadataMembers) + len(e.roster.unreadable); c.metadataQuorum != Yes {
+		forMetadata = -1
+	} else if voters > 0 && !s.repair.MetadataQuorum {
+		forMetadata = c.voters - cluster.Majority(voters)
+	}
+	if sequencerRuns, _ := s.sequencerIn(c, log); sequencerRuns == No {
+		return min(forSeal, forMetadata)
+	}
+	if !e.IsVoter(tail.Sequencer.ID) {
+		forMetadata++
+	}
+	return max(min(forSeal, forMetadata), 0)
 }
 
 // countsWriteQuorum reports whether counting the log servers that accept records proves that

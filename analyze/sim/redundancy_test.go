@@ -81,7 +81,7 @@ func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
 		for _, failed := range failures {
 			scenarios, references := captured.Without(failed...), reference.Scenarios().Without(failed...)
 			for log := range e.Snapshot.Logs.All() {
-				survives := captured.toleratedFailures(log.ID) > 0
+				survives := captured.ToleratedFailures(log.ID) > 0
 				if survives {
 					proven++
 				} else {

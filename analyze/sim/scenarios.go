@@ -168,7 +168,7 @@ func (s *Scenario) HasIngress() Tristate {
 	return s.bestComponentResult(func(c *component) Tristate { return tristateOf(c.hasIngress) })
 }
 
-// LogWritable reports whether the log accepts appends in some component.
+// LogWritable returns LogOutlook.Write alone, which is faster.
 func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
 	log := s.evidence.logState(id)
 	// Counting spare log servers decides most logs, but makes no decisions that could be traced.
@@ -242,29 +242,19 @@ func (s *Scenario) HasWriteQuorum(placement *snapshots.Placement) Tristate {
 	return s.checkQuorum(placement, s.hasWriteQuorumIn)
 }
 
-// CanSeal reports whether, in some component, the responsive members of placement's nodeset form an
-// f-majority, which sealing requires. It returns Unknown if placement is nil or incomplete.
-func (s *Scenario) CanSeal(placement *snapshots.Placement) Tristate {
+// HasFMajority reports whether, in some component, the responsive members of placement's nodeset
+// form an f-majority. It returns Unknown if placement is nil or incomplete. For an open segment,
+// see [Scenario.LogOutlook].
+func (s *Scenario) HasFMajority(placement *snapshots.Placement) Tristate {
 	return s.checkQuorum(placement, s.hasFMajorityIn)
-}
-
-// CanFindTail reports whether, in some component, an open segment with the given placement can be
-// sealed and its end determined, so that a new segment can follow it. It returns Unknown if that
-// depends on the last records, or if placement is nil or incomplete.
-func (s *Scenario) CanFindTail(placement *snapshots.Placement) Tristate {
-	quorum := s.evidence.quorumOf(placement)
-	if quorum == nil {
-		return s.decide(ruleNodesetNotCaptured, Unknown)
-	}
-	return s.bestComponentResult(func(c *component) Tristate { return s.findsTailIn(c, quorum) })
 }
 
 // MayLackTail reports whether a log is not known to be writable, and too few members of its open
 // segment may be left to find the tail. Measured with Restate 1.8.1: the partition of such a log can
 // stay without a leader, and a restart of its replicas does not help.
 func (s *Scenario) MayLackTail(log cluster.LogID) bool {
-	placement := s.evidence.TailSegment(log).Placement
-	return s.LogWritable(log) != Yes && s.evidence.quorumOf(placement) != nil && s.CanFindTail(placement) != Yes
+	outlook := s.LogOutlook(log)
+	return outlook.Write != Yes && outlook.LacksMembers()
 }
 
 func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool) Tristate {

@@ -167,7 +167,7 @@ func (m *Simulator) index(failures int) {
 		}
 	}
 	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
-		if spare := m.before.toleratedFailures(log.ID); spare < failures && (isFirst || spare >= m.indexedFailures) {
+		if spare := m.before.ToleratedFailures(log.ID); spare < failures && (isFirst || spare >= m.indexedFailures) {
 			m.add(Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
 		}
 	}

@@ -87,11 +87,8 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
-			// be sealed keeps working if no node attempts the seal. So is a log whose next nodeset
-			// may change; see TestWhatIf_LossOfLeaderMayChangeNextNodeset.
-			stopped := now.Metadata.State == health.Unavailable || slices.ContainsFunc(now.Logs.Unavailable, func(id cluster.LogID) bool {
-				return !awaitsNodeset(w.After.UnknownReasons, id)
-			})
+			// be sealed keeps working if no node attempts the seal.
+			stopped := now.Metadata.State == health.Unavailable || len(now.Logs.Unavailable) > 0
 			if stopped && w.After.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
 			}
@@ -116,15 +113,10 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 	}
 }
 
-// awaitsNodeset reports whether the state of a log is unknown because its next nodeset is.
-func awaitsNodeset(reasons []health.UnknownReason, id cluster.LogID) bool {
-	return slices.ContainsFunc(reasons, func(r health.UnknownReason) bool { return r.Rule == "next-segment" && slices.Contains(r.Logs, id) })
-}
-
 // The log needs a new segment. N3 and N4 are read-write without the log-server role, so Restate
 // selects them although they store nothing. While N4 leads, it comes first, and the nodeset is N4, N1
-// and N3. Under another leader it may include N2, so the loss of N4 can end the outage.
-func TestWhatIf_LossOfLeaderMayChangeNextNodeset(t *testing.T) {
+// and N3. Under another leader it may include N2, and leadership can move without any failure.
+func TestWhatIf_NextNodesetIsUnknownIfItDependsOnLeader(t *testing.T) {
 	m := &syntheticCluster{
 		nodes:    []syntheticNode{{id: 1}, {id: 2}, {id: 3}, {id: 4}, {id: 5}},
 		logs:     [][]syntheticSegment{{{nodeset: []uint32{1, 3, 5}}}},
@@ -135,13 +127,12 @@ func TestWhatIf_LossOfLeaderMayChangeNextNodeset(t *testing.T) {
 		n.roles = []string{"worker", "metadata-server"}
 	}
 	m.nodes[4].storage = "provisioning"
-	for node, want := range map[string]health.State{"N3": health.Unavailable, "N4": health.Unknown} {
+	for node, want := range map[string]health.State{"N2": health.Unavailable, "N4": health.Unknown} {
 		w, err := whatif.NewWhatIf("", m.snapshot(t), nil, []string{node})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if w.Before.Logs.State(0) != health.Unavailable || w.After.Logs.State(0) != want || w.Decision.Answer == health.Yes ||
-			awaitsNodeset(w.After.UnknownReasons, 0) != (want == health.Unknown) {
+		if w.Before.Logs.State(0) != health.Unknown || w.After.Logs.State(0) != want || w.Decision.Answer == health.Yes {
 			t.Errorf("without %s: %+v becomes %+v, %+v", node, w.Before.Logs, w.After.Logs, w.Decision)
 		}
 	}

@@ -134,3 +134,15 @@
   exit: [1]
   json:
     'captures.0.findings.#(rule=="fingerprint-mismatch").caused_by': ['log-store-foreign@node/N2']
+
+# The open segment is {node: 1} on N3 and N2, which lost its data. The node of the sequencer was
+# restarted, and the new leader could not find the tail.
+- run: check --all data-loss-member-blocks-seal.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.logs.unavailable: [0]
+    'captures.0.findings.#(rule=="partition-not-working").caused_by.#(%"log-*")#|#': 1
+  says: ['sequencer N1:4 is gone']
+- run: describe data-loss-member-blocks-seal.tar.gz 0_2
+  exit: [0]
+  says: ['as captured: write quorum not possible']

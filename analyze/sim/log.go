@@ -1,0 +1,196 @@
+package sim
+
+import (
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A LogOutlook states whether a log can go on. A log can be writable although it cannot be sealed.
+// It then works only until its sequencer exits or a seal is attempted: with Restate 1.8.1, a failed
+// `logs reconfigure` left such a log without writes.
+type LogOutlook struct {
+	// Write is whether the log accepts appends, in its open segment or in one that Restate opens by
+	// itself.
+	Write Tristate
+	// Seal is whether an f-majority of the open segment responds. It is Yes if the log is already
+	// sealed or is not replicated, and Unknown if the nodeset was not captured.
+	Seal Tristate
+	// FindTail is whether the members of the open segment can seal it and determine its end, which
+	// Restate needs to open the next segment by itself. It is never better than Seal.
+	FindTail Tristate
+	// Reconfigure is whether `logs reconfigure` can end the open segment. It is FindTail, except that
+	// a running sequencer supplies the tail (Restate 1.8.1). It does not consider the next segment.
+	Reconfigure Tristate
+}
+
+// LacksMembers reports whether the nodeset is known, and too few of its members respond to be sure
+// that Restate can replace the open segment.
+func (o LogOutlook) LacksMembers() bool { return o.Seal != Unknown && o.FindTail != Yes }
+
+// LogOutlook returns whether the log id can go on, in the best component for each question.
+func (s *Scenario) LogOutlook(id cluster.LogID) LogOutlook {
+	outlook, log := LogOutlook{Write: s.LogWritable(id)}, s.evidence.logState(id)
+	for i := range s.components {
+		seal, findTail := s.closesIn(&s.components[i], -1, log)
+		sequencerRuns, _ := s.sequencerIn(&s.components[i], log)
+		outlook.Seal, outlook.FindTail = max(outlook.Seal, seal), max(outlook.FindTail, findTail)
+		outlook.Reconfigure = max(outlook.Reconfigure, findTail, min(seal, sequencerRuns))
+	}
+	return outlook
+}
+
+// logServerResponds reports whether member is a working log server in component c that the node at
+// index from can connect to. A from of -1 skips the connectivity check.
+func (s *Scenario) logServerResponds(c *component, from int, member cluster.Member) bool {
+	i := s.evidence.nodeIndex(member.Node)
+	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
+}
+
+// storesRecords is like logServerResponds, but also requires a storage state that accepts writes.
+func (s *Scenario) storesRecords(c *component, from int, member cluster.Member) bool {
+	return member.State.AcceptsWrites(s.evidence.release) && s.logServerResponds(c, from, member)
+}
+
+func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuorum) bool {
+	return quorum.WriteQuorum(func(m cluster.Member) bool { return s.storesRecords(c, from, m) })
+}
+
+// respondsToSeal reports whether member takes part in sealing a segment. A log server that peers
+// consider dead because of clock skew does too: with Restate 1.8.1, one that was ten minutes ahead
+// still sealed its segments.
+func (s *Scenario) respondsToSeal(c *component, from int, member cluster.Member) bool {
+	i := s.evidence.nodeIndex(member.Node)
+	skewedButResponsive := i >= 0 && s.isRunning(i) && s.evidence.NodeStates[i].ClockSkewed &&
+		s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
+	return member.State.CanRespond() && (skewedButResponsive || s.logServerResponds(c, from, member))
+}
+
+// hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,
+// which sealing requires.
+func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum) bool {
+	return quorum.FMajority(func(m cluster.Member) bool { return s.respondsToSeal(c, from, m) }).Passed()
+}
+
+// sequencerRuns returns the value of logState.sequencerRuns for the open segment tail. A sequencer
+// is one process: it does not return when its node restarts. A node or a generation that the nodes
+// configuration does not know yet may have started after the export.
+func (e *Evidence) sequencerRuns(tail *snapshots.Segment) Tristate {
+	node, generation := e.Node(tail.Sequencer.ID), tail.Sequencer.Generation
+	switch {
+	case e.EffectiveNodes.Member(tail.Sequencer.ID).Class == cluster.Removed:
+		return No
+	case node == nil:
+		return Unknown
+	case generation == 0 || generation > node.Generation.Generation:
+		return min(node.Running, Unknown)
+	case generation < node.Generation.Generation:
+		return No
+	}
+	return node.Running
+}
+
+// IsSequencerGone reports whether the process that sequenced the open segment of a log has exited.
+func (e *Evidence) IsSequencerGone(id cluster.LogID) bool { return e.logState(id).sequencerRuns == No }
+
+// sequencerIn reports whether the sequencer of log runs in component c, and returns the index of its
+// node. The index is -1 if another node would take over, or if the node is not registered.
+func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, index int) {
+	index = s.evidence.nodeIndex(log.tail().Sequencer.ID)
+	switch {
+	case log.sequencerRuns == No:
+	case index < 0 || c.contains(index):
+		return log.sequencerRuns, index
+	case s.isRunning(index) && s.evidence.NodeStates[index].ClockSkewed: // considered dead, but it responds
+		return Unknown, -1
+	}
+	return No, -1
+}
+
+// closesIn returns LogOutlook.Seal and LogOutlook.FindTail for the node at index from in component
+// c, or for any node if from is -1. If a member has a record that it does not know to be committed,
+// finding the tail also takes enough members for a write quorum, whatever their storage state.
+func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTail Tristate) {
+	tail := log.tail()
+	quorum := s.evidence.quorumOf(tail.Placement)
+	switch {
+	case tail.Kind == snapshots.SealMarker, tail.Kind == snapshots.Local, tail.Kind == snapshots.InMemory:
+		return Yes, Yes
+	case quorum == nil:
+		return Unknown, Unknown
+	case !s.hasFMajorityIn(c, from, quorum):
+		return No, No
+	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.respondsToSeal(c, -1, m) }):
+		return Yes, Yes
+	}
+	return Yes, Unknown
+}
+
+// logWritableIn reports whether component c can append to log, either in the open segment or in a
+// new segment that the next append triggers.
+func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
+	tail := log.tail()
+	switch tail.Kind {
+	case snapshots.SealMarker:
+		if log.Seal != nil && log.Seal.Permanent {
+			return No
+		}
+		return s.canExtend(c, log)
+	// the segment is on one node, which the metadata does not name
+	case snapshots.Local, snapshots.InMemory:
+		if s.isAnyNodeDown() {
+			return s.decide(ruleLocalLoglet, Unknown)
+		}
+		return Yes
+	}
+	quorum := s.evidence.quorumOf(tail.Placement)
+	switch {
+	case quorum == nil:
+		return s.decide(ruleNodesetNotCaptured, Unknown)
+	case s.evidence.sequencerInBackoff[log.ID] && s.evidence.hasFlakyNode:
+		return s.decide(ruleUnreliableBackoff, Unknown)
+	case s.evidence.sequencerInBackoff[log.ID]:
+		return No
+	}
+	_, from := s.sequencerIn(c, log)
+	switch {
+	// the sequencer gives up once a log server has sealed
+	case slices.ContainsFunc(log.sealedOn, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) }):
+		from = -1
+	case s.hasWriteQuorumIn(c, from, quorum):
+		return min(s.staysWritable(c, log, quorum), s.pendingSegmentWritable(c, log))
+	case !quorum.needsNewNodeset:
+		return No
+	}
+	if _, findTail := s.closesIn(c, from, log); findTail != No {
+		return min(s.decide(ruleTailRepair, findTail), s.canExtend(c, log))
+	}
+	return No
+}
+
+// canExtend reports whether component c can give log a new segment and write to it.
+func (s *Scenario) canExtend(c *component, log *logState) Tristate {
+	return min(s.metadataQuorumOf(c), s.decide(ruleNextSegment, s.nextSegmentWritable(c, log)))
+}
+
+// staysWritable reports whether log, whose open segment has a write quorum in component c, is still
+// writable after Restate has replaced that segment, if it does. A segment that cannot be replaced
+// is writable for as long as its sequencer runs.
+func (s *Scenario) staysWritable(c *component, log *logState, quorum *nodesetQuorum) Tristate {
+	reason := s.reasonForNewSegment(c, log, quorum)
+	if reason == nil {
+		return Yes
+	}
+	sequencerRuns, from := s.sequencerIn(c, log)
+	switch seal, _ := s.closesIn(c, from, log); {
+	case c.metadataQuorum == No || seal == No:
+		return s.decide(ruleSegmentNeedsSequencer, tristateOf(sequencerRuns != No))
+	// without the default provider, assume that the nodeset is selected again
+	case c.canPlaceSegment == Unknown && !quorum.needsNewNodeset:
+		return Yes
+	case c.metadataQuorum == Unknown && sequencerRuns != No:
+		return max(s.nextSegmentWritable(c, log), s.metadataQuorumOf(c))
+	}
+	return s.decide(reason, s.canExtend(c, log))
+}
