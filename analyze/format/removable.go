@@ -32,7 +32,7 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 			addTable(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}, r.Nodes,
 				func(n *whatif.NodeRemoval) []string {
 					outcome, _ := describeRestatectlOutcome(n)
-					return formatCells(n.Node, n.Name, n.StorageState, n.WorkerState, formatRemovalVerdict(n), outcome,
+					return formatCells(n.Node, n.Name, n.StorageState, n.WorkerState, string(n.Verdict), outcome,
 						summarizeBlockers(n))
 				}, showAllHint)
 		} else {

@@ -87,7 +87,11 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status)
 		return step.Action == actions.ProbeNodes || step.Action == actions.RestoreNetwork
 	}
 	if answer, err := whatif.NewRemovalReport("", s, nil); err == nil {
-		for _, node := range answer.Nodes {
+		for _, row := range answer.Nodes {
+			node := removalOf(t, s, row.Node)
+			if !slices.EqualFunc(row.Blockers, node.Blockers, func(a, b whatif.Blocker) bool { return a.Message == b.Message }) {
+				t.Errorf("%v has the blockers %v in the table, but %v on its own", row.Node, row.Blockers, node.Blockers)
+			}
 			plans = append(plans, node.Steps)
 			if node.Verdict != whatif.RemovalSafe &&
 				slices.ContainsFunc(node.Steps, func(step actions.Step) bool { return step.Action == actions.RemoveNodes }) {

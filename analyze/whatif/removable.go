@@ -65,7 +65,7 @@ type NodeRemoval struct {
 	Blockers   []Blocker            `json:"blockers"`
 	Restatectl RestatectlPrediction `json:"restatectl"`
 	// Steps, in order, make the removal safe or repair a premature one. If the report has a
-	// JointRemoval, they are the node's part of its steps.
+	// JointRemoval, they are the node's part of its steps. A report on all nodes has none.
 	Steps []actions.Step `json:"-"`
 	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
 	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
@@ -136,6 +136,11 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, 
 	}
 	if !all {
 		answer.JointRemoval = r.evaluateJointRemoval(answer.Nodes)
+		for i := range answer.Nodes {
+			if removal := &answer.Nodes[i]; answer.JointRemoval == nil || !slices.Contains(answer.JointRemoval.Nodes, removal.Node) {
+				r.addSteps(removal)
+			}
+		}
 	}
 	return answer
 }
@@ -200,16 +205,20 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	default:
 		removal.Verdict = r.verdictFor(blockers)
 	}
-	switch removal.Steps = []actions.Step{}; {
+	return removal
+}
+
+// addSteps plans the removal of one node on its own.
+func (r *removalChecker) addSteps(removal *NodeRemoval) {
+	switch node := r.snapshot.Nodes.Get(removal.Node); {
 	case node != nil && node.Unreadable:
 		lookUp := actions.Action{
 			Kind: actions.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
 		}
 		removal.Steps = remediation.NewPlan(r.status, remediation.Goal{Actions: actions.List{lookUp}}).Steps
-	case registered || removal.Verdict == RemovedTooEarly:
-		removal.Steps = r.planRemoval([]*NodeRemoval{&removal}, nil)
+	case removal.Class == cluster.Registered || removal.Verdict == RemovedTooEarly:
+		removal.Steps = r.planRemoval([]*NodeRemoval{removal}, nil)
 	}
-	return removal
 }
 
 // verdictFor returns the verdict on a change that has the given blockers.

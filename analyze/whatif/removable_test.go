@@ -167,7 +167,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, node := range answer.Nodes {
-			for _, command := range stepLines(node) {
+			for _, command := range stepLines(removalOf(t, s, node.Node)) {
 				if regexp.MustCompile(`metadata (put|patch)|--force`).MatchString(command) {
 					t.Errorf("%s: %s is told to %s", name, node.Node, command)
 				}
@@ -684,6 +684,9 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if first := answer.Nodes[0]; first.Verdict != whatif.RemovalBlocked || len(first.Steps) > 0 {
+		t.Errorf("%v is %s, with %d steps", first.Node, first.Verdict, len(first.Steps))
 	}
 	for _, b := range answer.Nodes[0].Blockers {
 		if len(b.Loglets) != min(b.Count, 8) && len(b.Partitions) != b.Count {
