@@ -2,7 +2,6 @@ package health
 
 import (
 	"slices"
-	"sync"
 
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
@@ -23,34 +22,6 @@ func Assess(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Status {
 
 // AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
 func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
-	return newCaptureFacts(e).assess(assumedDown)
-}
-
-// captureFacts are the inputs of an assessment that do not depend on assumed failures.
-type captureFacts struct {
-	evidence     *sim.Evidence
-	storeDefects []integrity.StoreDefect
-	// failedRequests include those that failed without reporting an error.
-	failedRequests []snapshots.FailedRequest
-	// sealedLogs need a new segment for their next write, and the sequencers of backoffLogs are
-	// waiting to retry one. Both are in ascending order.
-	sealedLogs, backoffLogs []cluster.LogID
-	copies                  func() *logCopies
-}
-
-func newCaptureFacts(e *sim.Evidence) *captureFacts {
-	return &captureFacts{
-		evidence:       e,
-		storeDefects:   integrity.StoreDefects(e.Snapshot),
-		failedRequests: slices.Concat(e.Snapshot.FailedRequests(), integrity.FailedRereads(e.Snapshot), silentFailures(e)),
-		sealedLogs:     logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
-		backoffLogs:    logsWhere(e.Snapshot, e.IsSequencerInBackoff),
-		copies:         sync.OnceValue(func() *logCopies { return findLogCopies(e) }),
-	}
-}
-
-func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
-	e := facts.evidence
 	st := &Status{
 		FaultTolerance:   ToleranceUnknown,
 		Data:             DataUnknown,
@@ -60,10 +31,9 @@ func (facts *captureFacts) assess(assumedDown []cluster.NodeID) *Status {
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
-		SealedLogs:       facts.sealedLogs,
-		StoreDefects:     facts.storeDefects,
+		SealedLogs:       logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
+		StoreDefects:     integrity.StoreDefects(e.Snapshot),
 		evidence:         e,
-		facts:            facts,
 	}
 	switch _, listed := e.EffectiveNodes.UnreadableIDs(); {
 	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(integrity.StoreForeign)):
@@ -102,6 +72,8 @@ func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
 		evidence:     e,
 		status:       st,
 		unresponsive: make(nodeSet),
+		copies:       findLogCopies(e),
+		backingOff:   logsWhere(e.Snapshot, e.IsSequencerInBackoff),
 	}
 	for i := range e.NodeStates {
 		if node := &e.NodeStates[i]; node.Running != sim.Yes || slices.Contains(assumedDown, node.ID) {
@@ -142,7 +114,7 @@ func (a *assessor) assess() {
 		st.add(Condition{Kind: OnlyDataDirs})
 	}
 	st.addDataRisks()
-	st.addMissingCopies()
+	st.addMissingCopies(a.copies)
 	st.FaultTolerance = a.faultTolerance()
 	a.addRedundancy()
 	a.addScope()

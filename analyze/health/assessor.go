@@ -18,10 +18,12 @@ func anyNode(*snapshots.Node) bool { return true }
 // An assessor fills in a Status by evaluating the scenarios of package sim, each of which fixes the
 // state of every node and link.
 type assessor struct {
-	snapshot *snapshots.Snapshot
-	evidence *sim.Evidence
-	status   *Status
-	budget   sim.Budget // for all simulated failures
+	snapshot   *snapshots.Snapshot
+	evidence   *sim.Evidence
+	status     *Status
+	budget     sim.Budget // for all simulated failures
+	copies     *logCopies
+	backingOff []cluster.LogID // see backoffLogs
 	// unresponsive is Status.Unresponsive as a set.
 	unresponsive nodeSet
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
@@ -361,7 +363,7 @@ func (a *assessor) backoffLogs() []cluster.LogID {
 	if a.status.Basis == SingleObserver {
 		return nil
 	}
-	return a.status.facts.backoffLogs
+	return a.backingOff
 }
 
 // isolatedSequencers returns the nodes whose sequencers are backing off although all their log

@@ -13,7 +13,7 @@ import (
 
 // assessData determines Status.Data, the snapshot coverage and the lost copies of records.
 func (a *assessor) assessData() {
-	st, copies := a.status, a.status.facts.copies()
+	st, copies := a.status, a.copies
 	st.Data = Safe
 	if len(a.evidence.Durability.LogStores.PossiblyEmptied)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
 		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) || copies.hasUndecodable {
@@ -119,8 +119,8 @@ func (st *Status) addDataRisks() {
 }
 
 // addMissingCopies adds the nodeset members that lack copies of records, or may.
-func (st *Status) addMissingCopies() {
-	c := st.facts.copies().lost.condition(UnderReplicated)
+func (st *Status) addMissingCopies(copies *logCopies) {
+	c := copies.lost.condition(UnderReplicated)
 	if !slices.ContainsFunc(c.Nodes, func(id cluster.NodeID) bool {
 		node := st.evidence.Node(id)
 		return node == nil || node.Running != sim.Yes || node.StorageState.HoldsNoData() || node.LacksLogServerRole
@@ -128,7 +128,7 @@ func (st *Status) addMissingCopies() {
 		c.Cause = causeUndetectedLoss
 	}
 	st.addIfAny(c)
-	st.addIfAny(st.facts.copies().unknown.condition(UnknownMembers))
+	st.addIfAny(copies.unknown.condition(UnknownMembers))
 	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
 }
 

@@ -121,9 +121,10 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 	if e.Snapshot.NoResponseReason() != "" {
 		return nil // the headline names the one cause of all failed requests
 	}
+	requests := slices.Concat(e.Snapshot.FailedRequests(), integrity.FailedRereads(e.Snapshot), silentFailures(e))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
-			failed := st.firstLoss(st.facts.failedRequests, kind, requirement)
+			failed := st.firstLoss(requests, kind, requirement)
 			if failed == nil {
 				continue
 			}

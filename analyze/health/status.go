@@ -94,7 +94,6 @@ type Status struct {
 	Components [][]cluster.NodeID
 
 	evidence           *sim.Evidence
-	facts              *captureFacts
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	simulator          *sim.Simulator        // nil unless assessed
