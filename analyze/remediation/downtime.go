@@ -87,7 +87,7 @@ func (m *simulator) isRunning(state *clusterState, id cluster.NodeID) bool {
 // lossWithout returns what becomes unavailable in state while the nodes ids are down.
 func (m *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.Loss {
 	var loss sim.Loss
-	if former := filter(ids, func(id cluster.NodeID) bool { return has(state.leftMetadata, id) }); len(former) > 0 {
+	if former := state.formerVoters(ids); len(former) > 0 {
 		loss = sim.NewSimulator(state.scenarios.WithoutVoters(former...)).LossWithout(&m.budget, ids...)
 	} else {
 		loss = m.simulate(state, ids)
@@ -120,7 +120,7 @@ func (m *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.
 	if len(state.movedLogs) == 0 || len(down) == 0 || maySelectDownNode || loss.Incomplete {
 		return loss
 	}
-	meanwhile := state.scenarios.WithoutVoters(state.leftMetadata...).Without(ids...)
+	meanwhile := state.scenarios.WithoutVoters(state.formerVoters(ids)...).Without(ids...)
 	capacity := min(meanwhile.Unanimous((*sim.Scenario).CanPlaceSegment), meanwhile.Unanimous((*sim.Scenario).HasMetadataQuorum))
 	withFullNodesets := m.stateAfter(progress{repaired: union(state.repaired, down)}).scenarios.Without(ids...)
 	return loss.Mitigated(func(part sim.Part) sim.Tristate {
@@ -236,6 +236,11 @@ func describeLoss(l sim.Loss, partitionsLost, quorumLost message.Template) messa
 		return quorumLost
 	}
 	return partitionsLost + " and " + quorumLost
+}
+
+// formerVoters returns those of ids that have left the metadata store.
+func (p progress) formerVoters(ids []cluster.NodeID) []cluster.NodeID {
+	return filter(ids, func(id cluster.NodeID) bool { return has(p.leftMetadata, id) })
 }
 
 // withRepaired returns the progress once the given nodes are repaired too.
