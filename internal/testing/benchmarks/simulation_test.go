@@ -3,7 +3,10 @@
 package benchmarks
 
 import (
+	"io/fs"
+	"strings"
 	"testing"
+	"testing/fstest"
 
 	"restate-lint/internal/testing/testcluster"
 )
@@ -36,12 +39,12 @@ func BenchmarkSurvey(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "whatif", "--survey", capture),
 		reference: restateLint(b, "check", "--no-config", capture),
-		maxTime:   30,
+		maxTime:   10,
 	}.run(b)
 }
 
 func clusterMap(b *testing.B, c testcluster.RunningCluster) command {
-	return restateLint(b, "check", "--no-config", "--format", "json", writeCapture(b, c.FS()))
+	return restateLint(b, "check", "--no-config", "--format", "html", writeCapture(b, c.FS()))
 }
 
 // BenchmarkFiveTimesTheNodes detects costs of the cluster map that grow faster than the number of
@@ -52,10 +55,46 @@ func BenchmarkFiveTimesTheNodes(b *testing.B) {
 	comparison{subject: clusterMap(b, mappedCluster), reference: clusterMap(b, smaller), maxTime: 5}.run(b)
 }
 
-// BenchmarkUnequalNodes shows how much of the speed of the cluster map remains if three zones and
-// mixed roles leave fewer nodes interchangeable.
-func BenchmarkUnequalNodes(b *testing.B) {
-	unequal := mappedCluster
-	unequal.Zones, unequal.MixedRoles = 3, true
-	comparison{subject: clusterMap(b, unequal), reference: clusterMap(b, mappedCluster), maxTime: 5}.run(b)
+// BenchmarkGates compares the commands that simulate failures and plan changes with check, on
+// clusters that need every kind of plan.
+func BenchmarkGates(b *testing.B) {
+	withDead := func(nodes int) fs.FS {
+		return testcluster.RunningCluster{Nodes: nodes, DeadNodes: 3, Partitions: 512}.FS()
+	}
+	wide := testcluster.Cluster{Nodes: 97, RemovedNodes: 3, Logs: 16384, Segments: 2, NodesetSize: 5, IntactTails: true}
+	twoDocuments := fstest.MapFS{"nodes_config.json": {Data: wide.NodesConfig()}, "bifrost_config.json": {Data: wide.LogsConfig()}}
+	large := writeCapture(b, withDead(120))
+	for _, work := range []struct {
+		name, arguments, capture string
+		target                   float64
+	}{
+		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments), 1.2},
+		{"removable, one node", "removable N7", large, 1.6},
+		{"removable, dead nodes", "removable", writeCapture(b, withDead(30)), 2.5},
+		{"removable, removed nodes", "removable", writeCapture(b, withRemovedNodes(120, 1024)), 5},
+		{"upgrade", "upgrade --to 1.8", large, 1.6},
+		{"whatif", "whatif --without N7", large, 1.6},
+		{"survey", "whatif --survey", large, 4},
+	} {
+		b.Run(work.name, func(b *testing.B) {
+			comparison{
+				subject:   restateLint(b, append(strings.Fields(work.arguments), work.capture)...),
+				reference: restateLint(b, "check", "--no-config", work.capture),
+				maxTime:   withNoise(work.target),
+			}.run(b)
+		})
+	}
+}
+
+// withRemovedNodes returns all documents of a cluster whose sealed segments reference three removed nodes.
+func withRemovedNodes(nodes, partitions int) fs.FS {
+	return testcluster.Cluster{Nodes: nodes - 3, RemovedNodes: 3, Logs: partitions, Segments: 2, IntactTails: true}.FS()
+}
+
+// BenchmarkRemovalGrowth detects costs of a removal plan that grow faster than the number of partitions.
+func BenchmarkRemovalGrowth(b *testing.B) {
+	removal := func(partitions int) command {
+		return restateLint(b, "removable", "N7", writeCapture(b, withRemovedNodes(30, partitions)))
+	}
+	comparison{subject: removal(16384), reference: removal(2048), maxTime: withNoise(8)}.run(b)
 }

@@ -14,8 +14,11 @@ type RunningCluster struct {
 	// Nodes is the number of nodes, at least 3. Partitions is the number of partitions and of logs.
 	Nodes, Partitions int
 	// BrokenLinks is the number of nodes that consider one peer dead: N1 the last node, N2 the one
-	// before it, and so on. If it is 0, the cluster is healthy.
+	// before it, and so on.
 	BrokenLinks int
+	// DeadNodes is the number of nodes that are down. They are the last ones, and run no replicas.
+	// Each is the third member of some nodesets.
+	DeadNodes int
 	// Zones is the number of zones that the nodes are spread over. If it is 0, nodes have no
 	// location. Otherwise, the two copies are in different zones.
 	Zones int
@@ -38,8 +41,12 @@ func (c RunningCluster) FS() fs.FS {
 		property, replication = "{zone: 2}", object{"zone": 2}
 	}
 	var logs, processors []any
+	up := c.Nodes - c.DeadNodes
 	for p := range c.Partitions {
-		nodeset := []int{p%c.Nodes + 1, (p+1)%c.Nodes + 1, (p+2)%c.Nodes + 1}
+		nodeset := []int{p%up + 1, (p+1)%up + 1, (p+2)%up + 1}
+		if p%c.Nodes >= up {
+			nodeset[2] = p%c.Nodes + 1
+		}
 		params, _ := json.Marshal(object{
 			"loglet_id": uint64(p) << 32, "sequencer": fmt.Sprintf("N%d:1", nodeset[0]), "replication": replication, "nodeset": nodeset,
 		})
@@ -101,7 +108,7 @@ func (c RunningCluster) nodesConfig() object {
 func (c RunningCluster) nodesSeenBy(observer int) (rows []any) {
 	for id := 1; id <= c.Nodes; id++ {
 		state := "alive"
-		if c.BrokenLinks > 0 && id == c.Nodes+1-observer {
+		if c.BrokenLinks > 0 && id == c.Nodes+1-observer || id > c.Nodes-c.DeadNodes {
 			state = "dead"
 		}
 		rows = append(rows, object{
