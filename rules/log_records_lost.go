@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -31,7 +32,7 @@ func reportLostRecords(pass *lint.Pass, p *durability.Partition) {
 		Subject:  lint.Subject{Partition: &p.ID},
 		Expected: "every record in the log or in the latest snapshot",
 	}
-	if gap := p.Missing; gap != nil && gap.Covered != durability.Yes {
+	if gap := p.Missing; gap != nil && gap.Covered != sim.Yes {
 		f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
 		f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
 		next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })

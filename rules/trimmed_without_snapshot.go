@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/documents"
 )
 
@@ -20,8 +21,8 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		model := pass.Health.Evidence().Durability
 		for _, p := range model.Partitions() {
-			if !p.TrimmedByDesign || p.Trimmed.Covered == durability.Yes ||
-				!pass.Require(p.Trimmed.Covered == durability.No, documents.SnapshotRepository) {
+			if !p.TrimmedByDesign || p.Trimmed.Covered == sim.Yes ||
+				!pass.Require(p.Trimmed.Covered == sim.No, documents.SnapshotRepository) {
 				continue
 			}
 			says, f := trimGapFinding(pass, p)

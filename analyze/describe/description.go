@@ -73,7 +73,7 @@ type Segment struct {
 	// ToLSN is the last LSN of the segment. It is less than FromLSN for an empty segment, and nil
 	// for the tail segment.
 	ToLSN *cluster.LSN         `json:"to_lsn,omitempty"`
-	State SegmentState         `json:"state"`
+	State SegmentLabel         `json:"state"`
 	Kind  snapshots.LogletKind `json:"kind"`
 	// Loglet is nil for a seal marker and for a segment that cannot be decoded.
 	Loglet      *cluster.LogletID `json:"loglet,omitempty"`
@@ -83,14 +83,14 @@ type Segment struct {
 	Defect      string            `json:"defect,omitempty"`
 }
 
-// A SegmentState distinguishes the open tail segment from sealed segments and seal markers.
-type SegmentState string
+// A SegmentLabel distinguishes the open tail segment from sealed segments and seal markers.
+type SegmentLabel string
 
 // The possible states of a segment.
 const (
-	OpenSegment   SegmentState = "open"
-	SealedSegment SegmentState = "sealed"
-	SealMarker    SegmentState = "seal marker"
+	OpenSegment   SegmentLabel = "open"
+	SealedSegment SegmentLabel = "sealed"
+	SealMarker    SegmentLabel = "seal marker"
 )
 
 // A GenerationRelation is the result of comparing a referenced node generation with the one in the
@@ -158,7 +158,7 @@ type Loglet struct {
 type LogletUse struct {
 	Log     cluster.LogID        `json:"log"`
 	Segment cluster.SegmentIndex `json:"segment"`
-	State   SegmentState         `json:"state"`
+	State   SegmentLabel         `json:"state"`
 	FromLSN cluster.LSN          `json:"from_lsn"`
 	ToLSN   *cluster.LSN         `json:"to_lsn,omitempty"`
 }

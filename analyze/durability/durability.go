@@ -45,15 +45,19 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// An Answer is a truth value of three-valued logic, ordered No < Unknown < Yes.
-type Answer int8
+// A Tristate is a truth value of three-valued logic, ordered No < Unknown < Yes. Package sim, which
+// imports this one, exports the same type for all other packages.
+type Tristate int8
 
-// The values of Answer. Unknown means that the capture does not show the answer.
+// The values of Tristate. Unknown means that the capture does not show the answer.
 const (
-	No Answer = iota
+	No Tristate = iota
 	Unknown
 	Yes
 )
+
+// String returns "no", "unknown" or "yes".
+func (t Tristate) String() string { return [...]string{No: "no", Unknown: "unknown", Yes: "yes"}[t] }
 
 // A Verdict is the safety of a partition's data.
 type Verdict int8

@@ -55,7 +55,7 @@ func (p *Partition) NeededSegments() iter.Seq[int] {
 
 // CanReadLog reports whether the nodes for which isUp is true have all records that a new replica
 // of the partition needs.
-func (p *Partition) CanReadLog(isUp func(cluster.NodeID) bool) Answer {
+func (p *Partition) CanReadLog(isUp func(cluster.NodeID) bool) Tristate {
 	answer := Yes
 	for i := range p.NeededSegments() {
 		answer = min(answer, p.model.IsReadable(&p.Log.Segments[i], isUp))
@@ -66,7 +66,7 @@ func (p *Partition) CanReadLog(isUp func(cluster.NodeID) bool) Answer {
 // IsReadable reports whether every record of a needed segment has a copy on a node for which
 // isUp is true. It is No if none of these nodes can have a copy, and Unknown if the other members
 // may have been the write quorum of a record. The tables do not show which records a member missed.
-func (m *Model) IsReadable(segment *snapshots.Segment, isUp func(cluster.NodeID) bool) Answer {
+func (m *Model) IsReadable(segment *snapshots.Segment, isUp func(cluster.NodeID) bool) Tristate {
 	if segment.Placement == nil { // a local segment is on one worker, which the metadata does not name
 		if slices.ContainsFunc(m.Workers, func(id cluster.NodeID) bool { return !isUp(id) }) {
 			return Unknown

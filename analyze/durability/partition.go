@@ -50,7 +50,7 @@ type Gap struct {
 	Range
 	// Covered is whether every worker that can be given a new replica can read a usable snapshot
 	// that includes the gap.
-	Covered Answer
+	Covered Tristate
 	// Holders are the nodes whose replicas have applied the records.
 	Holders []cluster.NodeID
 	// Unflushed are the holders that have not flushed the records, and lose them in a crash.
@@ -205,7 +205,7 @@ func (p *Partition) LastGap() *Gap {
 
 // CanRebuild reports whether a correct replica can be built from the newest snapshot and the log,
 // on every worker that can be given a new replica.
-func (p *Partition) CanRebuild() Answer {
+func (p *Partition) CanRebuild() Tristate {
 	switch gap := p.LastGap(); {
 	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0:
 		return No
@@ -252,7 +252,7 @@ func (p *Partition) DisksToKeep() []cluster.NodeID {
 type Start struct {
 	// Possible is whether all records that the replica needs exist. It does not consider whether
 	// the log servers and the snapshot repository respond.
-	Possible Answer
+	Possible Tristate
 	// NeedsSnapshot is true if the replica cannot start without a snapshot.
 	NeedsSnapshot bool
 	// ReplayAfter is the LSN after which the replica has to read the log.
@@ -299,7 +299,7 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 // canReadLocalSegments reports whether a node can read the records after the LSN applied that are
 // in segments of the local provider. Such a segment is on one node, which the metadata does not
 // name. It is on another node if the replica of that node has read it.
-func (p *Partition) canReadLocalSegments(node cluster.NodeID, applied cluster.LSN) Answer {
+func (p *Partition) canReadLocalSegments(node cluster.NodeID, applied cluster.LSN) Tristate {
 	switch {
 	case applied >= p.lastLocalLSN, len(p.model.Workers) < 2:
 		return Yes

@@ -14,7 +14,7 @@ func TestIsReadable_DependsOnAllMembers(t *testing.T) {
 	s := healthyGroundTruth(3, durability.Balanced, true).capture(t)
 	for _, test := range []struct {
 		up   []cluster.NodeID
-		want durability.Answer
+		want durability.Tristate
 	}{
 		{nil, durability.No}, {[]cluster.NodeID{1}, durability.Unknown}, {[]cluster.NodeID{3}, durability.Unknown},
 		{[]cluster.NodeID{1, 2}, durability.Yes}, {[]cluster.NodeID{2, 3}, durability.Yes},
@@ -65,7 +65,7 @@ func TestStartOn_NeedsReadableSnapshot(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*snapshots.Snapshot)
 		node   cluster.NodeID
-		want   durability.Answer
+		want   durability.Tristate
 	}{
 		"shared repository":            {func(*snapshots.Snapshot) {}, 3, durability.Yes},
 		"no repository on the node":    {destination("null", 3), 3, durability.No},
@@ -88,7 +88,7 @@ func TestStartOn_NeedsReadableSnapshot(t *testing.T) {
 func TestStartOn_ReplicaThatIsOpeningMayHaveStore(t *testing.T) {
 	truth := healthyGroundTruth(3, durability.ReplicaSetOnly, false)
 	truth.replicas[3] = store{}
-	for isOpening, want := range map[bool]durability.Answer{false: durability.No, true: durability.Unknown} {
+	for isOpening, want := range map[bool]durability.Tristate{false: durability.No, true: durability.Unknown} {
 		model := durability.New(truth.capture(t), func(cluster.PartitionID, cluster.NodeID) bool { return isOpening })
 		if got := model.Partition(0).StartOn(3).Possible; got != want {
 			t.Errorf("opening %t: got %d, want %d", isOpening, got, want)
@@ -121,7 +121,7 @@ func TestTrimmed_CoverageWithDifferentDestinations(t *testing.T) {
 	for name, test := range map[string]struct {
 		other    cluster.NodeID
 		draining bool
-		want     durability.Answer
+		want     durability.Tristate
 	}{
 		"an active worker differs":     {3, false, durability.No},
 		"a draining worker differs":    {3, true, durability.Yes},
@@ -181,7 +181,7 @@ func TestVerdict_NotLostIfAnotherRepositoryMayHaveSnapshot(t *testing.T) {
 func TestStartOn_LocalSegmentIsOnTheNodeThatReadIt(t *testing.T) {
 	for name, test := range map[string]struct {
 		own, other int
-		want       durability.Answer
+		want       durability.Tristate
 	}{
 		"the node has read it": {100, 50, durability.Yes},
 		"a peer has read it":   {50, 100, durability.No},

@@ -67,7 +67,7 @@ func (p *Partition) isAbsentFromRepository() bool {
 
 // snapshotCoversForAll reports whether every worker that can be given a new replica can read a
 // usable snapshot that includes lsn.
-func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Answer {
+func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Tristate {
 	switch p.model.Destinations {
 	case NoDestination:
 		return No
@@ -113,7 +113,7 @@ func (p *Partition) hasDefectiveSnapshot() bool {
 }
 
 // snapshotCoversFor reports whether one worker can read a usable snapshot that includes lsn.
-func (p *Partition) snapshotCoversFor(node cluster.NodeID, lsn cluster.LSN) Answer {
+func (p *Partition) snapshotCoversFor(node cluster.NodeID, lsn cluster.LSN) Tristate {
 	destination, reported := p.model.destinationOf[node]
 	switch {
 	case reported && destination == "":
@@ -152,7 +152,7 @@ func (p *Partition) anySnapshotMayCover(lsn cluster.LSN) bool {
 
 // snapshotCovers reports whether the newest snapshot is usable and includes lsn, regardless of
 // which workers can read it.
-func (p *Partition) snapshotCovers(lsn cluster.LSN) Answer {
+func (p *Partition) snapshotCovers(lsn cluster.LSN) Tristate {
 	switch {
 	case p.SnapshotAheadOfLog:
 		return No

@@ -72,17 +72,17 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 	overdue, _ := e.OverdueSnapshot(partition.ID)
 	data := e.Durability.Partition(partition.ID)
 	switch covered, readable := data.CanRebuild(), data.CanReadLog(st.isResponsive); {
-	case covered == durability.No:
+	case covered == sim.No:
 		return FromNothing, rebuildObstacle(e, data)
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the snapshot repository may be unreachable")
 	case state.CannotStart || len(state.OverdueReplicas) > 0:
 		return FromNothing, message.New("a replica is trying to start, but does not become ready")
-	case readable == durability.No, scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
+	case readable == sim.No, scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
 		return FromNothing, message.New("the only copies of some records are on nodes that are down")
-	case readable == durability.Unknown:
+	case readable == sim.Unknown:
 		return FromUndecided, message.New("some records may have no copy on the nodes that are up")
-	case covered == durability.Unknown:
+	case covered == sim.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
 	case data.LastGap() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||
 		!known && leader != nil && leader.ArchivedLSN > 0:

@@ -82,7 +82,7 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 	switch {
 	case p.SnapshotAheadOfLog:
 		risk.Cause, risk.Records = SnapshotAheadOfLog, &durability.Range{First: p.Tail + 1, Last: p.SnapshotLSN}
-	case gap != nil && gap.Covered != durability.Yes && (gap == p.Missing || len(p.AheadOfLog) == 0):
+	case gap != nil && gap.Covered != sim.Yes && (gap == p.Missing || len(p.AheadOfLog) == 0):
 		risk.Cause, risk.Records = RecordsTrimmed, &gap.Range
 		if gap == p.Missing {
 			risk.Cause = RecordsMissing
@@ -108,7 +108,7 @@ func (st *Status) addDataRisks() {
 		}
 		partitions[kind], keep = append(partitions[kind], risk.Partition), append(keep, risk.KeepDisks...)
 		if p := st.evidence.Durability.Partition(risk.Partition); kind != CannotRebuild && p.Trimmed != nil &&
-			p.Trimmed.Covered == durability.No && !p.TrimmedByDesign {
+			p.Trimmed.Covered == sim.No && !p.TrimmedByDesign {
 			partitions[CannotRebuild] = append(partitions[CannotRebuild], p.ID) // a second fault
 		}
 	}

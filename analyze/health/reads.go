@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -25,9 +25,9 @@ func (st *Status) UnreadableSegments() (u UnreadableSegments) {
 		for i := range p.NeededSegments() {
 			segment := &p.Log.Segments[i]
 			switch id := cluster.NewLogletID(p.Log.ID, segment.Index); model.IsReadable(segment, st.isResponsive) {
-			case durability.No:
+			case sim.No:
 				u.Certain = append(u.Certain, id)
-			case durability.Unknown:
+			case sim.Unknown:
 				u.Possible = append(u.Possible, id)
 			}
 		}
@@ -41,8 +41,8 @@ func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsi
 
 // readsAfterAnyFailure reports whether all needed segments stay readable if one more node fails. It
 // assumes that no member has lost its copies.
-func (st *Status) readsAfterAnyFailure() durability.Answer {
-	model, answer := st.evidence.Durability, durability.Yes
+func (st *Status) readsAfterAnyFailure() sim.Tristate {
+	model, answer := st.evidence.Durability, sim.Yes
 	// Only these nodes and the one that fails may be unable to supply their copies.
 	doubtful := make(nodeSet)
 	for i := range st.evidence.NodeStates {
@@ -56,7 +56,7 @@ func (st *Status) readsAfterAnyFailure() durability.Answer {
 			segment := &p.Log.Segments[i]
 			placement := segment.Placement
 			if placement == nil {
-				answer = min(answer, durability.Unknown)
+				answer = min(answer, sim.Unknown)
 				continue
 			} else if placement == latest {
 				continue
@@ -68,7 +68,7 @@ func (st *Status) readsAfterAnyFailure() durability.Answer {
 			}
 			for _, failed := range placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)] {
 				isUp := func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) }
-				if answer = min(answer, model.IsReadable(segment, isUp)); answer == durability.No {
+				if answer = min(answer, model.IsReadable(segment, isUp)); answer == sim.No {
 					return answer
 				}
 			}

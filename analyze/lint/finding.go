@@ -185,17 +185,17 @@ func (s *Subject) DisplayName() string {
 	return s.Key()
 }
 
-// An Entity is one element of a subject's path, such as a log or a segment within it.
-type Entity struct{ Kind, Name string }
+// A PathElement is one element of a subject's path, such as a log or a segment within it.
+type PathElement struct{ Kind, Name string }
 
 // Path returns the entities of the subject from the outermost to the innermost. It is empty for the
 // cluster as a whole.
-func (s Subject) Path() []Entity { return s.appendPath(nil) }
+func (s Subject) Path() []PathElement { return s.appendPath(nil) }
 
-func (s *Subject) appendPath(path []Entity) []Entity {
+func (s *Subject) appendPath(path []PathElement) []PathElement {
 	add := func(kind, name string) {
 		if name != "" {
-			path = append(path, Entity{kind, name})
+			path = append(path, PathElement{kind, name})
 		}
 	}
 	if s.Log != nil {
@@ -220,7 +220,7 @@ func (s *Subject) appendPath(path []Entity) []Entity {
 // Fingerprints are built from it, so they do not depend on positions in files.
 func (s Subject) Key() string {
 	words := make([]string, 0, 8)
-	for _, entity := range s.appendPath(make([]Entity, 0, 4)) {
+	for _, entity := range s.appendPath(make([]PathElement, 0, 4)) {
 		words = append(words, entity.Kind, entity.Name)
 	}
 	return cmp.Or(strings.Join(words, "/"), "cluster")

@@ -31,7 +31,7 @@ func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.Lis
 	for _, id := range ids {
 		p := e.Durability.Partition(id)
 		gap := p.LastGap()
-		isUncovered := gap != nil && gap.Covered != durability.Yes
+		isUncovered := gap != nil && gap.Covered != sim.Yes
 		isStranded := isUncovered && len(gap.Holders) == 0 && len(e.Snapshot.Live.ProcessorsOf(id)) > 0
 		if p.SnapshotAheadOfLog {
 			abandoned = append(abandoned, id)

@@ -3,7 +3,6 @@ package remediation
 import (
 	"slices"
 
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -107,7 +106,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
 		gap := p.evidence.Durability.Partition(id).LastGap()
 		// see ProtectDataActions
-		isExplained := gap != nil && gap.Covered == durability.No && !p.status.HasForeignSnapshots()
+		isExplained := gap != nil && gap.Covered == sim.No && !p.status.HasForeignSnapshots()
 		return p.evidence.PartitionState(id).CannotStart && !isExplained
 	})
 	switch {
@@ -130,7 +129,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 		list = append(list, actions.Action{Kind: actions.CheckSnapshotDestination})
 	}
 	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
-	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != durability.Yes
+	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != sim.Yes
 	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(s) {
 		list = append(list, actions.Action{Kind: actions.UndoDowngrade})
 	}

@@ -420,7 +420,7 @@ var partitionsCanBeRebuilt = &precondition{
 // unprotectedPartitions returns the partitions of which a new replica cannot, or may not, be built.
 func (m *model) unprotectedPartitions() []cluster.PartitionID {
 	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
-		return p.CanRebuild() != durability.Yes && !m.snapshotted.includes(p.ID)
+		return p.CanRebuild() != sim.Yes && !m.snapshotted.includes(p.ID)
 	})
 }
 

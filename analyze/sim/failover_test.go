@@ -166,7 +166,7 @@ func TestQueryRules(t *testing.T) {
 			return nodes{s.state.Leader}
 		}},
 		{ruleReplicaNeedsRepository, No, func(s subject) nodes {
-			s.Durability.Partition(0).Trimmed = &durability.Gap{Range: durability.Range{First: 1, Last: 1}, Covered: durability.Yes}
+			s.Durability.Partition(0).Trimmed = &durability.Gap{Range: durability.Range{First: 1, Last: 1}, Covered: Yes}
 			s.Snapshot.Live.Settings = []snapshots.Setting{{Node: 1, Key: snapshots.SettingSnapshotIntervalRecords, Value: "10"}}
 			s.Snapshot.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
 			// snapshots are overdue

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -100,7 +99,7 @@ func isAdvancing(p *snapshots.ProcessorStatus) bool {
 // get: they are on no log server and in no snapshot, or only in a local segment on another node.
 func (e *Evidence) CannotCatchUp(p *snapshots.ProcessorStatus) bool {
 	return p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader &&
-		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == durability.No
+		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == No
 }
 
 // applyProcessorStatuses updates p from the statuses that the partition's processors reported.

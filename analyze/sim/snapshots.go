@@ -5,21 +5,17 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 )
-
-// tristateOfAnswer converts the answers of package durability.
-var tristateOfAnswer = [...]Tristate{durability.No: No, durability.Unknown: Unknown, durability.Yes: Yes}
 
 // canStartReplicaIn reports whether a replica of partition can start in component c, on a worker
 // without a partition store: the records that it needs exist, and the snapshot repository and the
 // log servers can supply them.
 func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partition) Tristate {
 	start := s.evidence.Durability.Partition(partition.ID).StartOn(NoNode)
-	possible := tristateOfAnswer[start.Possible]
+	possible := start.Possible
 	if start.NeedsSnapshot {
 		possible = min(possible, s.decide(ruleReplicaNeedsRepository, s.evidence.snapshotsReadable(partition.ID)))
 	}

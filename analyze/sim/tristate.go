@@ -1,14 +1,16 @@
 package sim
 
+import "restate-lint/analyze/durability"
+
 // A Tristate is a truth value of three-valued logic. The values are ordered No < Unknown < Yes, so
 // min is logical AND and max is logical OR.
-type Tristate int8
+type Tristate = durability.Tristate
 
 // The values of a Tristate, in ascending order.
 const (
-	No Tristate = iota
-	Unknown
-	Yes
+	No      = durability.No
+	Unknown = durability.Unknown
+	Yes     = durability.Yes
 )
 
 func tristateOf(is bool) Tristate {
@@ -17,6 +19,3 @@ func tristateOf(is bool) Tristate {
 	}
 	return No
 }
-
-// String returns "no", "unknown" or "yes".
-func (t Tristate) String() string { return [...]string{No: "no", Unknown: "unknown", Yes: "yes"}[t] }

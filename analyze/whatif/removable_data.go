@@ -30,12 +30,12 @@ type partitionData struct {
 
 func newPartitionData(status *health.Status) partitionData {
 	e := status.Evidence()
-	canRebuild := func(want durability.Answer) []cluster.PartitionID {
+	canRebuild := func(want sim.Tristate) []cluster.PartitionID {
 		return e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.CanRebuild() == want })
 	}
 	data := partitionData{
-		unrebuildable: canRebuild(durability.No),
-		unproven:      canRebuild(durability.Unknown),
+		unrebuildable: canRebuild(sim.No),
+		unproven:      canRebuild(sim.Unknown),
 		inactive:      make(map[cluster.PartitionID][]cluster.NodeID),
 	}
 	if e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0 {
