@@ -211,6 +211,11 @@ func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
 		switch s := &f.Subject; {
 		case s.Log != nil:
 			return w.LogWritable(*s.Log)
+		case s.Partition != nil && s.Node != nil: // a replica
+			if w.Evidence().PartitionState(*s.Partition).StrandedOn(*s.Node) != nil {
+				return sim.No
+			}
+			return sim.Unknown
 		case s.Partition != nil:
 			return w.PartitionAvailable(*s.Partition)
 		case s.Document == string(documents.BifrostConfig):

@@ -105,3 +105,33 @@ func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
 		}
 	}
 }
+
+// The two documents alone show whether the absent members may have been a write quorum.
+func TestCheck_VerdictNamesRecordsWithoutCopy(t *testing.T) {
+	for _, test := range []struct {
+		copies  int
+		nodeset string
+		want    bool
+	}{
+		{1, "[1,3]", true}, {2, "[1,2,3]", false}, {2, "[1,3,4]", true}, {3, "[1,3,4]", false},
+		{1, "[1,9]", false}, // N9 may have joined after the export
+	} {
+		segment := func(index, copies int, nodeset string) string {
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, index, copies, nodeset)
+			return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+50*index, index, params)
+		}
+		node := func(id int) string {
+			return fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/","current_generation":[%[1]d,1],`+
+				`"roles":["admin","worker","log-server","http-ingress"],"log_server_config":{"storage_state":"read-write"}}}]`, id)
+		}
+		s := testcapture.ReadArchive(t, "capture", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":5,"cluster_name":"c","name_lookup":{"n1":1,"n2":2},"nodes":[%s,%s,[3,"Tombstone"],[4,"Tombstone"]]}
+-- bifrost_config.json --
+{"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[[0,{"chain":[%s,%s]}]]}
+`, node(1), node(2), segment(0, test.copies, test.nodeset), segment(1, 2, "[1,2]"))))
+		verdict := invariant.Check(t, s, rules.All(), analyze.Options{}).Verdict
+		if slices.Contains(verdict.Conditions, health.LastCopiesMissing) != test.want {
+			t.Errorf("%d copies on %s: %s", test.copies, test.nodeset, verdict.Text())
+		}
+	}
+}

@@ -238,7 +238,8 @@ func problemLabel(status *health.Status, problems []*Problem) string {
 func conditionsBesideProblems(status *health.Status) []health.Condition {
 	return slices.DeleteFunc(headlineConditions(status), func(c health.Condition) bool {
 		reassures := c.Kind == health.FaultTolerant || c.Kind == health.SingleNode || c.Kind == health.AllAvailable
-		return isAssumedAvailable(status) && c.Kind != health.ExternalStoreAssumed || reassures && status.Service == health.ServiceAvailable
+		needsLiveState := c.Kind != health.ExternalStoreAssumed && c.Kind != health.LastCopiesMissing
+		return isAssumedAvailable(status) && needsLiveState || reassures && status.Service == health.ServiceAvailable
 	})
 }
 

@@ -7,7 +7,7 @@ var (
 	// nodeLossCausesOutage and nodeLossAffectsNodesets are declared by every rule about a node that
 	// no longer does its work.
 	nodeLossCausesOutage = lint.Explain(lint.FixedByRepair,
-		"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen")
+		"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen", "replica-not-ready")
 	nodeLossAffectsNodesets = lint.Explain(lint.SameNode, "segment-under-replicated", "role-state-mismatch")
 
 	// blocksReconfiguration is declared by the rules whose findings keep the cluster from opening

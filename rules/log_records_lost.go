@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.BifrostConfig},
 	Explains: []lint.Explanation{delaysReplica},
 	Urgency:  lint.Urgency{Topic: health.TopicData},
-	OnFault:  faults{health.RecordsLost: forEachPartition(reportLostRecords)},
+	OnFault:  faults{health.RecordsLost: forEachPartition(reportLostRecords), health.LocalLogsLeft: forEachPartition(reportLeftLocalLog)},
 	Run: func(pass *lint.Pass) {
 		pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 	},
@@ -48,4 +48,14 @@ func reportLostRecords(pass *lint.Pass, p *durability.Partition) {
 		f.Pos = processors[slices.IndexFunc(processors, isAheadOfLog)].Pos()
 	}
 	pass.ReportAs(says, f)
+}
+
+func reportLeftLocalLog(pass *lint.Pass, p *durability.Partition) {
+	set := pass.Snapshot.Epoch(p.ID).Current
+	pass.ReportAs(lint.Predicate{One: "moved away from its local log", Many: "moved away from their local logs"}, lint.Finding{
+		Subject: lint.Subject{Partition: &p.ID}, Pos: set.Pos,
+		Observed: fmt.Sprintf("version %d of the replica set: %s", set.Version, formatNodeIDs(set.ReplicaSet)),
+		Expected: "a partition that stays on the node of its local log",
+		Why:      "The new leader starts on an empty log. Requests succeed, but the earlier state is only on the former node.",
+	})
 }

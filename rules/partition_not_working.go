@@ -110,7 +110,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
 		f.Observed = "replicas: " + formatNodeIDs(epoch.Current.ReplicaSet)
 	}
-	switch {
+	switch state := pass.Health.Evidence().PartitionState(partition.ID); {
 	case slices.ContainsFunc(processors, isAheadOfLog):
 		says.One = "is unavailable: some records of its log can no longer be read"
 		says.Many = "are unavailable: some records of their logs can no longer be read"
@@ -130,6 +130,9 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
 		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
 		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
+	case state.IsStranded():
+		says.One = "is unavailable: its replica " + explainStranded(state.Stranded[0], f)
+		says.Many = "are unavailable: their replicas cannot read their logs"
 	case pass.Health.MayLackTail(partition.Log):
 		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
 	case len(processors) > 0 && allMatch(processors, isStarting):

@@ -69,12 +69,21 @@ var _ = register(lint.Rule{
 
 // checkProcessors reports the replicas of a partition that run, and do not become ready.
 func checkProcessors(pass *lint.Pass, id cluster.PartitionID) {
-	s := pass.Snapshot
+	s, partition := pass.Snapshot, pass.Health.Evidence().PartitionState(id)
 	for _, p := range s.Live.ProcessorsOf(id) {
+		if stranded := partition.StrandedOn(p.Node.ID); stranded != nil {
+			f := lint.Finding{Subject: lint.Subject{Partition: &id, Node: &p.Node.ID}, Expected: "replicas that can read their log"}
+			stop := explainStranded(stranded, &f)
+			pass.ReportAs(lint.Predicate{
+				One:  fmt.Sprintf("has a replica on %v that cannot catch up: it %s", p.Node.ID, stop),
+				Many: fmt.Sprintf("have replicas on %v that cannot catch up", p.Node.ID),
+			}, f)
+			continue
+		}
 		state := string(p.ReplayStatus)
 		if p.BrokenReason != "" {
 			state = "parked: " + p.BrokenReason
-		} else if pass.Health.Evidence().CannotCatchUp(&p) {
+		} else if pass.Health.Evidence().IsHeadingForGap(&p) {
 			state += ", but cannot read the records that it needs"
 		} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !sim.IsReplicaWaiting(&p) || known && !late {
 			continue
@@ -83,6 +92,17 @@ func checkProcessors(pass *lint.Pass, id cluster.PartitionID) {
 			fmt.Sprintf("have replicas on %v that are not ready", p.Node.ID), state,
 			"The partition has one ready replica fewer.", p.Pos())
 	}
+}
+
+// explainStranded fills in f for a stranded replica, and returns a verb phrase for what stops it.
+func explainStranded(replica *sim.StrandedReplica, f *lint.Finding) string {
+	p := replica.Processor
+	f.Pos, f.Observed = p.Pos(), fmt.Sprintf("%v waits in segment %v, after LSN %d", p.Node.ID, replica.Segment.Loglet, p.LastAppliedLSN)
+	f.Why, f.Actions = "The replica waits for its next record. Neither waiting nor a restart helps.", actions.List{listPartitions}
+	if len(replica.Absent) == 0 {
+		return fmt.Sprintf("cannot read segment %v", replica.Segment.Loglet)
+	}
+	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, wording.JoinAnd(replica.Absent))
 }
 
 // reportUnready reports a replica of a partition on node, or on any node if that is 0.

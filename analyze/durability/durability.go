@@ -87,6 +87,7 @@ type Model struct {
 
 	capture       *snapshots.Snapshot
 	nodes         *snapshots.NodesConfiguration // the effective one, or nil
+	firstWorker   cluster.NodeID                // see the function firstWorker
 	draining      map[cluster.NodeID]bool       // by worker
 	destinationOf map[cluster.NodeID]string     // by worker; "" if the worker has no destination
 	// activeDestinations are the destinations of the workers that can be given new replicas.
@@ -102,6 +103,7 @@ func New(s *snapshots.Snapshot, mayStillStart func(cluster.PartitionID, cluster.
 	m.readSettings()
 	metadata := s.EffectiveMetadata()
 	m.nodes = metadata.Nodes
+	m.firstWorker = firstWorker(m.nodes)
 	for partition := range metadata.Partitions.All() {
 		m.partitions = append(m.partitions, m.newPartition(partition.ID, metadata.Logs.Get(partition.Log), mayStillStart))
 	}

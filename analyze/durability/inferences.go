@@ -65,6 +65,12 @@ var inferences = []*Inference{
 		appliesTo: func(p *Partition) bool { return p.lastLocalLSN > 0 && len(p.model.Workers) > 1 },
 	},
 	{
+		Name: "left-local-log", MeasuredOn: on181,
+		Source:    "A second worker led a partition on an empty local log of its own. The state was gone, and requests succeeded.",
+		Doubt:     "A partition with a local log loses its state if it moves to another node, and the capture does not show whether one did.",
+		appliesTo: func(p *Partition) bool { return p.LeftLocalLog != No },
+	},
+	{
 		Name: "no-destination", MeasuredOn: on181,
 		Source:    "After a log was trimmed by hand in a cluster without a snapshot destination, a new replica never started.",
 		appliesTo: func(p *Partition) bool { return p.LastGap() != nil && p.model.Destinations == NoDestination },

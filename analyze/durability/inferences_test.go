@@ -50,6 +50,10 @@ func TestInferences(t *testing.T) {
 			segment := &s.Logs.Get(0).Segments[1]
 			segment.Kind, segment.Placement = snapshots.Local, nil
 		}},
+		{"left-local-log", durability.Undecided, nil, func(s *snapshots.Snapshot) {
+			tail := s.Logs.Get(0).Tail()
+			tail.Kind, tail.Placement = snapshots.Local, nil
+		}},
 		{"no-destination", durability.AtRisk, nil, setDestination("null", 1, 2, 3)},
 		{"different-destinations", durability.AtRisk, nil, setDestination("s3://other", 3)},
 		{"different-endpoints", durability.Undecided, twoEndpoints, nil},

@@ -27,6 +27,53 @@ func sealedRange(log *snapshots.Log, i int, trimPoint cluster.LSN) (records Rang
 	return Range{max(base, trimPoint+1), end - 1}, base < end && trimPoint < end-1
 }
 
+// SegmentWith returns the segment that holds the record lsn, or nil if that record is trimmed or not
+// known to exist.
+func (p *Partition) SegmentWith(lsn cluster.LSN) *snapshots.Segment {
+	if p.Log == nil || lsn <= p.TrimPoint() || lsn > p.Tail {
+		return nil
+	}
+	for i := len(p.Log.Segments) - 1; i >= 0; i-- {
+		if p.Log.Segments[i].BaseLSN <= lsn {
+			return &p.Log.Segments[i]
+		}
+	}
+	return nil
+}
+
+// firstWorker returns the lowest id of the nodes that are workers or were removed. It returns 0 if
+// there is none, or if the cluster never had a second node. nodes may be nil.
+func firstWorker(nodes *snapshots.NodesConfiguration) cluster.NodeID {
+	if nodes == nil || nodes.Len() < 2 {
+		return 0
+	}
+	for node := range nodes.All() {
+		if node.Removed || node.HasRole(cluster.RoleWorker) {
+			return node.ID
+		}
+	}
+	return 0
+}
+
+// hasLeftLocalLog returns the value for Partition.LeftLocalLog. The metadata does not name the node
+// of a local segment. It is taken to be the worker with the lowest id, which provisioned the cluster.
+func (p *Partition) hasLeftLocalLog() Tristate {
+	if kind := p.Log.Tail().Kind; kind != snapshots.Local && kind != snapshots.InMemory || p.model.firstWorker == 0 {
+		return No
+	}
+	epoch, first := p.model.capture.Epoch(p.ID), p.model.firstWorker
+	if epoch == nil || epoch.Current == nil || len(epoch.Current.ReplicaSet) == 0 {
+		return Unknown
+	}
+	switch set := epoch.Current; {
+	case set.Version == 1 && len(set.ReplicaSet) == 1:
+		return No
+	case set.Version > 1 && (!slices.Contains(set.ReplicaSet, first) || epoch.Leader != nil && epoch.Leader.Node.ID != first):
+		return Yes
+	}
+	return Unknown // it may have moved and returned
+}
+
 // findTail returns the value for Partition.Tail.
 func (p *Partition) findTail() cluster.LSN {
 	segment := p.Log.Tail()

@@ -32,6 +32,19 @@ func (m *Model) MayLackCopies(segment *snapshots.Segment) bool {
 	return segment.Placement.MemberCounts.Lost > 0 || !m.LogStores.isEmpty()
 }
 
+// MayHaveNoCopy reports whether the members of a replicated segment that lost their copies may have
+// been the write quorum of a record. members is the result of [Model.Members].
+func MayHaveNoCopy(segment *snapshots.Segment, members []cluster.Member) bool {
+	lost := make([]cluster.Member, 0, 8)
+	for _, member := range members {
+		if member.IsLost() && member.Class != cluster.Unknown { // a node that was never registered lost nothing
+			lost = append(lost, member)
+		}
+	}
+	replication := segment.Placement.Replication
+	return len(lost) >= max(replication.Copies(), 1) && cluster.MayBeWriteQuorum(slices.Clone(lost), replication)
+}
+
 // NeededSegments yields the index of each replicated or local segment of the partition's log that a
 // new replica has to read: the open one, and those with records that are neither trimmed nor in a
 // snapshot that every worker can use.

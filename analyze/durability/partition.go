@@ -34,6 +34,9 @@ type Partition struct {
 	// without a snapshot, but a new replica still needs one. A defective snapshot is never by
 	// design, because the operator relies on a backup that does not exist.
 	TrimmedByDesign bool
+	// LeftLocalLog is whether the partition has moved to another node while its open segment is local
+	// or in memory. It then runs on an empty log of that node, without its earlier state.
+	LeftLocalLog Tristate
 
 	model      *Model
 	processors []snapshots.ProcessorStatus
@@ -89,7 +92,7 @@ func (m *Model) newPartition(
 	if log == nil || log.Head() == nil {
 		return p
 	}
-	p.Tail = p.findTail()
+	p.Tail, p.LeftLocalLog = p.findTail(), p.hasLeftLocalLog()
 	p.readSnapshot()
 	trimPoint := TrimPoint(m.capture, log)
 	if trimPoint > 0 {
@@ -221,9 +224,12 @@ func (p *Partition) Verdict() Verdict {
 	switch gap := p.LastGap(); {
 	case gap != nil && gap.lost:
 		return Lost
-	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.Missing != nil && p.Missing.Covered != Yes:
+	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.Missing != nil && p.Missing.Covered != Yes, p.LeftLocalLog == Yes:
 		return AtRisk
 	case gap == nil, gap.Covered == Yes, p.TrimmedByDesign && len(gap.Holders) > 0:
+		if p.LeftLocalLog == Unknown {
+			return Undecided
+		}
 		return Safe
 	case gap.Covered == Unknown, p.TrimmedByDesign:
 		return Undecided
@@ -236,6 +242,9 @@ func (p *Partition) Verdict() Verdict {
 // no replica has the records. It returns nil if the partition can be rebuilt.
 func (p *Partition) DisksToKeep() []cluster.NodeID {
 	nodes := slices.Clone(p.AheadOfLog)
+	if p.LeftLocalLog == Yes { // each node that has led the partition has a part of its history
+		nodes = slices.Concat(nodes, []cluster.NodeID{p.model.firstWorker}, p.model.Workers[:min(len(p.model.Workers), maxPossibleHolders)])
+	}
 	if gap := p.LastGap(); gap != nil && gap.Covered != Yes {
 		nodes = append(nodes, gap.Holders...)
 		for _, id := range gap.PossibleHolders {

@@ -136,6 +136,10 @@ const (
 	// lost, but only a trim removes the references.
 	UnknownMembers Kind = "unknown-members"
 	RecordsLost    Kind = "records-lost"
+	// LastCopiesMissing means that some records may have had all their copies on Nodes, which lost them.
+	LastCopiesMissing Kind = "last-copies-missing"
+	// LocalLogsLeft means that Partitions moved away from the node that stores their logs.
+	LocalLogsLeft Kind = "local-logs-left"
 	// ReplicasAhead is RecordsLost as the cause of PartitionsUnavailable: replicas applied records
 	// that their logs no longer have.
 	ReplicasAhead  Kind = "replicas-ahead-of-log"
@@ -321,9 +325,12 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: SequencersBackingOff, topic: TopicFault},
 
 	{kind: UnderReplicated, topic: TopicData, sentence: sayUnderReplicated},
+	{kind: LastCopiesMissing, topic: TopicData, sentence: say("Some records may have no copy left without {nodes}.")},
 	{kind: UnknownMembers, topic: TopicData},
 	{kind: RecordsLost, topic: TopicData, isFault: true,
 		sentence: sayRecordsLost},
+	{kind: LocalLogsLeft, topic: TopicData, isFault: true,
+		sentence: say("{Partition} moved away from {its local log|their local logs}, so {its|their} earlier state is out of reach.")},
 	{kind: ReplicasAhead, topic: TopicData, sentence: sayRecordsLost},
 	{kind: SnapshotsAhead, topic: TopicData, isFault: true,
 		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},

@@ -61,7 +61,7 @@ func (st *Status) assessPartitionData() {
 	for _, p := range e.Durability.Partitions() {
 		// Without a partition table, a log that is merely trimmed may belong to no partition.
 		isInUse := p.Missing != nil || len(p.AheadOfLog) > 0 || p.SnapshotLSN > 0 || e.Snapshot.Repository.Get(p.ID) != nil
-		if len(e.EffectivePartitions) > 0 || isInUse {
+		if len(e.EffectivePartitions) > 0 || isInUse || p.LeftLocalLog != sim.No {
 			st.addPartitionData(p)
 		}
 	}
@@ -72,7 +72,7 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 	verdict, gap := p.Verdict(), p.LastGap()
 	st.worsenData(dataByVerdict[verdict])
 	switch {
-	case verdict == durability.Safe:
+	case verdict == durability.Safe, verdict == durability.Undecided && p.CanRebuild() == sim.Yes:
 		return
 	case verdict == durability.Undecided:
 		st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, p.ID)
@@ -80,6 +80,8 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 	}
 	risk := DataRisk{Partition: p.ID, Data: dataByVerdict[verdict], KeepDisks: append([]cluster.NodeID{}, p.DisksToKeep()...)}
 	switch {
+	case p.LeftLocalLog == sim.Yes:
+		risk.Cause = LeftLocalLog
 	case p.SnapshotAheadOfLog:
 		risk.Cause, risk.Records = SnapshotAheadOfLog, &durability.Range{First: p.Tail + 1, Last: p.SnapshotLSN}
 	case gap != nil && gap.Covered != sim.Yes && (gap == p.Missing || len(p.AheadOfLog) == 0):
@@ -112,7 +114,7 @@ func (st *Status) addDataRisks() {
 			partitions[CannotRebuild] = append(partitions[CannotRebuild], p.ID) // a second fault
 		}
 	}
-	for _, kind := range []Kind{RecordsLost, ReplicasAhead, SnapshotsAhead, CannotRebuild} {
+	for _, kind := range []Kind{RecordsLost, LocalLogsLeft, ReplicasAhead, SnapshotsAhead, CannotRebuild} {
 		st.addIfAny(Condition{Kind: kind, Partitions: partitions[kind]})
 	}
 	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: sortedUnique(keep)})
@@ -127,6 +129,9 @@ func (st *Status) addMissingCopies(copies *logCopies) {
 	}) {
 		c.Cause = causeUndetectedLoss
 	}
+	if copies.mayHaveNoCopy && !slices.ContainsFunc(st.DataRisks, func(r DataRisk) bool { return r.Cause == RecordsMissing }) {
+		st.addIfAny(Condition{Kind: LastCopiesMissing, Nodes: c.Nodes})
+	}
 	st.addIfAny(c)
 	st.addIfAny(copies.unknown.condition(UnknownMembers))
 	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
@@ -136,6 +141,7 @@ func (st *Status) hasLostRecords() bool { return st.Has(RecordsLost) || st.Has(R
 
 var kindByRiskCause = map[RiskCause]Kind{
 	RecordsMissing: RecordsLost, ReplicaAheadOfLog: RecordsLost, SnapshotAheadOfLog: SnapshotsAhead, RecordsTrimmed: CannotRebuild,
+	LeftLocalLog: LocalLogsLeft,
 }
 
 // worsenData sets Data to the given value, unless it is already worse.

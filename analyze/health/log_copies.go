@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -16,6 +17,8 @@ type logCopies struct {
 	// lost is for the members that lost copies, and unknown for those that were never registered.
 	lost, unknown  absentMembers
 	hasUndecodable bool
+	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all copies.
+	mayHaveNoCopy bool
 	// members is a buffer for addLog.
 	members []cluster.Member
 }
@@ -65,6 +68,7 @@ func findLogCopies(e *sim.Evidence) *logCopies {
 func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 	c.logs = append(c.logs, log)
 	model, trimmed := e.Durability, e.TrimPoint(log.ID)
+	archived := model.Partition(e.PartitionOfLog(log.ID)).SnapshotLSN
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
 		if i+1 < len(log.Segments) {
@@ -75,6 +79,7 @@ func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 		}
 		if model.MayLackCopies(&segment) && e.Snapshot.Nodes != nil {
 			c.members = model.MembersInto(c.members, &segment)
+			c.mayHaveNoCopy = c.mayHaveNoCopy || end-1 > archived && durability.MayHaveNoCopy(&segment, c.members)
 			for _, member := range c.members {
 				if member.Class == cluster.Unknown {
 					c.unknown.add(member.Node, log, i)

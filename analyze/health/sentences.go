@@ -257,7 +257,7 @@ var sayIngressHangs = sayByCause(map[Cause]message.Template{
 
 func sayUnderReplicated(st *Status, c *Condition) message.Message {
 	switch {
-	case st.Data == Lost || st.hasLostRecords(): // it would understate the loss
+	case st.Data == Lost || st.hasLostRecords() || st.Has(LastCopiesMissing): // it would understate the loss
 		return nil
 	case c.Cause == causeUndetectedLoss:
 		return st.format("{nodes} {has|have} lost log data, so some records are under-replicated.", c, "")

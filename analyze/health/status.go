@@ -143,6 +143,8 @@ const (
 	ReplicaAheadOfLog RiskCause = "replica-ahead-of-log"
 	// SnapshotAheadOfLog means that the newest snapshot is from a history that a restore abandoned.
 	SnapshotAheadOfLog RiskCause = "snapshot-ahead-of-log"
+	// LeftLocalLog means that the partition moved away from the node that stores its log.
+	LeftLocalLog RiskCause = "left-local-log"
 )
 
 // IsAssessed reports whether the capture has a complete nodes configuration of a single cluster.

@@ -27,6 +27,9 @@ func (p *triage) repairPartitions(c *health.Condition) actions.List {
 	stoppedLogs, stoppedPartitions := status.StoppedIn(p.afterNodeRepairs())
 	stoppedDespiteLog := filter(c.Partitions, func(id cluster.PartitionID) bool {
 		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
+		if state := p.evidence.PartitionState(id); state.IsStranded() && len(state.Stranded[0].Absent) > 0 && !state.LeadershipFrozen {
+			return false // it needs the absent members, which are faults of their own
+		}
 		// repairStore has the actions for a rejected write
 		return !slices.Contains(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
 			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))

@@ -72,6 +72,7 @@ var remedies = map[health.Kind][]remedy{
 	health.UnderReplicated: {(*triage).retireSegments},
 	health.UnknownMembers:  {(*triage).retireSegments},
 	health.PossiblyWiped:   {(*triage).checkPossiblyWipedNodes},
+	health.LocalLogsLeft:   {(*triage).preserveLocalLogs},
 	health.RecordsLost:     {(*triage).protectPartitions},
 	health.ReplicasAhead:   {(*triage).protectPartitions},
 	health.SnapshotsAhead:  {(*triage).protectPartitions},

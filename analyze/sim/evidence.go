@@ -328,6 +328,9 @@ type PartitionState struct {
 	StartingReplicas []cluster.NodeID
 	// OverdueReplicas are the starting replicas that should have finished starting by now.
 	OverdueReplicas []cluster.NodeID
+	// Stranded are the replicas that a segment keeps from catching up. Except for a leader, they are
+	// also overdue.
+	Stranded []*StrandedReplica
 
 	observed        verdict          // see Evidence.ObservedAvailability
 	leaderResponded bool             // see Evidence.RespondedToRead

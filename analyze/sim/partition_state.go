@@ -95,9 +95,9 @@ func isAdvancing(p *snapshots.ProcessorStatus) bool {
 	return p.IdleDuration > 0 && p.IdleDuration < replicaStartTimeout
 }
 
-// CannotCatchUp reports whether a processor that is behind the log needs records that it cannot
+// IsHeadingForGap reports whether a follower that is behind the log needs records that it cannot
 // get: they are on no log server and in no snapshot, or only in a local segment on another node.
-func (e *Evidence) CannotCatchUp(p *snapshots.ProcessorStatus) bool {
+func (e *Evidence) IsHeadingForGap(p *snapshots.ProcessorStatus) bool {
 	return p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader &&
 		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == No
 }
@@ -110,7 +110,11 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 	for i := range processors {
 		processor, node := &processors[i], processors[i].Node.ID
 		electing = electing || !p.LeadershipFrozen && e.mayBeElecting(processor)
-		if e.CannotCatchUp(processor) {
+		stranded := e.findStranded(processor)
+		if stranded != nil {
+			p.Stranded = append(p.Stranded, stranded)
+		}
+		if stranded != nil && processor.EffectiveMode != cluster.Leader || e.IsHeadingForGap(processor) {
 			p.StartingReplicas, p.OverdueReplicas = append(p.StartingReplicas, node), append(p.OverdueReplicas, node)
 			continue
 		}

@@ -104,6 +104,7 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 // failures cleared that the repair resolves.
 func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *Repair) *PartitionState {
 	state := *s.evidence.PartitionState(partition.ID)
+	state.releaseStranded(repair.Nodes)
 	// any of these repairs may remove the cause of what was observed
 	if repair.MetadataQuorum || len(repair.Nodes) > 0 || slices.Contains(repair.Logs, partition.Log) ||
 		slices.Contains(repair.Unfrozen, partition.ID) {

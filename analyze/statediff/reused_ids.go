@@ -105,7 +105,7 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 		}
 	}
 	trim := remediation.TrimAction(state.snapshot, slices.Compact(logs)...)
-	trim.Warning = message.New("Do not remove any log server until the logs are trimmed: some records may have only one copy left.")
+	trim.Warning = message.New("Do not remove any log server until the logs are trimmed: it may have the last copy of some records.")
 	list := append(actions.MoveLogWrites.UnlessEmpty(message.Logs(open...)), trim)
 	f := &lint.Finding{
 		Rule: reusedIDRule, Subject: lint.Subject{Node: new(node.ID), NodeName: node.Name, Part: "segments"},

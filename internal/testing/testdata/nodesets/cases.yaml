@@ -146,3 +146,67 @@
 - run: describe data-loss-member-blocks-seal.tar.gz 0_2
   exit: [0]
   says: ['as captured: write quorum not possible']
+
+# Some records of a {node: 1} segment went to N2 alone, which was then removed. The only replica
+# stopped before them, and logged nothing.
+- run: check single-copy-member-removed.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="partition-not-working").caused_by.#(%"nodeset-removed-node@*")#|#': 1
+    'captures.0.plan.#(action=="diagnose-partition-start")': null
+  says: [no copy left without N2]
+  never: [one copy left, records are under-replicated]
+- run: check --all single-copy-member-removed.tar.gz
+  exit: [1]
+  says: [segment 0_0 without N2]
+# With two copies, N3 would have every record.
+- run: check --all single-copy-member-removed.tar.gz
+  edit: [{files: bifrost_config.json, replace: 'node\\":1', with: 'node\":2'}]
+  exit: [1]
+  never: [no copy left, segment 0_0 without]
+
+# N4 was removed too early. The replica of partition 0 on N1 stayed before segment 0_1, although N3
+# had every record. Neither waiting nor restarts changed that.
+- run: check --all stranded-replica.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="replica-not-ready").caused_by.#(%"nodeset-removed-node@*")#|#': 1
+  says: [segment 0_1 without N4]
+  never: [still catching up, no copy left]
+- run: upgrade --to 1.8.1 stranded-replica.tar.gz
+  exit: [1]
+  says: [nodeset-removed-node]
+  never: [still catching up]
+# A replica that has passed that segment is only behind.
+- run: check stranded-replica.tar.gz
+  edit: [{files: sql-partition_state.json, replace: '"applied_log_lsn": ?16\b', with: '"applied_log_lsn":77'}]
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="replica-not-ready")': null
+
+# The first segments are on N1 alone. While it was down, new replicas stayed at LSN 0.
+- run: check grown-from-one-node/n1-down.tar.gz
+  exit: [0]
+  json:
+    'captures.0.findings.#(rule=="replica-not-ready").caused_by.#(%"node-dead@*")#|#': 1
+
+# A second worker joined a node with local logs, and led partition 2 on an empty log. A counter that
+# stood at 2 answered 1. The switch to replicated logs then cut off the log of N1.
+- run: check local-log-moved.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.data: at-risk
+    'captures.0.plan.#(stage=="repair")#|#.action': [preserve-partition-stores, no-known-repair]
+  says: [Partition 2 moved]
+# Back on N1, the partition lacked the write that N2 had acknowledged.
+- run: check local-log-moved.tar.gz
+  edit: [{files: pp_epoch_2.json, replace: '\[\s*2\b', with: '[1'}]
+  exit: [1]
+  json:
+    captures.0.health.data: unknown
+# A partition that began on N2 has its whole log there.
+- run: check local-log-moved.tar.gz
+  edit: [{files: pp_epoch_2.json, replace: '"version": 2', with: '"version": 1'}]
+  exit: [1]
+  json:
+    captures.0.health.data: safe

@@ -123,7 +123,7 @@
 - run: check two-members-removed.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [diagnose-partition-start, await-partitions-moved, no-known-repair, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [await-partitions-moved, no-known-repair, no-known-repair]
 
 # The upgrade follows only if a new capture shows that the repair has worked.
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
