@@ -34,7 +34,7 @@ func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/log-store-emptied.txtar")
 	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Untidy"}) }}
 	r := invariant.Check(t, s, []*lint.Rule{housekeeping, rules.Find("log-server-data-loss")}, analyze.Options{})
-	if !slices.Contains(r.Verdict.Conditions, health.PossiblyWiped) || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
+	if !strings.Contains(r.Verdict.WithCaveats(), "may have lost records") || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
 		t.Errorf("the verdict is %+v", r.Verdict)
 	}
 	if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.FaultKind() == health.PossiblyWiped }) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"restate-lint/analyze/timeline"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -24,6 +23,8 @@ type Header struct {
 	ClusterName   text.Untrusted `json:"cluster_name"`
 	// CapturedAt has the same meaning as Result.CapturedAt.
 	CapturedAt time.Time `json:"captured_at,omitzero"`
+	// NodeNames has the same meaning as Result.NodeNames.
+	NodeNames []NodeName `json:"node_names,omitempty"`
 
 	// Inventory counts the nodes, logs and partitions of the capture. Only text output shows it.
 	Inventory Inventory `json:"-"`
@@ -38,6 +39,7 @@ func NewHeader(version string, s *snapshots.Snapshot) Header {
 		ClusterName:   s.ClusterName(),
 		CapturedAt:    captureTime(s),
 		Inventory:     countInventory(s),
+		NodeNames:     ListNodeNames(s),
 	}
 }
 
@@ -86,15 +88,28 @@ func ListDocuments(s *snapshots.Snapshot) []Document {
 	return documents
 }
 
+// maxNodeNameBytes is the length of the longest name in Result.NodeNames, that of a DNS label.
+const maxNodeNameBytes = 63
+
+// ListNodeNames returns the value of Result.NodeNames.
+func ListNodeNames(s *snapshots.Snapshot) (names []NodeName) {
+	nodes := s.EffectiveMetadata().Nodes
+	if nodes == nil {
+		return nil
+	}
+	for node := range nodes.All() {
+		if node.Name != "" && len(node.Name) <= maxNodeNameBytes && !strings.EqualFold(string(node.Name), node.ID.String()) {
+			names = append(names, NodeName{node.ID, node.Name})
+		}
+	}
+	return names
+}
+
 func countInventory(s *snapshots.Snapshot) Inventory {
 	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1}
 	if s.Nodes != nil {
 		counts.Nodes = s.Nodes.Len()
 		for node := range s.Nodes.All() {
-			if node.Name != "" && wording.NodeLabel(node.ID, node.Name) != node.ID.String() {
-				name := text.Untrusted(strings.ToValidUTF8(string(node.Name), "\uFFFD")) // as JSON has it
-				counts.NodeNames = append(counts.NodeNames, NodeName{node.ID, name})
-			}
 			switch {
 			case node.Removed:
 				counts.Removed++

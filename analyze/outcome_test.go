@@ -62,14 +62,14 @@ func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
 	}
 }
 
-func TestVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
+func TestVerdict_LabelWithoutLivenessDataClaimsNoAvailability(t *testing.T) {
 	for _, test := range []struct {
 		basis health.Basis
 		data  health.Data
 		want  string
 	}{
-		{health.MetadataOnly, health.Lost, "1 ERROR, DATA LOST"},
-		{health.MetadataOnly, health.AtRisk, "1 ERROR"},
+		{health.MetadataOnly, health.Lost, "DATA LOST"},
+		{health.MetadataOnly, health.AtRisk, "DATA AT RISK, 1 ERROR"},
 		{health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
 	} {
 		rule := &lint.Rule{ID: "custom", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
@@ -79,5 +79,13 @@ func TestVerdict_LabelWithoutLivenessDataNamesOnlyDataLoss(t *testing.T) {
 		if r := checker.Check(cluster.Release{}); r.Verdict.Label != test.want {
 			t.Errorf("%v, %v: got %q, want %q", test.basis, test.data, r.Verdict.Label, test.want)
 		}
+	}
+}
+
+func TestCheck_CustomErrorWithoutActionsHasNoSteps(t *testing.T) {
+	rule := &lint.Rule{ID: "custom-policy", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
+	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	if r := analyze.Check(s, []*lint.Rule{rule}, analyze.Options{}); len(r.Findings) != 1 || len(r.Steps) > 0 {
+		t.Errorf("%d findings, and the steps %v", len(r.Findings), r.Steps)
 	}
 }

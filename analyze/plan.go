@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
@@ -40,8 +41,8 @@ func (list *GoalList) Plan(status *health.Status) *remediation.Plan {
 // plan replaces the remediation plan of r with one for its conditions and findings, and gives each
 // finding its part.
 //
-// Errors are planned together with the conditions, and warnings after them. The steps for notes,
-// for suppressed findings, and those that can be done at any time, stay with their findings.
+// Errors are planned together with the conditions, and warnings after them. The steps for notes, and
+// those that can be done at any time, stay with their findings. A suppressed finding has no steps.
 func (r *Result) plan() {
 	index := newGoalIndex(r)
 	plan := index.Plan(r.Health)
@@ -51,12 +52,12 @@ func (r *Result) plan() {
 	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
 }
 
-// addUnrepaired adds a goal for each rule with an error that has no step, so that the
+// addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the
 // next plan says that the error remains. It reports whether it added one.
 func (index *goalIndex) addUnrepaired(r *Result) bool {
 	byRule := make(map[string]int)
 	for f := range r.Unsuppressed {
-		if f.Severity < lint.Error || len(f.Steps) > 0 {
+		if f.Severity < lint.Error || len(f.Steps) > 0 || strings.HasPrefix(f.Rule, lint.CustomRulePrefix) {
 			continue
 		}
 		if _, known := byRule[f.Rule]; !known {
@@ -109,8 +110,13 @@ func newGoalIndex(r *Result) *goalIndex {
 			index.severities[f] = max(index.severities[f], problem.Severity)
 		}
 	}
-	for i := range r.Findings {
-		index.of(&r.Findings[i])
+	for i := range index.goals {
+		if r.suppresses(index.goals[i].Fault) {
+			index.goals[i].Actions = nil
+		}
+	}
+	for f := range r.Unsuppressed {
+		index.of(f)
 	}
 	return index
 }
@@ -155,7 +161,7 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 }
 
 // stageOf returns the stage for the actions of a finding that is part of a problem with the given
-// severity. That is 0 if the finding is suppressed.
+// severity.
 func stageOf(list actions.List, severity lint.Severity) remediation.Stage {
 	forbidsRestarts := slices.ContainsFunc(list, func(action actions.Action) bool { return action.Risk == actions.RiskRestart })
 	switch {

@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -82,6 +81,8 @@ type Result struct {
 	Health     *health.Status
 	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
 	Steps, LaterSteps []actions.Step
+	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report that.
+	IsDataRiskSuppressed bool
 	// Verdict summarizes Health and Findings.
 	Verdict Verdict
 	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
@@ -103,6 +104,8 @@ type Result struct {
 
 	// Inventory counts the nodes, logs and partitions of the capture.
 	Inventory Inventory
+	// NodeNames lists the nodes whose names differ from their ids. Messages use only the ids.
+	NodeNames []NodeName
 	Snapshot  *snapshots.Snapshot
 }
 
@@ -175,23 +178,12 @@ type Inventory struct {
 	Releases []cluster.Release
 	// a registered node does not report its release
 	ReleasesUnknown bool
-	// NodeNames holds the names that a report shows beside the ids of registered nodes.
-	NodeNames []NodeName
 }
 
 // A NodeName is the node-name of a node.
 type NodeName struct {
-	Node cluster.NodeID
-	Name text.Untrusted
-}
-
-// Mentions returns a new editor that names each of the nodes once.
-func (counts *Inventory) Mentions() *wording.NodeMentions {
-	names := make(map[cluster.NodeID]text.Untrusted)
-	for _, node := range counts.NodeNames {
-		names[node.Node] = node.Name
-	}
-	return wording.NewNodeMentions(names)
+	Node cluster.NodeID `json:"node"`
+	Name text.Untrusted `json:"name"`
 }
 
 // Unsuppressed yields the findings that are not suppressed, in report order.

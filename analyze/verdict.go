@@ -20,16 +20,23 @@ type Verdict struct {
 	Label string
 	// Punctuation follows Label. It is ':' before whole sentences, and otherwise ',' or 0 for none.
 	Punctuation rune
+	// Explanation has at most two sentences: the state of the cluster, and its cause.
 	Explanation string
+	// Caveats are the other sentences that a reader must not miss: what would cause harm, what the
+	// capture does not show, and faults that no error or warning reports. It may be empty.
+	Caveats string
+	// Details are the sentences that only repeat a finding, or follow from one. It may be empty.
+	Details string
 	// Severity is that of the worst finding or of the status, whichever is higher. Findings that
 	// are notes do not count: lint.Note means that the status is unknown or that the check is
 	// incomplete. Severity is 0 only for an all-clear.
 	Severity lint.Severity
-	// Conditions are the kinds of the conditions that Explanation states, in that order.
-	Conditions []health.Kind
 }
 
-// Text returns the whole verdict.
+// WithCaveats returns Text followed by Caveats.
+func (v Verdict) WithCaveats() string { return strings.TrimSpace(v.Text() + " " + v.Caveats) }
+
+// Text returns the label and the explanation.
 func (v Verdict) Text() string { return v.Label + v.AfterLabel() }
 
 // AfterLabel returns the part of Text that follows Label.
@@ -44,16 +51,15 @@ func (v Verdict) AfterLabel() string {
 // one.
 func StatusVerdict(status *health.Status) Verdict {
 	stated := headlineConditions(status)
-	v := Verdict{Label: statusLabel(status), Severity: StatusSeverity(status), Conditions: kindsOf(stated)}
-	headline := status.Headline.String()
+	v := composeVerdict(statusLabel(status), conditionSentences(stated))
+	v.Severity = StatusSeverity(status)
 	switch {
 	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
 		stated[0].Kind == health.FaultTolerant, stated[0].Kind == health.AllAvailable, stated[0].Kind == health.OnlyDataDirs:
-		v.Punctuation, v.Explanation = ':', headline
 	case len(stated) == 1 && stated[0].Kind == health.SingleNode:
-		v.Explanation = "on its only node."
+		v.Punctuation, v.Explanation = 0, "on its only node."
 	default:
-		v.Punctuation, v.Explanation = ',', "but "+wording.Uncapitalize(headline)
+		v.Punctuation, v.Explanation = ',', "but "+wording.Uncapitalize(v.Explanation)
 	}
 	return v
 }
@@ -62,13 +68,6 @@ func StatusVerdict(status *health.Status) Verdict {
 // one.
 func headlineConditions(status *health.Status) []health.Condition {
 	return slices.DeleteFunc(slices.Clone(status.Conditions), func(c health.Condition) bool { return !c.IsInHeadline() })
-}
-
-func kindsOf(conditions []health.Condition) (kinds []health.Kind) {
-	for i := range conditions {
-		kinds = append(kinds, conditions[i].Kind)
-	}
-	return slices.Compact(kinds)
 }
 
 // statusLabel returns the label for the availability and the data of a cluster.
@@ -81,6 +80,14 @@ func statusLabel(status *health.Status) string {
 	default:
 		return serviceLabel(status) + ", " + data
 	}
+}
+
+// statusLabel is like the function statusLabel, with what only the findings and the plan show.
+func (r *Result) statusLabel() string {
+	if r.IsDataRiskSuppressed {
+		return statusLabel(r.Health) + " (SUPPRESSED)"
+	}
+	return statusLabel(r.Health)
 }
 
 // StatusSeverity ranks the status of a cluster: 0 if it is healthy, lint.Note if it is unknown,
@@ -151,6 +158,7 @@ func (r *Result) conclude(g grouper) Verdict {
 	incomplete := slices.ContainsFunc(r.Outcomes, func(o Outcome) bool { return o.State == Crashed }) ||
 		slices.ContainsFunc(r.Gaps, Gap.IsUnreadable)
 	v := StatusVerdict(status)
+	v.Label = r.statusLabel()
 	switch {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(g, problems)
@@ -159,22 +167,21 @@ func (r *Result) conclude(g grouper) Verdict {
 		v = r.Coverage.verdict()
 	case v.Severity > 0:
 	case incomplete:
-		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.", status.Headline.String())
-		v.Severity = lint.Note
+		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
+		v.Severity, v.Caveats = lint.Note, status.Headline.String()
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
-			v.Explanation, v.Conditions = v.Explanation+" "+c.Text.String(), append(v.Conditions, c.Kind)
+			v.Explanation += " " + c.Text.String()
 		}
 	case isAssumedAvailable(status):
-		v = newVerdict(noProblemsLabel, status.Headline.String())
+		v.Label = noProblemsLabel
 	}
-	r.Inventory.Mentions().NameOnce(&v.Explanation)
 	return v
 }
 
 // verdictTitle returns the sentence that stands for a non-empty list of findings of one rule in the
-// verdict. If they report the same problem of several partitions, it names all of these partitions.
+// verdict. If they report the same problem of several nodes or partitions, it names them all.
 // Otherwise it is the title of the first finding.
 func (g grouper) verdictTitle(findings []*lint.Finding) string {
 	first := findings[0]
@@ -183,6 +190,9 @@ func (g grouper) verdictTitle(findings []*lint.Finding) string {
 		if f.Affected.Unit == lint.PartitionUnit && g.pluralOf(f) == g.pluralOf(first) {
 			partitions = lint.Union(partitions, f.Active())
 		}
+	}
+	if first.Subject.Node != nil && g.pluralOf(first) != "" && len(groupFindings(findings, g.pluralOf)) == 1 {
+		return g.title(findings)
 	}
 	if partitions.Len() < 2 || g.pluralOf(first) == "" {
 		return first.Title
@@ -194,42 +204,48 @@ func (g grouper) verdictTitle(findings []*lint.Finding) string {
 // the order of Result.Problems, and must not be empty.
 func (r *Result) verdictWithProblems(g grouper, problems []*Problem) Verdict {
 	status, worst := r.Health, problems[0]
-	conditions := conditionsBesideProblems(status)
-	sentences := r.findingSentences(g, problems, kindsOf(conditions))
-	for i := range conditions {
-		sentences = append(sentences, sentence{topic: conditions[i].Kind.Topic(), text: conditions[i].Text.String()})
-	}
-	if status.Data == health.AtRisk && isAssumedAvailable(status) {
-		sentences = append(sentences, sentence{topic: health.TopicScope, text: "Data is at risk."})
-	}
-	slices.SortStableFunc(sentences, func(a, b sentence) int { return cmp.Compare(a.topic, b.topic) })
-	var texts []string
-	for i, s := range sentences {
-		if s.topic == health.TopicHousekeeping && i > 0 { // or it would read as a consequence
-			s.text = "Also, " + wording.Uncapitalize(s.text)
+	sentences := conditionSentences(conditionsBesideProblems(status))
+	for i := range sentences {
+		s := &sentences[i]
+		if s.kind == health.UnderReplicated { // the label says that data is at risk, and a finding why
+			s.rank, s.isDetail = rankConsequence, true
 		}
-		texts = append(texts, s.text)
+		for f := range r.Unsuppressed {
+			s.isDetail = s.isDetail || s.topic != health.TopicRedundancy && f.FaultKind() == s.kind && f.Severity >= lint.Warning
+		}
 	}
-	v := newVerdict(problemLabel(status, problems), texts...)
-	v.Severity, v.Conditions = max(StatusSeverity(status), worst.Severity), kindsOf(conditions)
+	label, sentences := r.problemLabel(problems), r.withFindings(g, problems, sentences)
+	switch unchecked := r.Coverage.Unchecked; {
+	case unchecked == nil || worst.Severity == lint.Error:
+	case StatusSeverity(status) == 0:
+		label, sentences = NotCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
+	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == UnreadableInput:
+		label = NotCheckedLabel + ", " + countWorst(problems)
+	}
+	v := composeVerdict(label, sentences)
+	v.Severity = max(StatusSeverity(status), worst.Severity)
 	return v
+}
+
+// countWorst returns the number of the most severe of problems, such as "2 ERRORS".
+func countWorst(problems []*Problem) string {
+	worst := problems[0].Severity
+	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *Problem) bool { return p.Severity != worst })
+	return strings.ToUpper(wording.Count(len(equallySevere), worst.String()))
 }
 
 // problemLabel returns the label of the status, and the number of the worst problems if they are
 // more severe than the status. Without liveness data, that number replaces the availability.
-func problemLabel(status *health.Status, problems []*Problem) string {
-	worst := problems[0].Severity
-	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *Problem) bool { return p.Severity != worst })
-	count := strings.ToUpper(wording.Count(len(equallySevere), worst.String()))
+func (r *Result) problemLabel(problems []*Problem) string {
+	status, worst, count := r.Health, problems[0].Severity, countWorst(problems)
 	switch {
-	case isAssumedAvailable(status) && status.Data == health.Lost:
-		return count + ", " + dataLabels[health.Lost]
-	case isAssumedAvailable(status), status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst == lint.Error:
+	case isAssumedAvailable(status) && dataLabels[status.Data] == "",
+		status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst == lint.Error:
 		return count
 	case worst > StatusSeverity(status):
-		return statusLabel(status) + ", " + count
+		return r.statusLabel() + ", " + count
 	}
-	return statusLabel(status)
+	return r.statusLabel()
 }
 
 // conditionsBesideProblems returns the conditions that a verdict states together with errors or
@@ -243,15 +259,9 @@ func conditionsBesideProblems(status *health.Status) []health.Condition {
 	})
 }
 
-// A sentence is a part of a verdict. Its topic determines its place.
-type sentence struct {
-	topic health.Topic
-	text  string
-}
-
-// findingSentences returns the title of the worst of problems, unless one of the stated conditions
+// withFindings adds the worst of problems to the sentences about conditions, unless one of them
 // stands for it, and one sentence with all absent nodeset members.
-func (r *Result) findingSentences(g grouper, problems []*Problem, stated []health.Kind) (sentences []sentence) {
+func (r *Result) withFindings(g grouper, problems []*Problem, sentences []sentence) []sentence {
 	// An error is often the cause of the faults, so only an outage precedes it.
 	topicOf := func(severity lint.Severity, f *lint.Finding) health.Topic {
 		if severity == lint.Error {
@@ -260,17 +270,23 @@ func (r *Result) findingSentences(g grouper, problems []*Problem, stated []healt
 		return max(cmp.Or(g.urgencyOf(f).Topic, health.TopicHousekeeping), health.TopicFault)
 	}
 	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Snapshot, f) != "" }
-	for i, p := range problems {
+	rank := rankCause // that of the next problem
+	for _, p := range problems {
+		stated := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == p.Causes[0].FaultKind() })
 		switch {
-		case isAbsent(p.Causes[0]) || slices.Contains(stated, p.Causes[0].FaultKind()):
+		case stated >= 0 && sentences[stated].rank == rankState:
+			continue // a state is not its own cause
+		case isAbsent(p.Causes[0]):
+		case stated >= 0:
+			sentences[stated].rank = min(sentences[stated].rank, rank)
 		case p.Causes[0].Subject.Node == nil && slices.ContainsFunc(p.Findings(), func(f *lint.Finding) bool {
 			return f.FaultKind() == health.PartitionsUnavailable && f.Fault.Cause != "" // its sentence has the cause
 		}):
-		case r.Snapshot.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
-			sentences = append(sentences, sentence{topicOf(p.Severity, p.Causes[0]), p.Title})
-		case i == 0:
-			sentences = append(sentences, sentence{topicOf(p.Severity, p.Causes[0]), g.verdictTitle(p.Causes)})
+		case p == problems[0], rank == rankCause && p.Severity == lint.Error,
+			r.Snapshot.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
+			sentences = append(sentences, sentence{topic: topicOf(p.Severity, p.Causes[0]), text: g.verdictTitle(p.Causes), rank: rank, isDetail: true})
 		}
+		rank = rankOther
 	}
 	absent := slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool { return f.Severity < lint.Warning || !isAbsent(f) })
 	if len(absent) == 0 {
@@ -282,7 +298,7 @@ func (r *Result) findingSentences(g grouper, problems []*Problem, stated []healt
 	for i, f := range absent {
 		members[i] = lint.Member{Node: *f.Subject.Node, State: absenceOf(r.Snapshot, f)}
 	}
-	return append(sentences, sentence{topic, "nodesets reference " + wording.JoinAnd(slices.Compact(members))})
+	return append(sentences, sentence{topic: topic, text: "nodesets reference " + wording.JoinAnd(slices.Compact(members)), rank: rankAbsent})
 }
 
 // absenceOf returns how the nodeset member that f is about is absent, such as "removed". It returns
@@ -304,17 +320,4 @@ func absenceOf(s *snapshots.Snapshot, f *lint.Finding) string {
 		return member.Label()
 	}
 	return ""
-}
-
-// newVerdict returns a verdict whose text is the label, a colon and the non-empty sentences. It
-// capitalizes all sentences but the first, and adds missing periods.
-func newVerdict(label string, sentences ...string) Verdict {
-	var texts []string
-	for _, sentence := range slices.DeleteFunc(sentences, func(s string) bool { return s == "" }) {
-		if len(texts) > 0 {
-			sentence = wording.Capitalize(sentence)
-		}
-		texts = append(texts, strings.TrimSuffix(sentence, ".")+".")
-	}
-	return Verdict{Label: label, Punctuation: ':', Explanation: strings.Join(texts, " ")}
 }

@@ -87,7 +87,7 @@ func (d *Difference) Summary() string {
 		text := "new report: " + wording.Count(problems[lint.Error], "error") + ", " +
 			wording.Count(problems[lint.Warning], "warning") + ", " + wording.Count(problems[lint.Note], "note")
 		if suppressed > 0 {
-			text += fmt.Sprintf(" (%d suppressed)", suppressed)
+			text += " · " + wording.Count(suppressed, "suppressed finding")
 		}
 		return text
 	}

@@ -90,8 +90,8 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 		f.Why = "The capture does not show whether Restate can open a new segment."
 	case !stopped:
 		f.Severity = lint.Warning
-		says.One = "is sealed. Restate opens a new segment automatically at the next write"
-		says.Many = "are sealed. Restate opens new segments automatically at the next write"
+		says.One = "is sealed until the next write opens a new segment"
+		says.Many = "are sealed until the next write opens a new segment"
 		f.Why = "The next write opens a new segment."
 		if f.Actions == nil {
 			f.Actions = actions.ReopenLogs.UnlessEmpty(message.Logs(log.ID))

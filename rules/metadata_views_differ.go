@@ -285,5 +285,5 @@ func memberDisplayName(member *stores.Member) string {
 	if member.NodeID == 0 {
 		return cmp.Or(member.NodeName, member.Directory)
 	}
-	return wording.NodeLabel(cluster.NodeID(member.NodeID), member.NodeName)
+	return cluster.NodeID(member.NodeID).String()
 }

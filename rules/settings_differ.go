@@ -52,7 +52,7 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 			pass.Report(lint.Finding{
 				Subject:  lint.SettingSubject(key),
 				Title:    "The nodes have different values for " + key,
-				Observed: "one value on " + strings.Join(mapSlice(groups, nodeNames), ", another value on "),
+				Observed: strings.Join(mapSlice(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
 				Expected: "the same value on all nodes",
 				Why:      "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
@@ -61,6 +61,22 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
 			})
 		}
+	}
+}
+
+// hiddenValuePrefix begins the hash that stands for a value that may be a secret.
+const hiddenValuePrefix = "\x00"
+
+// describeValue returns the value of the setting key that a group of nodes shares, without any
+// secret: "true on N1 and N2".
+func describeValue(group []nodeSettings, key string) string {
+	switch value := group[0].values[key]; {
+	case value == "":
+		return "not set on " + nodeNames(group)
+	case strings.HasPrefix(value, hiddenValuePrefix):
+		return "a hidden value on " + nodeNames(group)
+	default:
+		return text.Untrusted(snapshots.StripURLCredentials(value)).String() + " on " + nodeNames(group)
 	}
 }
 
@@ -158,7 +174,7 @@ func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
 			})
 		}
 		if isComparedSetting(setting.Key) {
-			nodes[place].values[setting.Key] = cmp.Or(setting.Value, strconv.FormatUint(setting.Hash, 16))
+			nodes[place].values[setting.Key] = cmp.Or(setting.Value, hiddenValuePrefix+strconv.FormatUint(setting.Hash, 16))
 		}
 	}
 	return nodes

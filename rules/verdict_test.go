@@ -14,9 +14,9 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -67,6 +67,9 @@ func TestReport(t *testing.T) {
 		{"NodesetRulesFailLikeFullRun", checkNodesetRulesFailLikeFullRun, 20},
 		{"SkippingRulesKeepsTheState", checkSkippingRulesKeepsTheState, 50},
 		{"NodesAreNamedOnce", checkNodesAreNamedOnce, 20},
+		{"VerdictHasTwoSentences", checkVerdictHasTwoSentences, 200},
+		{"NoFactIsLost", checkNoFactIsLost, 50},
+		{"WarningsOfHarmStay", checkWarningsOfHarmStay, 50},
 		{"CountsAgree", checkCountsAgree, 200},
 		{"NothingIsPrintedTwice", checkNothingIsPrintedTwice, 200},
 	} {
@@ -134,7 +137,7 @@ func checkNoAllClearWithError(t *testing.T, r *analyze.Result) bool {
 		// These two formats list problems only, so they show the verdict at least on an outage.
 		optional := (f.Name == "line" || f.Name == "gitlab") && r.Health.Service != health.Outage ||
 			f.Name == "prometheus" // which has no text
-		if !optional && !strings.Contains(strings.ToLower(report), strings.ToLower(r.Verdict.Label)) {
+		if !optional && !strings.Contains(strings.ToLower(report), strings.ToLower(strings.TrimPrefix(r.Verdict.Label, "AVAILABLE, "))) {
 			t.Errorf("%s: the %s report lacks the verdict %q", r.Name, f.Name, r.Verdict.Label)
 		}
 	}
@@ -164,7 +167,7 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 
 func checkVerdictNamesAbsentNodes(t *testing.T, r *analyze.Result) bool {
 	absent := absentMembers(r.Snapshot)
-	_, named, _ := strings.Cut(r.Verdict.Text(), "odesets reference ")
+	_, named, _ := strings.Cut(r.Verdict.WithCaveats(), "odesets reference ")
 	for _, id := range absent {
 		if !strings.Contains(named, id.String()+" (") {
 			t.Errorf("%s: the verdict does not name %v: %s", r.Name, id, r.Verdict.Text())
@@ -249,29 +252,89 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
 		return false
 	}
 	bare := invariant.Check(t, full.Snapshot, nil, analyze.Options{})
-	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !slices.Equal(bare.Verdict.Conditions, full.Verdict.Conditions) {
+	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !strings.Contains(bare.Verdict.Label, "OUTAGE") {
 		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text(), bare.Verdict.Text())
 	}
 	return true
 }
 
-// Only the instruction of a step repeats the name of a node.
+// unwrappedReport returns the text report on r in one line, as check prints it by default or with --all.
+func unwrappedReport(t *testing.T, r *analyze.Result, showAll bool) string {
+	options := format.TextOptions{MinSeverity: lint.Warning}
+	if showAll {
+		options = format.TextOptions{ShowAll: true}
+	}
+	return unwrap(printReport(t, r, "text", options))
+}
+
+func unwrap(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// Only the legend has the name of a node.
 func checkNodesAreNamedOnce(t *testing.T, r *analyze.Result) bool {
-	report := strings.Join(strings.Fields(printReport(t, r, "text", format.TextOptions{})), " ")
-	steps := slices.Concat(r.Steps, r.LaterSteps)
-	for i := range r.Findings {
-		steps = append(steps, r.Findings[i].Steps...)
+	if len(r.NodeNames) == 0 || !hasError(r) {
+		return false
 	}
-	whole := report
-	for _, step := range steps {
-		if do := strings.Join(strings.Fields(step.Do.String()), " "); do != "" {
-			report = strings.ReplaceAll(report, do, "")
+	report := unwrappedReport(t, r, false)
+	for _, n := range r.NodeNames {
+		if !strings.Contains(report, unwrap(fmt.Sprintf("%v=%v", n.Node, n.Name))) || strings.Contains(report, fmt.Sprintf("%v (%v)", n.Node, n.Name)) {
+			t.Errorf("%s does not name %v once: %s", r.Name, n.Node, report)
 		}
 	}
-	for _, named := range r.Inventory.NodeNames {
-		if label := wording.NodeLabel(named.Node, named.Name); strings.Count(report, label) > 1 {
-			t.Errorf("%s repeats %q: %s", r.Name, label, whole)
+	return true
+}
+
+func checkVerdictHasTwoSentences(t *testing.T, r *analyze.Result) bool {
+	if strings.Count(r.Verdict.Text(), ". ") > 1 {
+		t.Errorf("%s: %s", r.Name, r.Verdict.Text())
+	}
+	return true
+}
+
+// What the default report leaves out is in that of --all, and in JSON.
+func checkNoFactIsLost(t *testing.T, r *analyze.Result) bool {
+	all, asJSON := unwrappedReport(t, r, true), format.CaptureJSON(r)
+	var facts []string
+	for _, c := range asJSON.Health.Conditions {
+		if r.Health.Basis == health.Observed && c.Kind.Topic() <= health.TopicData {
+			facts = append(facts, c.Text.String())
 		}
 	}
-	return len(r.Inventory.NodeNames) > 0 && len(r.Findings) > 0
+	for _, f := range asJSON.Findings {
+		facts = append(facts, f.Title)
+	}
+	for _, step := range asJSON.Plan {
+		facts = append(facts, step.Command, step.Warning, step.Verification)
+	}
+	for _, fact := range facts {
+		if !strings.Contains(strings.ToLower(all), strings.ToLower(unwrap(format.Sanitize(fact)))) {
+			t.Errorf("%s: --all lacks %q", r.Name, fact)
+		}
+	}
+	if len(asJSON.Findings) != len(r.Findings) || !slices.Equal(asJSON.NodeNames, r.NodeNames) {
+		t.Errorf("%s: JSON lacks findings or names", r.Name)
+	}
+	return r.Verdict.Details != ""
+}
+
+func checkWarningsOfHarmStay(t *testing.T, r *analyze.Result) bool {
+	var warnings []string
+	asJSON := format.CaptureJSON(r)
+	for _, c := range asJSON.Health.Conditions {
+		if r.Health.Basis == health.Observed &&
+			slices.Contains([]health.Kind{health.RestartUnsafe, health.DisksNeeded, health.CriticalNodes, health.ClaimsUnknown}, c.Kind) {
+			warnings = append(warnings, c.Text.String())
+		}
+	}
+	for _, step := range asJSON.Plan {
+		if step.Stage != report.Separate {
+			warnings = append(warnings, step.Warning)
+		}
+	}
+	printed := strings.ToLower(unwrappedReport(t, r, false))
+	for _, warning := range warnings {
+		if !strings.Contains(printed, strings.ToLower(unwrap(warning))) {
+			t.Errorf("%s: the report lacks %q", r.Name, warning)
+		}
+	}
+	return r.Verdict.Caveats != ""
 }

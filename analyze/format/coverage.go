@@ -8,14 +8,22 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
 // maxInputsNamed is the number of loose files up to which a report names each of them.
 const maxInputsNamed = 3
 
-// addInputs adds a line that says what was read from loose files. It adds nothing without inputs.
+// addInputs adds a line that says what was read from loose files. Unless ShowAll is set, it does so
+// only if that is news: if a file is not exactly one metadata document, as with pasted text.
 func (p *page) addInputs(inputs []snapshots.Input) {
+	isNews := func(in snapshots.Input) bool {
+		return len(in.Contents) != 1 || !documents.Kind(in.Contents[0]).IsStored()
+	}
+	if !p.ShowAll && !slices.ContainsFunc(inputs, isNews) {
+		return
+	}
 	var perFile, all []string
 	for _, input := range inputs {
 		var contents []string

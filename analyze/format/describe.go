@@ -238,7 +238,7 @@ func formatPolicies(described *describe.Policy) string {
 }
 
 func (p *page) addLoglet(l *describe.Loglet) {
-	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.RawID))
+	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (stored as loglet_id %d)", l.RawID))
 	addField := func(name, text string) { p.addField(12, name, bindLabels(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
@@ -264,7 +264,7 @@ func (p *page) addLoglet(l *describe.Loglet) {
 		p.addBlankLine()
 		// a nodeset has at most 128 members, so the table is never truncated
 		untruncated := &page{TextOptions: TextOptions{ShowAll: true}}
-		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-RESPOND"}
+		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS-IN-QUORUMS", "ACCEPTS-WRITES", "RESPONDS-IF-UP"}
 		addTable(untruncated, header, l.Nodeset, func(m *describe.Member) []string {
 			return formatCells(m.Node, memberClass(m), m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
 		}, "")
@@ -315,8 +315,8 @@ func (p *page) addQuorums(l *describe.Loglet) {
 		addField("f-majority", now.FMajority, possibility[now.FMajority])
 	}
 	p.addParagraph("by configuration, if every registered member is up:")
-	addField("effective", len(q.Shortfalls) == 0,
-		fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"),
+	addField("members", len(q.Shortfalls) == 0,
+		fmt.Sprintf("%d of %d count in quorums: %s", len(q.Effective), len(l.Nodeset),
 			cmp.Or(wording.JoinAnd(q.Effective), "none")))
 	if len(q.Shortfalls) > 0 {
 		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Shortfalls, ", ")))

@@ -2,11 +2,13 @@ package format
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -21,9 +23,10 @@ func Diff(d *statediff.Diff) Answer {
 
 func (p *page) addDiff(d *statediff.Diff) {
 	p.addInventory(d.ClusterName, &d.Inventory)
+	p.addLegend(d.NodeNames, d.After.Unresponsive)
 	p.addBlankLine()
 	p.addClusterMismatch(d.Difference)
-	if d.BeforeVerdict.Text() == d.AfterVerdict.Text() {
+	if d.BeforeVerdict.WithCaveats() == d.AfterVerdict.WithCaveats() {
 		p.addAlignedVerdict("Before and after:", d.AfterVerdict).IsHeadline = true
 	} else {
 		p.addAlignedVerdict("Before:", d.BeforeVerdict)
@@ -98,7 +101,7 @@ func (p *page) addAlignedVerdict(label string, v analyze.Verdict) *block {
 		Kind:       paragraphBlock,
 		labelWidth: len("Before:"),
 		Label:      joinSpans(label),
-		Body:       styledVerdict(v),
+		Body:       joinSpans(styledVerdict(v), " ", v.Caveats),
 	})
 }
 
@@ -113,6 +116,7 @@ var changeKindTitles = map[statediff.ChangeKind]string{
 }
 
 func (p *page) addDifference(d *statediff.Difference) {
+	p.omitsPlan, p.captureDir = true, d.Dir
 	var rows [][2]string
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Significance != statediff.SignificanceGrowth {
@@ -126,12 +130,42 @@ func (p *page) addDifference(d *statediff.Difference) {
 	}
 	if len(d.NoLongerCaptured) > 0 {
 		p.addBlankLine()
-		p.addLabelled(0, "No longer captured:", strings.Join(p.truncateList(d.NoLongerCaptured, maxGapsShown), ", "))
+		p.addLabelled(0, "No longer captured:", describeUncaptured(d.NoLongerCaptured))
+	}
+	if slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.IsRegression() && c.Severity > lint.Note }) {
+		p.addParagraph(planPointer)
 	}
 }
 
+// planPointer stands for the plan in an answer to another question.
+var planPointer = joinSpans("For the remediation, run ", codeStyle.span("restate-lint check"), " on the capture.")
+
+// describeUncaptured puts Difference.NoLongerCaptured into words: "logs; the liveness and release
+// of nodes".
+func describeUncaptured(keys []string) string {
+	factsByKind := make(map[string][]string)
+	for _, key := range keys {
+		kind, fact, _ := strings.Cut(key, " ")
+		factsByKind[kind] = append(factsByKind[kind], fact)
+	}
+	var parts []string
+	for _, kind := range slices.Sorted(maps.Keys(factsByKind)) {
+		switch facts := factsByKind[kind]; {
+		case kind == "health":
+			parts = append(parts, "evidence of the cluster's health")
+		case facts[0] == "":
+			parts = append(parts, kind+"s")
+		case kind == "cluster":
+			parts = append(parts, "the cluster's "+wording.JoinAnd(facts))
+		default:
+			parts = append(parts, "the "+wording.JoinAnd(facts)+" of "+kind+"s")
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
 // addChangedFindings adds a section for the findings with one kind of change. Resolved and
-// superseded findings are listed without positions and steps.
+// superseded findings are listed without positions.
 func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff.Record) {
 	if len(records) == 0 {
 		return
@@ -143,7 +177,6 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff
 	}
 	problems := analyze.GroupProblems(findings)
 	if kind != statediff.FindingResolved && kind != statediff.FindingSuperseded {
-		p.omitsPlan = true
 		p.addProblems(problems, TextOptions{ShowSuppressed: true}.visibleSuppressed(findings))
 		return
 	}
@@ -152,10 +185,13 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff
 	}
 }
 
-// Record formats one finding of a state with all the details that the state has, after a blank line.
+// Record formats one finding of a state with the details that the state has, but without steps,
+// after a blank line.
 func Record(r *statediff.Record) Answer {
 	if r.Finding != nil {
-		return Finding(r.Finding)
+		withoutSteps := *r.Finding
+		withoutSteps.Steps = nil
+		return Finding(&withoutSteps)
 	}
 	return newAnswer(r, func(p *page, r *statediff.Record) {
 		p.addBlankLine()

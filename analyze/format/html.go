@@ -15,7 +15,6 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -135,11 +134,8 @@ type htmlCluster struct {
 	rules []*lint.Rule
 }
 
-// RemediationComesFirst reports whether the remediation steps precede the findings, as they do
-// during an outage.
-func (c *htmlCluster) RemediationComesFirst() bool {
-	return c.Result.Health.Service == health.Outage && len(c.Result.Steps) > 0
-}
+// RemediationComesFirst reports whether the remediation steps precede the findings.
+func (c *htmlCluster) RemediationComesFirst() bool { return isUrgent(c.Result) }
 
 // FindRule returns the rule with the given id, or nil.
 func (c *htmlCluster) FindRule(id string) *lint.Rule {
@@ -174,7 +170,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.StatusRank = int(r.Verdict.Severity)
 	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), verdictStyles[r.Verdict.Severity]
-	c.Headline = joinSpans(c.Colour.span(c.Verdict), r.Verdict.AfterLabel())
+	c.Headline = joinSpans(colourLabel(c.Verdict, c.Colour), joinNonEmpty(" ", r.Verdict.AfterLabel(), r.Verdict.Caveats))
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
 		if statusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
@@ -183,6 +179,7 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	}
 	text := &page{}
 	text.addLine(c.Subtitle).noWrap = true
+	text.addLegend(r.NodeNames, involvedNodes(r))
 	text.addVerdict(r)
 	text.addPlan(r)
 	c.PlainText = string(renderText(text))
@@ -201,6 +198,14 @@ func (p *htmlPrinter) printResult(r *analyze.Result) error {
 	c.HTML = template.HTML(b.String()) //nolint:gosec // by a template
 	p.Clusters = append(p.Clusters, c.htmlArticle)
 	return err
+}
+
+// colourLabel colours a label in sentence case. The good news in "Available, 1 error" is not shown
+// in the colour of the bad news.
+func colourLabel(label string, colour textStyle) richText {
+	const goodNews = "Available, "
+	rest, hasGoodNews := strings.CutPrefix(label, goodNews)
+	return joinSpans(textIf(hasGoodNews, goodNews), colour.span(rest))
 }
 
 // sentenceCase converts an upper-case label to sentence case. Node ids keep their case.

@@ -40,6 +40,25 @@ type htmlNode struct {
 	Impact      string // what becomes unavailable if the node fails
 	IsCritical  bool
 	ShortImpact string // State, or the number of affected partitions, for the compact map
+	// NeededBy holds the logs with a segment that still needs the node, if the node is absent.
+	NeededBy map[cluster.LogID]bool
+}
+
+// logsByAbsentMember returns the logs that the findings of r list for each absent nodeset member.
+func logsByAbsentMember(r *analyze.Result) map[cluster.NodeID]map[cluster.LogID]bool {
+	logs := make(map[cluster.NodeID]map[cluster.LogID]bool)
+	for f := range r.Unsuppressed {
+		if !f.IsAboutMember() {
+			continue
+		}
+		if logs[*f.Subject.Node] == nil {
+			logs[*f.Subject.Node] = make(map[cluster.LogID]bool)
+		}
+		for _, segments := range f.Affected.Ranges {
+			logs[*f.Subject.Node][segments.Log] = true
+		}
+	}
+	return logs
 }
 
 // ScriptData returns the layout for page.js, with node names and addresses in their printable form.
@@ -86,8 +105,9 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 		}
 	}
 	var critical []cluster.NodeID
+	neededBy := logsByAbsentMember(r)
 	for _, described := range r.Layout.Nodes {
-		node := htmlNode{NodeDescription: described}
+		node := htmlNode{NodeDescription: described, NeededBy: neededBy[described.Node]}
 		node.setState(r.Health)
 		if described.Class != cluster.Registered && (described.Usage == nil || described.Usage.Open+described.Usage.Sealed == 0) {
 			continue // the node left the cluster and no segment references it

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -18,15 +19,50 @@ import (
 // addInventory adds a line with the cluster's name, Restate releases and size.
 func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventory) {
 	p.addLine(formatInventory(clusterName, counts))
-	p.mentions = counts.Mentions()
 }
 
 // addGateHeader is like addInventory, and adds the time of the capture: the answer of a gate holds
 // only for that moment.
-func (p *page) addGateHeader(h *analyze.Header) {
+func (p *page) addGateHeader(h *analyze.Header, involved ...cluster.NodeID) {
 	captured := textIf(!h.CapturedAt.IsZero(), " · captured "+formatGateTime(h.CapturedAt))
 	p.addLine(formatInventory(h.ClusterName, &h.Inventory), captured).noWrap = p.Width == 0
-	p.mentions = h.Inventory.Mentions()
+	p.addLegend(h.NodeNames, involved)
+}
+
+// maxNodeNamesShown limits the legend of node names.
+const maxNodeNamesShown = 12
+
+// addLegend adds the result of legend, unless it is empty.
+func (p *page) addLegend(names []analyze.NodeName, involved []cluster.NodeID) {
+	if line := p.legend(names, involved); line != "" {
+		p.addLine(line)
+	}
+}
+
+// legend returns a line such as "Node names: N1=restate-0, N2=restate-1", or "" without names. If
+// there are too many names, it has only those of the involved nodes.
+func (t TextOptions) legend(names []analyze.NodeName, involved []cluster.NodeID) string {
+	var entries []string
+	for _, n := range names {
+		if t.ShowAll || len(names) <= maxNodeNamesShown || slices.Contains(involved, n.Node) {
+			entries = append(entries, n.Node.String()+"="+n.Name.String())
+		}
+	}
+	return textIf(len(entries) > 0, "Node names: "+strings.Join(t.truncateList(entries, maxNodeNamesShown), ", "))
+}
+
+// involvedNodes returns the nodes that the findings of r and their steps are about.
+func involvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
+	for f := range r.Unsuppressed {
+		if f.Subject.Node != nil {
+			nodes = append(nodes, *f.Subject.Node)
+		}
+		for i := range f.Steps {
+			nodes = append(nodes, f.Steps[i].Args.Nodes...)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
 }
 
 // formatGateTime formats the time of a capture with seconds, or returns "" for the zero time.

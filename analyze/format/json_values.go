@@ -25,8 +25,8 @@ func convertAll[From, To any](items []From, convert func(From) To) []To {
 // hashes are absent unless Prepare has been called.
 func CaptureJSON(r *analyze.Result) report.Capture {
 	c := report.Capture{
-		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt,
-		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text()},
+		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt, NodeNames: r.NodeNames,
+		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text(), Caveats: r.Verdict.Caveats},
 		Health:    healthJSON(r.Health),
 		Documents: analyze.OrEmpty(r.Documents),
 		Gaps:      analyze.OrEmpty(r.Gaps),

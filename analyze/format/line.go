@@ -34,7 +34,7 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 		switch {
 		case !n.isResult(r):
 		case n.kind == statusNote:
-			add(text.Position{}, n.severity, r.Verdict.Text(), string(n.kind))
+			add(text.Position{}, n.severity, r.Verdict.WithCaveats(), string(n.kind))
 		default:
 			add(text.Position{File: n.file}, n.severity, n.text, string(n.kind))
 		}

@@ -47,7 +47,7 @@ type NDJSONRow struct {
 }
 
 func resultRows(r *analyze.Result) []NDJSONRow {
-	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Verdict.Text(), Step: firstStepText(r.Steps)}}
+	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Verdict.WithCaveats(), Step: firstStepText(r.Steps)}}
 	for i := range r.Findings {
 		f, kind := &r.Findings[i], "finding"
 		if f.Suppressed != nil {

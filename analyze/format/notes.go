@@ -49,8 +49,8 @@ func (n captureNote) isResult(r *analyze.Result) bool {
 func captureNotes(r *analyze.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := analyze.StatusSeverity(r.Health)
-	notes := []captureNote{{statusNote, "health", "health", severity, "",
-		appendStep(r.Verdict.Text(), firstStepText(r.Steps))}}
+	verdict := appendStep(r.Verdict.WithCaveats(), textIf(r.Verdict.Severity > 0, TextOptions{}.legend(r.NodeNames, involvedNodes(r))))
+	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",

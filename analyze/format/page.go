@@ -9,7 +9,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
@@ -48,13 +47,14 @@ type page struct {
 	listedNodesets nodesetLister
 	// hasPlan is true if the page has a remediation plan for errors or conditions.
 	hasPlan bool
-	// omitsPlan is true if the page lists problems without the plan that has their steps.
+	// omitsPlan is true if the page lists problems without any steps.
 	omitsPlan bool
+	// captureDir precedes the files in the positions of problems. It may be empty.
+	captureDir string
 	// listedSteps are the steps under the problems so far, by problem.
 	listedSteps [][]actions.Step
-	// mentions keeps the blocks from repeating the names of nodes. It is nil on a page that is not
-	// about one cluster.
-	mentions *wording.NodeMentions
+	// listedEffects are the titles of the effects under the problems so far.
+	listedEffects []string
 	// isComment is set for a report that will be posted, for example on a pull request. Such a page
 	// has no source excerpts and at most maxCommentProblems problems.
 	isComment bool
@@ -138,35 +138,8 @@ func (p *page) addBlock(b block) *block {
 	if p.openItem == nil && b.Kind == itemBlock {
 		p.openItem = &b
 	}
-	p.nameNodesOnce(&b)
 	p.blocks = append(p.blocks, &b)
 	return &b
-}
-
-// nameNodesOnce leaves the name of a node only where the page first mentions it, and in the
-// instructions of steps, for which the operator has to find the machine.
-func (p *page) nameNodesOnce(b *block) {
-	if p.mentions == nil {
-		return
-	}
-	var prose []*string
-	b.Body, b.Steps = slices.Clone(b.Body), slices.Clone(b.Steps)
-	for i := range b.Body {
-		if style := b.Body[i].Style; style == plainStyle || style == boldStyle {
-			prose = append(prose, &b.Body[i].Text)
-		}
-	}
-	p.mentions.NameOnce(prose...)
-	for i := range b.Steps {
-		text := b.Steps[i].Text()
-		for _, part := range []*string{&text.Do, &text.Warning, &text.Verification} {
-			p.mentions.NameOnce(part)
-		}
-		when := b.Steps[i].When.String()
-		p.mentions.NameOnce(&when)
-		b.Steps[i].When = message.Verbatim(when)
-		b.Steps[i].Warning, b.Steps[i].Verification = message.Verbatim(text.Warning), message.Verbatim(text.Verification)
-	}
 }
 
 func (p *page) addBlankLine() { p.addBlock(block{Kind: blankBlock}) }

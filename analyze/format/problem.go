@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
 )
 
 const (
@@ -33,7 +34,8 @@ func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Findi
 	}
 }
 
-// addProblem adds a problem's title, rule, position, nodesets, effects and steps.
+// addProblem adds a problem's title, rule, position, nodesets, effects and steps. Of the effects,
+// only those about an absent member show their nodesets.
 func (p *page) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
 	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, problem.Title, ruleTag(first))
@@ -47,19 +49,32 @@ func (p *page) addProblem(problem *analyze.Problem) {
 		p.addLabelled(problemIndent, "Found:", first.Observed).labelWidth = stepLabelWidth - 1
 	}
 	if !p.addNodesets(problemIndent, problem.Causes) && first.Pos.File != "" {
-		p.addIndented(problemIndent, faintStyle.span("at "+formatPos(&first.Pos))).noWrap = true
+		p.addIndented(problemIndent, faintStyle.span("at "+p.formatPos(&first.Pos))).noWrap = true
 	}
 	for _, effects := range problem.Effects {
+		if slices.Contains(p.listedEffects, effects.Title) {
+			continue
+		}
+		p.listedEffects = append(p.listedEffects, effects.Title)
 		p.addLabelled(problemIndent, "Effect:", effects.Title, ruleTag(effects.Findings[0])).labelWidth = stepLabelWidth - 1
-		p.addNodesets(problemIndent+2, effects.Findings)
+		if effects.Findings[0].IsAboutMember() {
+			p.addNodesets(problemIndent+2, effects.Findings)
+		}
 	}
-	p.addOwnSteps(problem)
+	if !p.omitsPlan && first.Suppressed == nil {
+		p.addOwnSteps(problem)
+	}
+}
+
+// formatPos is like the function formatPos, and includes the directory of the capture.
+func (p *page) formatPos(at *text.Position) string {
+	return textIf(at.File != "" && p.captureDir != "" && p.captureDir != ".", p.captureDir+"/") + formatPos(at)
 }
 
 // addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
 // earlier problem that has the same commands.
 func (p *page) addOwnSteps(problem *analyze.Problem) {
-	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step actions.Step) bool { return step.Number > 0 && !p.omitsPlan })
+	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step actions.Step) bool { return step.Number > 0 })
 	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
 	switch {
 	case len(own) == 0:
@@ -147,7 +162,7 @@ func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
 		gap := columnGap(":", nameWidth-displayWidth(name))
 		if o.Nodeset != nil {
 			p.addItem(indent, 0, "", name, gap, styledNodeset(o.Nodeset, hardSpace),
-				columnGap("", nodesetWidth-displayWidth(o.Nodeset.String())), faintStyle.span(formatPos(&o.Pos)))
+				columnGap("", nodesetWidth-displayWidth(o.Nodeset.String())), faintStyle.span(p.formatPos(&o.Pos)))
 		} else { // a sealed log
 			p.addItem(indent, 0, "", name, gap, o.Message)
 		}

@@ -3,12 +3,14 @@ package format
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/cluster"
 )
 
 // prometheusFormat writes gauges in Prometheus's text exposition format, for the textfile collector
@@ -53,7 +55,12 @@ var gauges = []gauge{
 		return stateSamples(service, health.ServiceAvailable, health.Degraded, health.Outage, health.ServiceUnknown)
 	}},
 	{"data", "1 for the current safety of the data.", func(r *analyze.Result) []sample {
-		return stateSamples(r.Health.Data, health.Safe, health.AtRisk, health.Lost, health.DataUnknown)
+		const suppressed health.Data = "suppressed"
+		data := r.Health.Data
+		if r.IsDataRiskSuppressed {
+			data = suppressed
+		}
+		return stateSamples(data, health.Safe, health.AtRisk, health.Lost, health.DataUnknown, suppressed)
 	}},
 	{"fault_tolerance", "1 for the node failures that the cluster currently tolerates.", func(r *analyze.Result) []sample {
 		return stateSamples(r.Health.ObservedFaultTolerance(),
@@ -61,6 +68,24 @@ var gauges = []gauge{
 	}},
 	{"partitions", "Partitions that are unavailable, have no redundancy, or are in an unknown state.", partitionSamples},
 	{"findings", "Findings that are not suppressed, for each rule that could be decided.", findingSamples},
+	{"node_findings", "Errors and warnings that are not suppressed, for each node that has any.", nodeSamples},
+}
+
+// nodeSamples counts the errors and warnings about each node, so that an alert can name the nodes.
+func nodeSamples(r *analyze.Result) (samples []sample) {
+	counts, names := make(map[cluster.NodeID]int64), make(map[cluster.NodeID]string)
+	for f := range r.Unsuppressed {
+		if f.Subject.Node != nil && f.Severity >= lint.Warning {
+			counts[*f.Subject.Node]++
+		}
+	}
+	for _, n := range r.NodeNames {
+		names[n.Node] = n.Name.String()
+	}
+	for _, id := range slices.Sorted(maps.Keys(counts)) {
+		samples = append(samples, sample{[]string{"node", id.String(), "node_name", names[id]}, counts[id]})
+	}
+	return samples
 }
 
 // stateSamples returns a sample for each of states, which is 1 for current and 0 for the others.

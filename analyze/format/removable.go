@@ -101,7 +101,7 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval, joint bool) {
 	if joint {
 		verdict = string(n.Verdict)
 	}
-	p.addSection(wording.NodeLabel(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(verdict)).IsHeadline = true
+	p.addSection(n.Node.String(), ": ", removalVerdictStyles[n.Verdict].span(verdict)).IsHeadline = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
 		facts[0] = "the node's entry in the nodes configuration is unreadable"

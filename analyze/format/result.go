@@ -28,14 +28,6 @@ func (t TextOptions) visibleProblems(r *analyze.Result) (problems []*analyze.Pro
 	return problems
 }
 
-// notesInVerdict returns the notes of r that give the details of a fault that the verdict states. A
-// reader looks for them among the findings.
-func notesInVerdict(r *analyze.Result) []*analyze.Problem {
-	return slices.DeleteFunc(slices.Clone(r.Problems), func(p *analyze.Problem) bool {
-		return p.Severity != lint.Note || !slices.Contains(r.Verdict.Conditions, p.Causes[0].FaultKind())
-	})
-}
-
 // visibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
 // at least MinSeverity. It returns nil unless ShowSuppressed is set.
 func (t TextOptions) visibleSuppressed(findings []lint.Finding) (list []*lint.Finding) {
@@ -65,17 +57,16 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	p.addInputs(r.Coverage.Inputs)
-	p.mentions = r.Inventory.Mentions()
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r.Findings)
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Steps) > 0
+	if needsAttention || hasFindings || p.ShowAll || len(r.Health.CriticalNodes()) > 0 && r.Inventory.Nodes > 1 {
+		p.addLegend(r.NodeNames, involvedNodes(r))
+	}
 	if needsAttention || hasFindings {
 		p.addBlankLine()
 	}
 	p.addVerdict(r)
 	p.hasPlan = len(r.Steps) > 0
-	if hasFindings && p.MinSeverity == lint.Warning {
-		problems = append(problems, notesInVerdict(r)...)
-	}
 	if isUrgent(r) {
 		p.addPlan(r)
 		p.addFindings(problems, suppressed)
@@ -108,7 +99,7 @@ func (p *page) addResult(r *analyze.Result) {
 // isUrgent reports whether the plan of r comes before anything else: there is an outage, or a
 // restart would cause harm until its first step is done.
 func isUrgent(r *analyze.Result) bool {
-	return r.Health.Service == health.Outage || len(r.Steps) > 0 && r.Steps[0].Risk == actions.RiskRestart
+	return len(r.Steps) > 0 && (r.Health.Service == health.Outage || r.Steps[0].Risk == actions.RiskRestart)
 }
 
 // addPlan adds the numbered steps of r.
@@ -176,7 +167,7 @@ func (p *page) addFindingCounts(r *analyze.Result) {
 	tally.Add(r)
 	switch found := tally.formatFindings(lint.Note); {
 	case p.ShowAll:
-		p.addLine(tally.formatFindings(p.MinSeverity), " · ", tally.formatOutcomes())
+		p.addLine(tally.formatFindings(p.MinSeverity), " · ", joinWithDots(tally.formatGrouping(), tally.formatOutcomes()))
 	case tally.Error+tally.Warning+tally.Note > 0:
 		p.addLine(found, " · details: ", codeStyle.span("--all"), ", ", codeStyle.span("restate-lint explain RULE"))
 	case len(r.Findings) > 0 || r.Verdict.Label != analyze.NotCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):

@@ -41,21 +41,24 @@ func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
 	if v.Punctuation == ':' {
 		v.Punctuation, v.Explanation = '.', wording.Capitalize(v.Explanation)
 	}
-	return p.addLabelled(0, label+":", styledVerdict(v))
+	return p.addLabelled(0, label+":", styledVerdict(v), " ", v.Caveats)
 }
 
-// addVerdict adds the verdict. The status rows follow if the cluster is unhealthy, and the capture
-// shows more about its logs or partitions than the verdict does. With ShowAll they also follow for
-// a healthy cluster, if they can tell observed states from inferred ones.
+// addVerdict adds the verdict and its caveats. The status rows follow if the cluster is unhealthy,
+// and the capture shows more about its logs or partitions than the verdict does. With ShowAll they
+// also follow for a healthy cluster, if they can tell observed states from inferred ones.
 func (p *page) addVerdict(r *analyze.Result) {
 	p.addLine(styledVerdict(r.Verdict))
+	if more := joinNonEmpty(" ", r.Verdict.Caveats, textIf(p.ShowAll, r.Verdict.Details)); more != "" {
+		p.addLine(more)
+	}
 	c := r.Health
 	informative := c.Basis != health.MetadataOnly || c.Service == health.Degraded || c.Service == health.Outage ||
 		c.Has(health.OnlyDataDirs) && c.Service == health.ServiceAvailable ||
 		c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
 	triedToObserve := c.Observed != nil || c.IngressReadsFailed
 	if (statusRank(c) > 0 || p.ShowAll && triedToObserve) && c.Logs.Total+c.Partitions.Total != 0 && informative {
-		p.addStatusRows(currentStatusRows(c))
+		p.addStatusRows(p.selectStatusRows(c))
 		p.addUnknownReasons(c.UnknownReasons)
 		if c.IngressReadsFailed {
 			p.addBlankLine()
@@ -65,9 +68,28 @@ func (p *page) addVerdict(r *analyze.Result) {
 	}
 }
 
+// selectStatusRows returns the rows that add to the verdict on c. While the cluster serves requests,
+// those are the partitions of a degraded cluster, and data whose safety is unknown.
+func (t TextOptions) selectStatusRows(c *health.Status) (rows []statusRow) {
+	all := currentStatusRows(c)
+	if t.ShowAll || c.Service == health.Outage || c.Service == health.ServiceUnknown {
+		return all
+	}
+	partitions, data := all[2], all[3]
+	if c.Service == health.Degraded && c.Basis == health.Observed {
+		rows = append(rows, partitions)
+	}
+	if c.Data == health.DataUnknown && !c.Has(health.ClaimsUnknown) {
+		rows = append(rows, data)
+	}
+	return rows
+}
+
 func (p *page) addStatusRows(list []statusRow) {
-	p.addBlankLine()
-	p.addBlock(block{Kind: statusBlock, StatusRows: list})
+	if len(list) > 0 {
+		p.addBlankLine()
+		p.addBlock(block{Kind: statusBlock, StatusRows: list})
+	}
 }
 
 // addUnknownReasons adds the reasons why the state of a part of the cluster is unknown. The status

@@ -17,7 +17,7 @@ import (
 func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 	const gray = "../../internal/testing/testdata/health/gray/"
 	for _, test := range []struct{ capture, text, never, page string }{
-		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories.",
+		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories",
 			"NO PROBLEMS|tolerates the loss", ">3 configured</b><span>Not observed</span>"},
 		{"one of the data directories",
 			"metadata    3 configured   not observed\n  logs        1 configured   not observed\n", "are up|writable", ">1 configured</b>"},

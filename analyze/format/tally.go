@@ -47,11 +47,10 @@ func (t *Tally) Add(r *analyze.Result) {
 	t.hasUnreadable = t.hasUnreadable || slices.ContainsFunc(r.Gaps, isUnreadable)
 }
 
-// formatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (grouped
-// from 9 findings, 2 not shown)". Problems below the severity show count as not shown.
+// formatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (2 not
+// shown)". Problems below the severity show count as not shown.
 func (t *Tally) formatFindings(show lint.Severity) (found richText) {
-	counts, findings := t.problemsBySeverity, t.Error+t.Warning+t.Note
-	comma, hidden := "", 0
+	counts, comma, hidden := t.problemsBySeverity, "", 0
 	for severity := lint.Error; severity >= lint.Note; severity-- {
 		if severity < show {
 			hidden += counts[severity]
@@ -60,19 +59,23 @@ func (t *Tally) formatFindings(show lint.Severity) (found richText) {
 			found, comma = joinSpans(found, comma, severityStyles[severity].span(wording.Count(n, severity.String()))), ", "
 		}
 	}
-	if len(found) == 0 {
-		nothing := greenStyle.span("nothing found")
-		if t.hasUnreadable {
-			nothing = plainStyle.span(nothing.Text + " in what could be read")
-		}
-		found = richText{nothing}
+	suppressed := joinNonEmpty(", ", textIf(t.Suppressed > 0, wording.Count(t.Suppressed, "suppressed finding")),
+		textIf(t.partlySuppressed > 0, wording.Count(t.partlySuppressed, "partly suppressed finding")))
+	switch {
+	case len(found) > 0:
+		return joinSpans(found, textIf(hidden > 0, " ("+wording.GroupDigits(hidden)+" not shown)"), textIf(suppressed != "", " · "+suppressed))
+	case suppressed != "":
+		return joinSpans(suppressed)
+	case t.hasUnreadable:
+		return joinSpans("nothing found in what could be read")
 	}
-	grouped := findings > counts[lint.Error]+counts[lint.Warning]+counts[lint.Note]
-	suffix := joinNonEmpty(", ", textIf(grouped, "grouped from "+wording.Count(findings, "finding")),
-		textIf(hidden > 0, wording.GroupDigits(hidden)+" not shown"),
-		textIf(t.Suppressed > 0, wording.GroupDigits(t.Suppressed)+" suppressed"),
-		textIf(t.partlySuppressed > 0, wording.GroupDigits(t.partlySuppressed)+" partly suppressed"))
-	return joinSpans(found, parenthesize(suffix))
+	return joinSpans(greenStyle.span("nothing found"))
+}
+
+// formatGrouping returns "grouped from 9 findings", or "" if each problem is one finding.
+func (t *Tally) formatGrouping() string {
+	counts, findings := t.problemsBySeverity, t.Error+t.Warning+t.Note
+	return textIf(findings > counts[lint.Error]+counts[lint.Warning]+counts[lint.Note], "grouped from "+wording.Count(findings, "finding"))
 }
 
 var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "with findings", analyze.Crashed: "CRASHED"}

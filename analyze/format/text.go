@@ -80,8 +80,7 @@ func (p *pagePrinter) printResult(r *analyze.Result) error {
 	page.addMissingMetadata(r.Coverage)
 	if !p.MultipleCaptures && !p.isComment {
 		if p.Width > 0 && bytes.Count(p.render(page), []byte("\n")) > screenLines {
-			// the first verdict has scrolled out of view, and the names of the nodes with it
-			page.mentions = nil
+			// the first verdict has scrolled out of view
 			page.addParagraph(styledVerdict(r.Verdict))
 		}
 		_, err := p.w.Write(p.render(page))

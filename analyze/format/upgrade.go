@@ -18,6 +18,7 @@ func Upgrade(r *upgrade.Report) Answer {
 
 func (p *page) addUpgrade(r *upgrade.Report) {
 	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "(name unknown)")).IsHeadline = true
+	p.addLegend(r.NodeNames, nil)
 	p.addBlankLine()
 	p.addField(8, "captured", formatGateTime(r.CapturedAt))
 	p.addField(8, "running", wording.Join(r.Running, "; "))

@@ -150,7 +150,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
-	want := "Start N3 or N5 (N5 is the server named n2) with its existing data directory: one of them is enough to end the outage. Then start the rest."
+	want := "Start N3 or N5 with its existing data directory: one of them is enough to end the outage. Then start the rest."
 	if len(remediation.Steps(c)) == 0 || remediation.Steps(c)[0].Do.String() != want || remediation.Steps(c)[0].Warning.String() == "" {
 		t.Errorf("got steps %+v", remediation.Steps(c))
 	}
@@ -254,7 +254,7 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 // Without a nodes configuration, the headline describes what the capture contains instead.
 func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 	for file, want := range map[string]string{
-		"restate.toml":        "This is the configuration of a server. Checking the state of the cluster requires a capture.",
+		"restate.toml":        "This is the configuration of a server, which does not show the state of the cluster.",
 		"bifrost_config.json": "The capture has no nodes configuration.",
 	} {
 		text := map[string]string{

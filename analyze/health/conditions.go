@@ -294,7 +294,7 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: NotAssessed, topic: TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
 	{kind: ConfigurationOnly, topic: TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
 	{kind: DataDirsMissing, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
-		"The input has only data directories. The logs cannot be fully checked, because the input lacks the log data of {nodes}.")},
+		"The input has only data directories, and lacks the log data of {nodes}.")},
 	{kind: AvailabilityUnknown, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
 
 	{kind: ForeignDisks, topic: TopicFault, service: Degraded, isFault: true,
@@ -306,8 +306,7 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: SchedulerDisabled, topic: TopicFault, isFault: true,
 		sentence: say("{nodes} {runs|run} with the maintenance option worker.disable-scheduler.")},
 	{kind: StoreDefective, topic: TopicFault, service: Degraded, isFault: true, sentence: sayStoreDefect},
-	{kind: DocumentUndecodable, topic: TopicFault, sentence: say("Restate cannot load the {document} from the metadata store. " +
-		"The last valid {document} may exist only in the memory of a running server.")},
+	{kind: DocumentUndecodable, topic: TopicFault, sentence: say("Only running servers may still have the valid {document}.")},
 	{kind: RestartUnsafe, topic: TopicFault, sentence: say("Do not restart any node.")},
 	{kind: NodesDown, topic: TopicFault, service: Degraded, isFault: true, sentence: sayNodesDown},
 	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true,
@@ -335,9 +334,7 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: SnapshotsAhead, topic: TopicData, isFault: true,
 		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},
 	{kind: CannotRebuild, topic: TopicData, isFault: true,
-		sentence: say(
-			"{Partition} cannot be rebuilt on another node: " +
-				"{its log was|their logs were} trimmed, and {it has|they have} no usable snapshot.")},
+		sentence: say("The {log|logs} of {partition} {was|were} trimmed without a usable snapshot.")},
 	{kind: DisksNeeded, topic: TopicData, sentence: sayDisksNeeded},
 	{kind: PossiblyWiped, topic: TopicData, isFault: true, sentence: say("{nodes} may have lost records.")},
 

@@ -44,10 +44,10 @@ var sayCaptureFailure = sayByCause(map[Cause]message.Template{
 	Cause(snapshots.Joining):           "The server at {} is waiting to join its cluster: too few metadata servers respond.",
 	Cause(snapshots.NotReady):          "The server at {} is running, but has not found its cluster.",
 	Cause(snapshots.TLSMismatch):       "Nothing was captured: the cluster uses TLS, and this restatectl does not.",
-	Cause(snapshots.WrongPort):         "Nothing was captured: {} is not a node port. It may be the ingress or the admin API.",
+	Cause(snapshots.WrongPort):         "Nothing was captured: {} is not a node port, but perhaps the ingress or the admin API.",
 	Cause(snapshots.UnknownHost):       "Nothing was captured: the host name in {} cannot be resolved.",
 	Cause(snapshots.ConnectionClosed):  "Nothing was captured: the connection to {} was closed without a response.",
-	Cause(snapshots.UnknownReason):     "restatectl got no response from {}. Its error message is in capture.json.",
+	Cause(snapshots.UnknownReason):     "restatectl got no response from {}: its error message is in capture.json.",
 })
 
 // sayMembersWithoutQuorum says which members wait for which others, and at which addresses.
@@ -73,18 +73,18 @@ func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {
 	if len(awaited) == 0 {
 		awaited = []string{"each other"}
 	}
-	sentence := message.New("The metadata store has no quorum: {} for {}.",
+	sentence := message.New("The metadata store has no quorum: {} for {},",
 		wording.ListWithVerb(waiting, "waits", "wait"), wording.JoinAnd(awaited))
 	if len(addresses) == 0 {
-		return sentence.Append(message.New("Members look for each other at the addresses that they had before the restart."))
+		return sentence.Append(message.New("and the members look for each other at the addresses that they had before the restart."))
 	}
-	return sentence.Append(message.New("The members look for {}.", wording.JoinAnd(addresses)))
+	return sentence.Append(message.New("and the members look for {}.", wording.JoinAnd(addresses)))
 }
 
 var sayNotAssessed = sayByCause(map[Cause]message.Template{
 	"":                  "The capture has no nodes configuration.",
 	CauseMixedClusters:  "The capture mixes documents of two clusters, so neither cluster can be assessed.",
-	causePartlyReadable: "The nodes configuration is only partly readable. Capture the cluster again.",
+	causePartlyReadable: "The nodes configuration is only partly readable, so capture the cluster again.",
 	causeStoreDefective: "The cluster cannot be assessed without its nodes configuration.",
 	CauseOnlyRepository: "The capture contains only partition snapshots, which do not show the state of the cluster.",
 })
@@ -93,7 +93,7 @@ func sayConfigurationOnly(_ *Status, c *Condition) message.Message {
 	if c.count == 0 {
 		return message.New("These files do not start any Restate server.")
 	}
-	return message.New("This is the configuration of {}. Checking the state of the cluster requires a capture.",
+	return message.New("This is the configuration of {}, which does not show the state of the cluster.",
 		wording.Plural(c.count, "a server", wording.Count(c.count, "server")))
 }
 
@@ -117,7 +117,7 @@ func sayPartitionsUnavailable(st *Status, c *Condition) message.Message {
 		causeSchemaUnreadable: count + ": Restate {} cannot read the schema registry.",
 		causeNoIngress:        "The cluster accepts no requests: no node with the http-ingress role is up.",
 		causeElectionFrozen:   count + ": leader election is frozen.",
-		causeForeignSnapshots: count + ". {It|They} cannot start, because the snapshot repository holds snapshots of another cluster.",
+		causeForeignSnapshots: count + ": the snapshot repository holds snapshots of another cluster.",
 	}[c.Cause]
 	if c.Cause == "" && len(c.Partitions) == c.total {
 		template = count + "."
@@ -136,7 +136,7 @@ func sayLogsSealed(st *Status, c *Condition) message.Message {
 	if slices.ContainsFunc(c.Logs, func(id cluster.LogID) bool { return st.Logs.State(id) == Unknown }) {
 		return st.format("{} {is|are} sealed.", c, wording.NounWithIDs("Log", c.Logs))
 	}
-	return st.format("{} {is|are} sealed. Restate opens a new segment automatically at the next write.", c, wording.NounWithIDs("Log", c.Logs))
+	return st.format("{} {is|are} sealed until the next write opens a new segment.", c, wording.NounWithIDs("Log", c.Logs))
 }
 
 func sayMetadataUnavailable(st *Status, c *Condition) message.Message {
@@ -151,8 +151,8 @@ func sayMetadataUnavailable(st *Status, c *Condition) message.Message {
 	case c.Cause == causeStoreUnresponsive && c.Name != "":
 		template = opening + "metadata store ({}) is unresponsive: no node can restart, and the cluster cannot be reconfigured."
 	case c.Cause == causeStoreUnresponsive:
-		template = "The metadata store is unresponsive, so the cluster cannot be reconfigured. " +
-			"Some nodes may be down although their peers still consider them alive."
+		template = "The metadata store is unresponsive, so the cluster cannot be reconfigured, " +
+			"and some nodes may be down although their peers still consider them alive."
 	}
 	return st.format(template, c, c.Name)
 }
@@ -178,7 +178,7 @@ func sayAvailabilityUnknown(st *Status, c *Condition) message.Message {
 	case c.Cause == causeReleaseTooOld:
 		template = "The capture does not show where the partitions are placed: Restate 1.3 and older do not record that."
 	case c.Cause == causeDamagedCapture:
-		template = "Part of the capture is unreadable. The rest shows no outage."
+		template = "Part of the capture is unreadable, and the rest shows no outage."
 	case len(c.Partitions) > 0:
 		template = unknown + "{partition} {is|are} available."
 	case len(c.Logs) > 0:
@@ -188,15 +188,15 @@ func sayAvailabilityUnknown(st *Status, c *Condition) message.Message {
 }
 
 var sayTooFewLogServers = sayByCause(map[Cause]message.Template{
-	"":          "There are too few log servers for the log replication. Logs can become unwritable at any time.",
-	causeNoZone: "The log replication needs zones, but {nodes} {has|have} no zone. Logs can become unwritable at any time.",
+	"":          "There are too few log servers for the log replication, so logs can become unwritable at any time.",
+	causeNoZone: "The log replication needs zones, but {nodes} {has|have} no zone, so logs can become unwritable at any time.",
 })
 
 func sayOnlyDataDirs(st *Status, _ *Condition) message.Message {
 	if len(st.StoreDefects) > 0 { // a restart may lose the last valid metadata
 		return message.New("The capture contains only data directories.")
 	}
-	return message.New("The capture contains only data directories. If the cluster is down, start all its nodes.")
+	return message.New("The capture contains only data directories: if the cluster is down, start all its nodes.")
 }
 
 var sayStoreDefect = sayByCause(map[Cause]message.Template{
@@ -237,8 +237,7 @@ func sayFault(phrase message.Template) sentenceFunc {
 		template := "{nodes} " + phrase + "."
 		switch {
 		case c.Kind == FaultPartitioned:
-			return message.Args{Groups: st.Components}.Expand("{network partition} All of these nodes are running.",
-				st.evidence.EffectiveNodes)
+			return message.Args{Groups: st.Components}.Expand("{network partition}", st.evidence.EffectiveNodes)
 		case c.Kind == FaultClockSkew && c.count > 0:
 			template = "The clock of {nodes} is at least {count} s ahead, so the other nodes consider {ids} dead."
 		case c.Cause == causeBrokenLink && len(c.Peers) > 0:
@@ -271,7 +270,7 @@ func sayDisksNeeded(st *Status, c *Condition) message.Message {
 	if st.hasLostRecords() {
 		return st.format("The lost data may still be in the partition stores on {nodes}, so keep {that disk|those disks}.", c, "")
 	}
-	return st.format("Keep the {disk|disks} of {nodes}: {its|their} partition stores may hold data that exists nowhere else.", c, "")
+	return st.format("Keep the {disk|disks} of {nodes}: {it|they} may hold the only copies.", c, "")
 }
 
 var saySinglePointOfFailure = sayByCause(map[Cause]message.Template{
@@ -327,7 +326,7 @@ func sayClaimsUnknown(st *Status, c *Condition) message.Message {
 	case dataUnknown:
 		return st.format("Data safety is unknown: {}.", c, st.DescribeLostEvidence(ClaimDataSafe))
 	case hasCriticalNodes:
-		return st.format("This report cannot tell whether losing {any} would cause an outage too, because {}.", c,
+		return st.format("The effect of losing {any} is unknown: {}.", c,
 			st.DescribeLostEvidence(ClaimFaultTolerant))
 	}
 	return st.format("Fault tolerance is unknown: {}.", c, st.DescribeLostEvidence(ClaimFaultTolerant))

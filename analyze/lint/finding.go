@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -178,7 +177,7 @@ func (s *Subject) DisplayName() string {
 	case s.Partition != nil:
 		return fmt.Sprint("partition ", *s.Partition)
 	case s.Node != nil:
-		return wording.NodeLabel(*s.Node, s.NodeName)
+		return s.Node.String()
 	case s.Document == "restate.toml" && s.Part != "":
 		return s.Part // the name of a setting or a server
 	}

@@ -319,3 +319,6 @@ func (p *Pass) Option(name string) int64 {
 	}
 	return p.rule.Option(name).Default
 }
+
+// CustomRulePrefix begins the id of each rule that is not part of restate-lint.
+const CustomRulePrefix = "custom-"

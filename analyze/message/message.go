@@ -92,14 +92,7 @@ type statement struct {
 	Values []string
 	// args is nil if the template has no named placeholders, so that such statements are equal
 	// regardless of the Args that they were formatted with.
-	args *boundArgs
-}
-
-// boundArgs are Args together with the display names of their nodes. Messages include node names
-// because operators find machines by name.
-type boundArgs struct {
-	Args
-	names map[cluster.NodeID]string
+	args *Args
 }
 
 // New returns a message for a template that has only {} placeholders, with one value for each.
@@ -122,18 +115,13 @@ func Verbatim(rendered string) Message {
 }
 
 // Format returns a message whose named placeholders are filled in from a, and whose {} placeholders
-// from values. nodes provides the node names. If it is nil, nodes are shown by id only.
-func (a Args) Format(nodes *snapshots.NodesConfiguration, template Template, values ...any) Message {
+// from values.
+func (a Args) Format(_ *snapshots.NodesConfiguration, template Template, values ...any) Message {
 	msg := New(template, values...)
 	if strings.Count(string(template), "{") == len(values) {
 		return msg
 	}
-	msg[0].args = &boundArgs{a, make(map[cluster.NodeID]string)}
-	for _, id := range slices.Concat(a.Nodes, a.OtherNodes, slices.Concat(a.Groups...)) {
-		if node := nodes.Get(id); node != nil {
-			msg[0].args.names[id] = node.String()
-		}
-	}
+	msg[0].args = &a
 	return msg
 }
 
@@ -208,24 +196,20 @@ func isPlaceholderByte(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == ' ' || c == '|'
 }
 
-// String renders the message, with a space between its statements. Only the first mention of a node
-// includes its name.
+// String renders the message, with a space between its statements.
 func (m Message) String() string {
-	sentences, mentioned := make([]string, len(m)), make(mentions)
+	sentences := make([]string, len(m))
 	for i, s := range m {
-		sentences[i] = s.render(mentioned)
+		sentences[i] = s.render()
 	}
 	return strings.Join(sentences, " ")
 }
 
-// mentions is the set of nodes whose names a message has already shown.
-type mentions map[cluster.NodeID]bool
-
-func (s statement) render(mentioned mentions) string {
+func (s statement) render() string {
 	values := s.Values
 	return s.template.replacePlaceholders(func(name string) (word string) {
 		if name != "{}" {
-			return s.args.expand(name, mentioned)
+			return s.args.expand(name)
 		}
 		word, values = values[0], values[1:]
 		return word
@@ -242,14 +226,14 @@ func (m *Message) UnmarshalText(rendered []byte) error {
 }
 
 // expand returns the text for a named placeholder. Template lists the placeholders.
-func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
+func (a *Args) expand(placeholder string) string {
 	switch placeholder {
 	case "{nodes}":
-		return wording.JoinAnd(a.nodeNames(a.Nodes, mentioned))
+		return wording.JoinAnd(a.Nodes)
 	case "{any}":
-		return wording.JoinOr(a.nodeNames(a.Nodes, mentioned))
+		return wording.JoinOr(a.Nodes)
 	case "{other nodes}":
-		return wording.JoinAnd(a.nodeNames(a.OtherNodes, mentioned))
+		return wording.JoinAnd(a.OtherNodes)
 	case "{link start}":
 		return wording.Join(a.OtherNodes[:min(1, len(a.OtherNodes))], "")
 	case "{link end}":
@@ -257,7 +241,7 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 	case "{ids}":
 		return wording.Join(a.Nodes, ",")
 	case "{network partition}":
-		return a.describeNetworkPartition(mentioned)
+		return a.describeNetworkPartition()
 	case "{logs}":
 		return RangeArgs(" --log-id ", a.Logs)
 	case "{log names}":
@@ -290,19 +274,6 @@ func (a *boundArgs) expand(placeholder string, mentioned mentions) string {
 	return chooseForm(cmp.Or(len(a.Partitions), len(a.Nodes), a.Count), placeholder)
 }
 
-// nodeNames returns the display names of the nodes ids, and adds the nodes to mentioned. A node that
-// was mentioned before is shown by its id only.
-func (a *boundArgs) nodeNames(ids []cluster.NodeID, mentioned mentions) (names []string) {
-	for _, id := range ids {
-		name := a.names[id]
-		if name == "" || mentioned[id] {
-			name = id.String()
-		}
-		names, mentioned[id] = append(names, name), true
-	}
-	return names
-}
-
 // chooseForm returns the singular or the plural of a choice such as "{is|are}", depending on count.
 // It returns any other placeholder unchanged, so that a misspelled name shows in the output.
 func chooseForm(count int, forms string) string {
@@ -324,18 +295,18 @@ var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 }
 
 // describeNetworkPartition returns a sentence that names the components in Groups.
-func (a *boundArgs) describeNetworkPartition(mentioned mentions) string {
+func (a *Args) describeNetworkPartition() string {
 	if len(a.Groups) == 2 {
-		return "A network partition separates " + wording.JoinAnd(a.nodeNames(a.Groups[1], mentioned)) +
-			" from " + wording.JoinAnd(a.nodeNames(a.Groups[0], mentioned)) + "."
+		return "A network partition separates " + wording.JoinAnd(a.Groups[1]) +
+			" from " + wording.JoinAnd(a.Groups[0]) + "."
 	}
 	var groups []string
 	for _, group := range a.Groups {
-		names := a.nodeNames(group, mentioned)
-		if len(names) > maxGroupNames {
-			names = append(names[:maxGroupNames], "…")
+		names := wording.Join(group[:min(len(group), maxGroupNames)], ", ")
+		if len(group) > maxGroupNames {
+			names += ", …"
 		}
-		groups = append(groups, "["+strings.Join(names, ", ")+"]")
+		groups = append(groups, "["+names+"]")
 	}
 	return fmt.Sprintf("A network partition splits the cluster into %d groups: %s.", len(groups), strings.Join(groups, ", "))
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"restate-lint/analyze/message"
-	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -43,15 +42,6 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 func TestFormat_ListsAllComponents(t *testing.T) {
 	got := message.Args{Groups: [][]cluster.NodeID{{1, 2}, {3}, {4}}}.Format(nil, "{network partition}").String()
 	if want := "A network partition splits the cluster into 3 groups: [N1, N2], [N3], [N4]."; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-// In this capture the server n2 is registered as N5. Commands take ids, never names.
-func TestFormat_NamesNodes(t *testing.T) {
-	nodes := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-9-n3-n5-dead.txtar").EffectiveMetadata().Nodes
-	got := message.Nodes(3, 5, 99).Format(nodes, "{nodes}: {ids}").String()
-	if want := "N3, N5 (N5 is the server named n2) and N99: N3,N5,N99"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

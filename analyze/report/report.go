@@ -46,13 +46,14 @@ type Summary struct {
 
 // A Capture is the result of checking one capture. See analyze.Result.
 type Capture struct {
-	Name        text.Untrusted `json:"name"`
-	Path        string         `json:"path,omitempty"`
-	Archive     string         `json:"archive,omitempty"`
-	ClusterName text.Untrusted `json:"cluster_name,omitempty"`
-	CapturedAt  time.Time      `json:"captured_at,omitzero"`
-	Verdict     Verdict        `json:"verdict"`
-	Health      Health         `json:"health"`
+	Name        text.Untrusted     `json:"name"`
+	Path        string             `json:"path,omitempty"`
+	Archive     string             `json:"archive,omitempty"`
+	ClusterName text.Untrusted     `json:"cluster_name,omitempty"`
+	CapturedAt  time.Time          `json:"captured_at,omitzero"`
+	NodeNames   []analyze.NodeName `json:"node_names,omitempty"`
+	Verdict     Verdict            `json:"verdict"`
+	Health      Health             `json:"health"`
 	// Plan has every step once, in the order of their ids.
 	Plan []Step `json:"plan"`
 	// Findings is sorted by descending severity, then by rule and subject.
@@ -68,6 +69,7 @@ type Capture struct {
 type Verdict struct {
 	Severity lint.Severity `json:"severity,omitzero"`
 	Text     string        `json:"text"`
+	Caveats  string        `json:"caveats,omitempty"`
 }
 
 // A Coverage says what the nodeset check lacks. See analyze.Coverage.

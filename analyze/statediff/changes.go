@@ -29,6 +29,9 @@ type Difference struct {
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
 	NoLongerCaptured []string `json:"no_longer_captured"`
+	// Dir is the directory of the later capture, with forward slashes, to which the positions of
+	// findings are relative. The caller sets it. It is empty if unknown, and for an archive.
+	Dir string `json:"-"`
 }
 
 // Compare returns the changes from before to after, the most significant events first. A fact that
@@ -311,7 +314,7 @@ type Diff struct {
 func NewDiff(version string, before, after *analyze.Result) *Diff {
 	header := analyze.NewHeader(version, after.Snapshot)
 	// The report mentions the nodes of both captures, so it omits the name of a node whose id was reused.
-	header.Inventory.NodeNames = slices.DeleteFunc(header.Inventory.NodeNames, func(named analyze.NodeName) bool {
+	header.NodeNames = slices.DeleteFunc(header.NodeNames, func(named analyze.NodeName) bool {
 		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
 		return earlier != nil && earlier.Name != named.Name
 	})

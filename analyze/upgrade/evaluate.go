@@ -64,8 +64,8 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
 		request: request, report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
-			ClusterName: s.ClusterName(),
-			Running:     []ReleaseGroup{}, Steps: []actions.Step{},
+			ClusterName: s.ClusterName(), NodeNames: analyze.ListNodeNames(s),
+			Running: []ReleaseGroup{}, Steps: []actions.Step{},
 		}}
 	e.unneeded = e.findUnneededNodes()
 	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })

@@ -8,7 +8,6 @@ package upgrade
 
 import (
 	"embed"
-	"fmt"
 	"slices"
 	"time"
 
@@ -73,6 +72,8 @@ type Report struct {
 	ClusterName   text.Untrusted `json:"cluster_name"`
 	// CapturedAt is when the capture began. It is zero if unknown.
 	CapturedAt time.Time `json:"captured_at,omitzero"`
+	// NodeNames lists the nodes whose names differ from their ids.
+	NodeNames []analyze.NodeName `json:"node_names,omitempty"`
 	// From is the oldest release that any node runs. Running groups the nodes by release, oldest
 	// first.
 	From       cluster.Release `json:"from"`
@@ -113,8 +114,8 @@ type Node struct {
 	node *snapshots.Node
 }
 
-// String returns the id and the name, such as "N1 (restate-0)".
-func (n Node) String() string { return fmt.Sprintf("%v (%v)", n.ID, n.Name) }
+// String returns the id of the node.
+func (n Node) String() string { return n.ID.String() }
 
 // A ReleaseGroup is a Restate release and the nodes that run it.
 type ReleaseGroup struct {

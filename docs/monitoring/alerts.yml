@@ -13,16 +13,25 @@ groups:
       - alert: RestateOutage
         expr: restate_lint_service{state="outage"} == 1
         labels: {severity: critical}
-        annotations: {summary: "A part of the Restate cluster is unavailable."}
+        annotations:
+          summary: "The Restate cluster has an outage."
+          nodes: &nodes >-
+            {{ range $i, $n := printf "restate_lint_node_findings{cluster_name=%q}" $labels.cluster_name | query | sortByLabel "node" -}}
+            {{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ with $n.Labels.node_name }} ({{ . }}){{ end }}{{ end }}
       - alert: RestateDegraded
         # One alert for all states, so that a change between them does not restart the clock.
         expr: >-
           max without (state) (restate_lint_service{state=~"degraded|unknown"} == 1
           or restate_lint_fault_tolerance{state=~"none|pending|unknown"} == 1)
+          unless ignoring (state) restate_lint_service{state="outage"} == 1
         for: 15m # longer than a rolling restart takes
         labels: {severity: warning}
-        annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
+        annotations: {summary: "The Restate cluster has a fault, or cannot lose a node.", nodes: *nodes}
       - alert: RestateNeedsRepair
-        expr: restate_lint_data{state=~"at-risk|lost"} == 1 or restate_lint_findings{level="error"} > 0
+        # One alert for all errors. During an outage, only RestateOutage fires.
+        expr: >-
+          max without (state, rule, level) (restate_lint_data{state=~"at-risk|lost"} == 1
+          or restate_lint_findings{level="error"} > 0)
+          unless ignoring (state) restate_lint_service{state="outage"} == 1
         labels: {severity: critical}
-        annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}
+        annotations: {summary: "Data is at risk or lost, or restate-lint found an error.", nodes: *nodes}

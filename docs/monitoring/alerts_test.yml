@@ -46,7 +46,7 @@ tests:
         alertname: RestateOutage
         exp_alerts:
           - exp_labels: {state: outage, severity: critical}
-            exp_annotations: {summary: "A part of the Restate cluster is unavailable."}
+            exp_annotations: {summary: "The Restate cluster has an outage.", nodes: ""}
   - name: a rolling restart ends in time
     interval: 1m
     input_series:
@@ -68,7 +68,7 @@ tests:
         alertname: RestateDegraded
         exp_alerts:
           - exp_labels: {severity: warning}
-            exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
+            exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node.", nodes: ""}
   - name: the fault tolerance stays unknown
     interval: 1m
     input_series:
@@ -78,7 +78,7 @@ tests:
         alertname: RestateDegraded
         exp_alerts:
           - exp_labels: {severity: warning}
-            exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node."}
+            exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node.", nodes: ""}
   - name: data is at risk, and then a rule finds an error
     interval: 1m
     input_series:
@@ -92,10 +92,29 @@ tests:
       - eval_time: 1m
         alertname: RestateNeedsRepair
         exp_alerts:
-          - exp_labels: {state: at-risk, severity: critical}
-            exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error.", nodes: ""}
       - eval_time: 2m
         alertname: RestateNeedsRepair
         exp_alerts:
-          - exp_labels: {rule: nodeset-unknown-node, level: error, severity: critical}
-            exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error."}
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Data is at risk or lost, or restate-lint found an error.", nodes: ""}
+  - name: one outage fires one alert, which names the nodes
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{cluster_name="a", state="outage"}', values: '1x19'}
+      - {series: 'restate_lint_fault_tolerance{cluster_name="a", state="none"}', values: '1x19'}
+      - {series: 'restate_lint_findings{cluster_name="a", rule="node-dead", level="error"}', values: '2x19'}
+      - {series: 'restate_lint_node_findings{cluster_name="a", node="N2", node_name="restate-1"}', values: '1x19'}
+      - {series: 'restate_lint_node_findings{cluster_name="a", node="N3"}', values: '1x19'}
+      - {series: 'restate_lint_node_findings{cluster_name="b", node="N7"}', values: '1x19'}
+    promql_expr_test:
+      - expr: count(ALERTS{cluster_name="a"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: RestateOutage
+        exp_alerts:
+          - exp_labels: {cluster_name: a, state: outage, severity: critical}
+            exp_annotations: {summary: "The Restate cluster has an outage.", nodes: "N2 (restate-1), N3"}

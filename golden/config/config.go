@@ -60,11 +60,6 @@ type File struct {
 	customRules []*lint.Rule // passed to Parse
 }
 
-// CustomRulePrefix starts the id of every rule that a user defines in Go. The restate-lint program
-// does not have such rules, so it ignores their entries in a configuration file. One file can
-// therefore serve both the program and the user's Go code.
-const CustomRulePrefix = "custom-"
-
 // Default returns the configuration that applies without a file. customRules are as for Parse.
 func Default(customRules ...*lint.Rule) *File { return &File{customRules: customRules} }
 
@@ -108,7 +103,7 @@ type Suppression struct {
 
 // Parse decodes and validates a configuration file. name identifies the file in messages.
 // customRules are the caller's own rules, which the file may configure like built-in rules. Without
-// any, entries for ids that start with CustomRulePrefix are accepted and have no effect.
+// any, entries for ids that start with lint.CustomRulePrefix are accepted and have no effect.
 //
 // The error is a *multierror.Error with one *Problem per mistake, sorted by position and printed
 // one per line. Unknown keys and values of the wrong type do not hide other mistakes; a YAML syntax
@@ -219,7 +214,7 @@ func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
 
 // checkRulePattern adds a problem if pattern is malformed or matches no rule id.
 func (c *validator) checkRulePattern(pos Position, pattern string) {
-	if len(c.file.customRules) == 0 && strings.HasPrefix(pattern, CustomRulePrefix) {
+	if len(c.file.customRules) == 0 && strings.HasPrefix(pattern, lint.CustomRulePrefix) {
 		return
 	}
 	if _, err := rules.Matching(c.file.knownRules(), pattern); err != nil {

@@ -211,7 +211,7 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 // although all rules that it covers were decided. Call it after the last Check.
 func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, e := range a.entries {
-		if strings.HasPrefix(e.Rule, CustomRulePrefix) && len(a.file.customRules) == 0 {
+		if strings.HasPrefix(e.Rule, lint.CustomRulePrefix) && len(a.file.customRules) == 0 {
 			continue // the rule did not run
 		}
 		kind, what := analyze.ExpiredEntry, "matches no finding in the checked captures"

@@ -36,7 +36,7 @@ type Options struct {
 	// capture uses the file that config.FindForCapture returns.
 	ConfigFile string
 	// Rules are custom rules that run in addition to the built-in rules. Their ids must be unique
-	// and start with config.CustomRulePrefix. The command line leaves their findings in a golden
+	// and start with lint.CustomRulePrefix. The command line leaves their findings in a golden
 	// file unchanged.
 	Rules []*lint.Rule
 	// FailOnAddedFacts fails a capture whose report has facts that its golden file lacks, as may
@@ -141,7 +141,7 @@ func newComparer(o Options) (*comparer, error) {
 	return c, err
 }
 
-var customRuleIDPattern = regexp.MustCompile(`^` + config.CustomRulePrefix + `[a-z0-9]+(-[a-z0-9]+)*$`)
+var customRuleIDPattern = regexp.MustCompile(`^` + lint.CustomRulePrefix + `[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // validateCustomRules returns an error for a rule whose findings could not be read back from a
 // golden file, or be told apart from those of another rule.
@@ -150,7 +150,7 @@ func validateCustomRules(rules []*lint.Rule) error {
 	for _, rule := range rules {
 		switch {
 		case !customRuleIDPattern.MatchString(rule.ID):
-			return fmt.Errorf("the id of the custom rule %q must be in kebab case and start with %q", rule.ID, config.CustomRulePrefix)
+			return fmt.Errorf("the id of the custom rule %q must be in kebab case and start with %q", rule.ID, lint.CustomRulePrefix)
 		case rule.Severity == 0:
 			return fmt.Errorf("the custom rule %s has no severity", rule.ID)
 		case seen[rule.ID]:

@@ -22,7 +22,7 @@ func TestFindings_ShowNodesetsWithoutClick(t *testing.T) {
 	}
 }
 
-func TestPage_FindingsPrecedeRemediationExceptInOutage(t *testing.T) {
+func TestPage_FindingsPrecedeRemediationUnlessUrgent(t *testing.T) {
 	for name, want := range map[string][]string{
 		"removed-node-1.7.12-4-tombstone": {"Findings", "Remediation"},
 		"faults-1.8.1-9-n3-n5-dead":       {"Remediation", "Findings"},

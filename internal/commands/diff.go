@@ -30,6 +30,7 @@ func runDiff(c *invocation) error {
 		return err
 	}
 	d := statediff.NewDiff(Version, before, after)
+	d.Dir = localDir(c.inputs[len(c.inputs)-1])
 	c.reportIOError(d.ResolvePositions())
 	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
 	c.raiseExitCode(uncheckedExitCode(d.Unchecked))

@@ -115,6 +115,7 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 		"../testing/testdata/restarts/gate-node-down/capture.tar.gz": {has: []string{
 			`_service{cluster_name="daily",state="degraded"} 1`, `_service{cluster_name="daily",state="available"} 0`,
 			`_partitions{cluster_name="daily",state="no-redundancy"} 4`, `_fault_tolerance{cluster_name="daily",state="none"} 1`,
+			`_node_findings{cluster_name="daily",node="N`,
 			`_complete{cluster_name="daily"} 1`, `rule="nodeset-unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
 		}},
 		"../testing/testdata/restarts/first-node-alone/capture.tar.gz": {

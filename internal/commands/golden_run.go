@@ -166,6 +166,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		if verdict.Difference == nil {
 			return comparison{verdict: verdict, unchecked: current.Unchecked}, nil
 		}
+		verdict.Dir = localDir(capture)
 		return comparison{verdict: verdict, unchecked: current.Unchecked}, verdict.ResolvePositions()
 	}) {
 		verdict, crash := outcome.value.verdict, outcome.value.crash

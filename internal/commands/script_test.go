@@ -58,6 +58,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                "testdata/script",
 		RequireUniqueNames: true,
+		ContinueOnError:    true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {
 			e.Vars = slices.Concat(e.Vars, []string{"CAPTURES=" + captures,

@@ -22,7 +22,10 @@ import (
 
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
 // as positions and hashes.
-var ignoredReportKeys = []string{"bytes", "column", "documents", "line", "name", "node_name", "part", "pointer", "sha256", "source", "stores"}
+var ignoredReportKeys = []string{
+	"bytes", "column", "documents", "line", "name", "node_name", "node_names",
+	"part", "pointer", "sha256", "source", "stores",
+}
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
 // only known phrases.
@@ -112,8 +115,6 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 		content, _, _ = strings.Cut(content, "…")
 		// a step quotes an error message, like errorTextPaths
 		content, _, _ = strings.Cut(content, "the error was:")
-		// a pseudonym does not look like a node id
-		content = strings.ReplaceAll(content, " is the server named ", " ")
 		// this suffix joins names to other text
 		content, _, _ = strings.Cut(content, "/part/")
 		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })

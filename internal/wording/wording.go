@@ -80,19 +80,6 @@ func ListWithVerb[T any](items []T, singular, plural string) string {
 	return JoinAnd(items) + " " + Plural(len(items), singular, plural)
 }
 
-// NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
-// or has 64 bytes or more. A name that looks like a node id is spelled out, so that in a list it
-// reads neither as another node nor as the name of all: "N5 (N5 is the server named n2)".
-func NodeLabel[Name ~string](id fmt.Stringer, name Name) string {
-	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
-		return id.String()
-	}
-	if looksLikeNodeID(string(name)) {
-		return fmt.Sprintf("%v (%[1]v is the server named %v)", id, name)
-	}
-	return fmt.Sprintf("%v (%v)", id, name)
-}
-
 // looksLikeNodeID reports whether name is "n" or "N" followed by digits.
 func looksLikeNodeID(name string) bool {
 	digits, found := strings.CutPrefix(strings.ToLower(name), "n")

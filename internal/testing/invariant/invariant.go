@@ -10,7 +10,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 )
 
@@ -79,7 +78,7 @@ var Claims = []Claim{
 
 // Statements returns the sentences of a result that describe the present state of the cluster.
 func Statements(r *analyze.Result) string {
-	texts := []string{r.Verdict.Text()}
+	texts := []string{r.Verdict.WithCaveats(), r.Verdict.Details}
 	for i := range r.Findings {
 		texts = append(texts, r.Findings[i].Title, r.Findings[i].Why)
 	}
@@ -104,9 +103,6 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 		return nil
 	}
 	normalize := func(text string) string {
-		for _, named := range r.Inventory.NodeNames {
-			text = strings.ReplaceAll(text, wording.NodeLabel(named.Node, named.Name), named.Node.String())
-		}
 		return strings.ToLower(strings.TrimSuffix(text, "."))
 	}
 	verdict := normalize(r.Verdict.Text())

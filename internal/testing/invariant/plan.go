@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/durability"
@@ -16,7 +17,7 @@ import (
 )
 
 // checkPlan requires that a result has one plan, of which each finding shows a part, and that every
-// error has steps.
+// error of a built-in rule has steps, unless it is suppressed.
 func checkPlan(r *analyze.Result) (violations []string) {
 	plan := slices.Concat(r.Steps, r.LaterSteps)
 	violations = CheckSteps(r.Health, plan)
@@ -29,7 +30,10 @@ func checkPlan(r *analyze.Result) (violations []string) {
 			previous = max(previous, step.Number)
 		}
 		violations = append(violations, checkActions(f.Steps)...)
-		if f.Severity == lint.Error && len(f.Steps) == 0 {
+		if f.Suppressed != nil && len(f.Steps) > 0 {
+			violations = append(violations, "the suppressed finding "+f.Fingerprint+" has steps")
+		}
+		if f.Severity == lint.Error && len(f.Steps) == 0 && f.Suppressed == nil && !strings.HasPrefix(f.Rule, lint.CustomRulePrefix) {
 			violations = append(violations, "the error "+f.Fingerprint+" has no step, and the plan does not say that it remains")
 		}
 	}

@@ -103,7 +103,7 @@
     'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force'
       - 'restatectl metadata-server add-node N3'
-  says: ['add-node', 'N3 held no records that the logs still need']
+  says: ['add-node', 'no longer need']
   never: ['provided the disk of N3 is intact']
 
 # Done: N3 started empty; add-node not run yet.
@@ -305,7 +305,7 @@
   never: ['nodes remove --nodes']
 - run: upgrade --to 1.8.1 captures.tar.zst/hand-trim/2-drained
   exit: [1]
-  says: ['no usable snapshot']
+  says: ['without a usable snapshot']
 
 # Done: N1 killed and started at once.
 # Measured: Partition 3 is unavailable. Its only replica was on N4: set to active, N4 brought it
@@ -515,7 +515,7 @@
   exit: [0]
   json:
     captures.0.health.service: available
-  never: ['DATA AT RISK|no usable snapshot|only usable replica|cannot be rebuilt on another node']
+  never: ['DATA AT RISK|without a usable snapshot|only usable replica|cannot be rebuilt on another node']
 
 # Done: Two of three log servers set to read-only at once.
 # Measured: No log can get a new segment. Setting them back to read-write repaired it.

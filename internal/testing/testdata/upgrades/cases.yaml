@@ -99,7 +99,7 @@
 # All nodes were healthy halfway from 1.7.12 to 1.6.2, and the change lost no write.
 - run: upgrade --rollback-to 1.6.2 --uses none captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
-  says: ['done N3 \(restate-2\) next N1 \(restate-0\), then N2']
+  says: ['done N3 next N1, then N2']
   never: ['node-query-failed', 'failed to respond']
 
 # The node on 1.6 that was queried does not show whether concurrency rules were set.
