@@ -39,7 +39,7 @@ func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
 				r.FillLayout()
 				for _, failure := range survey.Failures {
 					if failure.Domain == "" && len(failure.Nodes) == 1 && r.Health.IsUp(failure.Nodes[0]) {
-						checkLossAgrees(t, r, failure.Nodes[0], failure.Loss)
+						checkLossAgrees(t, r, failure)
 					}
 				}
 				checkGatesAgree(t, r)
@@ -48,9 +48,10 @@ func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
 	}
 }
 
-// checkLossAgrees compares the loss that the survey has for the node id with the other commands.
-func checkLossAgrees(t *testing.T, r *analyze.Result, id cluster.NodeID, loss sim.Loss) {
+// checkLossAgrees compares the loss that the survey has for one node with the other commands.
+func checkLossAgrees(t *testing.T, r *analyze.Result, failure whatif.FailureCase) {
 	t.Helper()
+	id, loss := failure.Nodes[0], failure.Loss
 	require := func(agrees bool, command string, got any) {
 		if !agrees {
 			t.Errorf("without %v, the survey loses %q, but %s has %+v", id, loss.Describe(), command, got)
@@ -68,6 +69,7 @@ func checkLossAgrees(t *testing.T, r *analyze.Result, id cluster.NodeID, loss si
 	if r.Health.Service == health.Outage {
 		return // the other commands report the present outage
 	}
+	require(failure.Service == w.After.Service || failure.Service == health.ServiceUnknown && w.Answer != health.Yes, "whatif", w.After.Service)
 	// Progress can contradict that a log is unwritable. The model then counts it as stopped already.
 	after := w.After
 	logs := slices.DeleteFunc(after.Logs.Unavailable, r.Health.Scenarios.IsLogUnwritable)

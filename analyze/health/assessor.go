@@ -191,16 +191,23 @@ func (a *assessor) unlocatedLogServers() []cluster.NodeID {
 	return cluster.SelectNodeset(candidates, a.snapshot.Logs.ReplicatedProvider().Replication, 0).Unlocated
 }
 
-// missingNodes returns the unresponsive nodes that the cluster still depends on. It omits nodes
-// that were drained for removal.
+// missingNodes returns the unresponsive nodes that the cluster still depends on.
 func (a *assessor) missingNodes() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool {
-		drainable := n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker)
-		runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState.IsActive() || !n.WorkerState.Known())
-		storesRecords := n.IsNodesetCandidate() || n.StorageState.IsDraining() || n.StorageState.AwaitsRepair()
-		return a.unresponsive[n.ID] && (n.HasRole(cluster.RoleLogServer) && storesRecords || runsPartitions ||
-			n.IsMetadataMember() || !drainable && n.Lifecycle() != snapshots.Decommissioned)
-	})
+	return filter(a.status.Unresponsive, a.status.IsInService)
+}
+
+// IsInService reports whether the cluster is degraded without the registered node id. It is not if
+// the node was drained for removal.
+func (st *Status) IsInService(id cluster.NodeID) bool {
+	n := st.evidence.Node(id)
+	if n == nil {
+		return false
+	}
+	drainable := n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker)
+	runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState.IsActive() || !n.WorkerState.Known())
+	storesRecords := n.IsNodesetCandidate() || n.StorageState.IsDraining() || n.StorageState.AwaitsRepair()
+	return n.HasRole(cluster.RoleLogServer) && storesRecords || runsPartitions ||
+		n.IsMetadataMember() || !drainable && n.Lifecycle() != snapshots.Decommissioned
 }
 
 // isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a

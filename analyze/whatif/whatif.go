@@ -107,7 +107,7 @@ type FailureCase struct {
 	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
-	// Service is the availability of the cluster meanwhile: degraded, unknown or outage.
+	// Service is the availability of the cluster meanwhile.
 	Service health.Service `json:"service"`
 	// Loss omits what FailureSurvey.Before shows as unavailable.
 	Loss sim.Loss `json:"loss"`
@@ -147,7 +147,7 @@ func (v *FailureSurvey) simulate(living analyze.NodeList) {
 	evidence := v.Before.Evidence()
 	try := func(domain string, nodes analyze.NodeList) {
 		loss := v.Before.LossWithout(&budget, nodes...)
-		failure := FailureCase{domain, nodes, serviceAfter(v.Before, loss), loss}
+		failure := FailureCase{domain, nodes, serviceAfter(v.Before, nodes, loss), loss}
 		v.Failures, v.Incomplete = append(v.Failures, failure), v.Incomplete || loss.Incomplete
 		if failure.Service == health.Outage {
 			fatal = append(fatal, nodes)
@@ -170,15 +170,18 @@ func (v *FailureSurvey) simulate(living analyze.NodeList) {
 	}
 }
 
-// serviceAfter returns the availability of a cluster with the status before, once it suffers loss.
-func serviceAfter(before *health.Status, loss sim.Loss) health.Service {
+// serviceAfter returns the availability of a cluster with the status before, once the failure of
+// nodes has caused loss.
+func serviceAfter(before *health.Status, nodes []cluster.NodeID, loss sim.Loss) health.Service {
 	switch {
 	case before.Service == health.Outage, loss.IsCertain():
 		return health.Outage
 	case before.Service == health.ServiceUnknown, loss.LeavesUnknown(), before.LacksEvidence(health.ClaimFaultTolerant):
 		return health.ServiceUnknown
+	case slices.ContainsFunc(nodes, before.IsInService):
+		return health.Degraded
 	}
-	return health.Degraded
+	return before.Service
 }
 
 func isSuperset(set, smaller analyze.NodeList) bool {
