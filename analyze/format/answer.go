@@ -5,8 +5,8 @@ import "strings"
 // An Answer is the printable result of a command other than check, such as whatif or diff. Write it
 // with Format.WriteAnswer or TextOptions.Render.
 type Answer struct {
-	// jsonValues are written by the JSON format, one document for each value.
-	jsonValues []any
+	// jsonValues return the documents of the JSON format. No other format calls them.
+	jsonValues []func() any
 	// buildPage adds the content for the human-readable formats to an empty page.
 	buildPage func(*page)
 	// skipComment is set if the answer does not merit a pull request comment. The Markdown format
@@ -17,12 +17,12 @@ type Answer struct {
 // newAnswer returns an Answer whose JSON form is value and whose page is built by show. show
 // receives a sanitized copy of value.
 func newAnswer[T any](value *T, show func(*page, *T)) Answer {
-	return Answer{jsonValues: []any{value}, buildPage: func(p *page) { show(p, sanitizedCopy(value)) }}
+	return Answer{jsonValues: []func() any{func() any { return value }}, buildPage: func(p *page) { show(p, sanitizedCopy(value)) }}
 }
 
-// withJSON returns the answer with value as its JSON form.
-func (a Answer) withJSON(value any) Answer {
-	a.jsonValues = []any{value}
+// withJSON returns the answer with the result of value as its JSON form.
+func (a Answer) withJSON(value func() any) Answer {
+	a.jsonValues = []func() any{value}
 	return a
 }
 

@@ -16,7 +16,7 @@ import (
 
 // Diff formats the changes to a cluster between two captures.
 func Diff(d *statediff.Diff) Answer {
-	a := newAnswer(d, (*page).addDiff).withJSON(diffJSON(d))
+	a := newAnswer(d, (*page).addDiff).withJSON(func() any { return diffJSON(d) })
 	a.skipComment = !d.HasChanges() && d.Unchecked == nil
 	return a
 }

@@ -19,7 +19,7 @@ var jsonFormat = Format{
 	makePrinter:   newJSONPrinter,
 	WriteAnswer: func(w io.Writer, _ Options, a Answer) (err error) {
 		for _, value := range a.jsonValues {
-			err = errors.Join(err, EncodeJSON(w, value))
+			err = errors.Join(err, EncodeJSON(w, value()))
 		}
 		return err
 	},

@@ -45,7 +45,7 @@ func Removable(r *whatif.RemovalReport, brief bool) Answer {
 		}
 		p.addUndecidedParts(r.Undecided)
 		p.addGaps(r.Gaps)
-	}).withJSON(removalJSON(r))
+	}).withJSON(func() any { return removalJSON(r) })
 }
 
 // addManifestMatch states which registered nodes a manifest no longer starts, and which lose roles.

@@ -34,7 +34,7 @@ func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
 		Profile *analyze.Profile `json:"profile,omitempty"`
 		Rules   []ruleJSON       `json:"rules"`
 	}{profile, all}
-	return Answer{jsonValues: []any{value}, buildPage: func(p *page) {
+	return Answer{jsonValues: []func() any{func() any { return value }}, buildPage: func(p *page) {
 		if profile != nil {
 			p.addProfile(sanitizedCopy(profile), len(list), total)
 		}

@@ -23,7 +23,7 @@ func Timelines(version string, timelines []*timeline.Timeline) Answer {
 		}
 	}}
 	for _, tl := range timelines {
-		a.jsonValues = append(a.jsonValues, analyze.NewTimelineReport(version, tl))
+		a.jsonValues = append(a.jsonValues, func() any { return analyze.NewTimelineReport(version, tl) })
 	}
 	return a
 }

@@ -13,7 +13,7 @@ import (
 // Upgrade formats an upgrade report: the verdict, what prevents a "go", the steps, and the
 // warnings. Call r.Locate first, so that positions have line numbers.
 func Upgrade(r *upgrade.Report) Answer {
-	return newAnswer(r, (*page).addUpgrade).withJSON(upgradeJSON(r))
+	return newAnswer(r, (*page).addUpgrade).withJSON(func() any { return upgradeJSON(r) })
 }
 
 func (p *page) addUpgrade(r *upgrade.Report) {

@@ -35,7 +35,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 		p.addUnreadableSegments(r)
 		p.addRebuildOutlook(r.Bootstraps, r.Before)
 		p.addGaps(r.Gaps)
-	}).withJSON(whatIfJSON(r))
+	}).withJSON(func() any { return whatIfJSON(r) })
 }
 
 // addRestartAdvice puts the decision into words. It adds nothing if the cluster already has an
@@ -192,7 +192,7 @@ func Survey(v *whatif.FailureSurvey) Answer {
 		addTable(p, []string{"FAILURE", "CLUSTER", "METADATA", "LOGS-NOT-WRITABLE", "PARTITIONS-UNAVAILABLE"}, shown,
 			func(c *whatif.FailureCase) []string { return surveyRow(v.Before, c) }, showAllHint)
 		p.addGaps(v.Gaps)
-	}).withJSON(surveyJSON(v))
+	}).withJSON(func() any { return surveyJSON(v) })
 }
 
 // surveyRow returns the cells for a failure of the cluster with the status before.
