@@ -40,10 +40,10 @@ func readSampledCapture(t *testing.T, name, part, from, to string) *snapshots.Sn
 // Right after a trim, the cached statuses know no snapshot. The later sample proves that one
 // exists. Without it, that is unknown, and never a trim gap.
 func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
-	for column, want := range map[string]durability.Verdict{"archived_log_lsn": durability.Safe, "omitted": durability.Undecided} {
+	for column, want := range map[string]durability.Safety{"archived_log_lsn": durability.Safe, "omitted": durability.Undecided} {
 		s := readSampledCapture(t, "just-trimmed", "sample-2", "archived_log_lsn", column)
 		result := invariant.Check(t, s, rules.All(), analyze.Options{})
-		if got := result.Health.Evidence().Durability.Partition(0).Verdict(); got != want {
+		if got := result.Health.Evidence().Durability.Partition(0).Safety(); got != want {
 			t.Errorf("with the column %s, the verdict of partition 0 is %d, want %d", column, got, want)
 		}
 		if slices.ContainsFunc(result.Findings, func(f lint.Finding) bool { return f.Severity > lint.Note }) {

@@ -240,23 +240,23 @@ func (d *Difference) acceptSets(changes []statediff.FindingChange) (findings []s
 	return findings
 }
 
-// A VerdictState is the outcome of comparing a capture's report with its golden.
-type VerdictState string
+// A ComparisonState is the outcome of comparing a capture's report with its golden.
+type ComparisonState string
 
-// Values of VerdictState.
+// Values of ComparisonState.
 const (
-	Matching   VerdictState = "matching"   // the report matches the golden
-	Different  VerdictState = "different"  // the report differs from the golden
-	Missing    VerdictState = "missing"    // the capture has no golden
-	Unreadable VerdictState = "unreadable" // the capture was not checked, or its golden cannot be read
+	Matching   ComparisonState = "matching"   // the report matches the golden
+	Different  ComparisonState = "different"  // the report differs from the golden
+	Missing    ComparisonState = "missing"    // the capture has no golden
+	Unreadable ComparisonState = "unreadable" // the capture was not checked, or its golden cannot be read
 )
 
-// A Verdict is the result of comparing the report of one capture with its golden.
-type Verdict struct {
+// A Comparison is the result of comparing the report of one capture with its golden.
+type Comparison struct {
 	Capture string `json:"capture"`
 	// Golden is the path of the golden relative to its store, with forward slashes.
-	Golden string       `json:"golden"`
-	State  VerdictState `json:"state"`
+	Golden string          `json:"golden"`
+	State  ComparisonState `json:"state"`
 	// Problem explains the states Missing and Unreadable.
 	Problem string `json:"problem,omitempty"`
 	// Difference is nil if no comparison was possible.
@@ -271,23 +271,23 @@ type Verdict struct {
 }
 
 // CanAccept reports whether the report may replace the golden.
-func (v *Verdict) CanAccept() bool { return v.Difference != nil && v.Unchecked == nil }
+func (v *Comparison) CanAccept() bool { return v.Difference != nil && v.Unchecked == nil }
 
-// UnreadableVerdict returns the verdict for a capture whose report could not be produced. problem
+// UnreadableComparison returns the result for a capture whose report could not be produced. problem
 // is the reason.
-func UnreadableVerdict(name, problem string) *Verdict {
-	return &Verdict{Capture: name, Golden: RelativePath(name), State: Unreadable, Problem: problem}
+func UnreadableComparison(name, problem string) *Comparison {
+	return &Comparison{Capture: name, Golden: RelativePath(name), State: Unreadable, Problem: problem}
 }
 
 // CompareWithBaseline compares current with the golden that BaselineName selects, keeping the changes
 // that filter selects. It does not modify the store. If the golden is missing or has merge conflict
 // markers, the verdict's Difference treats the whole report as new, unless filter is OnlyGone. A
 // failed export can differ from its golden, but never matches it.
-func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Verdict {
+func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Comparison {
 	baseline := s.BaselineName(current.Capture)
 	accepted, err := s.Read(baseline)
 	d := Compare(accepted, current)
-	v := &Verdict{Capture: current.Capture, Golden: RelativePath(baseline), Unchecked: d.Unchecked}
+	v := &Comparison{Capture: current.Capture, Golden: RelativePath(baseline), Unchecked: d.Unchecked}
 	if err == nil {
 		v.Difference, v.source = d, accepted.Source
 		v.ApplyFilter(filter)
@@ -313,24 +313,24 @@ func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Verdic
 	return v
 }
 
-// VerdictCounts holds the number of verdicts in each state.
-type VerdictCounts map[VerdictState]int
+// ComparisonCounts holds the number of comparisons in each state.
+type ComparisonCounts map[ComparisonState]int
 
-// CountVerdicts counts verdicts by state. The result has an entry for every state.
-func CountVerdicts(verdicts []*Verdict) VerdictCounts {
-	s := VerdictCounts{Matching: 0, Different: 0, Missing: 0, Unreadable: 0}
-	for _, v := range verdicts {
+// CountComparisons counts comparisons by state. The result has an entry for every state.
+func CountComparisons(comparisons []*Comparison) ComparisonCounts {
+	s := ComparisonCounts{Matching: 0, Different: 0, Missing: 0, Unreadable: 0}
+	for _, v := range comparisons {
 		s[v.State]++
 	}
 	return s
 }
 
 // String formats the counts in one line, such as "3 captures: 1 matching, 2 different".
-func (s VerdictCounts) String() string {
+func (s ComparisonCounts) String() string {
 	var parts []string
 	total := 0
 	for _, part := range []struct {
-		state VerdictState
+		state ComparisonState
 		what  string
 	}{{Matching, "matching"}, {Different, "different"}, {Missing, "without a golden file"}, {Unreadable, "not compared"}} {
 		if n := s[part.state]; n > 0 {
@@ -346,16 +346,16 @@ func (s VerdictCounts) String() string {
 	return wording.Count(total, "capture") + ": " + strings.Join(parts, ", ")
 }
 
-// WriteJSON writes the JSON output of "golden check" to w: the verdicts, the names of orphaned
+// WriteJSON writes the JSON output of "golden check" to w: the comparisons, the names of orphaned
 // goldens, the remarks about configuration files, and the counts by state.
-func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.ConfigNotice) error {
+func WriteJSON(w io.Writer, comparisons []*Comparison, orphaned []string, remarks []analyze.ConfigNotice) error {
 	type capture struct {
-		*Verdict
+		*Comparison
 		Findings []report.Change `json:"findings,omitzero"`
 	}
-	captures := make([]capture, len(verdicts))
-	for i, v := range verdicts {
-		if captures[i].Verdict = v; v.Difference != nil {
+	captures := make([]capture, len(comparisons))
+	for i, v := range comparisons {
+		if captures[i].Comparison = v; v.Difference != nil {
 			captures[i].Findings = format.ChangesJSON(v.Findings)
 		}
 	}
@@ -364,12 +364,12 @@ func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []an
 		Captures      []capture              `json:"captures"`
 		Orphaned      []string               `json:"orphaned"`
 		Remarks       []analyze.ConfigNotice `json:"config_notices,omitempty"`
-		Summary       VerdictCounts          `json:"summary"`
-	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
+		Summary       ComparisonCounts       `json:"summary"`
+	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, CountComparisons(comparisons)})
 }
 
 // CompareRedacted applies the store's redactions r to current and calls CompareWithBaseline.
-func (s Store) CompareRedacted(current *Golden, r Redactions, filter ChangeFilter) *Verdict {
+func (s Store) CompareRedacted(current *Golden, r Redactions, filter ChangeFilter) *Comparison {
 	verdict := s.CompareWithBaseline(r.Apply(current), filter)
 	if verdict.Difference == nil {
 		return verdict

@@ -199,7 +199,7 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 	other := golden.FromResult(&analyze.Result{Name: hostile})
 	verdict := store.CompareWithBaseline(other, "")
 	var asJSON bytes.Buffer
-	if err := golden.WriteJSON(&asJSON, []*golden.Verdict{verdict}, []string{hostile}, nil); err != nil {
+	if err := golden.WriteJSON(&asJSON, []*golden.Comparison{verdict}, []string{hostile}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{

@@ -27,14 +27,14 @@ func SourceOf(capture load.Capture) string {
 }
 
 // Orphans returns the names of the goldens whose captures have vanished from a directory that paths
-// name as DIR/.... captures are all captures found at paths, and verdicts are their verdicts.
+// name as DIR/.... captures are all captures found at paths, and comparisons are their comparisons.
 //
 // Old dated captures are expected to be deleted. Their goldens are returned as superseded instead,
 // if their series has a later capture, and not at all while they are the baseline of a capture.
 //
 // A golden with the Source of another directory is not an orphan, so several directories can share
 // a store. A golden without a Source, or one that is unreadable, may be from any directory.
-func (s Store) Orphans(paths []string, captures []load.Capture, verdicts []*Verdict) (orphans, superseded []string) {
+func (s Store) Orphans(paths []string, captures []load.Capture, comparisons []*Comparison) (orphans, superseded []string) {
 	searched := searchedSources(paths)
 	if len(searched) == 0 {
 		return nil, nil
@@ -43,7 +43,7 @@ func (s Store) Orphans(paths []string, captures []load.Capture, verdicts []*Verd
 	for _, capture := range captures {
 		isInSearchedDir[capture.Name] = searched[SourceOf(capture)]
 	}
-	for _, v := range verdicts {
+	for _, v := range comparisons {
 		// the directory may have had another name when its goldens were written
 		if isInSearchedDir[v.Capture] {
 			searched[v.source] = true

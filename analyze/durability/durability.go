@@ -59,12 +59,12 @@ const (
 // String returns "no", "unknown" or "yes".
 func (t Tristate) String() string { return [...]string{No: "no", Unknown: "unknown", Yes: "yes"}[t] }
 
-// A Verdict is the safety of a partition's data.
-type Verdict int8
+// Safety states whether the data of a partition is safe, at risk or lost.
+type Safety int8
 
-// The values of Verdict, from best to worst.
+// The values of Safety, from best to worst.
 const (
-	Safe Verdict = iota
+	Safe Safety = iota
 	// Undecided means that the partition depends on a snapshot or a replica that the capture does
 	// not show.
 	Undecided

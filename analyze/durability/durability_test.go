@@ -77,7 +77,7 @@ func (truth *groundTruth) destroyCopy(random *rand.Rand) string {
 
 func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T) {
 	bySeverity := []health.Data{health.Safe, health.DataUnknown, health.AtRisk, health.Lost}
-	seen := make(map[durability.Verdict]int)
+	seen := make(map[durability.Safety]int)
 	for seed := range property.Seeds(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		truth := randomGroundTruth(random)
@@ -85,7 +85,7 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 		previous, previousData := durability.Safe, health.Safe
 		for range 8 {
 			s := truth.captureWithStartTimes(t)
-			verdict, data := newModel(s).Partition(0).Verdict(), health.Assess(s).Data
+			verdict, data := newModel(s).Partition(0).Safety(), health.Assess(s).Data
 			rebuildable, lost := truth.oracle()
 			// Without the repository, the capture may not show the newest snapshot.
 			showsSnapshot := !truth.hasRepository || truth.repositoryCaptured
@@ -182,13 +182,13 @@ func TestCheck_HealthyClusterHasNoErrorInAnyMode(t *testing.T) {
 // In the mode replica-set-only, a gap becomes an error as soon as one replica is below it.
 func TestVerdict_NewReplicaEndsTrimmingByDesign(t *testing.T) {
 	truth := healthyGroundTruth(3, durability.ReplicaSetOnly, false)
-	if p := newModel(truth.capture(t)).Partition(0); p.Verdict() != durability.Safe || p.CanRebuild() != durability.No {
-		t.Fatalf("verdict is %d, CanRebuild is %d", p.Verdict(), p.CanRebuild())
+	if p := newModel(truth.capture(t)).Partition(0); p.Safety() != durability.Safe || p.CanRebuild() != durability.No {
+		t.Fatalf("verdict is %d, CanRebuild is %d", p.Safety(), p.CanRebuild())
 	}
 	truth.replicas[3] = store{}
 	p := newModel(truth.capture(t)).Partition(0)
-	if p.Verdict() != durability.AtRisk || !slices.Equal(p.DisksToKeep(), []cluster.NodeID{1, 2}) || p.Trimmed.String() != "LSNs 1 to 20" {
-		t.Errorf("verdict is %d, gap is %+v", p.Verdict(), *p.Trimmed)
+	if p.Safety() != durability.AtRisk || !slices.Equal(p.DisksToKeep(), []cluster.NodeID{1, 2}) || p.Trimmed.String() != "LSNs 1 to 20" {
+		t.Errorf("verdict is %d, gap is %+v", p.Safety(), *p.Trimmed)
 	}
 }
 

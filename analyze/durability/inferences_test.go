@@ -38,7 +38,7 @@ func TestInferences(t *testing.T) {
 	tested := map[string]bool{"trimmed-log": true}
 	for _, row := range []struct {
 		inference string
-		want      durability.Verdict
+		want      durability.Safety
 		truth     func(*groundTruth)
 		capture   func(*snapshots.Snapshot)
 	}{
@@ -82,8 +82,8 @@ func TestInferences(t *testing.T) {
 			row.capture(s)
 		}
 		p := newModel(s).Partition(0)
-		if names := inferenceNames(p); !slices.Contains(names, row.inference) || p.Verdict() != row.want {
-			t.Errorf("want %s and the verdict %d, got %v and %d", row.inference, row.want, names, p.Verdict())
+		if names := inferenceNames(p); !slices.Contains(names, row.inference) || p.Safety() != row.want {
+			t.Errorf("want %s and the verdict %d, got %v and %d", row.inference, row.want, names, p.Safety())
 		}
 		tested[row.inference] = true
 	}
@@ -96,8 +96,8 @@ func TestInferences(t *testing.T) {
 	healthy := healthyGroundTruth(3, durability.Balanced, true)
 	healthy.endpoints = map[int]string{1: "http://a", 2: "http://a/", 3: "HTTP://A"}
 	if p := newModel(healthy.capture(t)).Partition(0); !slices.Equal(inferenceNames(p), []string{"trimmed-log"}) ||
-		p.Verdict() != durability.Safe {
-		t.Errorf("the healthy cluster has the inferences %v and the verdict %d", inferenceNames(p), p.Verdict())
+		p.Safety() != durability.Safe {
+		t.Errorf("the healthy cluster has the inferences %v and the verdict %d", inferenceNames(p), p.Safety())
 	}
 }
 

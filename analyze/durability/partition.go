@@ -218,9 +218,9 @@ func (p *Partition) CanRebuild() Tristate {
 	return Yes
 }
 
-// Verdict returns the safety of the partition's data. It does not consider records that have fewer
+// Safety returns the safety of the partition's data. It does not consider records that have fewer
 // copies than their replication property requires; see [Model.Members].
-func (p *Partition) Verdict() Verdict {
+func (p *Partition) Safety() Safety {
 	switch gap := p.LastGap(); {
 	case gap != nil && gap.lost:
 		return Lost

@@ -171,7 +171,7 @@ func TestVerdict_NotLostIfAnotherRepositoryMayHaveSnapshot(t *testing.T) {
 		if test.destination != "" {
 			s.Live.SettingsOf(snapshots.SettingSnapshotDestination)[1].Value = test.destination
 		}
-		if got := newModel(s).Partition(0).Verdict(); (got == durability.Lost) != test.isLost {
+		if got := newModel(s).Partition(0).Safety(); (got == durability.Lost) != test.isLost {
 			t.Errorf("%s: the verdict is %v", name, got)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // Describe formats the description of a capture. Long tables are truncated unless
 // TextOptions.ShowAll is set.
-func Describe(d *describe.Description) Answer { return newAnswer(d, (*page).addDescription) }
+func Describe(d *describe.Description) PrintableAnswer { return newAnswer(d, (*page).addDescription) }
 
 func (p *page) addDescription(d *describe.Description) {
 	p.addInventory(d.ClusterName, &d.Inventory)

@@ -15,7 +15,7 @@ import (
 )
 
 // Diff formats the changes to a cluster between two captures.
-func Diff(d *statediff.Diff) Answer {
+func Diff(d *statediff.Diff) PrintableAnswer {
 	a := newAnswer(d, (*page).addDiff).withJSON(func() any { return diffJSON(d) })
 	a.skipComment = !d.HasChanges() && d.Unchecked == nil
 	return a
@@ -81,7 +81,7 @@ func (p *page) addOlderDeployments(services []describe.Service) {
 
 // Difference formats the events and changed findings between two cluster states, without the
 // inventory and status that Diff adds.
-func Difference(d *statediff.Difference) Answer {
+func Difference(d *statediff.Difference) PrintableAnswer {
 	return newAnswer(d, (*page).addStandaloneDifference)
 }
 
@@ -187,7 +187,7 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff
 
 // Record formats one finding of a state with the details that the state has, but without steps,
 // after a blank line.
-func Record(r *statediff.Record) Answer {
+func Record(r *statediff.Record) PrintableAnswer {
 	if r.Finding != nil {
 		withoutSteps := *r.Finding
 		withoutSteps.Steps = nil

@@ -12,7 +12,7 @@ import (
 
 // Finding formats one finding with all its details, after a blank line. The source excerpt is
 // omitted if the finding has no position.
-func Finding(f *lint.Finding) Answer {
+func Finding(f *lint.Finding) PrintableAnswer {
 	return newAnswer(f, func(p *page, f *lint.Finding) { p.addFullFindings([]*lint.Finding{f}) })
 }
 

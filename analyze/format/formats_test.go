@@ -697,6 +697,6 @@ func writeJSON(w io.Writer, run *checkRun) error {
 	return printAll(jsonFormat.NewPrinter(w, format.Options{Tool: run.Tool}), run)
 }
 
-func writeAnswerJSON(w io.Writer, a format.Answer) error {
+func writeAnswerJSON(w io.Writer, a format.PrintableAnswer) error {
 	return jsonFormat.WriteAnswer(w, format.Options{}, a)
 }

@@ -34,7 +34,7 @@ var htmlFormat = Format{
 		p := &htmlPrinter{w: w, rules: options.Rules, htmlDocument: htmlDocument{Tool: options.Tool}}
 		return Printer{p.printResult, p.finish}
 	},
-	WriteAnswer: func(w io.Writer, options Options, a Answer) error {
+	WriteAnswer: func(w io.Writer, options Options, a PrintableAnswer) error {
 		p := a.toPage(options.Text)
 		titles := append(p.headlines(), p.blocks[0].Body.String())
 		return htmlDocument{Tool: options.Tool, Title: titles[0], Blocks: p.blocks}.write(w)
@@ -86,7 +86,7 @@ func splitCodeSpans(text string) []string {
 	return parts
 }
 
-// An htmlDocument is the template data of a self-contained HTML page: the blocks of an Answer, or
+// An htmlDocument is the template data of a self-contained HTML page: the blocks of a PrintableAnswer, or
 // the clusters of a report.
 type htmlDocument struct {
 	Tool     analyze.Tool

@@ -17,7 +17,7 @@ var jsonFormat = Format{
 	needsHashes:   true,
 	escapesItself: true,
 	makePrinter:   newJSONPrinter,
-	WriteAnswer: func(w io.Writer, _ Options, a Answer) (err error) {
+	WriteAnswer: func(w io.Writer, _ Options, a PrintableAnswer) (err error) {
 		for _, value := range a.jsonValues {
 			err = errors.Join(err, EncodeJSON(w, value()))
 		}

@@ -78,7 +78,7 @@ const (
 type block struct {
 	Kind        blockKind
 	Label, Body richText
-	// IsHeadline marks a block that states the main result of an Answer. IsNested marks a block
+	// IsHeadline marks a block that states the main result of a PrintableAnswer. IsNested marks a block
 	// that belongs to the preceding list item.
 	IsHeadline, IsNested bool
 	Level                int

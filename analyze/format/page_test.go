@@ -32,11 +32,11 @@ import (
 type answerCase struct {
 	name   string
 	value  any
-	answer func() format.Answer
+	answer func() format.PrintableAnswer
 }
 
-func newAnswerCase[T any](name string, value *T, answer func(*T) format.Answer) answerCase {
-	return answerCase{name, value, func() format.Answer { return answer(value) }}
+func newAnswerCase[T any](name string, value *T, answer func(*T) format.PrintableAnswer) answerCase {
+	return answerCase{name, value, func() format.PrintableAnswer { return answer(value) }}
 }
 
 func must[T any](value T, err error) T {
@@ -53,8 +53,8 @@ func answerCases() []answerCase {
 	check := func(s *snapshots.Snapshot) *analyze.Result {
 		return analyze.Check(s, fixedRuleSet(), analyze.Options{})
 	}
-	removable := func(brief bool) func(*whatif.RemovalReport) format.Answer {
-		return func(r *whatif.RemovalReport) format.Answer { return format.Removable(r, brief) }
+	removable := func(brief bool) func(*whatif.RemovalReport) format.PrintableAnswer {
+		return func(r *whatif.RemovalReport) format.PrintableAnswer { return format.Removable(r, brief) }
 	}
 	logs, _, _ := load.ReadAll(nil, "../../internal/testing/testdata/server-logs/incidents/orders/logs.tar.gz")
 	return []answerCase{
@@ -67,7 +67,7 @@ func answerCases() []answerCase {
 			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
 		newAnswerCase("diff", statediff.NewDiff("1", check(before),
 			check(must(load.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), format.Diff),
-		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) format.Answer {
+		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) format.PrintableAnswer {
 			return format.Timelines("1", []*timeline.Timeline{h})
 		}),
 	}
@@ -75,7 +75,7 @@ func answerCases() []answerCase {
 
 // renderInAllFormats returns the output of a in every format that supports answers, keyed by format
 // name.
-func renderInAllFormats(t *testing.T, a format.Answer) map[string][]byte {
+func renderInAllFormats(t *testing.T, a format.PrintableAnswer) map[string][]byte {
 	t.Helper()
 	all := make(map[string][]byte)
 	for _, f := range format.AnswerFormats() {

@@ -16,7 +16,7 @@ type Printer struct {
 	End    func(*Tally) error
 }
 
-// Options configure a Printer or the writing of an Answer. Each format uses only some of the
+// Options configure a Printer or the writing of a PrintableAnswer. Each format uses only some of the
 // fields.
 type Options struct {
 	Tool  analyze.Tool
@@ -42,7 +42,7 @@ type Format struct {
 	escapesItself bool
 	makePrinter   func(w io.Writer, options Options) Printer
 	// WriteAnswer writes a to w. It is nil if the format supports only reports.
-	WriteAnswer func(w io.Writer, options Options, a Answer) error
+	WriteAnswer func(w io.Writer, options Options, a PrintableAnswer) error
 }
 
 // NewPrinter returns a Printer that writes a report to w in this format.

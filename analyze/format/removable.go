@@ -17,7 +17,7 @@ var removalVerdictStyles = map[whatif.RemovalVerdict]textStyle{
 
 // Removable formats the verdicts on removing nodes. With brief it prints one table row for each
 // node, and otherwise each node's blockers and steps.
-func Removable(r *whatif.RemovalReport, brief bool) Answer {
+func Removable(r *whatif.RemovalReport, brief bool) PrintableAnswer {
 	return newAnswer(r, func(p *page, r *whatif.RemovalReport) {
 		p.addGateHeader(&r.Header)
 		if statusRank(r.Status) > 0 {

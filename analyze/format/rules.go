@@ -24,7 +24,7 @@ type ruleJSON struct {
 
 // Rules formats a list of rules. If profile is not nil, its settings come first, with how many of
 // the total rules it selects. The JSON form includes each rule's documentation.
-func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
+func Rules(profile *analyze.Profile, list []*lint.Rule, total int) PrintableAnswer {
 	all := []ruleJSON{}
 	for _, rule := range list {
 		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary,
@@ -34,7 +34,7 @@ func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
 		Profile *analyze.Profile `json:"profile,omitempty"`
 		Rules   []ruleJSON       `json:"rules"`
 	}{profile, all}
-	return Answer{jsonValues: []func() any{func() any { return value }}, buildPage: func(p *page) {
+	return PrintableAnswer{jsonValues: []func() any{func() any { return value }}, buildPage: func(p *page) {
 		if profile != nil {
 			p.addProfile(sanitizedCopy(profile), len(list), total)
 		}
@@ -69,8 +69,8 @@ func (p *page) addProfile(profile *analyze.Profile, chosen, total int) {
 
 // RuleReference formats a table of the rules followed by their documentation. It is meant for the
 // Markdown format.
-func RuleReference(all []*lint.Rule) Answer {
-	return Answer{buildPage: func(p *page) {
+func RuleReference(all []*lint.Rule) PrintableAnswer {
+	return PrintableAnswer{buildPage: func(p *page) {
 		table := "| rule | severity | reported when |\n|---|---|---|"
 		for _, rule := range all {
 			table += fmt.Sprintf("\n| [`%s`](#%[1]s) | %v | %s |", rule.ID, rule.Severity, rule.Summary)
@@ -83,8 +83,8 @@ func RuleReference(all []*lint.Rule) Answer {
 }
 
 // Explain formats the full documentation of the given rules.
-func Explain(list ...*lint.Rule) Answer {
-	return Answer{buildPage: func(p *page) {
+func Explain(list ...*lint.Rule) PrintableAnswer {
+	return PrintableAnswer{buildPage: func(p *page) {
 		p.Width = 80
 		for i, rule := range list {
 			if i > 0 {

@@ -47,7 +47,7 @@ var sampleRules = []*lint.Rule{
 func TestRules_ListAndExplanationGoldens(t *testing.T) {
 	for _, test := range []struct {
 		golden, format string
-		answer         format.Answer
+		answer         format.PrintableAnswer
 	}{
 		{"rules.txt", "text", format.Rules(nil, sampleRules, len(sampleRules))},
 		{"rules.json", "json", format.Rules(nil, sampleRules, len(sampleRules))},

@@ -2,7 +2,7 @@
 // HTML, JSON and the formats of CI systems.
 //
 // A report of the check command is streamed through the Printer of a Format; see Formats. The
-// result of any other command is wrapped in an Answer. The human-readable formats share one
+// result of any other command is wrapped in a PrintableAnswer. The human-readable formats share one
 // intermediate representation, a page of blocks.
 //
 // Captures are untrusted: every string from a capture passes through Sanitize, or the equivalent

@@ -14,7 +14,7 @@ var textFormat = Format{
 	Name:        "text",
 	Usage:       "for people",
 	makePrinter: newPagePrinter(renderText, false),
-	WriteAnswer: func(w io.Writer, options Options, a Answer) error {
+	WriteAnswer: func(w io.Writer, options Options, a PrintableAnswer) error {
 		_, err := io.WriteString(w, options.Text.Render(a))
 		return err
 	},
@@ -24,7 +24,7 @@ var markdownFormat = Format{
 	Name:        "markdown",
 	Usage:       "a page for an incident or a pull request",
 	makePrinter: newPagePrinter(renderMarkdown, true),
-	WriteAnswer: func(w io.Writer, options Options, a Answer) (err error) {
+	WriteAnswer: func(w io.Writer, options Options, a PrintableAnswer) (err error) {
 		if !a.skipComment {
 			_, err = w.Write(renderMarkdown(a.toPage(options.Text)))
 		}

@@ -13,8 +13,8 @@ const maxEventsShown = 35
 
 // Timelines formats the timelines of clusters in order, each with its headline first and then its
 // events. version is the version of restate-lint, for the JSON header.
-func Timelines(version string, timelines []*timeline.Timeline) Answer {
-	a := Answer{buildPage: func(p *page) {
+func Timelines(version string, timelines []*timeline.Timeline) PrintableAnswer {
+	a := PrintableAnswer{buildPage: func(p *page) {
 		for i, tl := range timelines {
 			if i > 0 {
 				p.addBlankLine()

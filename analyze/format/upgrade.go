@@ -12,7 +12,7 @@ import (
 
 // Upgrade formats an upgrade report: the verdict, what prevents a "go", the steps, and the
 // warnings. Call r.Locate first, so that positions have line numbers.
-func Upgrade(r *upgrade.Report) Answer {
+func Upgrade(r *upgrade.Report) PrintableAnswer {
 	return newAnswer(r, (*page).addUpgrade).withJSON(func() any { return upgradeJSON(r) })
 }
 

@@ -17,7 +17,7 @@ import (
 
 // WhatIf formats a failure simulation: the cluster status without the selected nodes, whether they
 // may be restarted, and the steps to take.
-func WhatIf(r *whatif.WhatIf) Answer {
+func WhatIf(r *whatif.WhatIf) PrintableAnswer {
 	return newAnswer(r, func(p *page, r *whatif.WhatIf) {
 		p.addGateHeader(&r.Header)
 		p.addBlankLine()
@@ -146,7 +146,7 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *health.Status) {
 }
 
 // Survey formats which node, zone and region failures a cluster survives.
-func Survey(v *whatif.FailureSurvey) Answer {
+func Survey(v *whatif.FailureSurvey) PrintableAnswer {
 	return newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
 		p.addGateHeader(&v.Header)
 		p.addBlankLine()
@@ -224,7 +224,7 @@ func surveyRow(before *health.Status, c *whatif.FailureCase) []string {
 }
 
 // Replication formats whether the cluster's nodes can satisfy a replication property.
-func Replication(r *whatif.ReplicationReport) Answer {
+func Replication(r *whatif.ReplicationReport) PrintableAnswer {
 	return newAnswer(r, func(p *page, r *whatif.ReplicationReport) {
 		without := textIf(len(r.AssumedDown) > 0, ", without "+wording.JoinAnd(r.AssumedDown))
 		p.addSelection(&logSelectionLabels, r.Replication, without, &r.Logs)
@@ -329,8 +329,8 @@ func singleFailureImpact(a *whatif.NodeSelection) string {
 func addFaultTolerance(addField func(name, text string), a *whatif.NodeSelection) {
 	switch s := a.Tolerance; {
 	case s != nil:
-		addField("writes", describeFaultTolerance("survive", s, func(l *whatif.FaultTolerance) int { return l.Writes }))
-		addField("sealing", describeFaultTolerance("survives", s, func(l *whatif.FaultTolerance) int { return l.Sealing }))
+		addField("writes", describeFaultTolerance("survive", s, func(l *whatif.ToleratedFailures) int { return l.Writes }))
+		addField("sealing", describeFaultTolerance("survives", s, func(l *whatif.ToleratedFailures) int { return l.Sealing }))
 	case a.Size == 1:
 		addField("leadership", "is lost if the node with the only replica fails")
 	default:
@@ -340,14 +340,14 @@ func addFaultTolerance(addField func(name, text string), a *whatif.NodeSelection
 
 // describeFaultTolerance describes how many node, zone and region failures an operation survives.
 // tolerated selects the operation's count, for writes or sealing.
-func describeFaultTolerance(verb string, s *whatif.ToleranceByScope, tolerated func(*whatif.FaultTolerance) int) string {
+func describeFaultTolerance(verb string, s *whatif.ToleranceByScope, tolerated func(*whatif.ToleratedFailures) int) string {
 	if tolerated(&s.Nodes) == 0 {
 		return "can fail after the loss of one node"
 	}
 	survived := []string{"any " + wording.Count(tolerated(&s.Nodes), "node")}
 	var notSurvived []string
 	for _, scope := range []struct {
-		losable *whatif.FaultTolerance
+		losable *whatif.ToleratedFailures
 		noun    string
 	}{{s.Zones, "zone"}, {s.Regions, "region"}} {
 		switch {

@@ -49,7 +49,7 @@ func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 }
 
 func TestReplication_HeadlineNamesEffectOfOneFailure(t *testing.T) {
-	for _, nodes := range []whatif.FaultTolerance{{}, {Writes: 1}, {Sealing: 1}, {Writes: 1, Sealing: 1}} {
+	for _, nodes := range []whatif.ToleratedFailures{{}, {Writes: 1}, {Sealing: 1}, {Writes: 1, Sealing: 1}} {
 		answer := format.Replication(&whatif.ReplicationReport{
 			Logs: whatif.NodeSelection{Possible: true, Size: 3, TargetSize: 17, Tolerance: &whatif.ToleranceByScope{Nodes: nodes}},
 		})

@@ -52,8 +52,8 @@ func (a *assessor) exitedWithCorruptFiles(id cluster.NodeID) bool {
 	return exit != nil && exit.Reason == serverlog.ReasonCorruptFiles && a.evidence.Node(id).Running != sim.Yes
 }
 
-// dataByVerdict maps the verdicts of package durability to the values of Status.Data.
-var dataByVerdict = [...]Data{durability.Safe: Safe, durability.Undecided: DataUnknown, durability.AtRisk: AtRisk, durability.Lost: Lost}
+// dataBySafety maps the verdicts of package durability to the values of Status.Data.
+var dataBySafety = [...]Data{durability.Safe: Safe, durability.Undecided: DataUnknown, durability.AtRisk: AtRisk, durability.Lost: Lost}
 
 // assessPartitionData adds the durability of all partitions. It needs no nodes configuration.
 func (st *Status) assessPartitionData() {
@@ -69,8 +69,8 @@ func (st *Status) assessPartitionData() {
 
 // addPartitionData adds the durability of one partition to Data, SnapshotCoverage and DataRisks.
 func (st *Status) addPartitionData(p *durability.Partition) {
-	verdict, gap := p.Verdict(), p.LastGap()
-	st.worsenData(dataByVerdict[verdict])
+	verdict, gap := p.Safety(), p.LastGap()
+	st.worsenData(dataBySafety[verdict])
 	switch {
 	case verdict == durability.Safe, verdict == durability.Undecided && p.CanRebuild() == sim.Yes:
 		return
@@ -78,7 +78,7 @@ func (st *Status) addPartitionData(p *durability.Partition) {
 		st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, p.ID)
 		return
 	}
-	risk := DataRisk{Partition: p.ID, Data: dataByVerdict[verdict], KeepDisks: append([]cluster.NodeID{}, p.DisksToKeep()...)}
+	risk := DataRisk{Partition: p.ID, Data: dataBySafety[verdict], KeepDisks: append([]cluster.NodeID{}, p.DisksToKeep()...)}
 	switch {
 	case p.LeftLocalLog == sim.Yes:
 		risk.Cause = LeftLocalLog

@@ -81,7 +81,7 @@ func (a *assessor) faultTolerance() FaultTolerance {
 // keepsRecordsReadable reports whether all needed records stay readable without any one node. If
 // not, it adds that as a condition.
 func (a *assessor) keepsRecordsReadable() sim.Tristate {
-	readable := sim.Tristate(a.status.readsAfterAnyFailure())
+	readable := a.status.readsAfterAnyFailure()
 	switch readable {
 	case sim.No:
 		a.status.add(Condition{Kind: SoleCopies})

@@ -45,7 +45,7 @@ func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.Lis
 		}
 		if isUncovered && (!isStranded || len(recalled) > 0) {
 			needSnapshot = append(needSnapshot, id)
-		} else if isStranded && (p.Verdict() == durability.Lost || len(p.AheadOfLog) > 0) {
+		} else if isStranded && (p.Safety() == durability.Lost || len(p.AheadOfLog) > 0) {
 			stranded = append(stranded, id)
 		}
 		if keep := p.DisksToKeep(); len(keep) > 0 && (isStranded || len(p.AheadOfLog) > 0) {

@@ -126,7 +126,7 @@ func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
 	option := func(name string) string { return "cluster-name = \"c\"\nexperimental-" + name + " = true\n" }
 	for _, c := range []struct {
 		running, to, back, file, content string
-		want                             Verdict
+		want                             Readiness
 		reason                           string
 	}{
 		{"1.6.2", "", "1.5", toml, option("kafka-batch-ingestion"), VerdictNoGo, "kafka-batch-ingestion"},
@@ -178,7 +178,7 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 	const processors = "restatectl/sql-partition_state.json"
 	for name, c := range map[string]struct {
 		change func(files map[string]string)
-		want   Verdict
+		want   Readiness
 	}{
 		"unchanged": {func(map[string]string) {}, VerdictGo},
 		"parked replica": {func(files map[string]string) {
@@ -226,7 +226,7 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 	for name, c := range map[string]struct {
 		running, to, back string
 		files             files
-		want              Verdict
+		want              Readiness
 		reason            string
 	}{
 		"later option, live": {"1.8.1", "", "1.7", files{settings: live("retire-journal-v1", "true")},
@@ -322,7 +322,7 @@ func TestEvaluate_VariableValueIsKnownOnlyFromEnvironment(t *testing.T) {
 	const compose = "services:\n  n1:\n    image: restatedev/restate:1.6.2\n    environment:\n      RESTATE_CLUSTER_NAME: c\n"
 	for _, c := range []struct {
 		file, content string
-		want          Verdict
+		want          Readiness
 	}{
 		{"config/compose.yaml", compose + "      " + variable + ": \"false\"\n", VerdictGo},
 		{"config/compose.yaml", compose, VerdictUnknown},

@@ -61,7 +61,7 @@ func TestRollback_RuleBookNeedsTrim(t *testing.T) {
 	for name, c := range map[string]struct {
 		version, trimPoint int
 		uses               []string
-		want               Verdict
+		want               Readiness
 	}{
 		"one worker":             {1, 0, nil, VerdictGo},
 		"no rule":                {0, 0, nil, VerdictGo},
@@ -97,7 +97,7 @@ func TestRollback_RuleBookNeedsTrim(t *testing.T) {
 
 // Logs on one disk survive a restart. Logs in memory do not.
 func TestUpgrade_BlocksOnlyWeaknessesThatRestartsWorsen(t *testing.T) {
-	for kind, want := range map[string]Verdict{"local": VerdictGo, "in-memory": VerdictNoGo} {
+	for kind, want := range map[string]Readiness{"local": VerdictGo, "in-memory": VerdictNoGo} {
 		files := clusterFiles("1.7.10 worker admin http-ingress", "1.7.10 worker")
 		files["bifrost_config.json"] = fmt.Sprintf(`{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":%q,"params":"0"}]]}]]}`, kind)
 		singleCopy := slices.DeleteFunc(rules.All(), func(r *lint.Rule) bool { return r.ID != "log-single-copy" })

@@ -51,16 +51,16 @@ type Request struct {
 	Settings map[string]lint.Settings
 }
 
-// A Verdict states whether an upgrade or rollback may proceed.
-type Verdict string
+// A Readiness states whether an upgrade or rollback may proceed.
+type Readiness string
 
 // The verdicts on an upgrade or rollback.
 const (
-	VerdictGo   Verdict = "go"
-	VerdictNoGo Verdict = "no-go"
+	VerdictGo   Readiness = "go"
+	VerdictNoGo Readiness = "no-go"
 	// VerdictUnknown means that nothing is known to block the change, but it is not known to be
 	// safe.
-	VerdictUnknown Verdict = "unknown"
+	VerdictUnknown Readiness = "unknown"
 )
 
 // A Report is the verdict on an upgrade or rollback, with its findings and steps. Its JSON form
@@ -80,7 +80,7 @@ type Report struct {
 	Running    []ReleaseGroup  `json:"running"`
 	To         cluster.Release `json:"to,omitzero"`
 	RollbackTo cluster.Release `json:"rollback_to,omitzero"`
-	Verdict    Verdict         `json:"verdict"`
+	Verdict    Readiness       `json:"verdict"`
 	// Done are the nodes that need no restart for the next release on the way to the target.
 	// Remaining are the others, in the order of their restarts.
 	Done      []Node `json:"done"`

@@ -106,7 +106,7 @@ func stepsText(r *Report) string {
 func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		capture, to, back string
-		want              Verdict
+		want              Readiness
 		blocker, step     string
 	}{
 		{"healthy-3node-1.7.12", "1.8.1", "", VerdictGo, "", "Restart N1, N2 and N3 with Restate 1.8.1"},
@@ -351,7 +351,7 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		"Change alerts and queries that look for backing-off to use the table sys_vqueues.\n\n"
 	for _, c := range []struct {
 		running, to string
-		want        Verdict
+		want        Readiness
 		step        string
 	}{
 		{"1.7.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14"},
@@ -504,7 +504,7 @@ func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 	s := snapshotOf(t, singleNodeFiles("1.7.12"))
 	for _, c := range []struct {
 		request Request
-		want    Verdict
+		want    Readiness
 	}{
 		{Request{RollbackTo: compat.Release(6, 2)}, VerdictGo},
 		{Request{RollbackTo: compat.Release(6, 2), RequireComplete: true}, VerdictUnknown},

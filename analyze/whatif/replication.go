@@ -59,14 +59,14 @@ type NodeSelection struct {
 // ToleranceByScope is the number of simultaneous node, zone and region failures that a nodeset
 // survives in the worst case.
 type ToleranceByScope struct {
-	Nodes   FaultTolerance  `json:"nodes"`
-	Zones   *FaultTolerance `json:"zones,omitempty"`   // nil if no member has a zone
-	Regions *FaultTolerance `json:"regions,omitempty"` // nil if no member has a region
+	Nodes   ToleratedFailures  `json:"nodes"`
+	Zones   *ToleratedFailures `json:"zones,omitempty"`   // nil if no member has a zone
+	Regions *ToleratedFailures `json:"regions,omitempty"` // nil if no member has a region
 }
 
-// FaultTolerance is the number of failure domains that can fail while writes, and sealing, remain
+// ToleratedFailures is the number of failure domains that can fail while writes, and sealing, remain
 // possible. With more than 12 zones or regions, at most three failures are tried.
-type FaultTolerance struct {
+type ToleratedFailures struct {
 	Writes  int `json:"writes"`
 	Sealing int `json:"sealing"`
 }
@@ -148,7 +148,7 @@ func newNodeSelection(replication, now cluster.Replication, candidates []cluster
 func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication) *ToleranceByScope {
 	result := &ToleranceByScope{Nodes: nodeFaultTolerance(nodeset, replication)}
 	checker := cluster.NewChecker(nodeset, replication)
-	losable := func(scope cluster.Scope) *FaultTolerance {
+	losable := func(scope cluster.Scope) *ToleratedFailures {
 		domains := cluster.DomainsAt(scope, nodeset)
 		if len(domains) == 0 {
 			return nil
@@ -158,7 +158,7 @@ func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication)
 				return !slices.ContainsFunc(lost, func(domain []cluster.Member) bool { return slices.Contains(domain, member) })
 			}
 		}
-		return &FaultTolerance{
+		return &ToleratedFailures{
 			Writes:  maxTolerableFailures(domains, func(lost [][]cluster.Member) bool { return checker.WriteQuorum(left(lost)) }),
 			Sealing: maxTolerableFailures(domains, func(lost [][]cluster.Member) bool { return checker.FMajority(left(lost)).Passed() }),
 		}
@@ -170,8 +170,8 @@ func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication)
 // nodeFaultTolerance computes how many node failures a healthy nodeset survives. Writes stop when
 // any scope has too few domains left, at worst after the smallest domains fail. Sealing stops when
 // every scope has too few complete domains, and one failed node makes its domain incomplete.
-func nodeFaultTolerance(members []cluster.Member, replication cluster.Replication) FaultTolerance {
-	losable := FaultTolerance{Writes: len(members)}
+func nodeFaultTolerance(members []cluster.Member, replication cluster.Replication) ToleratedFailures {
+	losable := ToleratedFailures{Writes: len(members)}
 	for _, scope := range []cluster.Scope{cluster.NodeScope, cluster.ZoneScope, cluster.RegionScope} {
 		factor, constrained := replication.Factor(scope)
 		if !constrained {

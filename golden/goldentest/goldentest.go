@@ -74,7 +74,7 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	verdicts, err := c.compareAll(captures)
+	comparisons, err := c.compareAll(captures)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,23 +83,23 @@ func (o Options) Run(t *testing.T, paths ...string) {
 			t.Log(format.Sanitize(remark.String()))
 		}
 	}
-	for i, verdict := range verdicts {
-		t.Run(verdict.Capture, func(t *testing.T) {
+	for i, comparison := range comparisons {
+		t.Run(comparison.Capture, func(t *testing.T) {
 			switch current := c.reports[i]; {
 			case current == nil:
-				t.Fatal(format.Sanitize(verdict.Problem))
-			case verdict.Unchecked != nil:
-				t.Fatal("not checked: " + format.Sanitize(verdict.Unchecked.Reason))
+				t.Fatal(format.Sanitize(comparison.Problem))
+			case comparison.Unchecked != nil:
+				t.Fatal("not checked: " + format.Sanitize(comparison.Unchecked.Reason))
 			case update:
 				if err := c.store.Write(current); err != nil {
 					t.Fatal(err)
 				}
 			default:
-				c.assertMatches(t, verdict)
+				c.assertMatches(t, comparison)
 			}
 		})
 	}
-	orphans, superseded := c.store.Orphans(paths, captures, verdicts)
+	orphans, superseded := c.store.Orphans(paths, captures, comparisons)
 	if update {
 		orphans = append(orphans, superseded...)
 	}
@@ -181,9 +181,9 @@ func (c *comparer) planFor(capture load.Capture) (_ *plan, err error) {
 	return c.plans[path], nil
 }
 
-// compareAll returns the verdict for each capture, and fills in c.reports. It returns an error for
+// compareAll returns the comparison for each capture, and fills in c.reports. It returns an error for
 // an invalid configuration file, and for a redaction that matches nothing.
-func (c *comparer) compareAll(captures []load.Capture) (verdicts []*golden.Verdict, err error) {
+func (c *comparer) compareAll(captures []load.Capture) (comparisons []*golden.Comparison, err error) {
 	store, allChecked := c.store.WithCachedBaselines(), true
 	for _, capture := range captures {
 		p, err := c.planFor(capture)
@@ -193,23 +193,23 @@ func (c *comparer) compareAll(captures []load.Capture) (verdicts []*golden.Verdi
 		current, err := p.check(capture)
 		if err != nil {
 			p.suppressor.MarkUnreadable(capture.Name)
-			verdicts, c.reports = append(verdicts, golden.UnreadableVerdict(capture.Name, err.Error())), append(c.reports, nil)
+			comparisons, c.reports = append(comparisons, golden.UnreadableComparison(capture.Name, err.Error())), append(c.reports, nil)
 			allChecked = false
 			continue
 		}
-		verdict := store.CompareRedacted(current, c.redactions, "")
-		if verdict.Difference != nil {
-			if err := verdict.ResolvePositions(); err != nil {
+		comparison := store.CompareRedacted(current, c.redactions, "")
+		if comparison.Difference != nil {
+			if err := comparison.ResolvePositions(); err != nil {
 				return nil, err
 			}
 		}
-		verdicts = append(verdicts, verdict)
+		comparisons = append(comparisons, comparison)
 		c.reports = append(c.reports, c.redactions.Apply(current))
 	}
 	if !allChecked { // a redaction may be meant for a capture that could not be checked
-		return verdicts, nil
+		return comparisons, nil
 	}
-	return verdicts, c.store.CheckRedactionsUsed(c.redactions, captures)
+	return comparisons, c.store.CheckRedactionsUsed(c.redactions, captures)
 }
 
 // check returns the report of a capture. It fails if the capture is unreadable or a rule crashes.
@@ -231,8 +231,8 @@ func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
 
 const updateHint = "to accept the report, run: go test -update"
 
-// assertMatches fails t unless the verdict is that the report matches its golden.
-func (c *comparer) assertMatches(t *testing.T, v *golden.Verdict) {
+// assertMatches fails t unless the report matches its golden.
+func (c *comparer) assertMatches(t *testing.T, v *golden.Comparison) {
 	t.Helper()
 	if v.Problem != "" {
 		t.Fatalf("%s: %s; %s", c.store.Path(v.Capture), format.Sanitize(v.Problem), updateHint)

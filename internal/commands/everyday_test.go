@@ -46,7 +46,7 @@ func requireTool(t *testing.T, name string) string {
 func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
 	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", "--format", "json", readyCapture)
 	var report struct {
-		Verdict upgrade.Verdict
+		Verdict upgrade.Readiness
 		Loop    []string `json:"restart_loop"`
 	}
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil {

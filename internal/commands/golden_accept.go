@@ -39,14 +39,14 @@ func runGoldenAccept(run *goldenRun) error {
 	keys := run.StringSlice("key")
 	if len(keys) > 0 && run.Bool("allow-new-errors") {
 		return usageErrorf("--key and --allow-new-errors cannot be combined")
-	} else if err := validateKeys(keys, run.verdicts); err != nil {
+	} else if err := validateKeys(keys, run.comparisons); err != nil {
 		return err
 	}
-	var unaccepted []*golden.Verdict
-	for _, verdict := range run.verdicts {
-		if !verdict.CanAccept() {
-			run.reportRefusal(verdict)
-		} else if rest := acceptReport(run, verdict, keys); rest != nil {
+	var unaccepted []*golden.Comparison
+	for _, comparison := range run.comparisons {
+		if !comparison.CanAccept() {
+			run.reportRefusal(comparison)
+		} else if rest := acceptReport(run, comparison, keys); rest != nil {
 			unaccepted = append(unaccepted, rest)
 		}
 	}
@@ -60,30 +60,30 @@ func runGoldenAccept(run *goldenRun) error {
 }
 
 // acceptReport updates the golden of one capture with the changes that keys select, or with all if
-// keys is empty. It returns a verdict with the changes that remain unaccepted, or nil if none do.
-func acceptReport(run *goldenRun, verdict *golden.Verdict, keys []string) *golden.Verdict {
-	name := displayName(verdict.Capture)
-	if errorRules := rulesWithNewErrors(verdict); len(errorRules) > 0 && len(keys) == 0 && !run.Bool("allow-new-errors") {
-		run.print(formatChanges(run.textStyle(), verdict))
+// keys is empty. It returns a comparison with the changes that remain unaccepted, or nil if none do.
+func acceptReport(run *goldenRun, comparison *golden.Comparison, keys []string) *golden.Comparison {
+	name := displayName(comparison.Capture)
+	if errorRules := rulesWithNewErrors(comparison); len(errorRules) > 0 && len(keys) == 0 && !run.Bool("allow-new-errors") {
+		run.print(formatChanges(run.textStyle(), comparison))
 		run.raiseExitCode(exitFindings)
 		run.printError("%s: not accepted, because the report has new errors: %s", name, strings.Join(errorRules, ", "))
-		return verdict
+		return comparison
 	}
-	selected := selectChanges(keys, verdict)
+	selected := selectChanges(keys, comparison)
 	isAccepted := func(key string) bool { return len(keys) == 0 || selected[key] }
-	next := verdict.Accept(isAccepted)
-	rest := &golden.Verdict{Capture: verdict.Capture, Difference: golden.Compare(next, verdict.Current)}
-	switch wrote := run.updateGolden(verdict, next); {
-	case verdict.State != golden.Matching || wrote != "":
-		run.print(formatChanges(run.textStyle(), verdict) + wrote)
+	next := comparison.Accept(isAccepted)
+	rest := &golden.Comparison{Capture: comparison.Capture, Difference: golden.Compare(next, comparison.Current)}
+	switch wrote := run.updateGolden(comparison, next); {
+	case comparison.State != golden.Matching || wrote != "":
+		run.print(formatChanges(run.textStyle(), comparison) + wrote)
 	case !rest.HasChanges():
 		run.print(name + ": matches its golden file, nothing written\n")
 	}
 	if !rest.HasChanges() {
 		return nil
 	}
-	run.raiseExitCodeIf(len(keys) == 0 && rest.IsDiscontinuous() || slices.ContainsFunc(verdict.Findings, func(c statediff.FindingChange) bool {
-		return verdict.IsNewError(c) && !isAccepted(c.Key())
+	run.raiseExitCodeIf(len(keys) == 0 && rest.IsDiscontinuous() || slices.ContainsFunc(comparison.Findings, func(c statediff.FindingChange) bool {
+		return comparison.IsNewError(c) && !isAccepted(c.Key())
 	}), exitFindings)
 	run.printError("%s: left unaccepted: %s", name, describeUnaccepted(rest.Difference))
 	return rest
@@ -127,14 +127,14 @@ func pruneOrphans(run *goldenRun) {
 
 // rulesWithNewErrors returns the sorted rule ids of the problems (root causes with their effects)
 // that contain an error finding that the golden does not have.
-func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
+func rulesWithNewErrors(comparison *golden.Comparison) (ids []string) {
 	var current []lint.Finding
 	isNew := make(map[string]bool)
-	for _, c := range verdict.Findings {
+	for _, c := range comparison.Findings {
 		if c.Finding != nil {
 			current = append(current, *c.Finding)
-			isNew[c.Fingerprint] = isNew[c.Fingerprint] || verdict.IsNewError(c)
-		} else if verdict.IsNewError(c) { // a pending report does not store causes
+			isNew[c.Fingerprint] = isNew[c.Fingerprint] || comparison.IsNewError(c)
+		} else if comparison.IsNewError(c) { // a pending report does not store causes
 			ids = append(ids, c.Rule)
 		}
 	}
@@ -147,12 +147,12 @@ func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// selectChanges returns the keys of the verdict's changes that keys, the values of --key, select. A
+// selectChanges returns the keys of the comparison's changes that keys, the values of --key, select. A
 // finding is selected by its fingerprint or rule id, or by those of one of its causes, so that a
 // cause and its effects are accepted together.
-func selectChanges(keys []string, verdict *golden.Verdict) map[string]bool {
+func selectChanges(keys []string, comparison *golden.Comparison) map[string]bool {
 	effects, queue := make(map[string][]string), slices.Clone(keys)
-	for _, r := range verdict.Current.Findings {
+	for _, r := range comparison.Current.Findings {
 		if r.Finding == nil {
 			continue
 		}
@@ -167,18 +167,18 @@ func selectChanges(keys []string, verdict *golden.Verdict) map[string]bool {
 		}
 	}
 	selected := map[string]bool{golden.ClusterKey: slices.Contains(keys, golden.ClusterKey)}
-	for _, c := range verdict.Findings {
+	for _, c := range comparison.Findings {
 		selected[c.Key()] = reached[c.Fingerprint] || reached[c.Rule]
 	}
 	return selected
 }
 
-// validateKeys returns a usage error for each --key value that matches no change in verdicts.
-func validateKeys(keys []string, verdicts []*golden.Verdict) error {
+// validateKeys returns a usage error for each --key value that matches no change in comparisons.
+func validateKeys(keys []string, comparisons []*golden.Comparison) error {
 	validKeys := []string{golden.ClusterKey}
-	for _, verdict := range verdicts {
-		if verdict.Difference != nil {
-			for _, c := range verdict.Findings {
+	for _, comparison := range comparisons {
+		if comparison.Difference != nil {
+			for _, c := range comparison.Findings {
 				validKeys = append(validKeys, c.Rule, c.Fingerprint)
 			}
 		}

@@ -23,10 +23,10 @@ func runGoldenCheck(run *goldenRun) error {
 	if err := run.openOutputs(format.Options{Text: run.textStyle()}); err != nil {
 		return err
 	}
-	var differing []*golden.Verdict
+	var differing []*golden.Comparison
 	var listed []format.GoldenResult
-	for _, v := range run.verdicts {
-		run.reportVerdict(v)
+	for _, v := range run.comparisons {
+		run.reportComparison(v)
 		entry := format.GoldenResult{Capture: v.Capture, Problem: v.Problem}
 		if v.State != golden.Matching && v.Difference != nil {
 			entry.Problem, entry.Difference = v.Summary(), v.Difference.Difference
@@ -42,7 +42,7 @@ func runGoldenCheck(run *goldenRun) error {
 	for _, name := range orphaned {
 		listed = append(listed, format.GoldenResult{Capture: name, Problem: orphanProblem})
 	}
-	summary := golden.CountVerdicts(run.verdicts).String()
+	summary := golden.CountComparisons(run.comparisons).String()
 	if len(orphaned) > 0 {
 		summary += "; " + wording.CountWithVerb(len(orphaned), "golden file", "has no capture", "have no capture")
 	}
@@ -51,7 +51,7 @@ func runGoldenCheck(run *goldenRun) error {
 		if write := format.GoldenResultFormats[o.format.Name]; write != nil {
 			run.reportIOError(write(o.options.Text, o.writer, listed))
 		} else if o.format.Name == "json" {
-			run.reportIOError(golden.WriteJSON(o.writer, run.verdicts, orphaned, run.remarks))
+			run.reportIOError(golden.WriteJSON(o.writer, run.comparisons, orphaned, run.remarks))
 		} else if len(differing) == 0 {
 			o.writer.print(summary + "\n")
 		} else {
@@ -68,7 +68,7 @@ func runGoldenCheck(run *goldenRun) error {
 // updatePending saves the mismatching reports in the pending store, and removes those that now match.
 // A matching report is saved too if a pending one may become its baseline: see pinBaselines.
 func (run *goldenRun) updatePending() {
-	for _, v := range run.verdicts {
+	for _, v := range run.comparisons {
 		if v.State == golden.Matching {
 			run.reportIOError(run.pending.Remove(v.Capture))
 		} else if v.CanAccept() {
@@ -76,7 +76,7 @@ func (run *goldenRun) updatePending() {
 		}
 	}
 	saved := run.pending.WithCachedBaselines()
-	for _, v := range run.verdicts {
+	for _, v := range run.comparisons {
 		if v.State == golden.Matching && run.baselines.BaselineName(v.Capture) != v.Capture && saved.BaselineName(v.Capture) != v.Capture {
 			run.reportIOError(run.pending.Write(v.Current))
 		}
@@ -85,11 +85,11 @@ func (run *goldenRun) updatePending() {
 
 // printNextSteps lists orphaned goldens on standard error, and suggests the command that resolves
 // the remaining mismatches.
-func printNextSteps(run *goldenRun, differing []*golden.Verdict, orphaned []string) {
+func printNextSteps(run *goldenRun, differing []*golden.Comparison, orphaned []string) {
 	run.reportOrphans(orphaned)
-	differing = slices.DeleteFunc(differing, func(v *golden.Verdict) bool { return !v.CanAccept() })
-	var incomplete []*golden.Verdict
-	for _, v := range run.verdicts {
+	differing = slices.DeleteFunc(differing, func(v *golden.Comparison) bool { return !v.CanAccept() })
+	var incomplete []*golden.Comparison
+	for _, v := range run.comparisons {
 		switch {
 		case v.State != golden.Matching:
 		case v.Outdated != "":
@@ -100,9 +100,9 @@ func printNextSteps(run *goldenRun, differing []*golden.Verdict, orphaned []stri
 		}
 	}
 	switch {
-	case golden.CountVerdicts(differing)[golden.Different] > 0:
+	case golden.CountComparisons(differing)[golden.Different] > 0:
 		flags := []string{"pending", "only"}
-		if slices.ContainsFunc(differing, (*golden.Verdict).IsDiscontinuous) {
+		if slices.ContainsFunc(differing, (*golden.Comparison).IsDiscontinuous) {
 			flags = []string{"pending"} // --only would accept a part of another cluster
 		}
 		// golden review needs standard input for its prompts
@@ -111,7 +111,7 @@ func printNextSteps(run *goldenRun, differing []*golden.Verdict, orphaned []stri
 		}
 		run.printError("to accept all differences, run: %s", suggestedGoldenCommand(run, acceptCommandFor(differing...), flags...))
 	// also covers goldens with merge conflict markers
-	case golden.CountVerdicts(run.verdicts)[golden.Missing]+len(differing) > 0:
+	case golden.CountComparisons(run.comparisons)[golden.Missing]+len(differing) > 0:
 		run.printError("to accept the current reports, run: %s", suggestedGoldenCommand(run, "accept", "pending"))
 	case len(incomplete) > 0:
 		run.printError("%s facts that are now reported, such as %q. To add the facts, run: %s",
@@ -121,9 +121,9 @@ func printNextSteps(run *goldenRun, differing []*golden.Verdict, orphaned []stri
 }
 
 // acceptCommandFor returns the golden subcommand, with its flags, that accepts all changes in
-// verdicts.
-func acceptCommandFor(verdicts ...*golden.Verdict) string {
-	if slices.ContainsFunc(verdicts, func(v *golden.Verdict) bool { return slices.ContainsFunc(v.Findings, v.IsNewError) }) {
+// comparisons.
+func acceptCommandFor(comparisons ...*golden.Comparison) string {
+	if slices.ContainsFunc(comparisons, func(v *golden.Comparison) bool { return slices.ContainsFunc(v.Findings, v.IsNewError) }) {
 		return "accept --allow-new-errors"
 	}
 	return "accept"

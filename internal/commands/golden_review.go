@@ -32,25 +32,25 @@ func runGoldenReview(run *goldenRun) error {
 		style:         format.TextOptions{Palette: run.textStyle().Palette},
 		acceptedRules: make(map[string]bool),
 	}
-	for _, verdict := range run.verdicts {
-		if !verdict.CanAccept() {
-			run.reportRefusal(verdict)
+	for _, comparison := range run.comparisons {
+		if !comparison.CanAccept() {
+			run.reportRefusal(comparison)
 			continue
 		}
-		questions := reviewQuestions(verdict)
-		accepted := a.reviewCapture(verdict.Capture, questions)
+		questions := reviewQuestions(comparison)
+		accepted := a.reviewCapture(comparison.Capture, questions)
 		if err := a.input.Err(); err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		} else if run.stdout.err != nil {
 			return nil //nolint:nilerr // the prompts were not shown; finish reports the write error
 		}
-		text := fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(verdict.Capture), len(accepted), len(questions)-len(accepted))
+		text := fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(comparison.Capture), len(accepted), len(questions)-len(accepted))
 		if len(questions) == 0 {
-			text = displayName(verdict.Capture) + ": no differences to review\n"
+			text = displayName(comparison.Capture) + ": no differences to review\n"
 		}
-		run.raiseExitCodeIf(len(accepted) < len(questions) || verdict.IsDiscontinuous() && !accepted[golden.ClusterKey], exitFindings)
+		run.raiseExitCodeIf(len(accepted) < len(questions) || comparison.IsDiscontinuous() && !accepted[golden.ClusterKey], exitFindings)
 		if len(accepted) > 0 {
-			text += run.updateGolden(verdict, verdict.Accept(func(key string) bool { return accepted[key] }))
+			text += run.updateGolden(comparison, comparison.Accept(func(key string) bool { return accepted[key] }))
 		}
 		run.print(text)
 	}
@@ -61,31 +61,31 @@ func runGoldenReview(run *goldenRun) error {
 // A reviewQuestion asks the user whether to accept one change to a golden.
 type reviewQuestion struct {
 	key, title string
-	details    format.Answer
+	details    format.PrintableAnswer
 	rule       string // empty for changes to the cluster's state
 	isNewError bool   // "accept all" skips new errors
 }
 
 // reviewQuestions returns one question for all changes to the cluster's state, followed by one per
 // changed finding. If there is no golden yet, a single question covers the whole report.
-func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
+func reviewQuestions(comparison *golden.Comparison) (questions []reviewQuestion) {
 	switch {
-	case verdict.Accepted == nil:
+	case comparison.Accepted == nil:
 		return []reviewQuestion{{
 			key:     golden.ClusterKey,
-			title:   verdict.Summary(),
-			details: format.Difference(&statediff.Difference{Findings: verdict.Findings}),
+			title:   comparison.Summary(),
+			details: format.Difference(&statediff.Difference{Findings: comparison.Findings}),
 		}}
-	case len(verdict.Events)+len(verdict.NoLongerCaptured) > 0:
+	case len(comparison.Events)+len(comparison.NoLongerCaptured) > 0:
 		questions = []reviewQuestion{{
 			key:     golden.ClusterKey,
 			title:   "cluster changes",
-			details: format.Difference(&statediff.Difference{Events: verdict.Events, NoLongerCaptured: verdict.NoLongerCaptured}),
+			details: format.Difference(&statediff.Difference{Events: comparison.Events, NoLongerCaptured: comparison.NoLongerCaptured}),
 		}}
 	}
-	for _, c := range verdict.Findings {
+	for _, c := range comparison.Findings {
 		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), format.Record(&c.Record),
-			c.Rule, verdict.IsNewError(c)})
+			c.Rule, comparison.IsNewError(c)})
 	}
 	return questions
 }

@@ -35,7 +35,7 @@ func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
 	)...)
 }
 
-// A goldenRun holds the state of a golden subcommand: the stores, and the verdict for each report.
+// A goldenRun holds the state of a golden subcommand: the stores, and the comparison for each report.
 type goldenRun struct {
 	*invocation
 	store      golden.Store
@@ -46,7 +46,7 @@ type goldenRun struct {
 	// captures.
 	fromPending      bool
 	allCapturesFound bool // no argument failed to resolve
-	verdicts         []*golden.Verdict
+	comparisons      []*golden.Comparison
 	remarks          []analyze.ConfigNotice
 }
 
@@ -117,15 +117,15 @@ func (run *goldenRun) comparePending() error {
 		names = run.Args().Slice()
 	}
 	for _, name := range names {
-		verdict := golden.UnreadableVerdict(name, "the pending report cannot be read")
+		comparison := golden.UnreadableComparison(name, "the pending report cannot be read")
 		current, err := run.pending.Read(name)
 		if err == nil {
-			verdict = run.compareWithGolden(current)
+			comparison = run.compareWithGolden(current)
 		}
 		run.reportIOError(err)
-		run.reportUnchecked(name, verdict.Unchecked)
-		run.raiseExitCode(uncheckedExitCode(verdict.Unchecked))
-		run.verdicts = append(run.verdicts, verdict)
+		run.reportUnchecked(name, comparison.Unchecked)
+		run.raiseExitCode(uncheckedExitCode(comparison.Unchecked))
+		run.comparisons = append(run.comparisons, comparison)
 	}
 	return nil
 }
@@ -149,44 +149,44 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 	if err != nil {
 		return err
 	}
-	type comparison struct {
-		verdict   *golden.Verdict
-		unchecked *analyze.Unchecked
-		crash     *analyze.Outcome // set instead of verdict if a rule panicked
+	type compared struct {
+		comparison *golden.Comparison
+		unchecked  *analyze.Unchecked
+		crash      *analyze.Outcome // set instead of comparison if a rule panicked
 	}
 	var errs *multierror.Error
-	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *snapshots.Snapshot) (comparison, error) {
+	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *snapshots.Snapshot) (compared, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
-			return comparison{crash: &result.Outcomes[i]}, nil
+			return compared{crash: &result.Outcomes[i]}, nil
 		}
 		current := golden.FromResult(result)
 		current.Source = golden.SourceOf(capture)
-		verdict := run.compareWithGolden(current)
-		if verdict.Difference == nil {
-			return comparison{verdict: verdict, unchecked: current.Unchecked}, nil
+		comparison := run.compareWithGolden(current)
+		if comparison.Difference == nil {
+			return compared{comparison: comparison, unchecked: current.Unchecked}, nil
 		}
-		verdict.Dir = localDir(capture)
-		return comparison{verdict: verdict, unchecked: current.Unchecked}, verdict.ResolvePositions()
+		comparison.Dir = localDir(capture)
+		return compared{comparison: comparison, unchecked: current.Unchecked}, comparison.ResolvePositions()
 	}) {
-		verdict, crash := outcome.value.verdict, outcome.value.crash
+		comparison, crash := outcome.value.comparison, outcome.value.crash
 		switch {
 		case outcome.err != nil:
 			errs = multierror.Append(errs, outcome.err)
 		case outcome.failure != nil:
 			checker.plansByCapture[capture.Name].suppressor.MarkUnreadable(capture.Name)
-			verdict = golden.UnreadableVerdict(capture.Name, "the capture cannot be read")
+			comparison = golden.UnreadableComparison(capture.Name, "the capture cannot be read")
 		case crash != nil:
-			verdict = golden.UnreadableVerdict(capture.Name, "the rule "+crash.Rule+" crashed")
+			comparison = golden.UnreadableComparison(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.raiseExitCode(exitCrashed)
-			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Sanitize(crash.Crash))
-		case verdict.State == golden.Matching && outputStore == nil:
+			run.printError("%s: %s; please report it: %s", capture.Name, comparison.Problem, format.Sanitize(crash.Crash))
+		case comparison.State == golden.Matching && outputStore == nil:
 			// nothing to write; release the memory for large fleets
-			verdict.Accepted, verdict.Current = nil, nil
+			comparison.Accepted, comparison.Current = nil, nil
 		}
 		run.reportUnchecked(capture.Name, outcome.value.unchecked)
-		run.raiseExitCode(uncheckedExitCode(verdict.Unchecked))
-		run.verdicts = append(run.verdicts, verdict)
+		run.raiseExitCode(uncheckedExitCode(comparison.Unchecked))
+		run.comparisons = append(run.comparisons, comparison)
 	}
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.inputs))
 }
 
-func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Verdict {
+func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Comparison {
 	return run.baselines.CompareRedacted(current, run.redactions, golden.ChangeFilter(run.String("only")))
 }
 
@@ -208,7 +208,7 @@ func (run *goldenRun) orphanedGoldens() (orphans, superseded []string) {
 	if !run.allCapturesFound {
 		return nil, nil
 	}
-	return run.store.Orphans(run.Args().Slice(), run.inputs, run.verdicts)
+	return run.store.Orphans(run.Args().Slice(), run.inputs, run.comparisons)
 }
 
 // reportOrphans prints an error for each of the named orphaned goldens, followed by the command
@@ -224,30 +224,30 @@ func (run *goldenRun) reportOrphans(names []string) {
 
 const orphanProblem = "the capture of this golden file no longer exists"
 
-// reportVerdict raises the exit code if a checked capture does not match its golden, and prints an
+// reportComparison raises the exit code if a checked capture does not match its golden, and prints an
 // error if the golden is missing or unreadable.
-func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
-	run.raiseExitCodeIf(!run.fromPending && (verdict.State == golden.Different || verdict.State == golden.Missing), exitFindings)
-	if !run.fromPending && verdict.State == golden.Missing {
-		run.printError("%s: no golden file %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
-	} else if verdict.State == golden.Unreadable {
-		run.reportIOError(verdict.ReadErr)
+func (run *goldenRun) reportComparison(comparison *golden.Comparison) {
+	run.raiseExitCodeIf(!run.fromPending && (comparison.State == golden.Different || comparison.State == golden.Missing), exitFindings)
+	if !run.fromPending && comparison.State == golden.Missing {
+		run.printError("%s: no golden file %s", displayName(comparison.Capture), displayName(run.store.Path(comparison.Capture)))
+	} else if comparison.State == golden.Unreadable {
+		run.reportIOError(comparison.ReadErr)
 	}
 }
 
-// reportRefusal reports a verdict whose report cannot be accepted.
-func (run *goldenRun) reportRefusal(verdict *golden.Verdict) {
-	if verdict.Unchecked == nil {
-		run.reportVerdict(verdict)
+// reportRefusal reports a comparison whose report cannot be accepted.
+func (run *goldenRun) reportRefusal(comparison *golden.Comparison) {
+	if comparison.Unchecked == nil {
+		run.reportComparison(comparison)
 	} else {
-		run.printError("%s: not accepted; no golden file was written", displayName(verdict.Capture))
+		run.printError("%s: not accepted; no golden file was written", displayName(comparison.Capture))
 	}
 }
 
-// formatChanges returns, for each verdict, a summary line followed by the list of changes.
-func formatChanges(style format.TextOptions, verdicts ...*golden.Verdict) string {
+// formatChanges returns, for each comparison, a summary line followed by the list of changes.
+func formatChanges(style format.TextOptions, comparisons ...*golden.Comparison) string {
 	var text strings.Builder
-	for _, v := range verdicts {
+	for _, v := range comparisons {
 		text.WriteString(displayName(v.Capture) + ": " + v.Summary() + "\n")
 		if v.Accepted != nil {
 			text.WriteString(style.Render(format.Difference(v.Difference.Difference)))
@@ -256,20 +256,20 @@ func formatChanges(style format.TextOptions, verdicts ...*golden.Verdict) string
 	return text.String()
 }
 
-// updateGolden writes next, the verdict's golden with the accepted changes, and removes the pending
+// updateGolden writes next, the comparison's golden with the accepted changes, and removes the pending
 // report if no changes remain. It returns a "wrote PATH" line, or "" if no file was written.
-func (run *goldenRun) updateGolden(verdict *golden.Verdict, next *golden.Golden) (text string) {
-	d := golden.Compare(verdict.Accepted, next)
+func (run *goldenRun) updateGolden(comparison *golden.Comparison, next *golden.Golden) (text string) {
+	d := golden.Compare(comparison.Accepted, next)
 	if d.HasChanges() || len(d.AddedFacts) > 0 ||
-		verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
+		comparison.Accepted.Capture == next.Capture && !bytes.Equal(comparison.Accepted.Encode(), next.Encode()) {
 		if err := run.store.Write(next); err != nil {
 			run.reportIOError(err)
 			return ""
 		}
 		text = "wrote " + displayName(run.store.Path(next.Capture)) + "\n"
 	}
-	if run.fromPending && !golden.Compare(next, verdict.Current).HasChanges() {
-		run.reportIOError(run.pending.Remove(verdict.Capture))
+	if run.fromPending && !golden.Compare(next, comparison.Current).HasChanges() {
+		run.reportIOError(run.pending.Remove(comparison.Capture))
 	}
 	return text
 }
@@ -278,14 +278,14 @@ func (run *goldenRun) updateGolden(verdict *golden.Verdict, next *golden.Golden)
 // it was compared with, by accepting an earlier capture. Otherwise it would no longer match.
 func (run *goldenRun) pinBaselines() {
 	written := run.store.WithCachedBaselines()
-	for _, v := range run.verdicts {
+	for _, v := range run.comparisons {
 		name := written.BaselineName(v.Capture)
 		if v.State != golden.Matching || name == v.Capture {
 			continue
 		}
 		baseline, err := written.Read(name)
 		if run.reportIOError(err); err == nil {
-			run.print(run.updateGolden(&golden.Verdict{Capture: v.Capture, Difference: golden.Compare(baseline, v.Current)}, v.Unchanged()))
+			run.print(run.updateGolden(&golden.Comparison{Capture: v.Capture, Difference: golden.Compare(baseline, v.Current)}, v.Unchanged()))
 		}
 	}
 }

@@ -40,11 +40,11 @@ func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
 	return append(own, newFormatFlag(formats), output, quietFlag(), colorFlag())
 }
 
-// answerFlags is formatFlags for a command that supports every format of a format.Answer, such as
+// answerFlags is formatFlags for a command that supports every format of a format.PrintableAnswer, such as
 // whatif or diff.
 func answerFlags(own ...cli.Flag) []cli.Flag { return formatFlags(format.AnswerFormats(), own...) }
 
-// textAnd returns the text format and the named format of a format.Answer.
+// textAnd returns the text format and the named format of a format.PrintableAnswer.
 func textAnd(name string) []format.Format {
 	return slices.DeleteFunc(format.AnswerFormats(), func(f format.Format) bool { return f.Name != "text" && f.Name != name })
 }
@@ -225,7 +225,7 @@ func (c *invocation) printSummaryIfRedirected(line func() string) {
 }
 
 // writeAnswer opens the outputs and writes a in each requested format.
-func (c *invocation) writeAnswer(a format.Answer) error {
+func (c *invocation) writeAnswer(a format.PrintableAnswer) error {
 	if err := c.openOutputs(format.Options{Tool: toolInfo, Text: c.textStyle()}); err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	if err != nil {
 		return err
 	}
-	answer := func(a format.Answer, stops, undecided bool) error {
+	answer := func(a format.PrintableAnswer, stops, undecided bool) error {
 		c.raiseExitCodeIf(stops, exitFindings)
 		c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
