@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -84,7 +85,11 @@ func statusLabel(status *health.Status) string {
 
 // statusLabel is like the function statusLabel, with what only the findings and the plan show.
 func (r *Result) statusLabel() string {
-	if r.IsDataRiskSuppressed {
+	givesUp := func(s actions.Step) bool { return s.Action == actions.NoKnownRepair && s.Branch == "" }
+	switch {
+	case r.Health.Service == health.Outage && slices.ContainsFunc(r.Steps, givesUp):
+		return statusLabel(r.Health) + ", NO FULL REPAIR KNOWN"
+	case r.IsDataRiskSuppressed:
 		return statusLabel(r.Health) + " (SUPPRESSED)"
 	}
 	return statusLabel(r.Health)

@@ -21,11 +21,23 @@ func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventor
 	p.addLine(formatInventory(clusterName, counts))
 }
 
-// addGateHeader is like addInventory, and adds the time of the capture: the answer of a gate holds
-// only for that moment.
-func (p *page) addGateHeader(h *analyze.Header, involved ...cluster.NodeID) {
+var answerStyles = map[health.Answer]textStyle{
+	health.Yes: greenStyle, health.No: boldRedStyle, health.Wait: boldMagentaStyle, health.Undecided: boldMagentaStyle,
+}
+
+// addGateAnswer adds the first line of a gate: "YES: " or another answer, and the reason.
+func (p *page) addGateAnswer(answer health.Answer, reason string) {
+	p.addLine(answerStyles[answer].span(strings.ToUpper(string(answer))), ": ", reason).IsHeadline = true
+}
+
+// addGateFooter adds the unreadable input, the inventory with the time of the capture, and the names
+// of the involved nodes. The answer of a gate holds only for that moment.
+func (p *page) addGateFooter(h *analyze.Header, gaps []analyze.Gap, involved []cluster.NodeID) {
+	p.addGaps(slices.DeleteFunc(slices.Clone(gaps), func(gap analyze.Gap) bool {
+		return !p.ShowAll && !gap.IsUnreadable() && gap.Cause != documents.Skipped
+	}))
 	captured := textIf(!h.CapturedAt.IsZero(), " · captured "+formatGateTime(h.CapturedAt))
-	p.addLine(formatInventory(h.ClusterName, &h.Inventory), captured).noWrap = p.Width == 0
+	p.addParagraph(formatInventory(h.ClusterName, &h.Inventory), captured).noWrap = p.Width == 0
 	p.addLegend(h.NodeNames, involved)
 }
 

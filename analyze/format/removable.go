@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -19,10 +20,14 @@ var removalVerdictStyles = map[whatif.RemovalVerdict]textStyle{
 // node, and otherwise each node's blockers and steps.
 func Removable(r *whatif.RemovalReport, brief bool) PrintableAnswer {
 	return newAnswer(r, func(p *page, r *whatif.RemovalReport) {
-		p.addGateHeader(&r.Header)
+		if brief {
+			p.addLine(summarizeRemovals(r.Nodes))
+		} else {
+			p.addGateAnswer(r.Decide())
+		}
 		if statusRank(r.Status) > 0 {
 			p.addBlankLine()
-			p.addLabelledStatus("Current state", r.Status)
+			p.addLabelledVerdict("Current state", analyze.StatusVerdict(r.Status))
 		}
 		if r.Manifest != nil {
 			p.addManifestMatch(r.Manifest)
@@ -44,21 +49,35 @@ func Removable(r *whatif.RemovalReport, brief bool) PrintableAnswer {
 			}
 		}
 		p.addUndecidedParts(r.Undecided)
-		p.addGaps(r.Gaps)
+		p.addGateFooter(&r.Header, r.Gaps, convertAll(r.Nodes, func(n whatif.NodeRemoval) cluster.NodeID { return n.Node }))
 	}).withJSON(func() any { return removalJSON(r) })
+}
+
+// summarizeRemovals names the registered nodes that can be removed.
+func summarizeRemovals(nodes []whatif.NodeRemoval) string {
+	var safe []cluster.NodeID
+	for i := range nodes {
+		if nodes[i].Verdict == whatif.RemovalSafe && nodes[i].Class == cluster.Registered {
+			safe = append(safe, nodes[i].Node)
+		}
+	}
+	if len(safe) == 0 {
+		return "No node is known to be removable now."
+	}
+	return wording.JoinOr(safe) + " can be removed."
 }
 
 // addManifestMatch states which registered nodes a manifest no longer starts, and which lose roles.
 func (p *page) addManifestMatch(m *whatif.ManifestMatch) {
 	switch name := m.Name.String(); {
 	case m.Unknown != "":
-		p.addParagraph("It is unknown which nodes ", name, " no longer starts: ", m.Unknown, ".").IsHeadline = true
+		p.addParagraph("It is unknown which nodes ", name, " no longer starts: ", m.Unknown, ".")
 	case len(m.Dropped) > 0:
-		p.addParagraph(name, " no longer starts ", wording.JoinAnd(m.Dropped), ".").IsHeadline = true
+		p.addParagraph(name, " no longer starts ", wording.JoinAnd(m.Dropped), ".")
 	case len(m.LostRoles) > 0:
-		p.addParagraph(name, " takes roles from ", wording.Count(len(m.LostRoles), "node"), ".").IsHeadline = true
+		p.addParagraph(name, " takes roles from ", wording.Count(len(m.LostRoles), "node"), ".")
 	default:
-		p.addParagraph(name, " removes no node: it still starts ", wording.JoinAnd(m.Started), ".").IsHeadline = true
+		p.addParagraph(name, " removes no node: it still starts ", wording.JoinAnd(m.Started), ".")
 	}
 	if len(m.Unrelated) > 0 {
 		p.addLine("Not checked: ", wording.JoinAnd(m.Unrelated),
@@ -69,7 +88,7 @@ func (p *page) addManifestMatch(m *whatif.ManifestMatch) {
 	}
 	for _, loss := range m.LostRoles {
 		p.addSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
-			removalVerdictStyles[loss.Verdict].span(string(loss.Verdict))).IsHeadline = true
+			removalVerdictStyles[loss.Verdict].span(string(loss.Verdict)))
 		p.addBlockers("Blockers:", loss.Blockers)
 	}
 }
@@ -101,7 +120,7 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval, joint bool) {
 	if joint {
 		verdict = string(n.Verdict)
 	}
-	p.addSection(n.Node.String(), ": ", removalVerdictStyles[n.Verdict].span(verdict)).IsHeadline = true
+	p.addSection(n.Node.String(), ": ", removalVerdictStyles[n.Verdict].span(verdict))
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
 		facts[0] = "the node's entry in the nodes configuration is unreadable"
@@ -109,15 +128,20 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval, joint bool) {
 	if len(n.Roles) > 0 {
 		facts = append(facts, wording.Join(n.Roles, ", "), "storage state "+string(n.StorageState), "worker state "+string(n.WorkerState))
 	}
-	p.addIndented(2, strings.Join(facts, " · "))
+	if p.ShowAll || n.Class != cluster.Registered {
+		p.addIndented(2, strings.Join(facts, " · "))
+	}
 	blockersTitle, stepsTitle := "Blockers:", "Steps to remove the node"
 	if n.Verdict == whatif.RemovedTooEarly {
 		blockersTitle, stepsTitle = "Remaining references:", "Remediation"
 	}
 	p.addBlockers(blockersTitle, n.Blockers)
-	p.addBlankLine()
-	_, sentence := describeRestatectlOutcome(n)
-	p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)
+	// that restatectl refuses a blocked node too is no news
+	if accepts := n.Restatectl.Accepts; p.ShowAll || accepts == nil || *accepts || n.Verdict != whatif.RemovalBlocked {
+		p.addBlankLine()
+		_, sentence := describeRestatectlOutcome(n)
+		p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)
+	}
 	if !joint {
 		p.addRemovalWarning(n.RemainingRisk)
 		p.addStepsSection(stepsTitle, n.Steps)
@@ -154,7 +178,7 @@ func (p *page) addJointRemoval(t *whatif.JointRemoval) {
 	if len(t.Blockers) > 0 {
 		verdict = joinSpans(boldRedStyle.span(string(whatif.RemovalBlocked)), ", in addition to the blockers of each node")
 	}
-	p.addSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict).IsHeadline = true
+	p.addSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict)
 	p.addBlockers("Blockers:", t.Blockers)
 	p.addRemovalWarning(t.RemainingRisk)
 	p.addStepsSection("Steps to remove the nodes", t.Steps)

@@ -30,12 +30,6 @@ func styledVerdict(v analyze.Verdict) richText {
 	return joinSpans(verdictStyles[v.Severity].span(v.Label), v.AfterLabel())
 }
 
-// addLabelledStatus adds a line such as "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be
-// written."
-func (p *page) addLabelledStatus(label string, c *health.Status) *block {
-	return p.addLabelledVerdict(label, analyze.StatusVerdict(c))
-}
-
 // addLabelledVerdict adds v after a label. A period replaces the verdict's own colon.
 func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
 	if v.Punctuation == ':' {

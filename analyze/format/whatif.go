@@ -4,103 +4,125 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
-// WhatIf formats a failure simulation: the cluster status without the selected nodes, whether they
-// may be restarted, and the steps to take.
+// WhatIf formats whether the selected nodes may stop, and why. With TextOptions.ShowAll it adds the
+// plan for the current state, and the status without the nodes.
 func WhatIf(r *whatif.WhatIf) PrintableAnswer {
 	return newAnswer(r, func(p *page, r *whatif.WhatIf) {
-		p.addGateHeader(&r.Header)
-		p.addBlankLine()
-		p.addLabelledStatus("Without "+wording.JoinAnd(r.AssumedDown), r.After).IsHeadline = true
-		if statusRank(r.Before) > 0 || r.Current.Severity == lint.Error {
+		p.addGateAnswer(r.Answer, restartAdvice(r))
+		if r.Answer == health.Yes {
+			p.addRestartCaveats(r)
+		}
+		needsRepair := statusRank(r.Before) > 0 || r.Current.Severity == lint.Error || r.Obstacle == health.RestartForbidden
+		isOnlyRecovering := r.Answer == health.Wait && len(r.Before.Unresponsive)+len(r.Before.Impaired) == 0
+		answerHasState := (isOnlyRecovering || r.Answer == health.Undecided && len(r.Causes) > 0) && r.Current.Severity < lint.Error
+		if needsRepair && !answerHasState || p.ShowAll {
+			p.addBlankLine()
 			p.addLabelledVerdict("Current state", r.Current)
+		} else if r.Answer == health.Undecided && len(r.Causes) > 0 {
+			p.addUnknownReasons(r.After.UnknownReasons)
 		}
-		p.addStatusRows(availabilityRows(r.Before, r.After))
-		p.addUnknownReasons(r.After.UnknownReasons)
-		p.addStepsSection("Remediation for the current state", r.Steps)
-		p.addRestartAdvice(r)
-		if r.After.Service == health.Outage && r.Before.Service != health.Outage {
-			p.addStepsSection("Remediation if the failure occurs", remediation.Steps(r.After))
+		if !isOnlyRecovering || p.ShowAll {
+			p.addPlanOrPointer(r.Steps)
 		}
-		p.addUnreadableSegments(r)
-		p.addRebuildOutlook(r.Bootstraps, r.Before)
-		p.addGaps(r.Gaps)
+		if p.ShowAll {
+			p.addSection("What check would report without " + wording.JoinAnd(r.AssumedDown))
+			after := analyze.StatusVerdict(r.After)
+			p.addLine(styledVerdict(after), " ", after.Caveats, " ", after.Details)
+			p.addStatusRows(availabilityRows(r.Before, r.After))
+			p.addUnknownReasons(r.After.UnknownReasons)
+			if r.After.Service == health.Outage && r.Before.Service != health.Outage {
+				p.addStepsSection("Remediation if the failure occurs", remediation.Steps(r.After))
+			}
+		}
+		if p.ShowAll || r.Answer == health.Yes || r.Answer == health.Undecided {
+			p.addUnreadableSegments(r)
+			p.addRebuildOutlook(r.Bootstraps, r.Before)
+		}
+		p.addGateFooter(&r.Header, r.Gaps, slices.Concat(r.AssumedDown, r.Before.Unresponsive))
 	}).withJSON(func() any { return whatIfJSON(r) })
 }
 
-// addRestartAdvice puts the decision into words. It adds nothing if the cluster already has an
-// outage, which the verdict states.
-func (p *page) addRestartAdvice(r *whatif.WhatIf) {
-	nodes := wording.JoinAnd(r.AssumedDown)
-	switch {
-	case r.Answer == health.Yes:
-		p.addRestartPermission(r)
-	case r.Answer == health.Wait:
-		var reasons []string
-		for _, c := range r.Before.Awaited() {
-			reasons = append(reasons, c.Text.String())
-		}
-		p.addParagraph("Wait before you restart ", nodes, ", and capture again. ", strings.Join(reasons, " ")).IsHeadline = true
-	case r.Obstacle == health.CurrentOutage:
-	case r.Obstacle == health.StoreDefect:
-		p.addParagraph("Do not restart " + nodes + ": the metadata store cannot start a node.")
-	case r.Answer == health.Undecided:
-		p.addParagraph("It is unknown whether " + nodes + " can be restarted safely.")
-	case len(r.Steps) > 0:
-		p.addParagraph("Complete the steps above before you restart " + nodes + ".")
-	case r.Obstacle == health.PredictedOutage, r.Obstacle == health.TooLittleRedundancy:
-		p.addParagraph("Restarting " + nodes + textIf(len(r.AssumedDown) > 1, " at the same time") + " causes an outage." +
-			textIf(r.Obstacle == health.TooLittleRedundancy, " Waiting cannot help: the cluster has too little redundancy."))
-	default:
-		p.addParagraph("Do not restart " + nodes + textIf(r.Obstacle == health.DataAtRisk, " while data is at risk") + ".")
+// addPlanOrPointer adds the steps for the current state if ShowAll is set, and otherwise says where
+// to find them.
+func (p *page) addPlanOrPointer(steps []actions.Step) {
+	if p.ShowAll {
+		p.addStepsSection("Remediation for the current state", steps)
+	} else if len(steps) > 0 {
+		p.addLine(planPointer)
 	}
 }
 
-// addRestartPermission states that the selected nodes can be restarted, and under which conditions.
-// It adds nothing if one of them is unhealthy or absent, or if the capture has no live state.
-func (p *page) addRestartPermission(r *whatif.WhatIf) {
-	isUnhealthy := func(id cluster.NodeID) bool {
-		return r.Before.IsUnresponsive(id) || r.Before.IsImpaired(id) || r.Before.Evidence().EffectiveNodes.Class(id) != cluster.Registered
-	}
-	if slices.ContainsFunc(r.AssumedDown, isUnhealthy) || r.Before.Basis != health.Observed || whatif.HasUndecidedParts(r.After) {
-		return
-	}
+// restartAdvice puts the decision of r and its reason into words.
+func restartAdvice(r *whatif.WhatIf) string {
 	nodes := wording.JoinAnd(r.AssumedDown)
-	p.addBlankLine()
-	if len(r.PausedPartitions) > 0 {
-		p.addLine("Restart " + nodes + " one at a time: " + wording.NounWithIDs("partition", r.PausedPartitions) +
-			wording.Plural(len(r.PausedPartitions), " has", " have") + " no other replicas and would be temporarily unavailable.")
-		return
+	together := nodes + textIf(len(r.AssumedDown) > 1, " at the same time")
+	switch r.Obstacle {
+	case "":
+		if len(r.PausedPartitions) > 0 {
+			return "stop " + nodes + " one at a time. Together, they have all replicas of " + wording.NounWithIDs("partition", r.PausedPartitions) + "."
+		}
+		return "you may stop " + together + ". The cluster would stay available" +
+			textIf(r.Before.Basis != health.Observed, " if all other nodes are up, which the capture does not show") + "."
+	case health.Recovering:
+		return "do not stop " + nodes + " yet. " + r.Before.Describe(r.Causes[0]).String()
+	case health.StoreDefect:
+		return "do not stop " + nodes + ". The metadata store cannot start a node."
+	case health.CurrentOutage:
+		return "do not stop " + nodes + ". The cluster already has an outage."
+	case health.DataAtRisk:
+		return "do not stop " + nodes + " while data is at risk."
+	case health.RestartForbidden:
+		return "do not stop " + nodes + " before the cluster is repaired."
+	case health.PredictedOutage, health.TooLittleRedundancy:
+		return "stopping " + together + " would cause an outage of " + r.Loss.Describe() + "." +
+			textIf(r.Obstacle == health.TooLittleRedundancy, " Waiting cannot help: the cluster has too little redundancy.")
 	}
-	var unchecked []string
+	return "stopping " + together + " may not be safe. " + whyUndecided(r)
+}
+
+// whyUndecided returns the first reason why the answer of r is unknown.
+func whyUndecided(r *whatif.WhatIf) string {
+	switch {
+	case len(r.Causes) > 0:
+		return r.Before.Describe(r.Causes[0]).String()
+	case len(r.After.UnknownReasons) > 0:
+		return "In that case: " + r.After.UnknownReasons[0].Reason.String()
+	case r.Before.LacksEvidence(health.ClaimRestartable):
+		return wording.Capitalize(r.Before.DescribeLostEvidence(health.ClaimRestartable)) + "."
+	}
+	return "The capture is incomplete."
+}
+
+// addRestartCaveats adds what must hold while the selected nodes are down, and the scope of a yes.
+func (p *page) addRestartCaveats(r *whatif.WhatIf) {
+	if critical := r.After.CriticalNodes(); len(critical) > 0 {
+		p.addLine("Meanwhile, keep ", wording.JoinAnd(critical), " running.")
+	}
+	if r.Before.Basis != health.Observed {
+		return // the answer states its scope
+	}
 	if uncovered := r.Before.SnapshotCoverage.Unknown; len(uncovered) > 0 {
-		unchecked = append(unchecked, "Not checked: the snapshots of "+wording.NounWithIDs("partition", uncovered)+
-			". Stop "+nodes+" gracefully, and keep all data directories.")
+		p.addLine("Not checked: the snapshots of ", wording.NounWithIDs("partition", uncovered),
+			". Stop ", wording.JoinAnd(r.AssumedDown), " gracefully, and keep all data directories.")
 	}
 	if r.Before.IsStoreAccessUnverified() {
-		unchecked = append(unchecked, "Not checked: whether the other nodes can reach the external metadata store. "+
+		p.addLine("Not checked: whether the other nodes can reach the external metadata store. " +
 			"A node that cannot reach it takes over no partitions. A new capture from `restate-lint capture` checks this.")
 	}
-	isSafe := unchecked == nil && len(r.Unreadable.Certain)+len(r.Unreadable.Possible) == 0
-	p.addLine(nodes + " can be restarted" + textIf(isSafe, " safely") + textIf(len(r.AssumedDown) > 1, " at the same time") +
-		textIf(len(r.Steps) > 0, ", even before the steps above are done") +
-		textIf(unchecked != nil, ", as far as the capture shows") + ".")
-	for _, line := range unchecked {
-		p.addLine(line)
-	}
 	if others := r.After.NonObservers(); others != nil {
-		p.addLine("This assumes that " + wording.JoinAnd(others) +
-			" can reach each other. Only admin nodes report which peers they can reach.")
+		p.addLine("This assumes that ", wording.JoinAnd(others), " can reach each other. Only admin nodes report which peers they can reach.")
 	}
 }
 
@@ -112,13 +134,13 @@ func (p *page) addUnreadableSegments(r *whatif.WhatIf) {
 			pairs = append(pairs, [2]string{label, wording.Count(len(ids), "segment") + ": " + wording.JoinAnd(ids)})
 		}
 	}
-	add("unreadable", r.Unreadable.Certain)
+	add("would be unreadable", r.Unreadable.Certain)
 	add("may be unreadable", r.Unreadable.Possible)
-	p.addPairsSection("Records that a new replica needs, without "+wording.JoinAnd(r.AssumedDown), pairs)
+	p.addPairsSection("Records that a new replica would need, without "+wording.JoinAnd(r.AssumedDown), pairs)
 }
 
 // addRebuildOutlook states whether each partition could be rebuilt if all partition stores were
-// lost: from a snapshot, from its log, or why not.
+// lost: from a snapshot, from its log, or why not. That all could be rebuilt needs ShowAll.
 func (p *page) addRebuildOutlook(list []health.Bootstrap, now *health.Status) {
 	var sources []string
 	var impossible, unknown [][2]string
@@ -136,24 +158,18 @@ func (p *page) addRebuildOutlook(list []health.Bootstrap, now *health.Status) {
 			unknown = append(unknown, [2]string{partitions, start.Reason.String()})
 		}
 	}
-	if len(impossible)+len(unknown) == 0 && len(sources) > 0 {
+	p.addPairsSection("Partitions that could not be rebuilt if their partition stores were lost", impossible)
+	if p.ShowAll && len(impossible)+len(unknown) == 0 && len(sources) > 0 {
 		later := textIf(now.Service == health.Outage, " once the outage is over")
 		p.addParagraph("If only the workers' partition stores were lost, every partition could be rebuilt" +
 			later + ": " + wording.JoinAnd(sources) + ".")
 	}
-	p.addPairsSection("Partitions that could not be rebuilt if their partition stores were lost", impossible)
 	p.addPairsSection("Unknown whether these partitions could be rebuilt after losing their stores", unknown)
 }
 
 // Survey formats which node, zone and region failures a cluster survives.
 func Survey(v *whatif.FailureSurvey) PrintableAnswer {
 	return newAnswer(v, func(p *page, v *whatif.FailureSurvey) {
-		p.addGateHeader(&v.Header)
-		p.addBlankLine()
-		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)), "Current state")
-		p.addLabelledVerdict(label, v.Current).IsHeadline = v.Before.Service == health.Outage
-		p.addStepsSection("Remediation", remediation.Steps(v.Before))
-		p.addRebuildOutlook(v.Bootstraps, v.Before)
 		var shown []whatif.FailureCase
 		// fewest failed nodes that cause an outage, and that leave the status undecided
 		minOutage, minUndecided := 0, 0
@@ -169,7 +185,7 @@ func Survey(v *whatif.FailureSurvey) PrintableAnswer {
 				shown = append(shown, loss)
 			}
 		}
-		p.addBlankLine()
+		label := cmp.Or(textIf(len(v.AssumedDown) > 0, "Without "+wording.JoinAnd(v.AssumedDown)+", check would report"), "Current state")
 		switch {
 		case v.Before.Service == health.Outage:
 		case minUndecided > 0 && minUndecided != minOutage && v.Before.Service != health.ServiceUnknown:
@@ -183,15 +199,21 @@ func Survey(v *whatif.FailureSurvey) PrintableAnswer {
 		case v.Before.Service == health.ServiceUnknown:
 			p.addLine("None of the simulated failures is known to cause an outage.").IsHeadline = true
 		default:
-			p.addLine("Losing up to ", wording.Count(v.MaxSetSizeTried, "node"), " causes no outage.").IsHeadline = true
+			p.addLine("Losing up to ", wording.Count(v.MaxSetSizeTried, "node"), " would cause no outage.").IsHeadline = true
 		}
 		if v.Incomplete && v.MaxSetSizeTried > 0 {
 			p.addLine("The survey is incomplete: the cluster is too large to simulate all failures of more than ",
 				wording.Count(v.MaxSetSizeTried, "node"), ". Select nodes with --without.")
 		}
+		p.addLabelledVerdict(label, v.Current).IsHeadline = v.Before.Service == health.Outage
+		if len(v.AssumedDown) == 0 {
+			p.addPlanOrPointer(remediation.Steps(v.Before))
+		}
+		p.addBlankLine()
 		addTable(p, []string{"FAILURE", "CLUSTER", "METADATA", "LOGS-NOT-WRITABLE", "PARTITIONS-UNAVAILABLE"}, shown,
 			func(c *whatif.FailureCase) []string { return surveyRow(v.Before, c) }, showAllHint)
-		p.addGaps(v.Gaps)
+		p.addRebuildOutlook(v.Bootstraps, v.Before)
+		p.addGateFooter(&v.Header, v.Gaps, v.AssumedDown)
 	}).withJSON(func() any { return surveyJSON(v) })
 }
 

@@ -79,7 +79,7 @@ func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 		r := must(whatif.NewWhatIf("1", must(load.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
 		got := format.TextOptions{}.Render(format.WhatIf(r))
-		if strings.Contains(got, "\nN1 can be restarted") != test.permits || strings.Contains(got, "Do not restart N1") != test.prohibits ||
+		if strings.HasPrefix(got, "YES: you may stop N1") != test.permits || strings.HasPrefix(got, "NO: do not stop N1") != test.prohibits ||
 			strings.Contains(got, "partition 77") != (test.paused != nil) {
 			t.Errorf("%+v:\n%s", test, got)
 		}
@@ -98,7 +98,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 		v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), nil, nil))
 		v.Failures, v.MaxSetSizeTried, v.Before.Service, v.Incomplete = nil, test.tried, test.service, test.incomplete
 		got := format.TextOptions{}.Render(format.Survey(v))
-		if strings.Contains(got, "causes no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
+		if strings.Contains(got, "would cause no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
 			strings.Contains(got, "--without") != test.incomplete {
 			t.Errorf("%+v:\n%s", test, got)
 		}

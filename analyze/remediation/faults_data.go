@@ -80,3 +80,19 @@ func PreserveLocalLogsActions(status *health.Status) actions.List {
 		actions.NoKnownRepair.Described("Do not switch to replicated logs: that drops the records on the former node."),
 	}
 }
+
+// admitUnusableReplicas states that no step brings back the unavailable partitions of c whose records
+// are in no snapshot and no replica, although every node works and no drained worker can be recalled.
+func (p *triage) admitUnusableReplicas(c *health.Condition) actions.List {
+	if len(p.status.Unresponsive)+len(p.status.Impaired)+len(p.status.LostEvidence) > 0 || p.status.Has(health.NodesStarting) {
+		return nil
+	}
+	isDrained := func(id cluster.NodeID) bool {
+		return p.evidence.Node(id) != nil && p.evidence.Node(id).WorkerState.IsDraining()
+	}
+	return actions.NoKnownRepair.UnlessEmpty(message.Partitions(filter(c.Partitions, func(id cluster.PartitionID) bool {
+		gap := p.evidence.Durability.Partition(id).LastGap()
+		return p.status.Partitions.State(id) == health.Unavailable && gap != nil && gap.Covered == sim.No &&
+			len(gap.Holders) == 0 && !slices.ContainsFunc(gap.PossibleHolders, isDrained)
+	})...))
+}

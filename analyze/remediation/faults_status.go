@@ -76,7 +76,7 @@ var remedies = map[health.Kind][]remedy{
 	health.RecordsLost:     {(*triage).protectPartitions},
 	health.ReplicasAhead:   {(*triage).protectPartitions},
 	health.SnapshotsAhead:  {(*triage).protectPartitions},
-	health.CannotRebuild:   {(*triage).protectPartitions},
+	health.CannotRebuild:   {(*triage).protectPartitions, (*triage).admitUnusableReplicas},
 	health.CriticalNodes:   {(*triage).restoreRedundancy},
 }
 

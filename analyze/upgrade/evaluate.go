@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -219,7 +220,7 @@ func (e *evaluator) checkCompleteness() {
 func (g *gate) finding(rule string, a detection) Finding {
 	f := newFinding(rule, g.id, g.message)
 	f.Observed, f.Actions, f.Source = wording.JoinAnd(a.observed), g.plannedActions, g.evidence
-	f.oldestAllowed, f.isFollowUp = g.oldestAllowed, g.isFollowUp
+	f.oldestAllowed, f.isFollowUp, f.isInSteps = g.oldestAllowed, g.isFollowUp, g.isInSteps
 	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
 	for _, at := range files[:min(len(files), maxLocations)] {
 		if f.Pos.File == "" {
@@ -305,19 +306,20 @@ func (e *evaluator) checkRules(target cluster.Release) {
 			e.report.add(Warning, item)
 		}
 	}
-	unchecked := make(map[string][]string) // rule ids, keyed by the documents that they lack
+	unchecked := make(map[string][]string) // rule ids, keyed by each document that they lack
 	for _, o := range atTarget.Outcomes {
 		if o.State == analyze.Crashed {
 			e.report.CrashedRules = append(e.report.CrashedRules, o.Rule+": "+o.Crash)
 		}
 		// less severe rules could not produce a blocker
-		if len(o.Missing) > 0 && o.Severity == lint.Error {
-			lacking := wording.Join(o.Missing, ", ")
-			unchecked[lacking] = append(unchecked[lacking], o.Rule)
+		if o.Severity == lint.Error {
+			for _, kind := range o.Missing {
+				unchecked[string(kind)] = append(unchecked[string(kind)], o.Rule)
+			}
 		}
 	}
 	for _, missing := range slices.Sorted(maps.Keys(unchecked)) {
-		e.report.addUndecided(newFinding(upgradeBlockedID, "rules", wording.JoinAnd(unchecked[missing])), missing)
+		e.report.addUndecided(newFinding(upgradeBlockedID, UndecidedRulesGate, wording.Join(unchecked[missing], ", ")), missing)
 	}
 }
 
@@ -575,24 +577,48 @@ func (e *evaluator) oldestCompatibleRelease(target, newest cluster.Release) (old
 	return oldest, isEnforced
 }
 
-// rollbackOutlook describes whether the cluster could return to the previous minor release after
-// upgrading. It returns "" if there is no such release, or if the target may not support the
-// cluster's features either.
+// rollbackOutlook describes whether the cluster could return to the release that it runs and, if it
+// could not or has already upgraded, to the previous minor release. It returns "" if there is no such
+// release.
 func (e *evaluator) rollbackOutlook() string {
 	to := e.request.To
-	target := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
-	isDoubtful := func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }
-	if target.IsZero() || slices.ContainsFunc(e.features, isDoubtful) {
+	if slices.ContainsFunc(e.features, func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }) {
+		return "" // the target may not support the cluster's features either
+	}
+	previous := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
+	target := e.oldest
+	if e.isComplete() {
+		target = previous
+	}
+	if target.IsZero() {
 		return ""
 	}
+	outlook, isPossible := e.tryRollback(target)
+	if !isPossible && previous.Compare(target) > 0 {
+		if other, isPossible := e.tryRollback(previous); isPossible {
+			return outlook + " It is " + other + "."
+		}
+	}
+	return outlook
+}
+
+// tryRollback describes whether the cluster could return to target after the upgrade.
+func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossible bool) {
 	trial := *e
 	trial.request.RollbackTo, trial.report = target, &Report{Running: e.report.Running}
 	trial.checkRollback()
 	switch {
 	case trial.report.Has(Blocker):
-		return fmt.Sprintf("not possible to %d.%d. %s", target.Major, target.Minor, trial.report.OfClass(Blocker)[0].Title)
+		return fmt.Sprintf("not possible to %v. %s", target, trial.report.OfClass(Blocker)[0].Title), false
 	case trial.report.Has(Unknown):
-		return fmt.Sprintf("unknown for %v. %s", target, trial.report.OfClass(Unknown)[0].Title)
+		return fmt.Sprintf("unknown for %v. %s", target, trial.report.OfClass(Unknown)[0].Title), false
+	case compat.IsSameMinor(target, e.request.To):
+		return fmt.Sprintf("possible to %v", target), true
 	}
-	return fmt.Sprintf("possible to %v%s", target, rollbackConditions[to.Minor])
+	outlook = fmt.Sprintf("possible to %v%s", target, rollbackConditions[e.request.To.Minor])
+	latest := compat.Lookup(target).LatestPatch
+	if slices.ContainsFunc(knownfaults.OfReleases(), func(f *knownfaults.Fault) bool { return f.Affects(target) && !f.Affects(latest) }) {
+		outlook += fmt.Sprintf("; %v has fewer known faults", latest)
+	}
+	return outlook, true
 }

@@ -49,6 +49,7 @@ type Finding struct {
 	goals         []remediation.Goal // those that check makes for the same fault; Needs adds to them
 	stage         remediation.Stage
 	isOptional    bool            // the steps are advice, and no part of the change
+	isInSteps     bool            // the steps say all that the title says
 	isFollowUp    bool            // the steps are taken after the restarts
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }
@@ -57,6 +58,15 @@ type Finding struct {
 func newFinding(rule, id, title string) Finding {
 	return Finding{Gate: id, Finding: lint.Finding{Rule: rule, Title: title}}
 }
+
+// UndecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
+const UndecidedRulesGate = "rules"
+
+// RepeatsStep reports whether the numbered steps of the report say all that f does.
+func (f *Finding) RepeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
+
+// IsKnownFault reports whether f is about a known fault of a release.
+func (f *Finding) IsKnownFault() bool { return f.Rule == knownFaultID }
 
 // preventsGo reports whether f is a blocker or an unknown.
 func (f *Finding) preventsGo() bool { return f.Class == Blocker || f.Class == Unknown }
@@ -74,6 +84,9 @@ func (r *Report) Has(class Class) bool {
 // add inserts f as the last finding of class. Its steps stay outside the plan until it is scheduled.
 func (r *Report) add(class Class, f Finding) {
 	f.Class, f.stage = class, remediation.Unnumbered
+	if f.Rule == upgradeBlockedID && !f.preventsGo() {
+		f.Rule = upgradeCaveatID
+	}
 	if f.Gate != "" {
 		f.Subject = lint.Subject{Document: string(gateCategory), Part: f.Gate}
 	}

@@ -56,7 +56,9 @@ type gate struct {
 	// for a rollback gate, nil means that the only remedy is to stay on the release since
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
-	isFollowUp    bool
+	isFollowUp bool
+	// isInSteps is set if plannedActions say all that message says.
+	isInSteps     bool
 	evidence      string
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }
@@ -87,13 +89,13 @@ var upgradeGates = []gate{
 		evidence:       "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
-		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions,
+		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions, isInSteps: true,
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations.",
 		plannedActions: actions.List{
 			{
 				Kind:    actions.Inspect,
-				Do:      message.New("Count the invocations to migrate."),
+				Do:      message.New("Count the invocations. Each partition will be unavailable while it migrates them to vqueues."),
 				Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
 			},
 			{
@@ -109,16 +111,15 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
-		message: "The migration drops state changes from the admin API that are still waiting for a locked virtual object. " +
-			"No table lists them beforehand, so make no state changes until the upgrade is complete.",
+		message: "The migration drops state changes from the admin API that are pending, so make none until the upgrade is complete.",
 		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
 			"and repeat the state change for each object that is named.")}},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
-		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration,
+		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
 		message:        "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Change alerts and queries that look for backing-off to use the table sys_vqueues.")}},
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Point alerts and queries for backing-off or last_failure at the table sys_vqueues.")}},
 		evidence:       "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{

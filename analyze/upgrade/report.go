@@ -158,6 +158,7 @@ const gateCategory lint.Category = "upgrade"
 // The rule ids under which upgrade gates and rollback gates are reported.
 const (
 	upgradeBlockedID = "upgrade-blocked"
+	upgradeCaveatID  = "upgrade-caveat"
 	noRollbackID     = "no-way-back"
 	featuresLostID   = "cluster-features-lost"
 )
@@ -201,4 +202,5 @@ var gateRules = []*lint.Rule{
 	lint.WithDocs(docs, lint.Rule{ID: featuresLostID, Severity: lint.Error, Category: gateCategory}),
 	lint.WithDocs(docs, lint.Rule{ID: noRollbackID, Severity: lint.Warning, Category: gateCategory}),
 	lint.WithDocs(docs, lint.Rule{ID: upgradeBlockedID, Severity: lint.Error, Category: gateCategory}),
+	lint.WithDocs(docs, lint.Rule{ID: upgradeCaveatID, Severity: lint.Warning, Category: gateCategory}),
 }

@@ -103,7 +103,10 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 	reported := make(map[string]bool)
 	warn := func(fault *knownfaults.Fault, release cluster.Release, item Finding) {
 		item.Rule, item.Gate, item.Source = knownFaultID, fault.ID(), fault.Source()
-		item.Title = fault.Title(release) + ". " + fault.Why
+		item.Title, item.Why = fault.Title(release)+".", fault.Why
+		if len(item.Actions) == 0 { // without a workaround, only the explanation shows what to watch for
+			item.Title, item.Why = item.Title+" "+item.Why, ""
+		}
 		if !reported[fault.ID()] {
 			e.report.add(Warning, item)
 		}

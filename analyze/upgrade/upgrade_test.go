@@ -315,16 +315,17 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 	}
 }
 
-// The rollback outlook names the latest patch of the previous minor release if that supports the
-// partitions' features. A blocked upgrade has no outlook.
+// The rollback outlook is about the running release or, after the upgrade, the latest patch of the
+// previous minor release. A blocked upgrade has no outlook.
 func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	for _, c := range []struct{ running, feature, to, want string }{
-		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.14 if "},
+		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12 if "},
 		// a feature that 1.7.3 does not support
-		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.14 if "},
+		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12 if "},
 		{"1.8.1", "preflight_signal_recording", "1.8",
-			"not possible to 1.7. Restate 1.7.14 does not support the partition feature preflight"},
-		{"1.6.0", "journal_v2", "1.6", "not possible to 1.5. Restate 1.5.3 does not support the partition feature journal_v2"},
+			"not possible to 1.7.14. Restate 1.7.14 does not support the partition feature preflight"},
+		{"1.6.0", "journal_v2", "1.6", "possible to 1.6.0"},
+		{"1.6.2", "journal_v2", "1.6", "not possible to 1.5.3. Restate 1.5.3 does not support the partition feature journal_v2"},
 		{"1.8.1", "byte_offsets", "1.8", ""},
 		{"1.8.1", "tomorrow", "1.8", ""},
 	} {
@@ -348,7 +349,7 @@ func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 
 func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 	const probes = "Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.\n\n" +
-		"Change alerts and queries that look for backing-off to use the table sys_vqueues.\n\n"
+		"Point alerts and queries for backing-off or last_failure at the table sys_vqueues.\n\n"
 	for _, c := range []struct {
 		running, to string
 		want        Readiness

@@ -218,7 +218,7 @@ type RemainingRisk struct {
 	CriticalForWrites []cluster.NodeID `json:"critical_for_writes"`
 	// CriticalForMetadata are the nodes whose individual failure would break the metadata quorum.
 	CriticalForMetadata []cluster.NodeID `json:"critical_for_metadata"`
-	// Warning describes both lists in one sentence. It is empty if both are empty.
+	// Warning describes both lists, and whether the removal is their cause. It is empty if both are.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -255,9 +255,9 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 			return !ends(simulator.LossWithout(&budget, id))
 		})
 	}
-	a := &RemainingRisk{}
+	a, endsNewSegments := &RemainingRisk{}, func(l sim.Loss) bool { return l.NewSegments }
 	if r.snapshot.Logs.ReplicatedProvider().Kind == snapshots.Replicated {
-		a.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment, func(l sim.Loss) bool { return l.NewSegments })
+		a.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment, endsNewSegments)
 	}
 	if r.status.Metadata.Members > 0 {
 		a.CriticalForMetadata = criticalNodes((*sim.Scenario).HasMetadataQuorum, func(l sim.Loss) bool { return l.Metadata || l.Uncertain })
@@ -265,15 +265,22 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 	if budget.IsSpent() {
 		return nil
 	}
-	var warnings []string
-	if len(a.CriticalForWrites) > 0 {
-		warnings = append(warnings, "losing "+wording.JoinOr(a.CriticalForWrites)+" would prevent new log segments")
+	present := sim.NewCapacitySimulator(r.scenarios)
+	var sentences []string
+	warn := func(critical []cluster.NodeID, ends func(sim.Loss) bool, effect string) {
+		if len(critical) == 0 {
+			return
+		}
+		when := "With or without the removal"
+		if slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !ends(present.LossWithout(&budget, id)) }) {
+			when = "After the removal"
+		}
+		sentences = append(sentences, when+", losing "+wording.JoinOr(critical)+" would "+effect+".")
 	}
-	if len(a.CriticalForMetadata) > 0 {
-		warnings = append(warnings, "losing "+wording.JoinOr(a.CriticalForMetadata)+" would break the metadata quorum")
-	}
-	if len(warnings) > 0 {
-		a.Warning = "After the removal, " + strings.Join(warnings, ", and ") + ". Consider adding a node first."
+	warn(a.CriticalForWrites, endsNewSegments, "prevent new log segments")
+	warn(a.CriticalForMetadata, func(l sim.Loss) bool { return l.Metadata }, "break the metadata quorum")
+	if len(sentences) > 0 {
+		a.Warning = strings.Join(sentences, " ") + " Consider adding a node first."
 	}
 	return a
 }

@@ -418,7 +418,8 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 	}
 	want := &whatif.RemainingRisk{
 		CriticalForWrites: []cluster.NodeID{1, 3}, CriticalForMetadata: []cluster.NodeID{1, 3},
-		Warning: "After the removal, losing N1 or N3 would prevent new log segments, and losing N1 or N3 would break the metadata quorum. Consider adding a node first.",
+		Warning: "After the removal, losing N1 or N3 would prevent new log segments. " +
+			"After the removal, losing N1 or N3 would break the metadata quorum. Consider adding a node first.",
 	}
 	if got := answer.Nodes[0].RemainingRisk; !reflect.DeepEqual(got, want) || answer.JointRemoval != nil {
 		t.Errorf("got %+v", got)
@@ -647,12 +648,12 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 	}
 }
 
-// Without N4, N3 is the only node in its zone.
+// N4 is drained, so N3 is already the only writable node in its zone.
 func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 	m := drainedCluster()
 	m.logReplication = "{zone: 2}"
 	if got := removalOf(t, m.snapshot(t), 4).RemainingRisk; !slices.Equal(got.CriticalForWrites, []cluster.NodeID{3}) ||
-		got.Warning != "After the removal, losing N3 would prevent new log segments. Consider adding a node first." {
+		got.Warning != "With or without the removal, losing N3 would prevent new log segments. Consider adding a node first." {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -264,14 +264,14 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 		want    health.Decision
 		advice  string
 	}{
-		{drained, "N1", health.Decision{Answer: health.Yes}, "N1 can be restarted safely, even before the steps above are done."},
+		{drained, "N1", health.Decision{Answer: health.Yes}, "YES: you may stop N1."},
 		{read("network/etcd-cut-off-from-n1"), "N2", health.Decision{Answer: health.Yes},
-			"as far as the capture shows.\nNot checked: whether the other nodes can reach the external metadata store."},
+			"\nNot checked: whether the other nodes can reach the external metadata store."},
 		{read("gray/gap-and-restart-2-all-restarted"), "N1", health.Decision{Answer: health.Yes},
-			"as far as the capture shows.\nNot checked: the snapshots of partitions 1 and 3."},
-		{read("network/renamed"), "N1", health.Decision{Answer: health.No, Obstacle: health.PredictedOutage}, "Complete the steps above"},
+			"\nNot checked: the snapshots of partitions 1 and 3."},
+		{read("network/renamed"), "N1", health.Decision{Answer: health.No, Obstacle: health.PredictedOutage}, "For the remediation"},
 		{read("network/two-against-three-three-copies"), "N1", health.Decision{Answer: health.No, Obstacle: health.RestartForbidden},
-			"Complete the steps above"},
+			"For the remediation"},
 	} {
 		w, err := whatif.NewWhatIf("", c.capture, nil, []string{c.node})
 		if err != nil {

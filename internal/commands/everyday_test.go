@@ -57,7 +57,7 @@ func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
 	if got := strings.Join(report.Loop, "\n"); got != want || report.Verdict != upgrade.VerdictGo {
 		t.Errorf("%s with the script\n%s\nwant go with\n%s", report.Verdict, got, want)
 	}
-	if _, text, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", readyCapture); !strings.Contains(unindent(text), unindent(want)) {
+	if _, text, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", "--all", readyCapture); !strings.Contains(unindent(text), unindent(want)) {
 		t.Errorf("the text lacks the script:\n%s", text)
 	}
 }

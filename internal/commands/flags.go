@@ -79,7 +79,9 @@ func colorFlag() cli.Flag {
 
 func quietFlag() cli.Flag { return boolFlag("quiet", "print nothing to standard output", "q") }
 
-func allFlag() cli.Flag { return boolFlag("all", "print long lists and tables in full") }
+func allFlag() cli.Flag {
+	return boolFlag("all", "print all details, and long lists and tables in full")
+}
 
 // findFlag returns the flag of command that an argument such as --name or --name=value refers to,
 // or nil.

@@ -96,30 +96,21 @@ func runScaleDown(c *invocation, manifestPath string, others []string) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
-	// a node that no StatefulSet names may belong to one that the change deletes
-	c.raiseExitCodeIf(answer.Manifest.Unknown != "" || len(answer.Manifest.Unrelated)+len(answer.Manifest.UnknownRoles) > 0, exitUnknown)
-	for _, loss := range answer.Manifest.LostRoles {
-		c.raiseExitCodeIf(loss.Verdict == whatif.RemovalBlocked, exitFindings)
-		c.raiseExitCodeIf(loss.Verdict == whatif.RemovalUndecided, exitUnknown)
-	}
-	if len(answer.Nodes) > 0 {
-		return c.writeRemovalReport(s, answer, true)
-	}
-	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
-	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
-	return c.writeAnswer(format.Removable(answer, false))
+	return c.writeRemovalReport(s, answer, true)
 }
 
 // writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes
 // are named, those that are still needed are not a failure.
 func (c *invocation) writeRemovalReport(s *snapshots.Snapshot, answer *whatif.RemovalReport, named bool) error {
-	for _, node := range answer.Nodes {
-		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.RemovalBlocked && named, exitFindings)
-		c.raiseExitCodeIf(node.Verdict == whatif.RemovalUndecided && named, exitUnknown)
+	if named {
+		decision, _ := answer.Decide()
+		c.raiseExitCodeIf(decision == health.No, exitFindings)
+		c.raiseExitCodeIf(decision == health.Undecided, exitUnknown)
+	} else {
+		isTooEarly := func(n whatif.NodeRemoval) bool { return n.Verdict == whatif.RemovedTooEarly }
+		c.raiseExitCodeIf(answer.Status.Service == health.Outage || slices.ContainsFunc(answer.Nodes, isTooEarly), exitFindings)
+		c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
 	}
-	c.raiseExitCodeIf(answer.Status.Service == health.Outage ||
-		answer.JointRemoval != nil && len(answer.JointRemoval.Blockers) > 0, exitFindings)
-	c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
 	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 	return c.writeAnswer(format.Removable(answer, !named))
 }

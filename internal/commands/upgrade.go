@@ -31,6 +31,7 @@ func upgradeCommand() commandSpec {
 		newListFlag("uses", "declare that the cluster uses the features `FEATURE,...`: "+strings.Join(featureNames(), ", ")+
 			". Add \"none\" to declare that it uses no others"),
 		boolFlag("require-complete", "report unknown if anything could not be checked"),
+		boolFlag("all", "also print the evidence, and a script for the restarts"),
 		rootFlag(&root),
 	)
 	return commandSpec{

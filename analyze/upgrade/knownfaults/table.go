@@ -162,7 +162,7 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleHTTPIngress,
 		titleFormat: "An ingress on 1.8 accepts scoped calls for workers on %s",
 		Why:         "After the migration to vqueues, such a scope ignores its limit, and its objects have lost their lock.",
-		Workaround:  advice("Start using scopes only when all workers run Restate 1.8."),
+		Workaround:  advice("Start using scopes only when all workers run Restate 1.8, or they lose their limits and locks."),
 		Exposure:    describePendingMigration,
 		observation: "observed with 1.7.12 and 1.8.1",
 	},

@@ -129,7 +129,7 @@
   never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
 - run: whatif --without N1 store-behind-the-nodes/etcd-restored.tar.gz
   exit: [1]
-  says: ['Do not restart N1: the metadata store']
+  says: ['do not stop N1\. The metadata store']
 
 # etcd was restored from before three changes to a service. Every registration failed.
 - run: check store-behind-the-nodes/etcd-restored-schema.tar.gz

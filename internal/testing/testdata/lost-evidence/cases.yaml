@@ -27,9 +27,9 @@
     - 'Run: restatectl status'
     - 'no answer within 10 seconds'
   never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
-- run: whatif --without N1 1-status-timed-out.tar.gz
+- run: whatif --all --without N1 1-status-timed-out.tar.gz
   exit: [3]
-  says: ['unknown whether N1 can be restarted', 'Run: restatectl status']
+  says: ['UNKNOWN: stopping N1', 'Run: restatectl status']
   never: ['OUTAGE([:,.]| as seen by)']
 
 # The query of loglet_workers timed out. It would have shown that data is at risk.
@@ -45,7 +45,7 @@
 - run: removable N1 2a-loglet_workers-timed-out.tar.gz
   exit: [1]
   says: ['blocked', 'the query for log server status failed']
-- run: whatif --without N1,N2,N3 2a-loglet_workers-timed-out.tar.gz
+- run: whatif --all --without N1,N2,N3 2a-loglet_workers-timed-out.tar.gz
   exit: [1]
   says: ['OUTAGE([:,.]| as seen by)']
 

@@ -547,7 +547,7 @@
   edit:
     - {files: capture.json, replace: '^\{', with: '{"final_versions": {"nodes_config": null},'}
   exit: [0]
-  says: ['N1 can be restarted safely']
+  says: ['YES: you may stop N1']
 - run: whatif --without N1 captures.tar.zst/scaled-down/4-removed
   edit:
     - {files: capture.json, replace: '^\{', with: '{"final_versions": {"nodes_config": null},'}

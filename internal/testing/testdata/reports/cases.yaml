@@ -49,3 +49,51 @@
   edit: [{files: bifrost_config.json, replace: '"kind": "replicated"', with: '"kind": "future"'}]
   exit: [3]
   says: ['\nNOT CHECKED']
+
+# N3 was started two seconds ago, and no disk is damaged.
+- run: whatif --without N1 node-starting.tar.gz
+  exit: [1]
+  says: ['\A(WAIT|NO): ', 'N3']
+  never: ['OUTAGE', 'are unavailable', 'restatectl provision', '(?i)if the failure occurs', 'permanently lost']
+- run: whatif --all --without N1 node-starting.tar.gz
+  exit: [1]
+  json: {after.service: outage}
+  says: ['would report without N1 OUTAGE', 'if the failure occurs']
+
+# A gate begins with its answer, and a yes states its scope.
+- run: whatif --without N1 ../restarts/gate-ready/capture.tar.gz
+  exit: [0]
+  says: ['\AYES: ', 'keep N2 and N3 running']
+  never: ['DEGRADED']
+- run: whatif --without N1 ../exports/healthy-3node-1.7.12/metadata
+  exit: [0]
+  says: ['\AYES: .* if all other nodes are up']
+- run: removable N3 ../exports/healthy-3node-1.7.12
+  exit: [1]
+  says: ['\ANO: ', 'After the removal, losing N1 or N2 would prevent']
+# N3 is read-only, so new segments already depend on the other two.
+- run: removable N3 ../maintenance/captures.tar.zst/read-only/1-one-of-three
+  exit: [1]
+  says: ['With or without the removal, losing N1 or N2 would prevent', 'After the removal, losing N1 or N2 would break']
+
+# A go keeps the known faults and the downtime, and says whether the running release can come back.
+- run: upgrade --to 1.8.1 ../exports/healthy-3node-1.7.12
+  exit: [0]
+  json:
+    'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
+    restart_loop.0: set -e
+  says: ['\Ago', 'possible to 1\.7\.12', 'Acknowledged writes can be lost', 'can fire a timer', 'unavailable while it migrates', 'Not checked']
+  never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
+- run: upgrade --all --to 1.8.1 ../exports/healthy-3node-1.7.12
+  exit: [0]
+  says: ['gate whatif', 'migrates to vqueues once', '#5416', 'over later writes', 'snapshot-unusable']
+
+# Partitions 1 and 3 have no usable replica, and no drained worker can be recalled.
+- run: check ../maintenance/captures.tar.zst/hand-trim/4-n2-crashed
+  edit: [{files: '*.json', replace: '"draining"', with: '"active"'}]
+  exit: [1]
+  says: ['\nOUTAGE, DATA AT RISK, NO FULL REPAIR KNOWN: ', 'partitions 1 and 3\. No tested repair']
+  never: ['Restart N1']
+- run: check ../outage.tar.gz
+  exit: [1]
+  never: ['REPAIR KNOWN']

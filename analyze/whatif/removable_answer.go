@@ -1,0 +1,46 @@
+package whatif
+
+import (
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// Decide returns whether all nodes of the report may be removed, or the change of its manifest be
+// made, and the reason as a sentence that can follow a colon. The answer is never health.Wait.
+func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
+	nodes := make(map[RemovalVerdict][]cluster.NodeID)
+	for i := range r.Nodes {
+		nodes[r.Nodes[i].Verdict] = append(nodes[r.Nodes[i].Verdict], r.Nodes[i].Node)
+	}
+	m := r.Manifest
+	if m == nil {
+		m = new(ManifestMatch)
+	}
+	for _, loss := range m.LostRoles {
+		nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
+	}
+	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
+	removesNodes := len(r.Nodes) > 0
+	switch unchecked := analyze.WhyUnchecked(r.Status.Evidence().Snapshot); {
+	case removesNodes && r.Status.Service == health.Outage:
+		return health.No, "remove no node during an outage."
+	case len(nodes[RemovedTooEarly]) > 0:
+		return health.No, wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are") + " already absent, but still referenced."
+	case len(nodes[RemovalBlocked]) > 0:
+		return health.No, "the cluster still depends on " + wording.JoinAnd(nodes[RemovalBlocked]) + "."
+	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
+		return health.No, "the cluster cannot do without all of " + wording.JoinAnd(r.JointRemoval.Nodes) + "."
+	case len(nodes[RemovalUndecided]) > 0:
+		return health.Undecided, "the capture does not show whether the cluster depends on " + wording.JoinOr(nodes[RemovalUndecided]) + "."
+	// a node that no StatefulSet names may belong to one that the change deletes
+	case m.Unknown != "" || len(m.Unrelated)+len(m.UnknownRoles) > 0:
+		return health.Undecided, "the manifest does not show what would become of every node."
+	case removesNodes && r.Status.Inconclusive, unchecked != nil:
+		return health.Undecided, "the capture is incomplete."
+	case !removesNodes:
+		return health.Yes, "the change takes no node or role that the cluster depends on."
+	}
+	return health.Yes, "nothing depends on " + wording.JoinOr(nodes[RemovalSafe][:len(r.Nodes)]) + "."
+}
