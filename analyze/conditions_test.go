@@ -129,8 +129,10 @@ func TestCheck_VerdictNamesRecordsWithoutCopy(t *testing.T) {
 -- bifrost_config.json --
 {"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[[0,{"chain":[%s,%s]}]]}
 `, node(1), node(2), segment(0, test.copies, test.nodeset), segment(1, 2, "[1,2]"))))
-		verdict := invariant.Check(t, s, rules.All(), analyze.Options{}).Verdict
-		if slices.Contains(verdict.Conditions, health.LastCopiesMissing) != test.want {
+		r := invariant.Check(t, s, rules.All(), analyze.Options{})
+		verdict := r.Verdict
+		if r.Health.Has(health.LastCopiesMissing) != test.want ||
+			test.want && !strings.Contains(verdict.Text(), r.Health.Find(health.LastCopiesMissing).Text.String()) {
 			t.Errorf("%d copies on %s: %s", test.copies, test.nodeset, verdict.Text())
 		}
 	}

@@ -42,7 +42,7 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression, origins m
 // suppresses reports whether fault, a condition of r.Health, has findings and all are suppressed.
 // Nothing is suppressed during an outage, because any fault may be its cause.
 func (r *Result) suppresses(fault *health.Condition) bool {
-	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.UnknownMembers
+	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing || fault.Kind == health.UnknownMembers
 	isReported, members := false, make(map[cluster.NodeID]bool)
 	for i := range r.Findings {
 		switch f := &r.Findings[i]; {

@@ -212,7 +212,10 @@ func (r *Result) verdictWithProblems(g grouper, problems []*Problem) Verdict {
 	sentences := conditionSentences(conditionsBesideProblems(status))
 	for i := range sentences {
 		s := &sentences[i]
-		if s.kind == health.UnderReplicated { // the label says that data is at risk, and a finding why
+		// The label says that data is at risk, and a finding why. Beside an error, the critical nodes
+		// are all that matters about redundancy.
+		if s.kind == health.UnderReplicated ||
+			worst.Severity == lint.Error && (s.kind == health.SinglePointOfFailure || s.kind == health.FaultTolerant) {
 			s.rank, s.isDetail = rankConsequence, true
 		}
 		for f := range r.Unsuppressed {

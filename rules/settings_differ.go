@@ -73,7 +73,8 @@ func describeValue(group []nodeSettings, key string) string {
 	switch value := group[0].values[key]; {
 	case value == "":
 		return "not set on " + nodeNames(group)
-	case strings.HasPrefix(value, hiddenValuePrefix):
+		// an experimental setting may be anything
+	case strings.HasPrefix(value, hiddenValuePrefix), !slices.Contains(clusterWideSettings, key) && value != "true" && value != "false":
 		return "a hidden value on " + nodeNames(group)
 	default:
 		return text.Untrusted(snapshots.StripURLCredentials(value)).String() + " on " + nodeNames(group)

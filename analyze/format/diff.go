@@ -116,7 +116,7 @@ var changeKindTitles = map[statediff.ChangeKind]string{
 }
 
 func (p *page) addDifference(d *statediff.Difference) {
-	p.omitsPlan, p.captureDir = true, d.Dir
+	p.omitsPlan = true
 	var rows [][2]string
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Significance != statediff.SignificanceGrowth {
@@ -126,6 +126,7 @@ func (p *page) addDifference(d *statediff.Difference) {
 	}
 	p.addPairsSection("Cluster changes", rows)
 	for _, kind := range statediff.ChangeKinds {
+		p.captureDir = textIf(kind != statediff.FindingUndecided, d.Dir) // those are findings of the earlier capture
 		p.addChangedFindings(kind, d.FindingsOfKind(kind))
 	}
 	if len(d.NoLongerCaptured) > 0 {

@@ -130,16 +130,15 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 		m.FailureDomains[i].Nodes = append(m.FailureDomains[i].Nodes, node)
 	}
 	slices.SortFunc(m.FailureDomains, func(a, b htmlDomain) int { return cmp.Compare(a.Domain, b.Domain) })
-	switch {
+	switch domain := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical }); {
 	case r.Layout.Failures == nil:
 		m.Summary = "The cluster is too large to simulate the failure of every node."
+	case len(critical) == 0 && domain >= 0:
+		m.Summary = "Losing the whole " + m.FailureDomains[domain].Title + " would cause an outage."
 	// the headline already reports the problem
 	case len(critical) == 0 && r.Health.FaultTolerance != health.ToleratesAnyNode:
 	case len(critical) == 0:
 		m.Summary = "The cluster tolerates the failure of any one node."
-		if i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical }); i >= 0 {
-			m.Summary = "The cluster tolerates the failure of any one node, but not of the whole " + m.FailureDomains[i].Title + "."
-		}
 	case len(critical) == len(r.Layout.Nodes)-len(r.Health.Unresponsive):
 		m.Summary = "Every node that is up is a single point of failure."
 	case len(critical) > maxPartitionColumns/4:

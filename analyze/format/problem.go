@@ -14,7 +14,7 @@ import (
 
 const (
 	maxCommentProblems = 30
-	maxNodesetsShown   = 6 // for each group of findings
+	maxNodesetsShown   = 4 // for each group of findings
 	// problemIndent is the column at which the text of a problem starts, to the right of its
 	// severity.
 	problemIndent = 11

@@ -139,7 +139,7 @@ func (p *page) addUpgradeItem(word styledSpan, item upgrade.Finding) {
 	if item.Gate == "" {
 		p.addItem(0, indent-1, word, item.Title, ruleTag(&item.Finding))
 	} else if item.IsKnownFault() && !isDetailed {
-		p.addItem(0, indent-1, word, item.Title, parenthesize(item.Source))
+		p.addItem(0, indent-1, word, item.Title, textIf(item.Issue != "", " (Restate issue #"+item.Issue+")"))
 	} else {
 		p.addItem(0, indent-1, word, item.Title, " ", textIf(p.ShowAll, item.Why))
 	}

@@ -268,9 +268,9 @@ var sayRecordsLost = say("The {log|logs} of {partition} {has|have} lost records.
 
 func sayDisksNeeded(st *Status, c *Condition) message.Message {
 	if st.hasLostRecords() {
-		return st.format("The lost data may still be in the partition stores on {nodes}, so keep {that disk|those disks}.", c, "")
+		return st.format("Keep the {disk|disks} of {nodes}, which may have the lost data.", c, "")
 	}
-	return st.format("Keep the {disk|disks} of {nodes}: {it|they} may hold the only copies.", c, "")
+	return st.format("Keep the {disk|disks} of {nodes}.", c, "")
 }
 
 var saySinglePointOfFailure = sayByCause(map[Cause]message.Template{

@@ -43,6 +43,8 @@ type Finding struct {
 	Gate string
 	// Source names the document or the measurement on which the gate rests. It may be empty.
 	Source string
+	// Issue is the number of a known fault in Restate's tracker. It may be empty.
+	Issue string
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 

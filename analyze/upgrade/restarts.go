@@ -102,7 +102,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 	}
 	reported := make(map[string]bool)
 	warn := func(fault *knownfaults.Fault, release cluster.Release, item Finding) {
-		item.Rule, item.Gate, item.Source = knownFaultID, fault.ID(), fault.Source()
+		item.Rule, item.Gate, item.Source, item.Issue = knownFaultID, fault.ID(), fault.Source(), fault.Issue
 		item.Title, item.Why = fault.Title(release)+".", fault.Why
 		if len(item.Actions) == 0 { // without a workaround, only the explanation shows what to watch for
 			item.Title, item.Why = item.Title+" "+item.Why, ""

@@ -313,7 +313,7 @@ func TestMap_WorksWithKeyboard(t *testing.T) {
 	do(t, tab, chromedp.KeyEvent(kb.ArrowDown+kb.Enter))
 	assertShown("If N1 and N2 fail, ")
 	do(t, tab, chromedp.KeyEvent(kb.Escape))
-	assertShown("tolerates the failure of any one node")
+	assertShown("Losing the whole zone eu.a")
 	do(t, tab, chromedp.Focus(chromedp.CSS(`th[data-column="1"] button`)))
 	assertShown("Partition 1: leader N5")
 
@@ -367,14 +367,14 @@ func TestFindings_Filter(t *testing.T) {
 }
 
 func TestCopyButtons(t *testing.T) {
-	tab := open(t, pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead")))
+	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	do(t, tab, chromedp.Evaluate[any](`navigator.clipboard.writeText = async text => { document.title = text }; 0`))
-	do(t, tab, chromedp.Click(chromedp.CSS(".steps .copy")))
-	if got := do(t, tab, chromedp.Title()); got != "restatectl status" {
+	do(t, tab, chromedp.Click(chromedp.CSS(".remediation .copy")))
+	if got := do(t, tab, chromedp.Title()); !strings.HasPrefix(got, "restatectl snapshots create") {
 		t.Errorf("copied %q", got)
 	}
 	do(t, tab, chromedp.Click(chromedp.CSS(".subtitle .copy")))
-	if got := do(t, tab, chromedp.Title()); !strings.Contains(got, "OUTAGE: 2 of 4 ") {
+	if got := do(t, tab, chromedp.Title()); !strings.Contains(got, "1 ERROR: nodesets reference N4") {
 		t.Errorf("copied %q", got)
 	}
 }
@@ -416,7 +416,7 @@ func TestPage_WorksWithoutScript(t *testing.T) {
 	call(t, tab, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
 	do(t, tab, chromedp.Click(chromedp.CSS("summary")))
 	text := do(t, tab, chromedp.Evaluate[string]("document.body.innerText"))
-	for _, want := range []string{"Outage", "restatectl status", "a restart restores partitions 0 and 1", "Evidence"} {
+	for _, want := range []string{"Outage", "Start N3", "a restart restores partitions 0 and 1", "Evidence"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not shown", want)
 		}
@@ -433,7 +433,7 @@ func TestPage_PrintsAllSections(t *testing.T) {
 	printed := do(t, tab, chromedp.PrintToPDF())
 	call(t, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
 	text := do(t, tab, chromedp.Evaluate[string]("document.body.innerText"))
-	for _, want := range []string{"Outage", "Remediation", "restatectl status", "Evidence"} {
+	for _, want := range []string{"Outage", "Remediation", "Start N3", "Evidence"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not printed", want)
 		}

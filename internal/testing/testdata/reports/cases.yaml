@@ -97,3 +97,15 @@
 - run: check ../outage.tar.gz
   exit: [1]
   never: ['REPAIR KNOWN']
+
+# An undecided finding is one of the earlier capture, so its file is not in the later one.
+- run: diff ../exports/removed-node-1.7.12/4-tombstone ../exports/removed-node-1.7.12/4-tombstone/metadata/nodes_config.json
+  exit: [1, 3]
+  says: ['Undecided', "No longer captured: the cluster's "]
+  never: ['metadata/metadata']
+
+# Settings that differ are shown with their values, but without secrets.
+- run: check --all --rule settings-differ differing-settings.txtar
+  exit: [0]
+  says: ['http://a:9000 on ', 'http://b:9000 on ', 'a hidden value on ']
+  never: [hunter2]
