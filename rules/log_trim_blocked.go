@@ -6,7 +6,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -41,7 +40,7 @@ var _ = register(lint.Rule{
 			Expected: "enough log servers to confirm a trim",
 			Why:      "A trim needs a write quorum of the oldest segment. Until then the logs keep growing.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
-			Actions:  actions.List{remediation.TrimAction(pass.Snapshot, logs...)},
+			Actions:  append(remediation.OwnDiskActions(pass.Health), remediation.TrimAction(pass.Snapshot, logs...)),
 		}
 		if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
 			f.Pos = first.Pos()

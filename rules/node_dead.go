@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -82,6 +83,9 @@ func reportDeadNodes(pass *lint.Pass, dead []*snapshots.Node, zone string) {
 		}
 		if node.StorageState.AwaitsRepair() {
 			f.Why = "The node's log server lost its data and refuses to start."
+		}
+		if !hasFault(pass, node, health.NodesDown) && !node.StorageState.AwaitsRepair() { // no fault has its actions
+			f.Actions, _ = remediation.ExitErrorActions(pass.Snapshot, []cluster.NodeID{node.ID})
 		}
 		addLogEvidence(pass, &f, node.ID, nil)
 		pass.ReportAs(says, f)

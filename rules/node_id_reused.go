@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -41,6 +42,8 @@ var _ = register(lint.Rule{
 				ahead[generation.ID] = generationAheadFinding(nodes, generation, "generation in the live state", reported.Pos())
 			}
 		}
+		// Any old segment may mean the earlier server, whose copies the present one may lack.
+		trimAll := remediation.TrimAction(pass.Snapshot)
 		reused := make(map[cluster.NodeID]bool)
 		type segmentRef struct {
 			log   *snapshots.Log
@@ -54,15 +57,21 @@ var _ = register(lint.Rule{
 				}
 				sequencer := log.Segments[i].Sequencer
 				if isAhead(sequencer) {
-					ahead[sequencer.ID] = generationAheadFinding(nodes, sequencer,
+					f := generationAheadFinding(nodes, sequencer,
 						fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerPos(i))
+					if !log.IsOpen(i) && pass.Health.Basis == health.Observed && len(pass.Health.StoreDefects) == 0 {
+						f.Actions = append(f.Actions, trimAll)
+					}
+					ahead[sequencer.ID] = f
 				}
 				before := latest.Get(sequencer.ID)
 				latest.Set(sequencer.ID, segmentRef{log, i})
 				if before.log == log && log.Segments[before.index].Sequencer.Generation > sequencer.Generation &&
 					!reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Registered {
 					reused[sequencer.ID] = true
-					pass.Report(generationRegressionFinding(log, before.index, i, nodes.Get(sequencer.ID)))
+					f := generationRegressionFinding(log, before.index, i, nodes.Get(sequencer.ID))
+					f.Actions = actions.List{trimAll}
+					pass.Report(f)
 				}
 			}
 		}
@@ -90,10 +99,6 @@ func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *s
 		Evidence: []lint.Evidence{
 			{Message: fmt.Sprintf("an earlier segment references %v", before), Pos: log.SequencerPos(earlier)},
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), Pos: node.GenerationPos},
-		},
-		Actions: actions.List{
-			actions.DrainLogServer.For(message.Nodes(node.ID)),
-			actions.EditConfiguration.Described("When no log or partition references {} any more, add the server again under a new node name.", node.ID),
 		},
 	}
 }

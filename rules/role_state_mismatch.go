@@ -67,11 +67,10 @@ var _ = register(lint.Rule{
 			case !logServer && node.StorageState.IsActive() && !hasFault(pass, node, health.FaultNoLogServerRole):
 				reportMissingLogServerRole(pass, node) // it is in no open nodeset yet
 			}
-			// Up to Restate 1.4, which records no release, every node has the state member by default.
-			if pass.Health.Evidence().IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero() {
+			if pass.Health.Evidence().IsVoterWithoutRole(node) {
 				report("lacks the metadata-server role, but still counts toward the metadata quorum", "metadata server state member",
 					"The node never votes, so the metadata store tolerates one failure fewer. Removing the node does not change that.",
-					node.MetadataServerStatePos, actions.List{actions.RemoveMetadataMember.For(message.Nodes(node.ID))})
+					node.MetadataServerStatePos, actions.List{actions.RestoreMetadataRole.For(message.Nodes(node.ID))})
 			}
 			if isWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 				report(provisioning, "worker state provisioning",

@@ -71,7 +71,6 @@ func Partitions(ids ...cluster.PartitionID) Args { return Args{Partitions: ids} 
 //	{logs}                  Logs as --log-id options (see RangeArgs)
 //	{partition}             "partitions 1 and 3"; {Partition} is the capitalized form
 //	{partition args}        Partitions as positional arguments (see RangeArgs)
-//	{exact partition args}  the same, but a long list is truncated instead of widened
 //	{replication}           Replication as a command argument: 2, or '{zone: 2}'
 //	{count}                 Count
 //	{total}                 Total
@@ -255,9 +254,6 @@ func (a *Args) expand(placeholder string) string {
 		return "'" + a.Replication.String() + "'"
 	case "{partition args}":
 		return RangeArgs(" ", a.Partitions)
-	// never widen the range: other partitions may be frozen on purpose
-	case "{exact partition args}":
-		return " " + strings.Join(wording.FirstRanges(a.Partitions, maxRanges), " ")
 	case "{partition}":
 		return wording.NounWithIDs("partition", a.Partitions)
 	case "{Partition}":
@@ -317,21 +313,21 @@ const maxGroupNames = 8
 // safeAddressPattern matches the node addresses that need no quoting in a shell.
 var safeAddressPattern = text.LazyRegexp(`^(https?://[A-Za-z0-9][A-Za-z0-9.-]*(:\d{1,5})?/?|unix:/[A-Za-z0-9._/-]+)$`)
 
-// maxRanges is the largest number of id ranges in a command.
-const maxRanges = 24
+// MaxRanges is the largest number of id ranges in a command.
+const MaxRanges = 128
 
 // RangeArgs formats ascending ids as restatectl arguments, with prefix before each range: " 0-3 7"
-// for the prefix " ". If there are too many ranges, it returns a single range from the first id to
-// the last, so use it only for commands that are harmless for the ids in between.
+// for the prefix " ". It omits the ranges after the first MaxRanges, and never includes another id.
 func RangeArgs[ID ~uint32](prefix string, ids []ID) string {
-	ranges := wording.FirstRanges(ids, maxRanges+1)
-	if len(ranges) > maxRanges {
-		ranges = []string{fmt.Sprintf("%d-%d", ids[0], ids[len(ids)-1])}
-	}
-	if len(ranges) == 0 {
+	if len(ids) == 0 {
 		return ""
 	}
-	return prefix + strings.Join(ranges, prefix)
+	return prefix + strings.Join(wording.FirstRanges(ids, MaxRanges), prefix)
+}
+
+// HasTooManyRanges reports whether RangeArgs omits some of the logs or partitions.
+func (a *Args) HasTooManyRanges() bool {
+	return max(len(wording.FirstRanges(a.Logs, MaxRanges+1)), len(wording.FirstRanges(a.Partitions, MaxRanges+1))) > MaxRanges
 }
 
 // IsShellSafeAddress reports whether address is an HTTP or Unix socket address that can be put into

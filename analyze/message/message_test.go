@@ -27,7 +27,6 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 		"{logs}":                   " --log-id 0-2 --log-id 7",
 		"{partition}, {Partition}": "partitions 1 and 3, Partitions 1 and 3",
 		"{partition args}":         " 1 3",
-		"{exact partition args}":   " 1 3",
 		"{count} of {total}":       "2 of 5",
 		"{document} in {table}":    "log metadata in logs",
 		"{misspelled}":             "{misspelled}",
@@ -70,13 +69,10 @@ func TestFormat_ChoosesSingularOrPlural(t *testing.T) {
 // Reconfiguring a log too many is harmless. Unfreezing a partition too many is not.
 func TestFormat_WidensOnlyHarmlessRanges(t *testing.T) {
 	var args message.Args
-	for id := range cluster.PartitionID(30) {
+	for id := range cluster.PartitionID(message.MaxRanges + 1) {
 		args.Partitions = append(args.Partitions, 2*id)
 	}
-	if got := args.Format(nil, "{partition args}").String(); got != " 0-58" {
-		t.Errorf("the widened range is %q", got)
-	}
-	if got := args.Format(nil, "{exact partition args}").String(); strings.Contains(got, "-") || len(strings.Fields(got)) != 24 {
+	if got := args.Format(nil, "{partition args}").String(); strings.Contains(got, "-") || len(strings.Fields(got)) != message.MaxRanges || !args.HasTooManyRanges() {
 		t.Errorf("the exact list is %q", got)
 	}
 	if got := message.RangeArgs[cluster.LogID](" --log-id ", nil); got != "" {

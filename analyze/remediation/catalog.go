@@ -12,6 +12,7 @@ const (
 	keepRunningWarning    = "Keep {nodes} running until then."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
 	gracefulStopWarning   = "Never use SIGKILL: a killed node may need records that were already trimmed."
+	standInWarning        = "A stand-in has none of the old records. Keep the other log servers and their disks until the logs are trimmed."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
@@ -35,6 +36,7 @@ const (
 	killHungInstruction        = "If its process runs and does not respond, kill it."
 	killInvocationCommand      = "restate invocations kill "
 	allowEmptyDiskCommand      = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
+	returningIDInstruction     = "Peers refuse a returning id at first: restart {it|each} until they list it as Alive, up to once per earlier start."
 	checkCaptureCommand        = "restate-lint capture | sh | restate-lint check -"
 	shareRepositoryInstruction = "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time."
 	removableCommand           = "restate-lint capture | sh | restate-lint removable {ids} -"
@@ -570,13 +572,13 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
+		requires: sealPreconditions, effect: movesLogs,
 	},
 	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	{
 		kind: actions.UnfreezeLeadership, phase: phaseMitigate,
 		do:      "Unfreeze leader election for {partition}.",
-		command: "restatectl partitions {} unfreeze{exact partition args}",
+		command: "restatectl partitions {} unfreeze{partition args}",
 
 		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
@@ -633,6 +635,15 @@ var catalog = []definition{
 
 		vary:   varyStart,
 		effect: effects(restoresNodes, restoresOtherNodes), isDone: areNodesRestored,
+	},
+	// RestoreMetadataRole applies to the voters Args.Nodes, which run without the metadata-server role.
+	// Measured with Restate 1.8.1: waiting did not restore the quorum, and the restarts did.
+	{
+		kind: actions.RestoreMetadataRole, phase: phaseStartNodes,
+		do:           "Give {nodes} the metadata-server role back, and restart {it|them}.",
+		verification: "`restatectl status` shows {nodes} as Member.",
+
+		vary: varyMetadataRole, requires: requires(livenessIsKnown, restartIsAllowed), effect: leavesOutcomeOpen, takesDown: restartsNodes,
 	},
 	// AwaitStartup applies to Args.Nodes, which are running but not serving yet.
 	{
@@ -692,6 +703,15 @@ var catalog = []definition{
 		effect: leavesOutcomeOpen,
 		vary:   quoteExitErrors,
 	},
+	// ReplaceRetainedVolume applies to the new Args.Nodes, which exit because their log store belongs
+	// to another id. Measured with Restate 1.7.12: after a removal, the next id exits in the same way.
+	{
+		kind: actions.ReplaceRetainedVolume, phase: phaseStartNodes,
+		do:      "{nodes} {exits|exit} on the volume of another node, probably a removed one. Start {it|them} with an empty volume.",
+		warning: "Keep the old volume while a nodeset references its node.",
+
+		vary: quoteExitErrors, effect: restoresNodes,
+	},
 	{
 		kind: actions.FixLoggedError, phase: phaseStartNodes,
 		do: "Fix the error with which {nodes} exited, " +
@@ -714,6 +734,17 @@ var catalog = []definition{
 		kind: actions.PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
 		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
 		warning: keepDataDirsWarning,
+	},
+	// StartRemovedNode applies to the removed Args.Nodes: see OwnDiskActions. Measured with Restate
+	// 1.8.1: it restored all writes after snapshots and trims had failed.
+	{
+		kind: actions.StartRemovedNode, phase: phaseSnapshotBeforeRestart,
+		do: "Start {nodes} from {that disk|those disks}, with the old configuration and force-node-id = {}. " +
+			returningIDInstruction + " Then check a full capture.",
+		command: checkCaptureCommand,
+		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes.",
+
+		vary: varyNodeNumbers, requires: requires(metadataIsWritable), effect: effects(usesOldDisks, leavesOutcomeOpen), endsPlan: true,
 	},
 	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
 	// usable replica of a partition.
@@ -784,11 +815,11 @@ var catalog = []definition{
 		warnKeepRunning: true,
 		effect:          restoresNodes,
 	},
-	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
+	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down. Measured
+	// with Restate 1.8.1: an id that was removed at generation 3 needed three restarts.
 	{
 		kind: actions.RenewGeneration, phase: phaseRepairNodes,
-		do: "{nodes} {seems|seem} to have been removed earlier, and then started with {its|their} old data. " +
-			"To keep the {node|nodes}, restart {it|them}. Otherwise, remove {it|them} again.",
+		do:           "Restart {nodes}. " + returningIDInstruction,
 		verification: verifyNoneOffline,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
@@ -812,7 +843,8 @@ var catalog = []definition{
 		verification: "`restatectl status` shows the log-server role for {nodes}.",
 
 		warnKeepRunning: true, takesDown: restartsNodes,
-		requires: restartPreconditions, effect: restoresNodes,
+		requires: append(requires(takenIDsAreUnreferenced), restartPreconditions...), effect: restoresNodes,
+		isDone: haveLogServerRole,
 	},
 	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
 	// standby and does not vote.
@@ -840,7 +872,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
+		requires: sealPreconditions, effect: movesLogs,
 	},
 
 	// CopyDataDirs applies when the nodes that are down may fail to start.
@@ -893,7 +925,7 @@ var catalog = []definition{
 		risk:         actions.RiskCommand,
 
 		vary:     appendIf(hasOtherNodes, "The same applies to {other nodes}. Recreate one node at a time, and capture again after each."),
-		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes, isSingular: true,
+		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes, isSingular: true, hidesDamage: true,
 	},
 
 	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
@@ -915,8 +947,8 @@ var catalog = []definition{
 		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
 		risk:    actions.RiskRedundancy,
 
-		vary: varyLowerReplication, requires: requires(metadataIsWritable), effect: matchesLogServers, isDone: areLogServersMatched,
-		isSingular: true,
+		vary: varyLowerReplication, requires: requires(metadataIsWritable, writableLogsCanBeSealed),
+		effect: changesLogReplication, isDone: areLogServersMatched, isSingular: true,
 	},
 	// LowerPartitionReplication is like LowerLogReplication, for the partitions and the workers.
 	{
@@ -936,7 +968,15 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: requires(metadataIsWritable, logsAreComplete), effect: movesLogs,
+		requires: sealPreconditions, effect: movesLogs,
+	},
+	// CheckFullCapture applies when the metadata alone does not show which repair is safe.
+	{
+		kind: actions.CheckFullCapture, phase: phaseReopenLogs,
+		do:      "Check a full capture: the metadata does not show which repair is safe.",
+		command: checkCaptureCommand,
+
+		effect: leavesOutcomeOpen, endsPlan: true,
 	},
 
 	// StartNewerRelease applies when the schema registry has an encoding that requires Restate
@@ -1058,7 +1098,7 @@ var catalog = []definition{
 		do:      "Switch to replicated logs.",
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
-		requires: requires(metadataIsWritable), effect: matchesLogServers, isSingular: true,
+		requires: requires(metadataIsWritable, writableLogsCanBeSealed), effect: matchesLogServers, isSingular: true,
 	},
 	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
 	{
@@ -1067,8 +1107,8 @@ var catalog = []definition{
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: "`restatectl logs list` soon shows it for each log.",
 
-		requires: requires(metadataIsWritable, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
-		effect:   effects(matchesLogServers, matchesWorkers), isSingular: true,
+		requires: requires(metadataIsWritable, writableLogsCanBeSealed, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
+		effect:   effects(changesLogReplication, matchesWorkers), isSingular: true,
 	},
 	// RaisePartitionReplication sets the partition replication to Args.Replication.
 	{
@@ -1155,7 +1195,7 @@ var catalog = []definition{
 	{
 		kind: actions.UnpinLeader, phase: phaseDrain,
 		do:      "Unpin the {leader|leaders} of {partition}.",
-		command: "restatectl partitions {} unpin{exact partition args}",
+		command: "restatectl partitions {} unpin{partition args}",
 
 		vary: varyLeadershipCommand, requires: requires(metadataIsWritable), effect: unfreezesLeaders,
 	},
@@ -1163,7 +1203,7 @@ var catalog = []definition{
 	{
 		kind: actions.UnfreezePlacement, phase: phaseDrain,
 		do:      "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
-		command: "restatectl partitions placement unfreeze{exact partition args}",
+		command: "restatectl partitions placement unfreeze{partition args}",
 
 		requires: requires(metadataIsWritable), effect: unfreezesPlacement,
 	},
@@ -1186,7 +1226,7 @@ var catalog = []definition{
 		verification: verifyReconfigured,
 
 		vary:     instructionIf(hasLogs, "Give {log names} a new segment."),
-		requires: requires(metadataIsWritable, logsAreComplete, logsCanBeSealed, segmentCanBePlaced), effect: movesLogs, isDone: areLogsMoved,
+		requires: sealPreconditions, effect: movesLogs, isDone: areLogsMoved, isPerLog: true,
 	},
 
 	// LocateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
@@ -1199,20 +1239,29 @@ var catalog = []definition{
 	// StartStandIn starts an empty log server under each of the ids Args.Nodes, which are not in the
 	// nodes configuration, so that their segments have a write quorum again. Measured with Restate
 	// 1.7.12 and 1.8.1, for removed nodes: the trim then succeeds, and no acknowledged write is
-	// lost. See segmentPrecondition for the open segments that a stand-in would damage.
+	// lost. See isStandInSafe for the segments that a stand-in would damage.
 	{
 		kind: actions.StartStandIn, phase: phaseTrim,
-		do: "Without {nodes}, some segments have no write quorum, so they cannot be trimmed or replaced. " +
-			"Start a stand-in {for it|for each}: a new server with an empty data directory, a new node-name, " +
-			"roles = [\"log-server\"], and force-node-id set to the number in {its|the} id. " +
-			"Its metadata-client.addresses must not include its own address, or it may exit at startup.",
-		warning: "A stand-in has none of the old records, although Restate counts it as a member. " +
-			"Keep the other log servers and their disks until a later step has trimmed the logs.",
+		do: "As a last resort, start a stand-in for {nodes}: a server with an empty data directory, a new node-name, " +
+			"roles = [\"log-server\"], force-node-id = {}, and the location of the old node, if it had one. " +
+			"Omit its own address from metadata-client.addresses. " + returningIDInstruction,
+		warning:      standInWarning,
 		verification: verifyWritable,
 		risk:         actions.RiskRedundancy,
 
-		vary: varyStandIn, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
-		then: followedBy(actions.RemoveStandIn),
+		vary: varyStandIn, requires: requires(captureIsFull, metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
+		then: followedBy(actions.RemoveStandIn), hidesDamage: true,
+	},
+	// UseAsStandIn is StartStandIn for Args.Nodes, which took the ids of earlier log servers.
+	{
+		kind: actions.UseAsStandIn, phase: phaseTrim, isUntested: true,
+		do:           "As a last resort, let {nodes} stand in for the earlier log {server|servers}: add the log-server role, and restart {it|them}.",
+		warning:      standInWarning,
+		verification: verifyWritable,
+		risk:         actions.RiskRedundancy,
+
+		requires: append(requires(captureIsFull, otherCopiesAreReadable), restartPreconditions...),
+		effect:   restoresNodes, takesDown: restartsNodes, hidesDamage: true,
 	},
 	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction. Measured
 	// with Restate 1.7.12 and 1.8.1: the first trim after a restart usually does nothing and reports
@@ -1222,8 +1271,9 @@ var catalog = []definition{
 		do:      "Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log.",
 		command: "restatectl snapshots create{partition args} --trim-log",
 
-		vary: varyTrim, requires: requires(metadataIsWritable, logsAreComplete, trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
-		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed,
+		requires: requires(metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs, onlyMembersHaveRecords,
+			trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
+		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, isPerLog: true, vary: varyTrim,
 	},
 	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
 	{
@@ -1254,7 +1304,7 @@ var catalog = []definition{
 		warning: "Only after the logs are trimmed: earlier, this can lose records.",
 		risk:    actions.RiskCommand,
 
-		vary: varyEmptyDisk, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: allowsEmptyDisks,
+		vary: varyEmptyDisk, requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: allowsEmptyDisks, hidesDamage: true,
 	},
 	// StartEmpty starts Args.Nodes with an empty data directory.
 	{
@@ -1280,7 +1330,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: requires(metadataIsWritable, logsAreComplete, segmentCanBePlaced), effect: movesLogs,
+		requires: sealPreconditions, effect: movesLogs,
 	},
 
 	// AwaitActiveReplicas applies to Args.Partitions, whose new replicas have not caught up.
@@ -1306,8 +1356,7 @@ var catalog = []definition{
 	// so the operator keeps them, or drains them before they stop.
 	{
 		kind: actions.RemoveStandIn, phase: phaseRemove,
-		do: "Keep {nodes} as {a log server|log servers}, or remove {it|them} again. " +
-			"{It holds|They hold} new records by now, so do not just stop {it|them}. This command prints the steps.",
+		do:      "Keep {nodes}, or get the steps to remove {it|them}. Do not just stop a stand-in: it holds new records.",
 		command: removableCommand,
 	},
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
@@ -1327,7 +1376,7 @@ var catalog = []definition{
 	// RemoveNodes removes Args.Nodes from the nodes configuration.
 	{
 		kind: actions.RemoveNodes, phase: phaseRemove,
-		do:      "Remove {nodes} from the cluster.",
+		do:      "Remove {nodes} from the cluster. Then delete {its volume|their volumes}: a new server cannot start on the old data.",
 		command: "restatectl nodes remove --nodes {ids}",
 
 		requires: requires(metadataIsWritable, nodesAreUnused), effect: confirms,

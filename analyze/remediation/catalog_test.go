@@ -72,7 +72,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
 	exempt := []actions.Kind{actions.JoinExistingCluster, actions.ConfigurePeerAddresses, actions.JoinCluster,
 		actions.KeepOneCluster, actions.StopUnjoinedServer,
-		actions.AddMetadataAddresses, actions.StopForeignNodes}
+		actions.AddMetadataAddresses, actions.StopForeignNodes, actions.StartRemovedNode, actions.StartStandIn}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
 		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && want != (a.takesDown != 0) {
@@ -90,7 +90,7 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 			t.Errorf("action %s has %d preconditions, and an effect: %t", a.kind, len(a.requires), a.effect != nil)
 		}
 		for _, p := range a.requires {
-			if p.obstacle == nil && p != livenessIsKnown {
+			if p.obstacle == nil && p != livenessIsKnown && p != membersAreObserved {
 				t.Errorf("a precondition of %s has no obstacle", a.kind)
 			}
 		}

@@ -32,7 +32,7 @@ var (
 		actions.ConfigureSnapshots, actions.StartNewerRelease, actions.UndoDowngrade,
 	}
 	// standInActions name nodes that are not registered.
-	standInActions = []actions.Kind{actions.StartStandIn, actions.RemoveStandIn}
+	standInActions = []actions.Kind{actions.StartStandIn, actions.RemoveStandIn, actions.StartRemovedNode}
 	// connectivityActions must be complete before any node restarts.
 	connectivityActions = []actions.Kind{actions.ProbeNodes, actions.RestoreNetwork, actions.RestoreMetadataStore}
 )

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"cmp"
+	"strings"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -78,6 +79,12 @@ type definition struct {
 	isSingular bool
 	// isExclusive is true if any step for another action would do harm, or apply to the wrong cluster.
 	isExclusive bool
+	// isPerLog is true if the action is worth doing for any part of Args.Logs.
+	isPerLog bool
+	// endsPlan is true if the step leads to a new report, which replaces the rest of the plan.
+	endsPlan bool
+	// hidesDamage is true if Args.Nodes look like intact members of their old segments afterwards.
+	hidesDamage bool
 	// isUntested is true if no test has run the action on a cluster. Its step says so.
 	isUntested bool
 }
@@ -162,6 +169,9 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		Downtime:     a.downtime(m, args.Nodes),
 	}
 	step.Do = step.Do.Append(m.describeChecks(step.Checks))
+	if (strings.Contains(string(a.command), "{logs}") || strings.Contains(string(a.command), "{partition args}")) && args.HasTooManyRanges() {
+		step.Do = step.Do.Append(message.New("The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
+	}
 	if a.isUntested {
 		step.Do = step.Do.Append(message.New(untestedNotice))
 	}
@@ -169,6 +179,9 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String())
 	}
 	step.Command = step.Command.SparingInputs(m.snapshot())
+	if step.HidesDamage = a.hidesDamage && len(m.segmentsOn(args.Nodes)) > 0; step.HidesDamage {
+		step.Warning = step.Warning.Append(message.New("From then on, only a full capture shows the missing copies."))
+	}
 	if a.warnKeepRunning {
 		step.KeepRunning = m.status.NodesToKeepRunning()
 	}

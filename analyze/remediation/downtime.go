@@ -32,6 +32,8 @@ type simulator struct {
 	budget sim.Budget // beyond it, the effect of a restart is reported as unknown
 	// states caches the results of stateAfter, because many findings have the same steps.
 	states []*clusterState
+	// unsealable caches the result of unsealableSegments. It is nil before the first call.
+	unsealable []health.LogPlacement
 }
 
 // A clusterState is the cluster at one point of a list of steps.
@@ -305,7 +307,7 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
 	}
 	if len(groups) > 0 && !permanent {
-		sentences = message.New("Even if all goes well, this step causes downtime.")
+		sentences = message.New("This causes downtime.")
 	}
 	for _, g := range groups {
 		effect := describeLoss(g.Loss, partitionsLost, quorumLost)

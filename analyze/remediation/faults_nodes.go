@@ -16,7 +16,7 @@ import (
 
 // endCrashLoop returns the remedy for the error that each node logged, or else the general advice.
 func (p *triage) endCrashLoop(c *health.Condition) actions.List {
-	list, unexplained := exitErrorActions(p.snapshot, c.Nodes)
+	list, unexplained := ExitErrorActions(p.snapshot, c.Nodes)
 	return append(list, actions.DiagnoseCrashLoop.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 

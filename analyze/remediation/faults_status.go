@@ -40,7 +40,7 @@ var remedies = map[health.Kind][]remedy{
 
 	health.NodesDown:         {(*triage).restoreMissingNodes},
 	health.NodesLostData:     {(*triage).replaceLostDisks},
-	health.NodesStarting:     {onNodes(actions.AwaitStartup)},
+	health.NodesStarting:     {(*triage).awaitStartup},
 	health.ForeignDisks:      {onNodes(actions.StopForeignNodes)},
 	health.SchedulerDisabled: {onNodes(actions.EnableScheduler)},
 	health.IngressHangs:      {onNodes(actions.ConnectIngresses), (*triage).redirectRequests},
@@ -202,10 +202,24 @@ func (p *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
 	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // repairStore has the step
 	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
 		list = append(list, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
+	case len(p.votersWithoutRole()) > 0:
+		list = append(list, actions.RestoreMetadataRole.For(message.Nodes(p.votersWithoutRole()...)))
 	case !isExplained:
 		list = append(list, actions.Action{Kind: actions.FindOfflineNodes})
 	}
 	return list
+}
+
+func (p *triage) votersWithoutRole() []cluster.NodeID {
+	return p.nodesWhere(func(n *sim.Node) bool { return p.evidence.IsVoterWithoutRole(n.Node) })
+}
+
+// awaitStartup returns the action for nodes that are starting, unless they wait for a quorum in vain.
+func (p *triage) awaitStartup(c *health.Condition) actions.List {
+	if p.status.Metadata.State == health.Unavailable && len(p.votersWithoutRole()) > 0 {
+		return p.restoreMetadataStore(c)
+	}
+	return actions.AwaitStartup.UnlessEmpty(message.Nodes(c.Nodes...))
 }
 
 // endBackoff returns the action for sequencers that are waiting to retry, unless a retry would fail too.
@@ -235,12 +249,16 @@ func (p *triage) retireSegments(c *health.Condition) actions.List {
 		return nil
 	}
 	restored := filter(c.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
-	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{TrimAction(p.snapshot)},
+	logs := c.DamagedLogs
+	if len(logs) == p.snapshot.Logs.Len() {
+		logs = nil // the command needs no list
+	}
+	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{TrimAction(p.snapshot, logs...)},
 		actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...)))
 	if isSubset(c.Nodes, p.missing.dataLost) { // the old disks would restore every copy
 		return list.In(actions.DiskLost)
 	}
-	return list
+	return append(list, OwnDiskActions(p.status)...)
 }
 
 // replaceLostDisks returns the actions that let nodes without their data rejoin.

@@ -27,14 +27,18 @@ func remediesExit(kind actions.Kind) bool {
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// exitErrorActions returns the actions for those of the nodes whose server logs end with a fatal error,
+// ExitErrorActions returns the actions for those of the nodes whose server logs end with a fatal error,
 // and the other nodes. The nodes must be down or crash-looping.
-func exitErrorActions(s *snapshots.Snapshot, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
+func ExitErrorActions(s *snapshots.Snapshot, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
 	nodesByAction := make(map[actions.Kind][]cluster.NodeID)
 	for _, id := range ids {
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
 		if exit := s.ExitError(id); exit != nil && exit.Reason != serverlog.ReasonPreempted {
 			kind := cmp.Or(actionByExitReason[exit.Reason], actions.FixLoggedError)
+			// a node that has left the provisioning state needs its own volume, and not an empty one
+			if exit.Reason == serverlog.ReasonOtherNodesStore && s.EffectiveMetadata().Nodes.Member(id).State.IsProvisioning() {
+				kind = actions.ReplaceRetainedVolume
+			}
 			nodesByAction[kind] = append(nodesByAction[kind], id)
 		} else {
 			unexplained = append(unexplained, id)

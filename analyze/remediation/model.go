@@ -242,6 +242,17 @@ func movesLogs(m *model, args message.Args) {
 
 func matchesLogServers(m *model, _ message.Args) { m.hasLogServers, m.movedLogs = true, nil }
 
+// changesLogReplication is the effect of a new default, Args.Replication. Measured with Restate 1.8.1:
+// the logs move to such segments by themselves within seconds.
+func changesLogReplication(m *model, args message.Args) {
+	blocked := logsCanBeSealed.blockedLogs(m, message.Args{})
+	matchesLogServers(m, args)
+	movesLogs(m, message.Logs(filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
+		placement := m.status.Evidence().TailSegment(id).Placement
+		return !has(blocked, id) && (placement == nil || placement.Replication != args.Replication)
+	})...))
+}
+
 func matchesWorkers(m *model, _ message.Args) { m.hasWorkers = true }
 
 func unfreezesLeaders(m *model, args message.Args) {
@@ -269,6 +280,10 @@ func trimsLogs(m *model, args message.Args) { m.trimmed = m.trimmed.with(args.Lo
 func areNodesCurrent(m *model, _ message.Args) bool {
 	exported, newest := m.snapshot().Document(documents.NodesConfig), m.snapshot().Live.ReportedVersion(documents.NodesConfig)
 	return exported != nil && newest != nil && newest.Version <= exported.Version
+}
+
+func haveLogServerRole(m *model, args message.Args) bool {
+	return m.hasDone(actions.AddLogServerRole, actions.UseAsStandIn) && areNodesRestored(m, args)
 }
 
 func areNodesProbed(m *model, args message.Args) bool { return isSubset(args.Nodes, m.probed) }

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
 )
 
 // A Goal holds the actions of one condition, finding or command.
@@ -108,7 +109,9 @@ func NewPlan(status *health.Status, goals ...Goal) *Plan {
 		var forks []*run
 		for _, r := range runs {
 			if r.branch == actions.DiskLost || slices.ContainsFunc(goals[i].Actions, usesKeptDisk) { // no choice concerns the others
-				forks = append(forks, r.fork())
+				fork := r.fork()
+				fork.hasEnded = false
+				forks = append(forks, fork)
 			}
 		}
 		planStage(forks, []int{i}, false)
@@ -180,6 +183,10 @@ type run struct {
 	done  []doneStep
 	// assignments link the goals of the current stage to their steps.
 	assignments []assignment
+	// obstacles are the actions so far that state why Args.Logs cannot be sealed or trimmed.
+	obstacles actions.List
+	// hasEnded is true after a step that ends the plan. It is the last of done.
+	hasEnded bool
 }
 
 // A queuedAction is an action with its place in the order, and the indexes of the goals that have it.
@@ -230,7 +237,7 @@ func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 	for len(r.queue) > 0 {
 		next := r.queue[0]
 		r.queue = r.queue[1:]
-		if next.follows < 0 && r.reuseEarlierStep(next) {
+		if next.follows < 0 && r.reuseEarlierStep(next) || r.leaveToNextReport(next) || !r.dropBlockedLogs(&next) {
 			continue
 		}
 		if len(r.done)-start >= maxSteps {
@@ -245,6 +252,10 @@ func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 			*r = *attempt
 		} else { // steps that only prepare this one would be in vain
 			r.enqueue(*unrepaired, next.goals, -1)
+			if definitionOf(next.Kind).isPerLog && len(unrepaired.Args.Logs) > 0 && len(r.obstacles) < maxDepth {
+				r.obstacles = append(slices.Clip(r.obstacles), *unrepaired)
+				r.enqueue(next.Action, next.goals, -1)
+			}
 		}
 	}
 	outages := filter(members, func(i int) bool { return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == health.TopicOutage })
@@ -257,6 +268,37 @@ func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 		added = append(added, step.placed)
 	}
 	return added
+}
+
+// leaveToNextReport reports whether the plan has ended, and then gives its last step to the goals of
+// the action.
+func (r *run) leaveToNextReport(action queuedAction) bool {
+	if r.hasEnded {
+		r.assignments = append(r.assignments, assignment{len(r.done) - 1, action.goals})
+	}
+	return r.hasEnded
+}
+
+// dropBlockedLogs takes the logs for which an obstacle is known out of the action, and reports whether
+// anything is left to do.
+func (r *run) dropBlockedLogs(action *queuedAction) bool {
+	if len(r.obstacles) == 0 || !definitionOf(action.Kind).isPerLog {
+		return true
+	}
+	s, logs := r.model.snapshot(), action.Args.Logs
+	if len(logs) == 0 {
+		logs = allLogs(s)
+	}
+	for _, obstacle := range r.obstacles {
+		if rest := filter(logs, func(id cluster.LogID) bool { return !has(obstacle.Args.Logs, id) }); len(rest) < len(logs) {
+			logs = rest
+			r.enqueue(obstacle, action.goals, -1)
+		}
+	}
+	if action.Args.Logs = logs; action.Kind == actions.TrimLogs {
+		action.Args.Partitions = partitionsOf(s, logs)
+	}
+	return len(logs) > 0
 }
 
 // mergeGoals returns the actions that the goals with the indexes members have in branch, merged
@@ -375,7 +417,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 	a, start := definitionOf(action.Kind), len(r.done)
 	var attempts []*precondition
 	for {
-		if a.isDone != nil && r.reuseEarlierStep(action) { // a prerequisite may have met it
+		if a.isDone != nil && r.reuseEarlierStep(action) || r.leaveToNextReport(action) { // a prerequisite may have met it
 			return nil
 		}
 		unmet := a.firstFailed(&r.model, action.Args)
@@ -413,7 +455,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 func (r *run) apply(action queuedAction, prerequisites []int) {
 	a, before := definitionOf(action.Kind), r.model
 	step := a.instantiate(&before, &action.Action)
-	r.model = before.after(&action.Action)
+	r.model, r.hasEnded = before.after(&action.Action), a.endsPlan
 	r.model.checked = slices.Concat(before.checked, step.Checks)
 	r.assignments = append(r.assignments, assignment{len(r.done), action.goals})
 	r.done = append(r.done, doneStep{&placedStep{Step: step}, action.Action, before, prerequisites, action.follows})

@@ -182,21 +182,6 @@ func diagnoseSegment(t *testing.T, copies int, states [3]string, assumedDown ...
 	}}), assumedDown...)
 }
 
-// A stand-in would let Restate seal a segment before records that only the missing members had.
-func TestPlan_StartsStandInOnlyIfEveryRecordHasACopy(t *testing.T) {
-	for _, c := range []struct {
-		copies int
-		second string
-		want   bool
-	}{{3, "read-write", true}, {2, "removed", false}, {2, "provisioning", false}} {
-		d := diagnoseSegment(t, c.copies, [3]string{"read-write", c.second, "removed"})
-		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
-		if slices.Contains(planned, actions.StartStandIn) != c.want || slices.Contains(planned, actions.NoKnownRepair) == c.want {
-			t.Errorf("with %d copies and N2 %s, the plan is %v", c.copies, c.second, planned)
-		}
-	}
-}
-
 // A node that was declared gone takes no writes after a start. It has to rejoin with an empty disk,
 // and get its vote back.
 func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {

@@ -27,6 +27,8 @@ type precondition struct {
 	// obstacle returns a sentence that states what cannot be done, and why. It is nil if holds never
 	// returns No.
 	obstacle func(m *model, args message.Args) message.Message
+	// blockedLogs, if not nil, returns the logs for which the precondition fails. The others can go ahead.
+	blockedLogs func(m *model, args message.Args) []cluster.LogID
 	// mayPass is true if other steps can remove the obstacle, although the model does not show that.
 	mayPass bool
 }
@@ -53,11 +55,14 @@ func (a *definition) checks(m *model, args message.Args) (checks []actions.Check
 
 // describeChecks returns the sentences that ask for checks, or nil if there are none.
 func (m *model) describeChecks(checks []actions.Check) (sentences message.Message) {
-	if slices.Contains(checks, actions.NodesAreUp) {
-		sentences = message.New("All nodes must be up.")
-		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-			sentences = message.New("No further node may be down.")
-		}
+	nodesUp := message.Template("All nodes must be up")
+	if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
+		nodesUp = "No further node may be down"
+	}
+	if slices.Contains(checks, actions.MembersAreUp) {
+		sentences = message.New(nodesUp + ": a failed seal stops the log.")
+	} else if slices.Contains(checks, actions.NodesAreUp) {
+		sentences = message.New(nodesUp + ".")
 	}
 	if slices.Contains(checks, actions.RepositoryIsShared) {
 		// Setting the destination takes restarts, whose downtime this plan has not simulated.
@@ -72,10 +77,14 @@ func (m *model) describeChecks(checks []actions.Check) (sentences message.Messag
 
 // unrepaired returns the action that takes the place of a step whose precondition cannot be established.
 func (p *precondition) unrepaired(m *model, args message.Args) *actions.Action {
-	if p.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
-		return &actions.Action{Kind: actions.CaptureAgain, Do: p.obstacle(m, args).Append(message.New("Capture again after the other steps."))}
+	action := &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(m, args)}
+	if p.blockedLogs != nil {
+		action.Args.Logs = p.blockedLogs(m, args)
 	}
-	return &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(m, args)}
+	if p.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
+		action.Kind, action.Do = actions.CaptureAgain, action.Do.Append(message.New("Capture again after the other steps."))
+	}
+	return action
 }
 
 func requires(all ...*precondition) []*precondition { return all }
@@ -229,93 +238,6 @@ var repositoryIsShared = &precondition{
 	},
 	check:    actions.RepositoryIsShared,
 	obstacle: says("The workers do not share a snapshot repository."),
-}
-
-// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs. Measured with Restate
-// 1.7.12 and 1.8.1: otherwise the segment stays in the chain, and so do all later ones.
-var trimHasWriteQuorums = segmentPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
-	func(_ *model, s *sim.Scenario, segment health.LogPlacement) sim.Tristate {
-		return s.HasWriteQuorum(segment.Placement)
-	})
-
-// logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
-// found. See [sim.LogOutlook].
-var logsCanBeSealed = segmentPrecondition("{Log names} cannot get a new segment, because too few members of the open segment are left.",
-	func(m *model, s *sim.Scenario, segment health.LogPlacement) sim.Tristate {
-		return yesIf(!segment.IsOpen || has(m.movedLogs, segment.Log) || s.LogOutlook(segment.Log).Reconfigure == sim.Yes)
-	})
-
-// segmentPrecondition returns the precondition that hasQuorum is not No for any segment of
-// Args.Logs. It asks only about the segments that have no write quorum in the capture.
-func segmentPrecondition(obstacle message.Template, hasQuorum func(*model, *sim.Scenario, health.LogPlacement) sim.Tristate) *precondition {
-	blocked := func(m *model, args message.Args, restored ...cluster.NodeID) []health.LogPlacement {
-		segments := m.status.SegmentsWithoutWriteQuorum()
-		if len(segments) == 0 {
-			return nil
-		}
-		scenarios := m.logScenarios(restored...)
-		return filter(segments, func(segment health.LogPlacement) bool {
-			return (len(args.Logs) == 0 || has(args.Logs, segment.Log)) &&
-				scenarios.Worst(func(s *sim.Scenario) sim.Tristate { return hasQuorum(m, s, segment) }) == sim.No
-		})
-	}
-	return &precondition{
-		holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(blocked(m, args)) == 0) },
-		establish: func(m *model, args message.Args) actions.List {
-			var members []cluster.NodeID
-			for _, segment := range blocked(m, args) {
-				members = append(members, segment.Placement.Nodeset...)
-			}
-			members = filter(sortedUnique(members), func(id cluster.NodeID) bool { return m.remedyFor(id) != standIn || m.isStandInSafe(id) })
-			return m.restoreEnough(members, func(restored []cluster.NodeID) bool { return len(blocked(m, args, restored...)) == 0 })
-		},
-		obstacle: func(m *model, args message.Args) message.Message {
-			var logs []cluster.LogID
-			for _, segment := range blocked(m, args) {
-				logs = append(logs, segment.Log)
-			}
-			return message.Logs(slices.Compact(logs)...).Format(nil, obstacle)
-		},
-	}
-}
-
-// isStandInSafe reports whether the node id is in no open segment, of any log, that may have lost all
-// copies of a record. Measured with Restate 1.8.1: with an empty stand-in, such a segment was sealed
-// before its end, and 21 of 31 acknowledged writes were lost without any error.
-func (m *model) isStandInSafe(id cluster.NodeID) bool {
-	emptied := m.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)
-	mayBeEmpty := func(member cluster.Member) bool {
-		return member.IsLost() || member.State.IsProvisioning() || has(emptied, member.Node)
-	}
-	return !slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
-		p := segment.Placement
-		return segment.IsOpen && !has(m.movedLogs, segment.Log) && slices.Contains(p.Nodeset, id) &&
-			len(filter(cluster.Distinct(m.nodes().Members(p.Nodeset)), mayBeEmpty)) >= p.Replication.Copies()
-	})
-}
-
-// logsAreComplete requires that no replica has applied records that one of Args.Logs lacks. New
-// records would take their places, and a snapshot would hide the loss.
-var logsAreComplete = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(len(m.logsBehindReplicas(args.Logs)) == 0)
-	},
-	obstacle: func(m *model, args message.Args) message.Message {
-		return message.Logs(m.logsBehindReplicas(args.Logs)...).Format(nil,
-			"{Log names} must not be trimmed or get a new segment, because replicas have applied records that are missing there.")
-	},
-}
-
-func (m *model) logsBehindReplicas(logs []cluster.LogID) []cluster.LogID {
-	e := m.status.Evidence()
-	isAhead := func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 }
-	if len(e.Durability.PartitionsWhere(isAhead)) == 0 { // faster than a search for each log
-		return nil
-	}
-	if len(logs) == 0 {
-		logs = allLogs(e.Snapshot)
-	}
-	return filter(logs, func(id cluster.LogID) bool { return isAhead(e.Durability.Partition(e.PartitionOfLog(id))) })
 }
 
 // segmentCanBePlaced requires enough working log servers for a new segment.
@@ -548,7 +470,7 @@ const (
 	startNode                          // it has its data
 	emptyNode                          // it has lost its data, or was taken out of service
 	recreateNode                       // its server runs under another name
-	standIn                            // it is not in the nodes configuration
+	standIn                            // no log server has its id
 	noRemedy
 )
 
@@ -557,7 +479,7 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 	switch {
 	case m.isRestoredLogServer(id) || class == cluster.Undetermined:
 		return noRemedy
-	case class != cluster.Registered:
+	case class != cluster.Registered || m.hasTakenID(id):
 		return standIn
 	case node.StorageState.IsOutOfService(),
 		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
@@ -611,7 +533,8 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 	if renamed := with(recreateNode); len(renamed) > 0 {
 		list = append(list, recreateAction(renamed))
 	}
-	return append(list, actions.StartStandIn.UnlessEmpty(message.Nodes(with(standIn)...))...)
+	taken, absent := split(with(standIn), m.hasTakenID)
+	return slices.Concat(list, actions.StartStandIn.UnlessEmpty(message.Nodes(absent...)), actions.UseAsStandIn.UnlessEmpty(message.Nodes(taken...)))
 }
 
 func intersect[T comparable](a, b []T) bool {

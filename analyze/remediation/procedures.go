@@ -26,7 +26,7 @@ func startActions(e *sim.Evidence, ids ...cluster.NodeID) actions.List {
 // of nodes that logged a fatal error, or whose processes may be hung or running behind a network
 // partition.
 func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
-	list, ids = exitErrorActions(e.Snapshot, ids)
+	list, ids = ExitErrorActions(e.Snapshot, ids)
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
 		node := e.Node(id)
 		return node != nil && node.Running == sim.Unknown
@@ -52,11 +52,15 @@ func TrimAction(s *snapshots.Snapshot, logs ...cluster.LogID) actions.Action {
 	if !s.IsFullyCaptured(documents.BifrostConfig) {
 		logs = nil
 	}
-	var partitions []cluster.PartitionID
+	return actions.TrimLogs.For(message.Args{Logs: logs, Partitions: partitionsOf(s, logs)})
+}
+
+// partitionsOf returns the partitions that read logs, in ascending order.
+func partitionsOf(s *snapshots.Snapshot, logs []cluster.LogID) (ids []cluster.PartitionID) {
 	for _, log := range logs {
-		partitions = append(partitions, s.Partitions.IDOfLog(log))
+		ids = append(ids, s.Partitions.IDOfLog(log))
 	}
-	return actions.TrimLogs.For(message.Args{Logs: logs, Partitions: sortedUnique(partitions)})
+	return sortedUnique(ids)
 }
 
 // CompactActions returns the action to free the disk space after a trim, unless the release of the

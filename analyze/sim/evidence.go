@@ -267,6 +267,12 @@ func (e *Evidence) Node(id cluster.NodeID) *Node {
 // not from its roles: Restate 1.8.1 keeps a member that is restarted without the role.
 func (e *Evidence) IsVoter(id cluster.NodeID) bool { return slices.Contains(e.metadataMembers, id) }
 
+// IsVoterWithoutRole reports whether node counts toward the metadata quorum, but runs no metadata
+// server. Up to Restate 1.4, which records no release, every node has the state member by default.
+func (e *Evidence) IsVoterWithoutRole(node *snapshots.Node) bool {
+	return e.IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero()
+}
+
 // TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not
 // known.
 func (e *Evidence) TailSegment(id cluster.LogID) *snapshots.Segment { return e.logState(id).tail() }

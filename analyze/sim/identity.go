@@ -63,19 +63,21 @@ func (e *Evidence) markJustStartedNodes() {
 // markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have
 // recorded. Seen with Restate 1.8.1: a removed node that returns with force-node-id is back at
 // generation 1, and stays dead for its peers until it restarts. A node that shut down during the
-// capture differs in that it still considered a peer alive.
+// capture differs in that it still considered a peer alive. Only an admin node reports its own view, so
+// for any other it is enough that it responded to restatectl.
 func (e *Evidence) markReusedGenerations() {
 	for i, outgoing := range e.links {
 		node := &e.NodeStates[i]
-		aliveInOwnView, deadForPeer, shutDown := false, false, false
+		isRunning, deadForPeer, shutDown := false, false, false
 		for _, o := range e.Snapshot.Observations.ForTarget(node.ID) {
 			current := o.Target.Generation == node.Generation.Generation
-			aliveInOwnView = aliveInOwnView || current && o.Observer == node.ID && o.State == snapshots.Alive
+			isRunning = isRunning || current && o.Observer == node.ID && o.State == snapshots.Alive ||
+				!node.HasRole(cluster.RoleAdmin) && o.FromClient && o.Direct && o.State != snapshots.Offline
 			deadForPeer = deadForPeer || current && o.State == snapshots.Dead
 			shutDown = shutDown || o.Reason == snapshots.ShutDown
 		}
 		seesPeer := slices.ContainsFunc(outgoing, func(forward link) bool { return forward.considersAlive == Yes })
-		node.GenerationReused = aliveInOwnView && deadForPeer && shutDown && !seesPeer && !node.recentlyStarted
+		node.GenerationReused = isRunning && deadForPeer && shutDown && !seesPeer && !node.recentlyStarted
 	}
 }
 

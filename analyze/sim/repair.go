@@ -52,6 +52,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	var entries []*snapshots.Node
 	for _, id := range ids {
 		entry := snapshots.Node{ID: id, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker}}
+		// A tombstone has no location. The node is assumed to return in a failure domain of its own.
+		entry.Location = cluster.Location{Region: id.String(), Zone: id.String()}
 		if known := s.evidence.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
 			entry = *known
 		}
@@ -116,6 +118,11 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 	}
 	// a stall caused by an unwritable log ends with the log's repair
 	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No && !s.MayLackTail(partition.Log)
+	// Measured with Restate 1.8.1: a replica stays in starting until the tail of its log can be found.
+	if state.CannotStart && slices.Contains(repair.Logs, partition.Log) && s.evidence.IsSequencerGone(partition.Log) &&
+		s.LogOutlook(partition.Log).Seal == No {
+		state.CannotStart, state.StartingReplicas, state.OverdueReplicas = false, nil, nil
+	}
 	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(s.evidence.nodeIndex(state.Leader)) })
 	if slices.Contains(repair.Unfrozen, partition.ID) {
 		state.Stalled = state.Stalled && (leads || !state.LeadershipFrozen)

@@ -205,7 +205,6 @@ func TestRemoval_MergesLogIDsIntoRanges(t *testing.T) {
 	}{
 		{2, 8, "restatectl logs reconfigure --log-id 0 --log-id 2 --log-id 4 --log-id 6"},
 		{1, 8, "restatectl logs reconfigure --log-id 0-7"},
-		{2, 100, "restatectl logs reconfigure --log-id 0-98"},
 	} {
 		m := drainedCluster()
 		segment := m.logs[0][0]
@@ -244,7 +243,8 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 	if removal.Verdict != whatif.RemovalSafe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
-	want := []string{"# Stop N4. All nodes must be up.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}
+	want := []string{"# Stop N4. All nodes must be up.",
+		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.", "restatectl nodes remove --nodes N4"}
 	if !slices.Equal(stepLines(removal), want) {
 		t.Errorf("got %q", stepLines(removal))
 	}

@@ -214,6 +214,7 @@ const (
 	ReasonForeignSnapshots Reason = "the snapshots belong to another cluster"
 	ReasonNewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
 	ReasonCorruptFiles     Reason = "its files are damaged"
+	ReasonOtherNodesStore  Reason = "its log store belongs to another node"
 	ReasonClusterName      Reason = "its cluster-name is not that of the cluster"
 	ReasonSkippedRelease   Reason = "its data directory is more than one minor release older than its binary"
 	ReasonWriteTooLarge    Reason = "the metadata store rejects the write as too large"
@@ -249,6 +250,7 @@ var reasonTable = []struct {
 	{"Resource temporarily unavailable", "another process uses its data directory"},
 	{"Permission denied", "it may not open its files"},
 	{"Too many open files", "it has too many open files"},
+	{"it was created by another node", ReasonOtherNodesStore},
 	{"Corruption:", ReasonCorruptFiles},
 	{"cluster name mismatch", ReasonClusterName},
 	{"is backward incompatible with data directory", ReasonSkippedRelease},

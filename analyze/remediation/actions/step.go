@@ -22,6 +22,9 @@ type Step struct {
 	// Checks are the preconditions that the capture does not show, and that Do asks the operator to
 	// confirm first.
 	Checks []Check
+	// HidesDamage is true if, as Warning states, the metadata no longer shows the missing copies after
+	// the step.
+	HidesDamage bool
 	// Risk classifies the warning. It is empty for most steps.
 	Risk Risk
 	// Action identifies the catalog entry.
@@ -49,6 +52,7 @@ type Check string
 // The checks.
 const (
 	NodesAreUp         Check = "nodes-up"          // no node is down, apart from those that the report names
+	MembersAreUp       Check = "members-up"        // the same, for the members of a segment that is to be sealed
 	RepositoryIsShared Check = "shared-repository" // all workers have one snapshot destination
 )
 

@@ -66,7 +66,8 @@ func CheckSteps(st *health.Status, steps []actions.Step) (violations []string) {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
 		}
-		if k := slices.IndexFunc(steps[:i], step.Equal); k >= 0 {
+		// With the old disk, a step of the repair may be needed only later, for a warning.
+		if k := slices.IndexFunc(steps[:i], step.Equal); k >= 0 && (steps[k].Branch != actions.DiskLost || step.Branch != actions.DiskKept) {
 			violations = append(violations, fmt.Sprintf("step %d (%s) repeats step %d", i+1, step.Action, k+1))
 		}
 	}
@@ -170,13 +171,14 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 	}
 	isLost := func(m cluster.Member) bool {
 		return (m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
-			!r.didFor(m.Node, actions.StartStandIn, actions.StartEmpty, actions.RecreateLostNode,
+			!r.didFor(m.Node, actions.StartStandIn, actions.StartRemovedNode, actions.StartEmpty, actions.RecreateLostNode,
 				actions.RestoreOldDisk, actions.EnableLogServerReads)
 	}
 	for log := range s.Logs.All() {
 		for i := range log.Segments {
 			placement := log.Segments[i].Placement
 			if placement == nil || placement.MemberCounts.Lost == 0 || placement.MemberCounts.Undetermined > 0 ||
+				placement.MemberCounts.Effective() == 0 && !log.IsOpen(i) || // it reports itself as trimmed
 				len(logs) > 0 && !slices.Contains(logs, log.ID) {
 				continue
 			}

@@ -37,6 +37,10 @@ type operator struct {
 	lost       map[int]bool // nodes that are permanently lost
 	note       string       // see recording.Situation
 	repository string       // TOML for the snapshot repository
+	// hasDocumentsOnly makes the operator export the two documents, until a step asks for a full capture.
+	hasDocumentsOnly bool
+	// mustProgress makes it a product fault if two reports in a row ask for the same changes.
+	mustProgress bool
 	// captureFlags are passed to restate-lint capture.
 	captureFlags []string
 	// previousServer is the server binary from before a downgrade.
@@ -73,6 +77,16 @@ func (op *operator) capture() []byte {
 	return archive
 }
 
+// exportDocuments returns an archive of the log metadata and the nodes configuration.
+func (op *operator) exportDocuments() []byte {
+	archive, failure, err := op.run(`for key in bifrost_config nodes_config; do restatectl metadata get -k $key > $key.json || exit; done
+		tar cf - bifrost_config.json nodes_config.json`)
+	if err != nil {
+		op.t.Fatalf("cannot export the documents: %v: %s", err, failure)
+	}
+	return archive
+}
+
 // ask captures the cluster while the client watches, and judges the answer to question.
 func (op *operator) ask(question []string, expected recording.Expectation) (*recording.Entry, *recording.Answer) {
 	entry := &recording.Entry{Question: question, Expected: expected, Situation: recording.Situation{
@@ -81,9 +95,12 @@ func (op *operator) ask(question []string, expected recording.Expectation) (*rec
 		Note:       op.note,
 	}}
 	began := time.Now()
-	if op.ledger == nil {
+	switch {
+	case op.hasDocumentsOnly:
+		entry.Capture = op.exportDocuments()
+	case op.ledger == nil:
 		entry.Capture = op.capture()
-	} else {
+	default:
 		entry.Client, _ = op.ledger.watch(func() { entry.Capture = op.capture() })
 	}
 	if op.wasSlow(began) && len(entry.Client.Unavailable) > 0 {
@@ -116,6 +133,7 @@ func (op *operator) logf(format string, arguments ...any) {
 // all-clear, which it then verifies. The first answer must meet expected. It returns false if it
 // ends with a report that knows no repair.
 func (op *operator) follow(question []string, expected recording.Expectation) (isRepaired bool) {
+	var previous []string
 	for range maxReports {
 		op.settle()
 		entry, answer := op.ask(question, expected)
@@ -123,7 +141,12 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			expected = recording.Expectation{}
 		}
 		plan, isCheck := entry.Situation.Plan(answer), slices.Equal(question, check)
+		changes := recording.Changes(plan)
 		switch {
+		case op.mustProgress && len(changes) > 0 && slices.Equal(changes, previous):
+			productFault("the last round was futile: %q", changes)
+		case op.hasDocumentsOnly && len(plan) == 0: // a full capture must confirm that
+			op.hasDocumentsOnly, expected.Verdict = false, recording.NoError
 		case isCheck && answer.IsClear && !answer.MustWait() && !slices.Contains(answer.Rules("note"), op.note):
 			entry.Expected.Verdict = recording.Clear
 			op.verifyAllClear(answer)
@@ -133,7 +156,9 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 		case !isCheck && answer.IsClear:
 			entry.Expected.Verdict, question = recording.Clear, check
 		}
+		previous = changes
 		for _, step := range plan {
+			op.hasDocumentsOnly = op.hasDocumentsOnly && !strings.HasPrefix(step.Command, "restate-lint capture")
 			before := op.processes()
 			entry.Taken = append(entry.Taken, step)
 			op.take(step)
@@ -142,7 +167,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 				question = next
 			}
 		}
-		if len(recording.Changes(plan)) == 0 && slices.ContainsFunc(plan, func(s recording.Step) bool {
+		if len(changes) == 0 && slices.ContainsFunc(plan, func(s recording.Step) bool {
 			return s.Action == actions.NoKnownRepair
 		}) {
 			return false

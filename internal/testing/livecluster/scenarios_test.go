@@ -85,6 +85,12 @@ func repairs(rule string) func(*operator) {
 	}
 }
 
+// repairsFromDocuments is the run for a removed node that begins with the two documents.
+func repairsFromDocuments(op *operator) {
+	op.hasDocumentsOnly, op.mustProgress = true, true
+	repairs("nodeset-removed-node")(op)
+}
+
 // resolves returns a run that must get rid of a finding of rule, even if that is only a note.
 func resolves(rule string) func(*operator) {
 	return func(op *operator) {
@@ -152,6 +158,41 @@ var scenarios = []scenario{
 		delete(op.lost, 4)
 		op.Restart(4)
 		op.awaitRow("nodes WHERE name = 'n4'")
+	}},
+	{name: "restarted-node-returns", nodes: 4, run: repairs(""), setUp: func(op *operator) {
+		op.retire(4, true)
+		op.Restart(4)
+		op.awaitRow("nodes WHERE name = 'n4'")
+	}},
+
+	// Removed nodes, beginning with the two documents.
+	{name: "documents-two-copies", nodes: 4, run: repairsFromDocuments, setUp: func(op *operator) { op.retire(4, false) }},
+	{name: "documents-one-copy-disk-kept", nodes: 3, run: repairsFromDocuments, setUp: func(op *operator) {
+		op.mustRun("config set --partition-replication 1")
+		op.setLogReplication(1)
+		op.retire(1, true)
+	}},
+	{name: "documents-grown-disk-kept", nodes: 1, run: repairsFromDocuments, setUp: func(op *operator) {
+		op.grow()
+		op.retire(1, true)
+	}},
+	{name: "documents-grown-disk-lost", nodes: 1, run: repairsFromDocuments, setUp: func(op *operator) {
+		op.grow()
+		op.retire(1, false)
+	}},
+	{name: "documents-three-copies-no-repository", nodes: 3, run: repairsFromDocuments, setUp: func(op *operator) {
+		op.dropRepository()
+		op.setLogReplication(3)
+		op.retire(3, false)
+	}},
+	{name: "documents-only-node-of-zone", nodes: 3, run: repairsFromDocuments, setUp: func(op *operator) {
+		for i, zone := range []string{"a", "a", "b"} {
+			op.nodes[i].fixedSettings = fmt.Sprintf("location = \"region.%s\"\n", zone)
+		}
+		op.restartWith(func(int) string { return op.repository })
+		op.must("config", "set", "--log-replication", "{zone: 2}")
+		op.await("the new segments", showsCount(`zone: 2`, partitions+1), "logs", "list")
+		op.retire(3, false)
 	}},
 
 	// Failed nodes and disks.
@@ -245,6 +286,7 @@ var scenarios = []scenario{
 		op.Restart(1, "--metadata-migration-mode")
 	}},
 	{name: "log-server-without-role", nodes: 3, run: repairs(""), setUp: func(op *operator) { op.dropRole(3, "log-server") }},
+	{name: "voter-without-role", nodes: 3, run: repairs("role-state-mismatch"), setUp: func(op *operator) { op.dropRole(3, "metadata-server") }},
 	{name: "log-server-without-zone", nodes: 4, run: repairs(""), setUp: func(op *operator) {
 		for i, n := range op.nodes[:3] {
 			n.fixedSettings = fmt.Sprintf("location = \"region.zone%d\"\n", i+1)

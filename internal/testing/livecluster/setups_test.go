@@ -54,13 +54,48 @@ func (op *operator) loseNode(id int) {
 
 // forceOut kills a node and removes it from the cluster, although logs and partitions still need it.
 func (op *operator) forceOut(id int) {
-	name := fmt.Sprint("N", id)
-	op.mustRun("metadata-server remove-node " + name)
+	op.mustRun(fmt.Sprint("metadata-server remove-node N", id))
 	op.Kill(id)
 	op.lost[id] = true
+	op.forceRemoval(id)
+}
+
+// forceRemoval removes a stopped node that has left the metadata store.
+func (op *operator) forceRemoval(id int) {
+	name := fmt.Sprint("N", id)
 	op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes " + name)
 	op.mustRun("nodes set-worker-state --worker-state disabled --force --nodes " + name)
 	op.mustRun("nodes remove --nodes " + name)
+}
+
+// retire restarts a node, so that its peers know a later generation than the first. It then stops the
+// node gracefully, and removes it although segments need it.
+func (op *operator) retire(id int, keepsDisk bool) {
+	op.Stop(id)
+	op.Restart(id)
+	op.awaitAlive(id)
+	op.settle()
+	op.writeTo(id)
+	op.Load(10 * partitions)
+	op.mustRun(fmt.Sprint("metadata-server remove-node N", id))
+	op.Stop(id)
+	op.forceRemoval(id)
+	if !keepsDisk {
+		op.loseNode(id)
+	}
+}
+
+// grow adds three nodes to a single one, and raises the replication. The first segments stay on N1.
+func (op *operator) grow() {
+	op.Add(op.repository, op.repository, op.repository)
+	op.metadataServers = len(op.nodes)
+	for _, id := range op.nodeIDs() {
+		op.awaitAlive(id)
+		op.configure(id)
+	}
+	op.mustRun("config set --partition-replication 2")
+	op.setLogReplication(2)
+	op.WaitHealthy()
 }
 
 // restartTogether stops all running nodes gracefully, calls change for each of them, and starts

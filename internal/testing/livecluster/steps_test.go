@@ -46,13 +46,17 @@ func (op *operator) passesChecks(step recording.Step) bool {
 
 // runChange runs a command that changes the cluster.
 func (op *operator) runChange(command string) {
-	patience := commandPatience
+	patience, hasRestarted := commandPatience, false
 	if strings.Contains(command, "snapshots create") { // its steps say to retry
 		patience = waitTimeout
 	}
 	op.within(patience, "change the cluster", func() error {
 		if _, err := op.runChecked(strings.Replace(command, "COUNT", fmt.Sprint(partitions), 1)); err != nil {
 			op.logf("      %.300q", err)
+			if !hasRestarted && strings.Contains(err.Error(), "trim loglet operation failed") {
+				hasRestarted = true // as the step says for a segment without members
+				op.restartAllGracefully(op.repository)
+			}
 			time.Sleep(2 * time.Second)
 			return fmt.Errorf("%w: %w", errRefused, err)
 		}
@@ -72,6 +76,12 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 	case actions.StartStandIn:
 		for _, id := range step.Nodes() {
 			op.startStandIn(id)
+			op.restartUntilAlive(id)
+		}
+	case actions.StartRemovedNode:
+		for _, id := range step.Nodes() {
+			op.Restart(id)
+			op.restartUntilAlive(id)
 		}
 	default:
 		return false
@@ -124,10 +134,12 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 			op.t.Fatal(err)
 		}
 		op.reconfigure(nodes[0])
+	case actions.RenewGeneration:
+		op.restartUntilAlive(nodes[0])
 	case actions.RestoreNodeName:
 		op.restoreNodeNames()
 	case actions.EnableScheduler, actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
-		actions.RenewGeneration, actions.RestartWithChange:
+		actions.RestoreMetadataRole, actions.RestartWithChange:
 		op.restartWithDefaults(nodes)
 	case actions.RestoreNetwork, actions.FixNodeReachability, actions.DiagnoseFlakyNode, actions.ProbeNodes,
 		actions.ConnectLogServers, actions.ConnectMetadataStore, actions.ConnectRemainingNodes, actions.ConnectIngresses:
@@ -249,6 +261,21 @@ func (op *operator) startStandIn(id int) {
 	n := op.node(id)
 	n.isStandIn, n.diskLost, n.roles, n.port = true, false, []string{"log-server"}, freePort(op.t)
 	op.reconfigure(id)
+}
+
+// restartUntilAlive restarts a server with a returning id until its peers accept it.
+func (op *operator) restartUntilAlive(id int) {
+	op.Eventually("see the returning id alive", func() error {
+		err := retry(commandPatience, func() error { // in its own view, the peers are dead instead
+			return op.expect(`restatectl sql --json "SELECT state FROM nodes"`, showsCount(`"alive"`, len(op.running())))
+		})
+		if err != nil {
+			op.logf("      restarting N%d", id)
+			op.Stop(id)
+			op.Restart(id)
+		}
+		return err
+	})
 }
 
 // addNode starts a node with all roles, and waits until it has joined the cluster.

@@ -52,7 +52,7 @@ func (s Step) Question() []string {
 // action counts as a change. An id stays here for as long as a recording has it.
 var checks = strings.Fields(`
 	await-active-replicas await-new-leaders await-partitions-moved await-startup await-writable
-	capture-again capture-at-other-address capture-on-node recapture recapture-nodes repeat-request
+	capture-again check-full-capture capture-at-other-address capture-on-node recapture recapture-nodes repeat-request
 	check-nodes-online check-snapshot-repository inspect locate-records probe-nodes read-capture-error
 	diagnose-crash-loop diagnose-dead-verdict diagnose-hanging-node diagnose-partition-start diagnose-unready-replicas
 	verify-logs-trimmed verify-nodes-online verify-partitions-active

@@ -210,3 +210,9 @@
   exit: [1]
   json:
     captures.0.health.data: safe
+
+# The replica started as soon as the tail of its log could be found.
+- run: check data-loss-member-blocks-seal.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="no-known-repair")': null

@@ -43,13 +43,13 @@
 - run: check trim-needs-write-quorum-before.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-stand-in, trim-logs, remove-stand-in]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, start-stand-in, trim-logs, remove-stand-in]
     captures.0.plan.0.args.nodes: [N3]
 - run: check trim-needs-write-quorum.tar.gz
   exit: [0]
   json:
     'captures.0.findings.#(rule=="log-trim-blocked").steps.0': 1
-    captures.0.plan.0.action: start-stand-in
+    captures.0.plan.1.action: start-stand-in
     'captures.0.findings.#(why%"*next trim removes*")': null
 - run: removable N3 trim-needs-write-quorum.tar.gz
   exit: [1]
@@ -62,6 +62,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
+      - start-removed-node
       - start-stand-in
       - move-log-writes
       - trim-logs
@@ -123,7 +124,7 @@
 - run: check two-members-removed.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [await-partitions-moved, no-known-repair, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, await-partitions-moved, trim-logs, no-known-repair, no-known-repair]
 
 # The upgrade follows only if a new capture shows that the repair has worked.
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
@@ -147,3 +148,82 @@
   json:
     'captures.0.plan.#(stage=="later")#|#(action=="trim-logs").args.logs': [0, 1, 2, 3]
     'captures.0.plan.#(stage=="later")#|@reverse.0.action': compact-storage
+
+# The worker N4 returned under its removed id, as N4:1 again. One restart ended the outage.
+- run: check returned-id-same-generation.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [renew-generation]
+    captures.0.plan.0.args.nodes: [N4]
+
+# The same for a stand-in. Its address and the network were fine.
+- run: check stand-in-blamed-on-network.tar.gz
+  exit: [3]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [renew-generation]
+
+# The open segments have one copy on N2 and N3, which lost its data. `logs reconfigure` failed, and
+# stopped a working partition.
+- run: check reconfigure-cannot-seal.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs]
+  says: ['permanently lost unless', 'only a full capture shows']
+
+# A worker took the id of a log server. With the role, the two documents showed no problem.
+- run: check role-before-trim.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [recapture-nodes, move-log-writes, trim-logs, add-log-server-role]
+    captures.0.plan.1.checks: [nodes-up, members-up]
+
+# Two of three members were removed. The two documents cannot justify a stand-in.
+- run: check stand-in-stays-dead.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-full-capture]
+
+# N1 is a stand-in. Exporting the nodes configuration again changed nothing.
+- run: check export-again-forever.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [recapture-nodes]
+    captures.0.plan.0.command: 'restate-lint capture | sh | restate-lint check -'
+
+# Replication 1. Trims did not end the outage, and starting N1 from its disk did.
+- run: check old-disk-not-offered.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-full-capture]
+    captures.0.plan.0.branch: disk-kept
+  says: ['disk of N1', 'force-node-id = 1']
+
+# The destination was null on all workers, and thus the same.
+- run: check no-destination-passes-check.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
+  says: ['destination, not null', 'keep any disk of N3']
+
+# Two of three voters were restarted without their role. Waiting did not help.
+- run: check outage-role-dropped.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role]
+
+# Only every fourth of 128 generated logs has the removed N4.
+- run: check reconfigure-healthy-logs.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, trim-logs]
+  says: ['--log-id 120 --log-id 124', 'create 0 4 8 ']
+  never: ['(--log-id|create) \d+-']
+
+# N5 runs on the volume of the removed N3, and exits at each start. An empty volume worked.
+- run: check retained-volume.tar.gz
+  exit: [0]
+  json:
+    captures.0.plan.0.action: replace-retained-volume
+- run: removable N2 drained-node.tar.gz
+  exit: [0]
+  says: ['delete its volume']

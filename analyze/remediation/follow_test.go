@@ -1,0 +1,240 @@
+package remediation_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+	"pgregory.net/rapid"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
+)
+
+// The states of a log server in a toyCluster.
+const (
+	working      = "read-write"
+	dataLoss     = "data-loss"
+	provisioning = "provisioning"
+	disabled     = "disabled"
+	stopped      = "stopped" // down, with its data
+	removed      = "removed"
+	unknown      = "unknown"
+	takenID      = "taken" // a worker has its id
+)
+
+// A toyCluster carries out steps. It counts quorums by itself, and knows which copies are missing even
+// if its documents no longer show that. N1 to N4 are log servers in any state. N5 to N7 have all roles,
+// and always work.
+type toyCluster struct {
+	states    [8]string // by node id
+	logs      [][]toySegment
+	sequencer cluster.NodeID
+}
+
+type toySegment struct {
+	index, copies int
+	// lacking are the members of nodeset whose copies cannot be read.
+	nodeset, lacking []cluster.NodeID
+}
+
+func drawToyCluster(t *rapid.T) *toyCluster {
+	c := &toyCluster{states: [8]string{5: working, working, working}, logs: make([][]toySegment, 2)}
+	c.sequencer = rapid.SampledFrom([]cluster.NodeID{5, 1}).Draw(t, "sequencer")
+	for id := 1; id <= 4; id++ {
+		c.states[id] = rapid.SampledFrom([]string{working, removed, working, dataLoss, takenID, stopped, unknown, disabled}).Draw(t, "state")
+	}
+	for log := range c.logs {
+		for index := range rapid.IntRange(1, 2).Draw(t, "segments") {
+			nodeset := rapid.Permutation([]cluster.NodeID{1, 5, 2, 3, 4}).Draw(t, "nodes")[:4-rapid.IntRange(1, 3).Draw(t, "size")]
+			copies := rapid.IntRange(1, len(nodeset)).Draw(t, "copies")
+			c.logs[log] = append(c.logs[log], toySegment{index, copies, nodeset, c.with(nodeset, removed, dataLoss, takenID, unknown, disabled)})
+		}
+	}
+	return c
+}
+
+// with returns those of ids that are in one of the states.
+func (c *toyCluster) with(ids []cluster.NodeID, states ...string) []cluster.NodeID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return !slices.Contains(states, c.states[id]) })
+}
+
+// check returns the report on the two documents, with the state of nodes and replicas if isFull is set.
+func (c *toyCluster) check(t *testing.T, failures invariant.T, isFull bool) *analyze.Result {
+	var nodes, names, liveness, logs, replicas []string
+	for id := 1; id < len(c.states); id++ {
+		roles, storage, vote, live := `"log-server"`, c.states[id], "standby", "dead"
+		switch storage {
+		case unknown:
+			continue
+		case removed:
+			nodes = append(nodes, fmt.Sprintf(`[%d,"Tombstone"]`, id))
+			continue
+		case takenID:
+			roles, storage, live = `"worker"`, provisioning, "alive"
+		case stopped:
+			storage = working
+		case working:
+			live = "alive"
+		}
+		if id > 4 {
+			roles, vote = `"admin","http-ingress","worker","log-server","metadata-server"`, "member"
+		}
+		names = append(names, fmt.Sprintf(`"n%d":%[1]d`, id))
+		nodes = append(nodes, fmt.Sprintf(`[%[1]d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"address":"http://n%[1]d:5122/",`+
+			`"roles":[%s],"log_server_config":{"storage_state":%q},"metadata_server_config":{"metadata_server_state":%q},`+
+			`"worker_config":{"worker_state":"active"}}}]`, id, roles, storage, vote))
+		liveness = append(liveness, fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","name":"n%[1]d","state":%q}`, id, live))
+	}
+	for id, segments := range c.logs {
+		var chain []string
+		for _, s := range segments {
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"%v:1","replication":{"node":%d},"nodeset":%s}`,
+				uint64(id)<<32+uint64(s.index), c.sequencer, s.copies, strings.ReplaceAll(fmt.Sprintf("%d", s.nodeset), " ", ","))
+			chain = append(chain, fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+10*s.index, s.index, params))
+		}
+		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, id, strings.Join(chain, ",")))
+		replicas = append(replicas, fmt.Sprintf(`{"partition_id":%d,"plain_node_id":"N5","gen_node_id":"N5:1","target_mode":"leader",`+
+			`"effective_mode":"leader","replay_status":"active","applied_log_lsn":99}`, id))
+	}
+	join := func(items []string) string { return strings.Join(items, ",") }
+	files := []txtar.File{
+		{Name: "nodes_config.json", Data: fmt.Appendf(nil, `{"version":9,"cluster_name":"test","name_lookup":{%s},"nodes":[%s]}`, join(names), join(nodes))},
+		{Name: "bifrost_config.json", Data: fmt.Appendf(nil, `{"version":9,"config":{"default_provider":{"replicated":`+
+			`{"replication_property":"{node: 2}","target_nodeset_size":0}}},"logs":[%s]}`, join(logs))},
+	}
+	if isFull {
+		files = append(files, txtar.File{Name: "sql-nodes.json", Data: []byte("[" + join(liveness) + "]")},
+			txtar.File{Name: "sql-partition_state.json", Data: []byte("[" + join(replicas) + "]")})
+	}
+	return invariant.Check(failures, testcapture.ReadArchive(t, "toy", &txtar.Archive{Files: files}), rules.All(), analyze.Options{})
+}
+
+// take carries out a step, and returns the harm that it does without a warning, or "".
+func (c *toyCluster) take(step actions.Step, isFull bool) (harm string) {
+	if slices.Contains(step.Checks, actions.MembersAreUp) || slices.Contains(step.Checks, actions.NodesAreUp) {
+		c.set(c.with([]cluster.NodeID{1, 2, 3, 4}, stopped), working)
+	}
+	switch nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes); step.Action {
+	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited:
+		c.set(c.with(nodes, stopped), working)
+	case actions.StartRemovedNode, actions.RestoreOldDisk, actions.EnableLogServerReads:
+		c.set(nodes, working)
+		for _, log := range c.logs {
+			for i := range log {
+				log[i].lacking = slices.DeleteFunc(log[i].lacking, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
+			}
+		}
+	case actions.AllowEmptyDisk, actions.AddLogServerRole, actions.StartStandIn, actions.UseAsStandIn:
+		return c.admitEmptyServers(step, isFull)
+	case actions.StartEmpty:
+		c.set(nodes, working)
+	case actions.RecreateLostNode: // a stopped node still has its disk
+		step.Args.Nodes = c.with(nodes, disabled)
+		return c.admitEmptyServers(step, isFull)
+	}
+	for id, log := range c.logs {
+		switch open := log[len(log)-1]; {
+		case len(step.Args.Logs) > 0 && !slices.Contains(step.Args.Logs, cluster.LogID(id)):
+		case strings.Contains(step.Command.String(), "logs reconfigure"):
+			if len(c.with(open.nodeset, dataLoss, provisioning, stopped, unknown, takenID)) >= open.copies {
+				return fmt.Sprintf("stops log %d, which has no f-majority", id)
+			}
+			c.logs[id] = append(log, toySegment{open.index + 1, 2, []cluster.NodeID{5, 6, 7}, nil})
+		case step.Action == actions.TrimLogs:
+			for _, s := range log[:len(log)-1] {
+				if len(c.with(s.nodeset, working)) < s.copies && len(c.with(s.nodeset, removed, disabled)) < len(s.nodeset) {
+					return fmt.Sprintf("cannot trim log %d", id)
+				}
+			}
+			c.logs[id] = log[len(log)-1:]
+		}
+	}
+	return ""
+}
+
+// admitEmptyServers is take for a step after which servers without records count as members.
+func (c *toyCluster) admitEmptyServers(step actions.Step, isFull bool) (harm string) {
+	isStandIn := step.Action == actions.StartStandIn || step.Action == actions.UseAsStandIn
+	for _, s := range slices.Concat(c.logs...) {
+		switch {
+		case !haveCommonNode(s.lacking, step.Args.Nodes):
+		case step.Risk == "" || step.Warning == nil:
+			return "gives up copies without a warning"
+		case isStandIn && (!isFull || len(s.nodeset) == 1):
+			return "starts a stand-in without a full capture, or for the only member"
+		}
+	}
+	if c.set(step.Args.Nodes, working); step.Action == actions.AllowEmptyDisk {
+		c.set(step.Args.Nodes, provisioning)
+	}
+	return ""
+}
+
+func (c *toyCluster) set(ids []cluster.NodeID, state string) {
+	for _, id := range ids {
+		c.states[id] = state
+	}
+}
+
+// TestPlan_RestoresService covers the harm of restarts.
+func TestPlan_NoStepDoesOrHidesDamageWithoutWarning(t *testing.T) {
+	property.Check(t, func(random *rapid.T) {
+		for range 5 { // most clusters have a short plan
+			c, isFull := drawToyCluster(random), rapid.Bool().Draw(random, "full")
+			skipped := rapid.SampledFrom([]actions.Branch{actions.DiskKept, actions.DiskLost}).Draw(random, "skipped")
+			random.Log("the cluster is", *c, isFull, "without", skipped)
+			result, hasWarned := c.check(t, random, isFull), false
+			steps := slices.Concat(result.Steps, result.LaterSteps)
+			for _, step := range steps {
+				if step.Branch == skipped {
+					continue
+				}
+				harm := c.take(step, isFull)
+				lacksCopies := slices.ContainsFunc(slices.Concat(c.logs...), func(s toySegment) bool { return len(s.lacking) > 0 })
+				if hasWarned = hasWarned || step.HidesDamage; lacksCopies && !hasWarned &&
+					!slices.ContainsFunc(c.check(t, random, false).Findings, func(f lint.Finding) bool { return f.Severity == lint.Error }) {
+					harm = "hides the missing copies from the two documents"
+				}
+				if harm != "" {
+					random.Fatalf("step %d %s:\n%s", step.Number, harm, strings.Join(actions.FormatSteps(steps, ""), "\n"))
+				}
+			}
+		}
+	})
+}
+
+// N3 is absent, and a segment has no write quorum without it.
+func TestPlan_OffersStandInOnlyWhereItIsSafe(t *testing.T) {
+	type nodes = []cluster.NodeID
+	threeCopies, twoCopies := toySegment{1, 3, nodes{1, 2, 3}, nil}, toySegment{1, 2, nodes{1, 2, 3}, nil}
+	for name, test := range map[string]struct {
+		second, third string
+		log           []toySegment
+		isFull        bool
+		want          actions.Kind
+	}{
+		"others have all records": {working, removed, []toySegment{threeCopies}, true, actions.StartStandIn},
+		"a worker has the id":     {working, takenID, []toySegment{threeCopies}, true, actions.UseAsStandIn},
+		"two documents":           {working, removed, []toySegment{threeCopies}, false, actions.CheckFullCapture},
+		"no tombstone":            {working, unknown, []toySegment{threeCopies}, false, actions.CheckFullCapture},
+		"both copies removed":     {removed, removed, []toySegment{twoCopies}, true, actions.NoKnownRepair},
+		"only member elsewhere":   {working, removed, []toySegment{{0, 1, nodes{3}, nil}, threeCopies}, true, actions.NoKnownRepair},
+	} {
+		c := toyCluster{[8]string{1: working, test.second, test.third, working, working, working, working}, [][]toySegment{test.log}, 3}
+		planned := actionsOf(c.check(t, t, test.isFull).Steps)
+		for _, kind := range []actions.Kind{actions.StartStandIn, actions.UseAsStandIn, actions.CheckFullCapture, actions.NoKnownRepair} {
+			if slices.Contains(planned, kind) != (kind == test.want) {
+				t.Errorf("%s: the plan is %v, want %s", name, planned, test.want)
+			}
+		}
+	}
+}

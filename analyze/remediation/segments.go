@@ -1,0 +1,294 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file has the preconditions for sealing and trimming segments that have lost members.
+
+// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs. Measured with Restate
+// 1.7.12 and 1.8.1: otherwise the segment stays in the chain, and so do all later ones.
+var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
+	func(m *model) []health.LogPlacement { return m.status.SegmentsWithoutWriteQuorum() },
+	func(m *model, s *sim.Scenario, segment health.LogPlacement) bool {
+		return s.HasWriteQuorum(segment.Placement) == sim.No && !m.hasNoMembers(segment)
+	})
+
+// hasNoMembers reports whether all members of a sealed segment were removed or disabled, and no step has
+// brought one back. Such a segment reports itself as trimmed, so a trim can drop it: see varyTrim.
+func (m *model) hasNoMembers(segment health.LogPlacement) bool {
+	p := segment.Placement
+	return !segment.IsOpen && p.MemberCounts.Effective() == 0 && !slices.ContainsFunc(p.Nodeset, m.isRestoredLogServer)
+}
+
+const sealObstacle = "{Log names} must not be reconfigured, because too few members are left to seal the open segment."
+
+// logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
+// found. A failed seal stops a log that was working: see [sim.LogOutlook].
+var logsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments, (*model).cannotSeal)
+
+// writableLogsCanBeSealed is logsCanBeSealed for a change of the log configuration, after which Restate
+// seals all logs by itself. That cannot harm a log that has already stopped.
+var writableLogsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments,
+	func(m *model, s *sim.Scenario, segment health.LogPlacement) bool {
+		return m.cannotSeal(s, segment) && s.LogWritable(segment.Log) == sim.Yes
+	})
+
+// membersAreObserved requires that the answer of logsCanBeSealed rests on known nodesets, whose
+// members were seen running.
+var membersAreObserved = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		if !m.isAssessed() || m.status.Basis == health.MetadataOnly || slices.ContainsFunc(args.Logs, func(id cluster.LogID) bool {
+			tail := m.status.Evidence().TailSegment(id)
+			return tail.Kind == snapshots.UnknownKind || tail.IsUndecodable()
+		}) {
+			return sim.Unknown
+		}
+		return sim.Yes
+	},
+	check: actions.MembersAreUp,
+}
+
+// sealPreconditions are those of every step that runs `logs reconfigure`.
+var sealPreconditions = requires(metadataIsWritable, logsAreComplete, logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
+
+func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement) bool {
+	return !has(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
+}
+
+// unsealableSegments returns, by ascending log, the open segments that may lack the members for a
+// seal in the capture.
+func (m *model) unsealableSegments() []health.LogPlacement {
+	if m.unsealable != nil || !m.isAssessed() {
+		return m.unsealable
+	}
+	m.unsealable = []health.LogPlacement{}
+	lacksMembers := make(map[*snapshots.Placement]bool) // many logs share a placement
+	for log := range m.snapshot().EffectiveMetadata().Logs.All() {
+		placement := m.status.Evidence().TailSegment(log.ID).Placement
+		lacks, isKnown := lacksMembers[placement]
+		if !isKnown && placement != nil {
+			lacks = slices.ContainsFunc(m.status.Scenarios, func(s *sim.Scenario) bool { return s.LogOutlook(log.ID).LacksMembers() })
+			lacksMembers[placement] = lacks
+		}
+		if lacks {
+			m.unsealable = append(m.unsealable, health.LogPlacement{Log: log.ID, Placement: placement, IsOpen: true})
+		}
+	}
+	return m.unsealable
+}
+
+// logsPrecondition returns the precondition that none of Args.Logs is among the logs that failing
+// returns, in ascending order. An empty Args.Logs means all logs.
+func logsPrecondition(obstacle message.Template, failing func(*model) []cluster.LogID) *precondition {
+	blocked := func(m *model, args message.Args) []cluster.LogID {
+		return filter(failing(m), func(id cluster.LogID) bool { return len(args.Logs) == 0 || has(args.Logs, id) })
+	}
+	return &precondition{
+		holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(blocked(m, args)) == 0) },
+		obstacle: func(m *model, args message.Args) message.Message {
+			return message.Logs(blocked(m, args)...).Format(nil, obstacle)
+		},
+		blockedLogs: blocked,
+	}
+}
+
+// quorumPrecondition returns the precondition that lacksQuorum is false, in every scenario, for those
+// of the candidates that belong to Args.Logs. It is established by bringing back their members.
+func quorumPrecondition(
+	obstacle message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum func(*model, *sim.Scenario, health.LogPlacement) bool,
+) *precondition {
+	blocked := func(m *model, among []cluster.LogID, restored ...cluster.NodeID) (logs []cluster.LogID, members []cluster.NodeID) {
+		segments := candidates(m)
+		if len(segments) == 0 {
+			return nil, nil
+		}
+		scenarios := m.logScenarios(restored...)
+		for _, segment := range segments {
+			if (len(among) == 0 || has(among, segment.Log)) &&
+				slices.ContainsFunc(scenarios, func(s *sim.Scenario) bool { return lacksQuorum(m, s, segment) }) {
+				logs, members = append(logs, segment.Log), append(members, segment.Placement.Nodeset...)
+			}
+		}
+		return slices.Compact(logs), members
+	}
+	p := logsPrecondition(obstacle, func(m *model) []cluster.LogID {
+		logs, _ := blocked(m, nil)
+		return logs
+	})
+	p.establish = func(m *model, args message.Args) actions.List {
+		_, members := blocked(m, args.Logs)
+		members = filter(sortedUnique(members), func(id cluster.NodeID) bool { return m.remedyFor(id) != standIn || m.isStandInSafe(id) })
+		return m.restoreEnough(members, func(restored []cluster.NodeID) bool {
+			logs, _ := blocked(m, args.Logs, restored...)
+			return len(logs) == 0
+		})
+	}
+	return p
+}
+
+// isStandInSafe reports whether an empty server may take the id. Measured with Restate 1.8.1: a segment
+// whose only member is a stand-in is never trimmed. An open segment that may have lost all copies of a
+// record was sealed before its end, and 21 of 31 acknowledged writes were lost without any error.
+func (m *model) isStandInSafe(id cluster.NodeID) bool {
+	emptied := m.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)
+	mayBeEmpty := func(member cluster.Member) bool {
+		return member.IsLost() || member.State.IsProvisioning() || has(emptied, member.Node)
+	}
+	isDamaged := func(segment health.LogPlacement) bool {
+		p := segment.Placement
+		return slices.Contains(p.Nodeset, id) && (p.MemberCounts.Distinct == 1 || segment.IsOpen && !has(m.movedLogs, segment.Log) &&
+			len(filter(cluster.Distinct(m.nodes().Members(p.Nodeset)), mayBeEmpty)) >= p.Replication.Copies())
+	}
+	return !slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), isDamaged) && !slices.ContainsFunc(m.unsealableSegments(), isDamaged)
+}
+
+// captureIsFull requires a capture of the running cluster, for a step that the metadata cannot justify.
+var captureIsFull = &precondition{
+	holds:     func(m *model, _ message.Args) sim.Tristate { return yesIf(isFullCapture(m.status)) },
+	establish: needing(actions.CheckFullCapture),
+	obstacle:  says("The repair needs a full capture."),
+}
+
+// isFullCapture reports whether the input has the state of the replicas, or a capture tried to get it.
+func isFullCapture(status *health.Status) bool {
+	s := status.Evidence().Snapshot
+	return status.Basis != health.MetadataOnly && (s.Manifest != nil || s.Live != nil && len(s.Live.Processors) > 0)
+}
+
+// logsAreComplete requires that no replica has applied records that one of Args.Logs lacks. New
+// records would take their places, and a snapshot would hide the loss. The step is then left out for
+// all its logs, because the others may have lost records too.
+var logsAreComplete = logsPrecondition(
+	"{Log names} must not be trimmed or get a new segment, because replicas have applied records that are missing there.",
+	func(m *model) []cluster.LogID {
+		return m.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
+	}).forAllLogs()
+
+// forAllLogs returns a copy of p that lets no log go ahead if it fails for one.
+func (p precondition) forAllLogs() *precondition {
+	p.blockedLogs = nil
+	return &p
+}
+
+// snapshotsCanCoverLogs requires that the partitions of Args.Logs can get past the records that only
+// removed nodes had. Measured with Restate 1.8.1: otherwise no snapshot succeeds, however often it is tried.
+var snapshotsCanCoverLogs = logsPrecondition("{Log names} cannot be trimmed, because no replica gets past the records of the removed nodes.",
+	func(m *model) []cluster.LogID {
+		if len(m.repaired) > 0 {
+			return nil // a node that is back may have the records, or a replica
+		}
+		e := m.status.Evidence()
+		return m.logsWhere(func(p *durability.Partition) bool { return waitsForRemovedNodes(e, p) })
+	})
+
+// onlyMembersHaveRecords requires that no sealed segment of Args.Logs has an emptied server as its only
+// member. Measured with Restate 1.8.1: ten trims reported success, and such a segment stayed.
+var onlyMembersHaveRecords = logsPrecondition("{Log names} cannot be trimmed, because the only member of a segment has none of its records.",
+	func(m *model) []cluster.LogID {
+		stores := &m.status.Evidence().Durability.LogStores
+		if len(stores.Damaged) == 0 {
+			return nil
+		}
+		return m.logsWhere(func(p *durability.Partition) bool {
+			return slices.ContainsFunc(p.Log.Segments, func(s snapshots.Segment) bool {
+				return s.Placement != nil && len(s.Placement.Nodeset) == 1 && slices.Contains(stores.Damaged[s.Placement.Nodeset[0]], s.Loglet)
+			})
+		})
+	})
+
+// logsWhere returns, in ascending order, the captured logs of the partitions for which match is true.
+func (m *model) logsWhere(match func(*durability.Partition) bool) (ids []cluster.LogID) {
+	for _, p := range m.status.Evidence().Durability.Partitions() {
+		if p.Log != nil && match(p) {
+			ids = append(ids, p.Log.ID)
+		}
+	}
+	return sortedUnique(ids)
+}
+
+// OwnDiskActions returns the actions that come first if a snapshot and a trim may not be enough to
+// repair the removal of nodes, because a segment has no write quorum or no copy of some records without
+// them. The nodes start from their old disks. If those are gone, the repair depends on a full capture.
+func OwnDiskActions(status *health.Status) actions.List {
+	e := status.Evidence()
+	var members []cluster.NodeID
+	for _, segment := range status.SegmentsWithoutWriteQuorum() {
+		if p := segment.Placement; p.MemberCounts.Lost > 0 &&
+			!cluster.MayBeWriteQuorum(filter(e.EffectiveNodes.Members(p.Nodeset), cluster.Member.MayHaveCopies), p.Replication) {
+			members = append(members, p.Nodeset...)
+		}
+	}
+	for _, p := range e.Durability.Partitions() {
+		members = append(members, soleHolders(e, p)...)
+	}
+	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(removedAmong(e, sortedUnique(members))...)).In(actions.DiskKept)
+	if len(list) > 0 && !isFullCapture(status) {
+		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
+	}
+	return list
+}
+
+// soleHolders returns, with repeats, the removed nodes without which p may be unable to read a record.
+// An active replica has all records of the sealed segments.
+func soleHolders(e *sim.Evidence, p *durability.Partition) (ids []cluster.NodeID) {
+	if state := e.PartitionState(p.ID); state.IsStranded() {
+		if absent := state.Stranded[0].Absent; len(removedAmong(e, absent)) == len(absent) {
+			ids = slices.Clone(absent)
+		}
+	}
+	for i := range p.NeededSegments() {
+		segment := &p.Log.Segments[i]
+		if placement := segment.Placement; placement != nil && placement.MemberCounts.Lost >= placement.Replication.Copies() &&
+			(p.Log.IsOpen(i) || !hasActiveReplica(e, p)) && durability.MayHaveNoCopy(segment, e.Durability.Members(segment)) {
+			ids = append(ids, removedAmong(e, placement.Nodeset)...)
+		}
+	}
+	return ids
+}
+
+// waitsForRemovedNodes reports whether p has replicas, none of which has caught up with a log whose
+// records may be only on removed nodes.
+func waitsForRemovedNodes(e *sim.Evidence, p *durability.Partition) bool {
+	return len(e.Snapshot.Live.ProcessorsOf(p.ID)) > 0 && !hasActiveReplica(e, p) && len(soleHolders(e, p)) > 0
+}
+
+func hasActiveReplica(e *sim.Evidence, p *durability.Partition) bool {
+	return slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(p.ID), func(r snapshots.ProcessorStatus) bool { return p.IsActiveOn(r.Node.ID) })
+}
+
+func removedAmong(e *sim.Evidence, ids []cluster.NodeID) []cluster.NodeID {
+	return filter(ids, func(id cluster.NodeID) bool { return e.EffectiveNodes.Class(id) == cluster.Removed })
+}
+
+// takenIDsAreUnreferenced requires that no segment means an earlier log server with the id of one of
+// Args.Nodes. The missing role is the only sign of that in the metadata.
+var takenIDsAreUnreferenced = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(len(m.segmentsOn(filter(args.Nodes, m.hasTakenID))) == 0)
+	},
+	establish: func(m *model, args message.Args) actions.List {
+		return RetireActions(m.snapshot(), m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
+	},
+	obstacle: says("{nodes} must not get the log-server role until the logs are trimmed."),
+}
+
+func (m *model) hasTakenID(id cluster.NodeID) bool { return m.nodes().Member(id).WasNeverLogServer() }
+
+// segmentsOn returns the segments with one of ids in their nodesets, of the logs that no step has trimmed.
+func (m *model) segmentsOn(ids []cluster.NodeID) (segments noderefs.Segments) {
+	index := noderefs.ForNodes(m.snapshot(), ids...)
+	for _, id := range ids {
+		segments = append(segments, index.Lookup(id).Nodesets...)
+	}
+	return slices.DeleteFunc(segments, func(s noderefs.Segment) bool { return m.trimmed.includes(s.Log.ID) })
+}
