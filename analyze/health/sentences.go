@@ -32,7 +32,10 @@ func (st *Status) format(template message.Template, c *Condition, value string) 
 	return message.Args{
 		Nodes: c.Nodes, OtherNodes: c.Peers, Logs: c.Logs, Partitions: c.Partitions, Document: c.Document, Text: value,
 		Count: cmp.Or(c.count, len(c.Partitions), len(c.Logs)), Total: c.total,
-	}.Expand(template, st.evidence.Snapshot.EffectiveMetadata().Nodes)
+	}.Expand(
+
+		template)
+
 }
 
 // sayCaptureFailure has a template for each key of captureFailureKinds.
@@ -102,10 +105,12 @@ func sayOneSidedOutage(st *Status, c *Condition) message.Message {
 	switch {
 	case len(c.Partitions) > 0:
 		return message.Args{Count: len(c.Partitions), Total: st.Partitions.Total}.Expand(
-			"{count} of {total} partitions {is|are} unavailable"+partly+"work on the other nodes.", nil)
+			"{count} of {total} partitions {is|are} unavailable" + partly + "work on the other nodes.")
+
 	case len(c.Logs) > 0:
 		return message.Args{Count: len(c.Logs), Total: st.Logs.Total}.Expand(
-			"{count} of {total} logs {is|are} not writable"+partly+"be writable on the other nodes.", nil)
+			"{count} of {total} logs {is|are} not writable" + partly + "be writable on the other nodes.")
+
 	}
 	return message.New("The responsive nodes have no metadata quorum.")
 }
@@ -237,7 +242,7 @@ func sayFault(phrase message.Template) sentenceFunc {
 		template := "{nodes} " + phrase + "."
 		switch {
 		case c.Kind == FaultPartitioned:
-			return message.Args{Groups: st.Components}.Expand("{network partition}", st.evidence.EffectiveNodes)
+			return message.Args{Groups: st.Components}.Expand("{network partition}")
 		case c.Kind == FaultClockSkew && c.count > 0:
 			template = "The clock of {nodes} is at least {count} s ahead, so the other nodes consider {ids} dead."
 		case c.Cause == causeBrokenLink && len(c.Peers) > 0:

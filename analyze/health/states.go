@@ -193,7 +193,7 @@ func (st *Status) unknownReason(rule *sim.Rule, nodes []cluster.NodeID) *Unknown
 	i := slices.IndexFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == rule.Name })
 	if i < 0 {
 		i = len(st.UnknownReasons)
-		sentence := message.Nodes(nodes...).Expand(message.Template(rule.Doubt), st.evidence.EffectiveNodes)
+		sentence := message.Nodes(nodes...).Expand(message.Template(rule.Doubt))
 		st.UnknownReasons = append(st.UnknownReasons, UnknownReason{Rule: rule.Name, Reason: sentence, MeasuredOn: rule.MeasuredOn})
 	}
 	return &st.UnknownReasons[i]

@@ -86,7 +86,7 @@ func (a *assessor) explainUnknownData(corrupt []cluster.NodeID) {
 	add := func(name, doubt string, measuredOn []string, nodes []cluster.NodeID) {
 		st := a.status
 		if !slices.ContainsFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == name }) {
-			sentence := message.Nodes(nodes...).Expand(message.Template(doubt), a.evidence.EffectiveNodes)
+			sentence := message.Nodes(nodes...).Expand(message.Template(doubt))
 			st.UnknownReasons = append(st.UnknownReasons, UnknownReason{Rule: name, Reason: sentence, MeasuredOn: measuredOn, Data: true})
 		}
 	}

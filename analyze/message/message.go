@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -115,7 +114,7 @@ func Verbatim(rendered string) Message {
 
 // Format returns a message whose named placeholders are filled in from a, and whose {} placeholders
 // from values.
-func (a Args) Format(_ *snapshots.NodesConfiguration, template Template, values ...any) Message {
+func (a Args) Format(template Template, values ...any) Message {
 	msg := New(template, values...)
 	if strings.Count(string(template), "{") == len(values) {
 		return msg
@@ -126,14 +125,14 @@ func (a Args) Format(_ *snapshots.NodesConfiguration, template Template, values 
 
 // Expand is like Format for a template with at most one {}, which stands for a.Text. It returns nil
 // for an empty template.
-func (a Args) Expand(template Template, nodes *snapshots.NodesConfiguration) Message {
+func (a Args) Expand(template Template) Message {
 	switch {
 	case template == "":
 		return nil
 	case strings.Contains(string(template), "{}"):
-		return a.Format(nodes, template, a.Text)
+		return a.Format(template, a.Text)
 	}
-	return a.Format(nodes, template)
+	return a.Format(template)
 }
 
 // Append returns a new message that consists of m followed by others.

@@ -32,14 +32,14 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 		"{misspelled}":             "{misspelled}",
 		"{node: 2}":                "{node: 2}",
 	} {
-		if got := args.Format(nil, template).String(); got != want {
+		if got := args.Format(template).String(); got != want {
 			t.Errorf("%s is %q, want %q", template, got, want)
 		}
 	}
 }
 
 func TestFormat_ListsAllComponents(t *testing.T) {
-	got := message.Args{Groups: [][]cluster.NodeID{{1, 2}, {3}, {4}}}.Format(nil, "{network partition}").String()
+	got := message.Args{Groups: [][]cluster.NodeID{{1, 2}, {3}, {4}}}.Format("{network partition}").String()
 	if want := "A network partition splits the cluster into 3 groups: [N1, N2], [N3], [N4]."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -57,7 +57,7 @@ func TestFormat_ChoosesSingularOrPlural(t *testing.T) {
 		{message.Args{Count: 2, Nodes: one}, "is"},
 		{message.Args{Nodes: two, Partitions: []cluster.PartitionID{4}}, "is"},
 	} {
-		if got := test.args.Format(nil, "{is|are}").String(); got != test.want {
+		if got := test.args.Format("{is|are}").String(); got != test.want {
 			t.Errorf("%+v: got %q, want %q", test.args, got, test.want)
 		}
 	}
@@ -72,7 +72,7 @@ func TestFormat_WidensOnlyHarmlessRanges(t *testing.T) {
 	for id := range cluster.PartitionID(message.MaxRanges + 1) {
 		args.Partitions = append(args.Partitions, 2*id)
 	}
-	if got := args.Format(nil, "{partition args}").String(); strings.Contains(got, "-") || len(strings.Fields(got)) != message.MaxRanges || !args.HasTooManyRanges() {
+	if got := args.Format("{partition args}").String(); strings.Contains(got, "-") || len(strings.Fields(got)) != message.MaxRanges || !args.HasTooManyRanges() {
 		t.Errorf("the exact list is %q", got)
 	}
 	if got := message.RangeArgs[cluster.LogID](" --log-id ", nil); got != "" {
@@ -88,23 +88,23 @@ func TestNew_DoesNotInterpretValues(t *testing.T) {
 
 func TestExpand_FillsInText(t *testing.T) {
 	args := message.Args{Nodes: []cluster.NodeID{1}, Text: "etcd"}
-	if got := args.Expand("{nodes} uses {}.", nil).String(); got != "N1 uses etcd." {
+	if got := args.Expand("{nodes} uses {}.").String(); got != "N1 uses etcd." {
 		t.Errorf("got %q", got)
 	}
-	if got := args.Expand("", nil); got != nil {
+	if got := args.Expand(""); got != nil {
 		t.Errorf("the empty template results in %q", got)
 	}
 }
 
 func TestMessage_EqualAndKeyCompareArguments(t *testing.T) {
-	stop := func(ids ...cluster.NodeID) message.Message { return message.Nodes(ids...).Format(nil, "Stop {nodes}.") }
+	stop := func(ids ...cluster.NodeID) message.Message { return message.Nodes(ids...).Format("Stop {nodes}.") }
 	for name, test := range map[string]struct {
 		a, b  message.Message
 		equal bool
 	}{
 		"same nodes":        {stop(1, 2), stop(1, 2), true},
 		"abbreviated nodes": {stop(1, 2, 3, 4, 5, 6, 7, 8, 9), stop(1, 2, 3, 4, 5, 6, 7, 8, 10), false},
-		"unused arguments":  {message.Nodes(1).Format(nil, "Wait."), message.New("Wait."), true},
+		"unused arguments":  {message.Nodes(1).Format("Wait."), message.New("Wait."), true},
 		"other values":      {message.New("Wait {}.", 1), message.New("Wait {}.", 2), false},
 		"other template":    {message.New("Wait."), message.Verbatim("Wait."), false},
 	} {
@@ -124,7 +124,7 @@ func TestMessage_AppendDoesNotShareMemory(t *testing.T) {
 
 func TestMessage_SurvivesJSON(t *testing.T) {
 	for _, original := range []message.Message{nil, message.New("Set {}.", "{nodes}"),
-		message.Nodes(1).Format(nil, "{nodes} {is|are} down.")} {
+		message.Nodes(1).Format("{nodes} {is|are} down.")} {
 		encoded, err := json.Marshal(original)
 		if err != nil {
 			t.Fatal(err)
@@ -151,7 +151,7 @@ func TestIsShellSafeAddress(t *testing.T) {
 
 func TestFormat_NamesAtMostEightNodesOfAComponent(t *testing.T) {
 	groups := [][]cluster.NodeID{{1, 2, 3, 4, 5, 6, 7, 8, 9}, {11, 12, 13, 14, 15, 16, 17, 18}, {20}}
-	got := message.Args{Groups: groups}.Format(nil, "{network partition}").String()
+	got := message.Args{Groups: groups}.Format("{network partition}").String()
 	if want := ": [N1, N2, N3, N4, N5, N6, N7, N8, …], [N11, N12, N13, N14, N15, N16, N17, N18], [N20]."; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want the suffix %q", got, want)
 	}

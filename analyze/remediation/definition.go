@@ -140,27 +140,27 @@ func IsUntested(kind actions.Kind) bool { return definitionOf(kind).isUntested }
 
 // CommandOf returns the command of a kind, for an action of another kind.
 func CommandOf(kind actions.Kind, args message.Args) message.Message {
-	return args.Expand(definitionOf(kind).command, nil)
+	return args.Expand(definitionOf(kind).command)
 }
 
 // instantiate returns the step for an action of this kind, in the cluster m.
 func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
-	args, nodes := action.Args, m.nodes()
+	args := action.Args
 	var addition message.Message
 	if a.vary != nil {
 		addition = a.vary(&a, m, &args)
 	}
-	word := func(own message.Message, template message.Template, names *snapshots.NodesConfiguration) message.Message {
+	word := func(own message.Message, template message.Template) message.Message {
 		if own != nil {
 			return own
 		}
-		return args.Expand(template, names)
+		return args.Expand(template)
 	}
 	step := actions.Step{
-		Do:           word(action.Do, a.do, nodes).Append(addition),
-		Command:      word(action.Command, a.command, nil),
-		Warning:      word(action.Warning, a.warning, nodes),
-		Verification: word(action.Verification, a.verification, nodes),
+		Do:           word(action.Do, a.do).Append(addition),
+		Command:      word(action.Command, a.command),
+		Warning:      word(action.Warning, a.warning),
+		Verification: word(action.Verification, a.verification),
 		Risk:         cmp.Or(action.Risk, a.risk),
 		Checks:       a.checks(m, action.Args),
 		KeepRunning:  action.KeepRunning,
@@ -176,7 +176,7 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.Do = step.Do.Append(message.New(untestedNotice))
 	}
 	if a.outputFile != "" {
-		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile, nil).String())
+		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile).String())
 	}
 	step.Command = step.Command.SparingInputs(m.snapshot())
 	if step.HidesDamage = a.hidesDamage && len(m.segmentsOn(args.Nodes)) > 0; step.HidesDamage {
@@ -186,7 +186,7 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.KeepRunning = m.status.NodesToKeepRunning()
 	}
 	if len(step.KeepRunning) > 0 {
-		step.Warning = step.Warning.Append(message.Nodes(step.KeepRunning...).Expand(keepRunningWarning, nodes))
+		step.Warning = step.Warning.Append(message.Nodes(step.KeepRunning...).Expand(keepRunningWarning))
 	}
 	m.simulateDowntime(&step)
 	return step

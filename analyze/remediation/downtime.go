@@ -211,7 +211,7 @@ func (m *simulator) warning(state *clusterState, step *actions.Step) (warning me
 		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
 	} else if others := m.repairableNodes(state.progress, downtime); len(others) > 0 &&
 		m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
-		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.", e.EffectiveNodes)
+		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.")
 	}
 	return warning.Append(m.describeLosses(state, nodes, downtime.Permanent))
 }
@@ -226,7 +226,7 @@ func describeJointly(i actions.Interruption) message.Message {
 	} else if !lost.Uncertain {
 		return nil
 	}
-	return message.Partitions(lost.Partitions...).Expand("While the nodes are stopped, "+effect+".", nil)
+	return message.Partitions(lost.Partitions...).Expand("While the nodes are stopped, " + effect + ".")
 }
 
 // describeLoss returns the clauses that apply to a certain loss, joined by "and".
@@ -298,7 +298,7 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 			groups = append(groups, group{lost, []cluster.NodeID{id}})
 		}
 	}
-	when, names := message.Template("While {any} restarts, "), m.status.Evidence().EffectiveNodes
+	when := message.Template("While {any} restarts, ")
 	if permanent {
 		when = "Once {any} is stopped, "
 	}
@@ -311,10 +311,10 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 	}
 	for _, g := range groups {
 		effect := describeLoss(g.Loss, partitionsLost, quorumLost)
-		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.Partitions}.Expand(when+effect+".", names))
+		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.Partitions}.Expand(when + effect + "."))
 	}
 	if len(doubtful) > 0 {
-		sentences = sentences.Append(message.Nodes(doubtful...).Expand(when+"part of the cluster may be unavailable.", names))
+		sentences = sentences.Append(message.Nodes(doubtful...).Expand(when + "part of the cluster may be unavailable."))
 	}
 	return sentences
 }

@@ -168,9 +168,9 @@ func (m *model) remainingOutage() message.Message {
 	case scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No:
 		return message.New(noQuorumObstacle)
 	case len(logs) > 0:
-		return message.Args{Logs: logs, Count: len(logs)}.Format(nil, "No step makes {log names} writable.")
+		return message.Args{Logs: logs, Count: len(logs)}.Format("No step makes {log names} writable.")
 	case len(partitions) > 0:
-		return message.Partitions(partitions...).Format(nil, "No step makes {partition} available.")
+		return message.Partitions(partitions...).Format("No step makes {partition} available.")
 	}
 	return nil
 }

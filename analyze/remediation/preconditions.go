@@ -94,7 +94,7 @@ var restartPreconditions = requires(livenessIsKnown, restartIsAllowed, snapshots
 
 // says returns an obstacle that is a constant sentence about the arguments of the step.
 func says(sentence message.Template) func(*model, message.Args) message.Message {
-	return func(m *model, args message.Args) message.Message { return args.Expand(sentence, m.nodes()) }
+	return func(m *model, args message.Args) message.Message { return args.Expand(sentence) }
 }
 
 // needing returns a function that establishes a precondition by one action without arguments.
@@ -333,7 +333,7 @@ var partitionsCanBeRebuilt = &precondition{
 		return ProtectDataActions(m.status.Evidence(), m.unprotectedPartitions()...)
 	},
 	obstacle: func(m *model, _ message.Args) message.Message {
-		return message.Partitions(m.unprotectedPartitions()...).Format(nil,
+		return message.Partitions(m.unprotectedPartitions()...).Format(
 			"No replica may be moved yet, because {partition} cannot be rebuilt on another node.")
 	},
 	mayPass: true,

@@ -96,7 +96,7 @@ func logsPrecondition(obstacle message.Template, failing func(*model) []cluster.
 	return &precondition{
 		holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(blocked(m, args)) == 0) },
 		obstacle: func(m *model, args message.Args) message.Message {
-			return message.Logs(blocked(m, args)...).Format(nil, obstacle)
+			return message.Logs(blocked(m, args)...).Format(obstacle)
 		},
 		blockedLogs: blocked,
 	}

@@ -12,9 +12,9 @@ import (
 // branchCondition returns the clause for Step.When. disks are the nodes that the choice is about.
 func branchCondition(b actions.Branch, disks []cluster.NodeID, names *snapshots.NodesConfiguration) message.Message {
 	if b == actions.DiskKept {
-		return message.Nodes(disks...).Format(names, "If the old {disk|disks} of {nodes} still {exists|exist}")
+		return message.Nodes(disks...).Format("If the old {disk|disks} of {nodes} still {exists|exist}")
 	}
-	return message.Nodes(disks...).Format(names, "If the old {disk|disks} of {nodes} {is|are} gone")
+	return message.Nodes(disks...).Format("If the old {disk|disks} of {nodes} {is|are} gone")
 }
 
 // ForbidsRestartOf reports whether the warning of the step forbids restarting the running node id

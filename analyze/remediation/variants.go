@@ -32,7 +32,7 @@ func instructionIf(applies func(*message.Args) bool, instruction message.Templat
 func appendIf(applies func(*message.Args) bool, sentences message.Template) variant {
 	return func(_ *definition, m *model, args *message.Args) message.Message {
 		if applies(args) {
-			return args.Expand(sentences, m.nodes())
+			return args.Expand(sentences)
 		}
 		return nil
 	}
@@ -60,8 +60,9 @@ func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	if a.warning = "Never start any other node with an empty data directory: its records would be lost."; len(mayBeEmpty) == len(all) {
 		a.warning = ""
 	}
-	return message.Nodes(mayBeEmpty...).Expand("If the old {disk|disks} of {nodes} {is|are} gone, use {an empty directory|empty directories}: "+
-		"Restate does not expect {it|them} to have log data.", m.nodes())
+	return message.Nodes(mayBeEmpty...).Expand("If the old {disk|disks} of {nodes} {is|are} gone, use {an empty directory|empty directories}: " +
+		"Restate does not expect {it|them} to have log data.")
+
 }
 
 // varyReachability names the broken link, or else the address of the node.

@@ -43,7 +43,8 @@ func (e *evaluator) checkClusterStatus() {
 	if len(e.unneeded) > 0 {
 		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
 			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
-				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.", e.Nodes).String()))
+				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.").
+				String()))
 	}
 	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
 	switch has := e.restartObstacles(); {
