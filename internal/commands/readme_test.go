@@ -67,6 +67,9 @@ func TestReadme_OpensWithNodesetCheckAndTests(t *testing.T) {
 	if blocks[0].language != "console" || !strings.HasPrefix(first, "$ go run . check ") || !strings.Contains(first, "N4 (removed)]") {
 		t.Errorf("the first code block shows no nodeset finding:\n%s", first)
 	}
+	if strings.Contains(first, "…") {
+		t.Errorf("the first report is not shown whole:\n%s", first)
+	}
 	if second != "$ go test ./..." {
 		t.Errorf("the second code block does not run the tests:\n%s", second)
 	}
