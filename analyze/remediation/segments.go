@@ -72,15 +72,9 @@ func (m *model) unsealableSegments() []health.LogPlacement {
 		return m.unsealable
 	}
 	m.unsealable = []health.LogPlacement{}
-	lacksMembers := make(map[*snapshots.Placement]bool) // many logs share a placement
 	for log := range m.snapshot().EffectiveMetadata().Logs.All() {
 		placement := m.status.Evidence().TailSegment(log.ID).Placement
-		lacks, isKnown := lacksMembers[placement]
-		if !isKnown && placement != nil {
-			lacks = slices.ContainsFunc(m.status.Scenarios, func(s *sim.Scenario) bool { return s.LogOutlook(log.ID).LacksMembers() })
-			lacksMembers[placement] = lacks
-		}
-		if lacks {
+		if placement != nil && slices.ContainsFunc(m.status.Scenarios, func(s *sim.Scenario) bool { return s.LacksMembers(log.ID) }) {
 			m.unsealable = append(m.unsealable, health.LogPlacement{Log: log.ID, Placement: placement, IsOpen: true})
 		}
 	}
@@ -246,11 +240,17 @@ func soleHolders(e *sim.Evidence, p *durability.Partition) (ids []cluster.NodeID
 			ids = slices.Clone(absent)
 		}
 	}
+	lostEnough := func(s snapshots.Segment) bool {
+		return s.Placement != nil && s.Placement.MemberCounts.Lost >= s.Placement.Replication.Copies()
+	}
+	if p.Log == nil || !slices.ContainsFunc(p.Log.Segments, lostEnough) { // the usual case
+		return ids
+	}
 	for i := range p.NeededSegments() {
 		segment := &p.Log.Segments[i]
-		if placement := segment.Placement; placement != nil && placement.MemberCounts.Lost >= placement.Replication.Copies() &&
-			(p.Log.IsOpen(i) || !hasActiveReplica(e, p)) && durability.MayHaveNoCopy(segment, e.Durability.Members(segment)) {
-			ids = append(ids, removedAmong(e, placement.Nodeset)...)
+		if lostEnough(*segment) && (p.Log.IsOpen(i) || !hasActiveReplica(e, p)) &&
+			durability.MayHaveNoCopy(segment, e.Durability.Members(segment)) {
+			ids = append(ids, removedAmong(e, segment.Placement.Nodeset)...)
 		}
 	}
 	return ids

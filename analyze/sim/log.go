@@ -41,6 +41,16 @@ func (s *Scenario) LogOutlook(id cluster.LogID) LogOutlook {
 	return outlook
 }
 
+// LacksMembers is [LogOutlook.LacksMembers] for the log id, without the cost of the other questions.
+func (s *Scenario) LacksMembers(id cluster.LogID) bool {
+	for i := range s.components {
+		if _, findTail := s.closesIn(&s.components[i], -1, s.evidence.logState(id)); findTail == Yes {
+			return false
+		}
+	}
+	return s.LogOutlook(id).LacksMembers()
+}
+
 // logServerResponds reports whether member is a working log server in component c that the node at
 // index from can connect to. A from of -1 skips the connectivity check.
 func (s *Scenario) logServerResponds(c *component, from int, member cluster.Member) bool {
@@ -113,6 +123,9 @@ func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, inde
 // finding the tail also takes enough members for a write quorum, whatever their storage state.
 func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTail Tristate) {
 	tail := log.tail()
+	if s.countsWriteQuorum(tail.Placement) && s.toleratedFailuresForSeal(c, tail.Placement) >= 0 {
+		return Yes, Yes
+	}
 	quorum := s.evidence.quorumOf(tail.Placement)
 	switch {
 	case tail.Kind == snapshots.SealMarker, tail.Kind == snapshots.Local, tail.Kind == snapshots.InMemory:

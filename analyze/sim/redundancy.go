@@ -50,13 +50,7 @@ func (s *Scenario) toleratedFailures(log *logState) int {
 // f-majority and a metadata quorum.
 func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) int {
 	e, tail := s.evidence, log.tail()
-	forSeal := tail.Placement.Replication.Copies() - 1
-	forMetadata := forSeal
-	for _, id := range tail.Placement.Nodeset {
-		if member := e.EffectiveNodes.Member(id); member.Class != cluster.Removed && !s.storesRecords(c, -1, member) {
-			forSeal--
-		}
-	}
+	forSeal, forMetadata := s.toleratedFailuresForSeal(c, tail.Placement), tail.Placement.Replication.Copies()-1
 	if voters := len(e.metadataMembers) + len(e.roster.unreadable); c.metadataQuorum != Yes {
 		forMetadata = -1
 	} else if voters > 0 && !s.repair.MetadataQuorum {
@@ -69,6 +63,18 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 		forMetadata++
 	}
 	return max(min(forSeal, forMetadata), 0)
+}
+
+// toleratedFailuresForSeal returns a lower bound, possibly negative, on the number of members of
+// placement that may fail while the others in component c are an f-majority.
+func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.Placement) int {
+	tolerated := placement.Replication.Copies() - 1
+	for _, id := range placement.Nodeset {
+		if member := s.evidence.EffectiveNodes.Member(id); member.Class != cluster.Removed && !s.storesRecords(c, -1, member) {
+			tolerated--
+		}
+	}
+	return tolerated
 }
 
 // countsWriteQuorum reports whether counting the log servers that accept records proves that
