@@ -24,7 +24,7 @@ func BenchmarkManyProblems(b *testing.B) {
 					Rule:        "setting-ignored",
 					Fingerprint: cause,
 					Subject:     lint.Subject{Document: "restate.toml"},
-					Needs:       actions.List{actions.EditConfiguration.Described("Take {} out.", i)},
+					Actions:     actions.List{actions.EditConfiguration.Described("Take {} out.", i)},
 				},
 				lint.Finding{Rule: "node-dead", Fingerprint: fmt.Sprint("node-dead@", i), CausedBy: []string{cause}})
 		}
