@@ -19,11 +19,12 @@ gate() { # asks up to 60 times, unless waiting cannot help
   done
   return 1
 }
-for node in NODES; do
+set -- NODES
+for node in "$@"; do
   gate whatif --without "$node"
   restart "$node" # your command; it must not return before the old process has exited
 done
-gate check --require-fault-tolerance --fail-on never`
+for node in "$@"; do gate whatif --without "$node"; done # until the cluster has recovered`
 
 // plainNamePattern matches the node names that are safe as a word in a shell and as a selector.
 var plainNamePattern = text.LazyRegexp(`^[a-z0-9][\w.-]{0,62}$`)

@@ -84,6 +84,7 @@ restate_lint() {
 		{"waits", "restate-0 restate-1", "restate-0 wait wait restate-1 wait", []string{
 			readyCapture, state("gate-node-down"), state("gate-catching-up"), readyCapture, state("gate-catching-up"), readyCapture,
 		}, true},
+		{"ends although no region can be lost", "N1 N2", "N1 N2", []string{state("region-loss-not-named")}, true},
 		{"stops if waiting cannot help", "N1,N2", "", []string{readyCapture}, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
