@@ -101,7 +101,7 @@ func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
 "logs":[[0,{"chain":[[1,{"index":0,%s}],[50,{"index":1,%s}]]}]]}
 `, strings.Join(nodes, ","), test.segment, open)))
 		if got := invariant.Check(t, s, nil, analyze.Options{}).Health; got.FaultTolerance != test.want {
-			t.Errorf("%s: the fault tolerance is %s, want %s: %s", name, got.FaultTolerance, test.want, got.Headline)
+			t.Errorf("%s: the fault tolerance is %s, want %s: %s", name, got.FaultTolerance, test.want, got)
 		}
 	}
 }

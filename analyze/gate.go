@@ -19,10 +19,10 @@ func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decis
 }
 
 // ForbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of the
-// nodes ids.
+// nodes ids. Suppressing a finding does not make the restart safe.
 func (r *Result) ForbidsRestart(ids ...cluster.NodeID) bool {
 	byFinding := func(f lint.Finding) bool {
-		return (f.Subject.Node == nil || slices.Contains(ids, *f.Subject.Node)) && f.RestartWarning() != nil
+		return (f.Subject.Node == nil || slices.Contains(ids, *f.Subject.Node)) && slices.ContainsFunc(f.Actions, remediation.ForbidsRestarts)
 	}
 	byStep := func(step actions.Step) bool {
 		return slices.ContainsFunc(ids, func(id cluster.NodeID) bool {

@@ -62,7 +62,7 @@ func checkLossAgrees(t *testing.T, r *analyze.Result, failure whatif.FailureCase
 		t.Fatal(err)
 	}
 	require(w.Loss.Describe() == loss.Describe() && (w.Answer != health.Yes || !loss.IsCertain() && !loss.Uncertain), "whatif", w.Decision)
-	require(w.Answer != health.Yes || w.After.Service != health.ServiceUnknown, "the assessment", w.After.Headline)
+	require(w.Answer != health.Yes || w.After.Service != health.ServiceUnknown, "the assessment", w.After)
 	require(r.Health.IsCritical(id) == loss.IsCertain() || loss.Uncertain, "check", r.Health.CriticalNodes())
 	i := slices.IndexFunc(r.Layout.Failures, func(f analyze.Forecast) bool { return f.Nodes[0] == id })
 	require(r.Layout.Failures[i].Describe() == loss.Describe(), "the map", r.Layout.Failures[i])
@@ -74,7 +74,7 @@ func checkLossAgrees(t *testing.T, r *analyze.Result, failure whatif.FailureCase
 	after := w.After
 	logs := slices.DeleteFunc(after.Logs.Unavailable, r.Health.Scenarios.IsLogUnwritable)
 	require((after.Metadata.State == health.Unavailable) == loss.Metadata && slices.Equal(logs, loss.Logs) &&
-		(after.Partitions.Total == 0 || slices.Equal(after.Partitions.Unavailable, loss.Partitions)), "the assessment", after.Headline)
+		(after.Partitions.Total == 0 || slices.Equal(after.Partitions.Unavailable, loss.Partitions)), "the assessment", after)
 	if removal, err := whatif.NewRemovalReport("", r.Snapshot, []string{id.String()}); err == nil && removal.Nodes[0].Class == cluster.Registered {
 		blockers := removal.Nodes[0].Blockers
 		stops := slices.ContainsFunc(blockers, func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByOutage })

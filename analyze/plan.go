@@ -163,11 +163,10 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 // stageOf returns the stage for the actions of a finding that is part of a problem with the given
 // severity.
 func stageOf(list actions.List, severity lint.Severity) remediation.Stage {
-	forbidsRestarts := slices.ContainsFunc(list, func(action actions.Action) bool { return action.Risk == actions.RiskRestart })
 	switch {
 	case severity < lint.Warning || remediation.AreIndependent(list):
 		return remediation.Unnumbered
-	case severity == lint.Error || forbidsRestarts:
+	case severity == lint.Error || slices.ContainsFunc(list, remediation.ForbidsRestarts):
 		return remediation.Repair
 	}
 	return remediation.Later

@@ -154,7 +154,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			result := invariant.Check(t, readEditedCapture(t, "../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
-				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health.Headline)
+				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health)
 			}
 		})
 	}

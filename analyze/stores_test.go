@@ -60,7 +60,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			// only an exported capture has a timestamp
 			result.Name, result.CapturedAt = "", time.Time{}
 			// data directories suggest that the cluster may be down
-			result.Health.Headline, result.Health.Conditions, result.Steps = nil, nil, nil
+			result.Health.Conditions, result.Steps = nil, nil
 			result.Health.FaultTolerance = ""
 			result.Verdict = analyze.Verdict{}
 			if err := result.HashSources(); err != nil {

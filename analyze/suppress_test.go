@@ -70,6 +70,6 @@ func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
 		logs = append(logs, action.Args.Logs...)
 	}
 	if !slices.Equal(slices.Compact(logs), []cluster.LogID{2}) {
-		t.Errorf("the needs apply to the logs %v", logs)
+		t.Errorf("the actions apply to the logs %v", logs)
 	}
 }

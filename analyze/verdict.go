@@ -51,13 +51,13 @@ func (v Verdict) AfterLabel() string {
 // StatusVerdict returns the verdict on a status for which no rules were run, such as a simulated
 // one.
 func StatusVerdict(status *health.Status) Verdict {
-	stated := headlineConditions(status)
-	v := composeVerdict(statusLabel(status), conditionSentences(stated))
+	conditions := headlineConditions(status)
+	v := composeVerdict(statusLabel(status), conditionSentences(conditions))
 	v.Severity = StatusSeverity(status)
 	switch {
 	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
-		stated[0].Kind == health.FaultTolerant, stated[0].Kind == health.AllAvailable, stated[0].Kind == health.OnlyDataDirs:
-	case len(stated) == 1 && stated[0].Kind == health.SingleNode:
+		conditions[0].Kind == health.FaultTolerant, conditions[0].Kind == health.AllAvailable, conditions[0].Kind == health.OnlyDataDirs:
+	case len(conditions) == 1 && conditions[0].Kind == health.SingleNode:
 		v.Punctuation, v.Explanation = 0, "on its only node."
 	default:
 		v.Punctuation, v.Explanation = ',', "but "+wording.Uncapitalize(v.Explanation)
@@ -85,10 +85,15 @@ func statusLabel(status *health.Status) string {
 
 // statusLabel is like the function statusLabel, with what only the findings and the plan show.
 func (r *Result) statusLabel() string {
-	givesUp := func(s actions.Step) bool { return s.Action == actions.NoKnownRepair && s.Branch == "" }
+	givesUp := func(branch actions.Branch) bool {
+		return r.Health.Service == health.Outage &&
+			slices.ContainsFunc(r.Steps, func(s actions.Step) bool { return s.Action == actions.NoKnownRepair && s.Branch == branch })
+	}
 	switch {
-	case r.Health.Service == health.Outage && slices.ContainsFunc(r.Steps, givesUp):
+	case givesUp(""):
 		return statusLabel(r.Health) + ", NO FULL REPAIR KNOWN"
+	case givesUp(actions.DiskLost):
+		return statusLabel(r.Health) + ", NO FULL REPAIR KNOWN WITHOUT OLD DISKS"
 	case r.IsDataRiskSuppressed:
 		return statusLabel(r.Health) + " (SUPPRESSED)"
 	}
@@ -173,7 +178,7 @@ func (r *Result) conclude(g grouper) Verdict {
 	case v.Severity > 0:
 	case incomplete:
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
-		v.Severity, v.Caveats = lint.Note, status.Headline.String()
+		v.Severity, v.Caveats = lint.Note, joinSentences(conditionSentences(headlineConditions(status)))
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
@@ -212,10 +217,9 @@ func (r *Result) verdictWithProblems(g grouper, problems []*Problem) Verdict {
 	sentences := conditionSentences(conditionsBesideProblems(status))
 	for i := range sentences {
 		s := &sentences[i]
-		// The label says that data is at risk, and a finding why. Beside an error, the critical nodes
+		// The label says that data is at risk, and a finding why. Beside a problem, the critical nodes
 		// are all that matters about redundancy.
-		if s.kind == health.UnderReplicated ||
-			worst.Severity == lint.Error && (s.kind == health.SinglePointOfFailure || s.kind == health.FaultTolerant) {
+		if s.kind == health.UnderReplicated || s.kind == health.SinglePointOfFailure || worst.Severity == lint.Error && s.kind == health.FaultTolerant {
 			s.rank, s.isDetail = rankConsequence, true
 		}
 		for f := range r.Unsuppressed {
@@ -280,13 +284,13 @@ func (r *Result) withFindings(g grouper, problems []*Problem, sentences []senten
 	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Snapshot, f) != "" }
 	rank := rankCause // that of the next problem
 	for _, p := range problems {
-		stated := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == p.Causes[0].FaultKind() })
+		own := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == p.Causes[0].FaultKind() })
 		switch {
-		case stated >= 0 && sentences[stated].rank == rankState:
+		case own >= 0 && sentences[own].rank == rankState:
 			continue // a state is not its own cause
 		case isAbsent(p.Causes[0]):
-		case stated >= 0:
-			sentences[stated].rank = min(sentences[stated].rank, rank)
+		case own >= 0:
+			sentences[own].rank = min(sentences[own].rank, rank)
 		case p.Causes[0].Subject.Node == nil && slices.ContainsFunc(p.Findings(), func(f *lint.Finding) bool {
 			return f.FaultKind() == health.PartitionsUnavailable && f.Fault.Cause != "" // its sentence has the cause
 		}):

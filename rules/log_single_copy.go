@@ -3,14 +3,12 @@ package rules
 import (
 	"slices"
 
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -58,16 +56,10 @@ var _ = register(lint.Rule{
 			if logs := open.Logs(); len(logs) > 0 {
 				f.Actions = slices.Concat(f.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))
 			}
-			if pass.Health.Has(health.LocalLogsLeft) {
-				f.Actions = remediation.PreserveLocalLogsActions(pass.Health)
-			}
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
 		toReplicated := actions.List{remediation.ReplicateLogsAction(len(writers))}
-		if pass.Health.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.LeftLocalLog == sim.Unknown }) != nil {
-			toReplicated[0].Warning = message.New("If a partition has moved to another node, this drops the records on its former node.")
-		}
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
 			Title:   "Logs are stored only in the memory of one node",
 			Why:     "Every restart loses all records. The in-memory provider is only for tests.",
@@ -102,8 +94,8 @@ var _ = register(lint.Rule{
 			if byDefault {
 				f.Actions = actions.List{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
 				if len(writers) == 2 {
-					f.Actions[0].Do = message.New("Start a third node, then raise the replication to two copies.")
-					f.Actions[0].Warning = message.New("Do not raise the replication with only two nodes: every write would need both of them.")
+					f.Actions[0].Do = message.New("Add a third log server, then raise the replication to two copies.")
+					f.Actions[0].Warning = message.New("Do not raise the replication with only two log servers: every write would need both of them.")
 				}
 			}
 			report("", single, byDefault, f)

@@ -1,8 +1,6 @@
 package rules
 
 import (
-	"slices"
-
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
@@ -57,13 +55,6 @@ func reportLostQuorum(pass *lint.Pass, _ *health.Condition) {
 		f.Pos = nodes[0].MetadataServerStatePos
 		if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
 			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(server.ID))}
-		}
-	}
-	lacking := filter(members, func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) })
-	if len(lacking) > 0 && !slices.ContainsFunc(nodeIDs(members), pass.Health.IsUnresponsive) {
-		f.Actions = adviseRestart(lacking, "Add metadata-server to the roles of each member that lacks it, and restart those members.")
-		if pass.Health.Basis == health.MetadataOnly {
-			f.Actions[0].Warning = message.New("If the metadata was migrated to an external store, do not add the role: check a full capture instead.")
 		}
 	}
 	pass.Report(f)

@@ -46,7 +46,7 @@ var _ = register(lint.Rule{
 			Expected: "the same snapshot destination on all workers",
 			Pos:      slices.Concat(without, with)[0].Pos(),
 			Actions: actions.List{
-				{Kind: actions.ShareSnapshotRepository},
+				{Kind: actions.ConfigureSnapshots},
 				{Kind: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
 			},
 		}

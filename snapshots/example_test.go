@@ -23,7 +23,7 @@ func ExampleReader() {
 	fmt.Println(snapshot.Gaps[0])
 	// Output:
 	// cluster prod
-	// N1 (restate-0) is registered
+	// N1 is registered
 	// N2 is removed
 	// bifrost_config: not captured
 }

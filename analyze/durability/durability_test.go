@@ -167,7 +167,7 @@ func TestCheck_HealthyClusterHasNoErrorInAnyMode(t *testing.T) {
 				}
 				result := invariant.Check(t, truth.capture(t), rules.All(), analyze.Options{})
 				if data := result.Health.Data; data == health.AtRisk || data == health.Lost {
-					t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, result.Health.Headline)
+					t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, result.Health)
 				}
 				for _, f := range result.Findings {
 					if f.Severity == lint.Error {

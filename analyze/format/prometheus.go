@@ -123,7 +123,8 @@ func findingSamples(r *analyze.Result) (samples []sample) {
 		counts[f.Rule] = byLevel
 	}
 	for _, outcome := range r.Outcomes {
-		isComplete := (outcome.State == analyze.Passed || outcome.State == analyze.Found) && len(outcome.Missing) == 0
+		isComplete := (outcome.State == analyze.Passed || outcome.State == analyze.Found || outcome.State == analyze.Suppressed) &&
+			len(outcome.Missing) == 0
 		for level := lint.Error; level >= lint.Note; level-- {
 			if n := counts[outcome.Rule][level]; n > 0 || isComplete && level == outcome.Severity {
 				samples = append(samples, sample{[]string{"rule", outcome.Rule, "level", level.String()}, n})

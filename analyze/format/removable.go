@@ -128,7 +128,7 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval, joint bool) {
 	if len(n.Roles) > 0 {
 		facts = append(facts, wording.Join(n.Roles, ", "), "storage state "+string(n.StorageState), "worker state "+string(n.WorkerState))
 	}
-	if p.ShowAll || n.Class != cluster.Registered {
+	if p.ShowAll || n.Class != cluster.Registered && n.Verdict != whatif.RemovedTooEarly {
 		p.addIndented(2, strings.Join(facts, " · "))
 	}
 	blockersTitle, stepsTitle := "Blockers:", "Steps to remove the node"
@@ -136,8 +136,9 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval, joint bool) {
 		blockersTitle, stepsTitle = "Remaining references:", "Remediation"
 	}
 	p.addBlockers(blockersTitle, n.Blockers)
-	// that restatectl refuses a blocked node too is no news
-	if accepts := n.Restatectl.Accepts; p.ShowAll || accepts == nil || *accepts || n.Verdict != whatif.RemovalBlocked {
+	// that restatectl refuses a blocked node too is no news, and an absent node needs no removal
+	accepts := n.Restatectl.Accepts
+	if p.ShowAll || n.Verdict != whatif.RemovedTooEarly && (accepts == nil || *accepts || n.Verdict != whatif.RemovalBlocked) {
 		p.addBlankLine()
 		_, sentence := describeRestatectlOutcome(n)
 		p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)

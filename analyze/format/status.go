@@ -225,7 +225,7 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *
 		f.WorstState = health.NoRedundancy
 	}
 	if len(g.Unknown) != g.Total {
-		stopped := slices.DeleteFunc(slices.Clone(g.Unavailable), func(id ID) bool { return slices.Contains(before.Unavailable, id) })
+		stopped := slices.DeleteFunc(slices.Clone(g.Unavailable), func(id ID) bool { return before.State(id) == health.Unavailable })
 		part := func(state string, ids []ID) string {
 			return textIf(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
 		}

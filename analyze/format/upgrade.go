@@ -143,6 +143,9 @@ func (p *page) addUpgradeItem(word styledSpan, item upgrade.Finding) {
 	} else {
 		p.addItem(0, indent-1, word, item.Title, " ", textIf(p.ShowAll, item.Why))
 	}
+	if item.IsWeakness() && !isDetailed {
+		return // its repair is no part of the change
+	}
 	if item.Observed != "" && (isDetailed || !item.IsKnownFault()) {
 		p.addIndented(indent, item.Observed)
 	}

@@ -33,7 +33,9 @@ func WhatIf(r *whatif.WhatIf) PrintableAnswer {
 		} else if r.Answer == health.Undecided && len(r.Causes) > 0 {
 			p.addUnknownReasons(r.After.UnknownReasons)
 		}
-		if !isOnlyRecovering || p.ShowAll {
+		if r.Obstacle == health.TooLittleRedundancy && len(r.Steps) == 0 && !r.Before.Has(health.SingleNode) {
+			p.addLine("For the cause, run restate-lint check --all on the capture.")
+		} else if !isOnlyRecovering || p.ShowAll {
 			p.addPlanOrPointer(r.Steps)
 		}
 		if p.ShowAll {
@@ -206,9 +208,7 @@ func Survey(v *whatif.FailureSurvey) PrintableAnswer {
 				wording.Count(v.MaxSetSizeTried, "node"), ". Select nodes with --without.")
 		}
 		p.addLabelledVerdict(label, v.Current).IsHeadline = v.Before.Service == health.Outage
-		if len(v.AssumedDown) == 0 {
-			p.addPlanOrPointer(remediation.Steps(v.Before))
-		}
+		p.addPlanOrPointer(v.Steps)
 		p.addBlankLine()
 		addTable(p, []string{"FAILURE", "CLUSTER", "METADATA", "LOGS-NOT-WRITABLE", "PARTITIONS-UNAVAILABLE"}, shown,
 			func(c *whatif.FailureCase) []string { return surveyRow(v.Before, c) }, showAllHint)
@@ -220,7 +220,7 @@ func Survey(v *whatif.FailureSurvey) PrintableAnswer {
 // surveyRow returns the cells for a failure of the cluster with the status before.
 func surveyRow(before *health.Status, c *whatif.FailureCase) []string {
 	store, members := health.Available, before.Metadata.Members
-	if c.Loss.Incomplete || before.LacksEvidence(health.ClaimFaultTolerant) {
+	if c.Loss.Incomplete || !before.IsAssessed() || before.LacksEvidence(health.ClaimFaultTolerant) {
 		store = health.Unknown
 	} else if members > 0 && c.Loss.Voters <= before.Metadata.Quorum {
 		store = health.NoRedundancy

@@ -113,8 +113,8 @@ func (a *assessor) assess() {
 	if a.hasOnlyDataDirs() {
 		st.add(Condition{Kind: OnlyDataDirs})
 	}
-	st.addDataRisks()
 	st.addMissingCopies(a.copies)
+	st.addDataRisks()
 	st.FaultTolerance = a.faultTolerance()
 	a.addRedundancy()
 	a.addScope()

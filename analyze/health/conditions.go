@@ -146,7 +146,7 @@ const (
 	SnapshotsAhead Kind = "snapshots-ahead-of-log"
 	// CannotRebuild means that the logs of Partitions were trimmed beyond their usable snapshots.
 	CannotRebuild Kind = "cannot-rebuild"
-	// DisksNeeded means that the partition stores on Nodes may hold the only copy of some data.
+	// DisksNeeded means that the disks of Nodes may hold the only copy of some data.
 	DisksNeeded Kind = "disks-needed"
 	// PossiblyWiped means that Nodes have no records of some sealed segments, either because they lost
 	// their disks or because they were down while the records were written.
@@ -435,10 +435,10 @@ func (st *Status) service() Service {
 	return serviceBySeverity[worst]
 }
 
-// conclude orders the conditions, and derives Service and Headline from them.
+// conclude orders and words the conditions, and derives Service from them.
 func (st *Status) conclude() {
 	slices.SortStableFunc(st.Conditions, func(a, b Condition) int { return kindIndex[a.Kind] - kindIndex[b.Kind] })
-	st.Service, st.Headline = st.service(), nil
+	st.Service = st.service()
 	hasMainProblem := false
 	for i := range st.Conditions {
 		c := &st.Conditions[i]
@@ -446,9 +446,17 @@ func (st *Status) conclude() {
 			c.Text = traits.sentence(st, c)
 			hasMainProblem = hasMainProblem || traits.yields || traits.topic == TopicOutage
 		}
-		st.Headline = append(st.Headline, c.Text...)
 	}
 }
 
 // Describe returns the sentence for c, even if the headline omits it. Its kind must have one.
 func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }
+
+// String returns the texts of all conditions. Reports print an analyze.Verdict instead.
+func (st *Status) String() string {
+	var texts message.Message
+	for i := range st.Conditions {
+		texts = append(texts, st.Conditions[i].Text...)
+	}
+	return texts.String()
+}

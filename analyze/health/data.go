@@ -117,6 +117,9 @@ func (st *Status) addDataRisks() {
 	for _, kind := range []Kind{RecordsLost, LocalLogsLeft, ReplicasAhead, SnapshotsAhead, CannotRebuild} {
 		st.addIfAny(Condition{Kind: kind, Partitions: partitions[kind]})
 	}
+	if st.Has(RecordsLost) { // the old disks of the missing members would have the records
+		keep = append(keep, st.NodesWith(UnderReplicated)...)
+	}
 	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: sortedUnique(keep)})
 }
 

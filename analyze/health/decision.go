@@ -7,8 +7,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Decision states whether nodes may stop, keeping their disks, and why. Every gate takes its
-// answer from one.
+// A Decision states whether nodes may stop, keeping their disks, and why. Every restart gate
+// takes its answer from one.
 type Decision struct {
 	Answer Answer `json:"answer"`
 	// Obstacle is the reason for the answer. It is empty for Yes.

@@ -58,10 +58,8 @@ func (a *assessor) survivesAtReplicationScope() sim.Tristate {
 // returns "" if there is none, if the cluster has only one zone, or if the caller assumed failures.
 func (a *assessor) criticalZone() string {
 	if zones := a.upNodesByDomain(cluster.ZoneScope); len(zones) > 1 && !a.status.hasAssumedFailures {
-		for _, zone := range slices.SortedFunc(maps.Keys(zones), cluster.Location.Compare) {
-			if a.status.LossWithout(&a.budget, zones[zone]...).IsCertain() {
-				return zone.String()
-			}
+		if critical, _ := a.simulateDomains(zones); len(critical) > 0 {
+			return critical[0].String()
 		}
 	}
 	return ""

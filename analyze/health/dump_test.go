@@ -90,7 +90,7 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c := health.Assess(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {
-				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, c.Headline)
+				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, c)
 			}
 		})
 	}

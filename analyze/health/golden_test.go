@@ -99,7 +99,7 @@ func renderAllFailures(s *snapshots.Snapshot, render func(*health.Status) string
 }
 
 func renderDiagnosis(c *health.Status) string {
-	text := renderStatus(c, c.Headline.String()+"\n")
+	text := renderStatus(c, c.String()+"\n")
 	for _, step := range remediation.Steps(c) {
 		text += "\n- " + strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n  ")
 	}

@@ -30,7 +30,7 @@ func TestAssess_SharedAddressDoesNotReviveTheOldNode(t *testing.T) {
 		}
 		status := health.Assess(testcapture.ReadArchive(t, "renamed", archive))
 		if !changed || !status.IsUnresponsive(3) || len(status.Impaired) > 0 {
-			t.Errorf("%s as %s (changed: %v): %s", change[0], change[1], changed, status.Headline)
+			t.Errorf("%s as %s (changed: %v): %s", change[0], change[1], changed, status)
 		}
 	}
 }

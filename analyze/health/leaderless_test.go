@@ -35,7 +35,7 @@ func TestAssess_PartitionWithoutActiveLeader(t *testing.T) {
 		}
 		st := health.Assess(s)
 		if got := st.Partitions.State(0); got != c.want || st.Service == health.ServiceAvailable || st.Service == health.Degraded {
-			t.Errorf("%s after %v: the partition is %s, want %s: %s", c.status, c.uptime, got, c.want, st.Headline)
+			t.Errorf("%s after %v: the partition is %s, want %s: %s", c.status, c.uptime, got, c.want, st)
 		}
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// logCopies describes the copies of records that the untrimmed segments have lost. They do not
-// depend on assumed failures, so a survey of failures reads the chains only once.
+// logCopies describes the copies of records that the untrimmed segments have lost.
 type logCopies struct {
 	// logs are the stored logs, or the nodes' cached copy of a log that cannot be decoded.
 	logs []*snapshots.Log

@@ -60,7 +60,7 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
-	if headline := health.Assess(s).Headline.String(); !strings.Contains(headline,
+	if headline := health.Assess(s).String(); !strings.Contains(headline,
 		"N4 was removed, but still counts toward the metadata quorum.") {
 		t.Errorf("the headline is %q", headline)
 	}
@@ -82,8 +82,8 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 				[]byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := health.Assess(answeredAfter("0")); reached.Headline.String() != toleratesFailureHeadline {
-		t.Errorf("all nodes reach etcd: %s", reached.Headline)
+	if reached := health.Assess(answeredAfter("0")); reached.String() != toleratesFailureHeadline {
+		t.Errorf("all nodes reach etcd: %s", reached)
 	}
 	s := answeredAfter("13")
 	now := health.Assess(s)
@@ -128,6 +128,6 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 		t.Errorf("it takes %.0f allocations", made)
 	}
 	if len(c.Impaired) < nodes/2 || c.Service == health.ServiceAvailable {
-		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), c.Headline)
+		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), c)
 	}
 }

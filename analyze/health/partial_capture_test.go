@@ -79,9 +79,9 @@ func TestAssess_PartialCaptures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(s); !strings.HasPrefix(c.Headline.String(), test.want) ||
+		if c := health.Assess(s); !strings.HasPrefix(c.String(), test.want) ||
 			wording.Join(c.Unresponsive, ",") != test.unresponsive || len(c.Impaired) > 0 {
-			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
+			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c, c.Unresponsive, c.Impaired)
 		}
 	}
 }

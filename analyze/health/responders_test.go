@@ -63,7 +63,7 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 					t.Fatal(err)
 				}
 				if c.IsUnresponsive(id) {
-					t.Errorf("%s responded, but is reported as dead: %s", node, c.Headline)
+					t.Errorf("%s responded, but is reported as dead: %s", node, c)
 				}
 				for _, step := range remediation.Steps(c) {
 					if slices.Contains(killOrStartActions, step.Action) &&

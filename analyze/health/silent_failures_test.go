@@ -48,7 +48,7 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 			}))
 			intact := test.unknown == ""
 			if st.FaultTolerance == health.ToleratesAnyNode != intact || !intact && !st.LacksEvidence(test.unknown) || st.Service == health.Outage {
-				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, st.Headline)
+				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, st)
 			}
 		})
 	}
@@ -67,6 +67,6 @@ func TestAssess_StatusWithoutARunningNodeIsLostEvidence(t *testing.T) {
 	}
 	st := health.Assess(testcapture.ReadArchive(t, "edited", archive))
 	if st.FaultTolerance == health.ToleratesAnyNode || !st.LacksEvidence(health.ClaimFaultTolerant) {
-		t.Errorf("lost %v: %s", st.LostEvidence, st.Headline)
+		t.Errorf("lost %v: %s", st.LostEvidence, st)
 	}
 }

@@ -14,7 +14,6 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/integrity"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -39,8 +38,6 @@ type Status struct {
 	// Conditions are the facts from which Service follows, the most urgent first. There is at least
 	// one.
 	Conditions []Condition
-	// Headline consists of the texts of the conditions.
-	Headline message.Message
 	// Unresponsive are the registered nodes that the capture shows as down or unreachable, and
 	// those that the caller assumed to be down.
 	Unresponsive []cluster.NodeID

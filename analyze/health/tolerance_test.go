@@ -28,7 +28,7 @@ func TestAssess_CriticalNodesAgreeWithExhaustiveSearch(t *testing.T) {
 	st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: 9, Partitions: 9, BrokenLinks: 1}.FS()))
 	scenarios := st.Scenarios
 	if !scenarios.HasNetworkPartition() || len(st.CriticalNodes()) == 0 {
-		t.Fatal("the cluster has no network partition, or no critical node:", st.Headline)
+		t.Fatal("the cluster has no network partition, or no critical node:", st)
 	}
 	for id := cluster.NodeID(1); id <= 9; id++ {
 		var want []cluster.PartitionID
@@ -52,8 +52,8 @@ func TestAssess_StatesThatTheSearchWasBounded(t *testing.T) {
 		st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
 		bounded := nodes > 30
 		if st.RedundancyIncomplete != bounded || st.FaultTolerance == health.ToleratesAnyNode == bounded ||
-			strings.Contains(st.Headline.String(), "too large") != bounded {
-			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, st.Headline)
+			strings.Contains(st.String(), "too large") != bounded {
+			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, st)
 		}
 	}
 }

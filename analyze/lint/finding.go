@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -237,14 +236,3 @@ func DocumentSubject(kind documents.Kind, part string) Subject {
 // SettingSubject returns the subject for a server setting, or for a server that is known only from
 // its configuration.
 func SettingSubject(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
-
-// RestartWarning returns the warning of the first step that forbids restarting nodes, or nil if no
-// step does.
-func (f *Finding) RestartWarning() message.Message {
-	for _, step := range f.Steps {
-		if step.Risk == actions.RiskRestart {
-			return step.Warning
-		}
-	}
-	return nil
-}

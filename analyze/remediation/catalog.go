@@ -11,7 +11,6 @@ const (
 	onlyWithDataWarning   = "Only with the original data directory: otherwise records are lost."
 	keepRunningWarning    = "Keep {nodes} running until then."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
-	gracefulStopWarning   = "Never use SIGKILL: a killed node may need records that were already trimmed."
 	standInWarning        = "A stand-in has none of the old records. Keep the other log servers and their disks until the logs are trimmed."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
@@ -32,14 +31,14 @@ const (
 
 // Instructions and commands that are used more than once.
 const (
-	probeCommand               = "restatectl --address {} status"
-	killHungInstruction        = "If its process runs and does not respond, kill it."
-	killInvocationCommand      = "restate invocations kill "
-	allowEmptyDiskCommand      = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	returningIDInstruction     = "Peers refuse a returning id at first: restart {it|each} until they list it as Alive, up to once per earlier start."
-	checkCaptureCommand        = "restate-lint capture | sh | restate-lint check -"
-	shareRepositoryInstruction = "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time."
-	removableCommand           = "restate-lint capture | sh | restate-lint removable {ids} -"
+	probeCommand           = "restatectl --address {} status"
+	killHungInstruction    = "If its process runs and does not respond, kill it."
+	killInvocationCommand  = "restate invocations kill "
+	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
+	returningIDInstruction = "Peers refuse a returning id at first: restart {it|each} until they list it as Alive, which can take several restarts."
+	checkCaptureCommand    = "restate-lint capture | sh | restate-lint check -"
+	surveyHint             = "`restate-lint whatif --survey` shows the downtime."
+	removableCommand       = "restate-lint capture | sh | restate-lint removable {ids} -"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -739,7 +738,7 @@ var catalog = []definition{
 	// 1.8.1: it restored all writes after snapshots and trims had failed.
 	{
 		kind: actions.StartRemovedNode, phase: phaseSnapshotBeforeRestart,
-		do: "Start {nodes} from {that disk|those disks}, with the old configuration and force-node-id = {}. " +
+		do: "Start {nodes} from {that disk|as many of those disks as exist}, with the old configuration and force-node-id = {}. " +
 			returningIDInstruction + " Then check a full capture.",
 		command: checkCaptureCommand,
 		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes.",
@@ -773,15 +772,6 @@ var catalog = []definition{
 
 		requires: requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, snapshotsAllPartitions),
 		takesDown: stopsWorkers, forbidsRestart: ofAnyNode,
-	},
-	// ShareSnapshotRepository applies when a snapshot is needed, and the workers have no snapshot
-	// destination or different ones.
-	{
-		kind: actions.ShareSnapshotRepository, phase: phaseSnapshotBeforeRestart,
-		do:      shareRepositoryInstruction,
-		warning: gracefulStopWarning,
-
-		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
 	// CreateMissingSnapshots applies to Args.Partitions, whose snapshots are missing, unusable or
 	// outdated. An empty list means all partitions.
@@ -970,13 +960,20 @@ var catalog = []definition{
 
 		requires: sealPreconditions, effect: movesLogs,
 	},
+	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown. It precedes
+	// the drains and trims, which the missing evidence might forbid.
+	{
+		kind: actions.RepeatRequest, phase: phaseReopenLogs,
+		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
+		verification: "It prints no error and no \"partial results\".",
+	},
 	// CheckFullCapture applies when the metadata alone does not show which repair is safe.
 	{
 		kind: actions.CheckFullCapture, phase: phaseReopenLogs,
 		do:      "Check a full capture: the metadata does not show which repair is safe.",
 		command: checkCaptureCommand,
 
-		effect: leavesOutcomeOpen, endsPlan: true,
+		vary: warnOfMissingCopies, effect: leavesOutcomeOpen, endsPlan: true,
 	},
 
 	// StartNewerRelease applies when the schema registry has an encoding that requires Restate
@@ -1084,11 +1081,13 @@ var catalog = []definition{
 
 		requires: requires(localSegmentsAreTrimmed), effect: matchesWorkers, isDone: areWorkersMatched,
 	},
-	// ConfigureSnapshots applies when a trim is needed, and no snapshot repository is configured.
+	// ConfigureSnapshots applies when a snapshot is needed, and the workers have no snapshot destination
+	// or different ones.
 	{
 		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
-		do: shareRepositoryInstruction,
+		do: "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
 
+		vary:     varyConfigureSnapshots,
 		requires: restartPreconditions, effect: sharesRepository, isDone: isRepositoryShared, takesDown: restartsNodes,
 	},
 	// ReplicateLogs applies when new log segments would be stored on a single node. It sets the
@@ -1098,7 +1097,8 @@ var catalog = []definition{
 		do:      "Switch to replicated logs.",
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
-		requires: requires(metadataIsWritable, writableLogsCanBeSealed), effect: matchesLogServers, isSingular: true,
+		vary: varyReplicateLogs, requires: requires(metadataIsWritable, localLogsAreInPlace, writableLogsCanBeSealed),
+		effect: matchesLogServers, isSingular: true,
 	},
 	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
 	{
@@ -1188,7 +1188,8 @@ var catalog = []definition{
 		do:      "Move the partitions off {nodes}.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
-		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, workersSuffice), effect: drainsWorkers,
+		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, sparesAreActive, workersSuffice),
+		effect:   drainsWorkers,
 	},
 	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being
 	// removed or cannot lead them.
@@ -1380,12 +1381,6 @@ var catalog = []definition{
 		command: "restatectl nodes remove --nodes {ids}",
 
 		requires: requires(metadataIsWritable, nodesAreUnused), effect: confirms,
-	},
-	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown.
-	{
-		kind: actions.RepeatRequest, phase: phaseRecapture,
-		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
-		verification: "It prints no error and no \"partial results\".",
 	},
 	// CaptureAgain ends a plan whose further steps depend on a new capture.
 	{kind: actions.CaptureAgain, phase: phaseRecapture, isGeneral: true},

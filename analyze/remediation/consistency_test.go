@@ -82,7 +82,7 @@ func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *health.S
 	for i := range remediation.Steps(diagnosis) {
 		step := &remediation.Steps(diagnosis)[i]
 		if missing := findUnknownReference(t, s, step); missing != "" && !slices.Contains(standInActions, step.Action) &&
-			!strings.Contains(diagnosis.Headline.String(), missing) {
+			!strings.Contains(diagnosis.String(), missing) {
 			fail(step, "there is no "+missing)
 		}
 		for k := range remediation.Steps(diagnosis) {

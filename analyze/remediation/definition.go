@@ -36,7 +36,7 @@ const (
 	phaseTrim                                   // create snapshots and drop old segments
 	phaseRejoin                                 // start wiped nodes once their records are obsolete
 	phaseRemove                                 // stop and remove departing nodes
-	phaseRecapture                              // obtain the evidence that the capture lost
+	phaseRecapture                              // find out what the steps have achieved
 	phaseUnrepaired                             // state what no step repairs
 )
 

@@ -307,7 +307,7 @@ func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, 
 		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
 	}
 	if len(groups) > 0 && !permanent {
-		sentences = message.New("This causes downtime.")
+		sentences = message.New("This step causes downtime.")
 	}
 	for _, g := range groups {
 		effect := describeLoss(g.Loss, partitionsLost, quorumLost)

@@ -65,19 +65,12 @@ func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.Lis
 	return list
 }
 
-func (p *triage) preserveLocalLogs(*health.Condition) actions.List {
-	return PreserveLocalLogsActions(p.status)
-}
-
-// PreserveLocalLogsActions returns the actions for the condition LocalLogsLeft, which status must
-// have. Measured with Restate 1.8.1: the switch to replicated logs ended a local segment at the tail
-// of the new leader's log, although the former leader's was longer.
-func PreserveLocalLogsActions(status *health.Status) actions.List {
-	c := status.Find(health.LocalLogsLeft)
-	nodes := status.Evidence().Durability.Partition(c.Partitions[0]).DisksToKeep()
+// preserveLocalLogs returns the actions for partitions that moved away from their local logs.
+func (p *triage) preserveLocalLogs(c *health.Condition) actions.List {
+	nodes := p.evidence.Durability.Partition(c.Partitions[0]).DisksToKeep()
 	return actions.List{
 		actions.PreservePartitionStores.For(message.Args{Nodes: nodes, Partitions: c.Partitions}),
-		actions.NoKnownRepair.Described("Do not switch to replicated logs: that drops the records on the former node."),
+		actions.NoKnownRepair.Described(localLogsObstacle),
 	}
 }
 

@@ -31,8 +31,8 @@ func (p *triage) repairPartitions(c *health.Condition) actions.List {
 			return false // it needs the absent members, which are faults of their own
 		}
 		// repairStore has the actions for a rejected write
-		return !slices.Contains(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
-			(p.evidence.PartitionState(id).LeadershipFrozen || slices.Contains(stoppedPartitions, id))
+		return !has(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
+			(p.evidence.PartitionState(id).LeadershipFrozen || has(stoppedPartitions, id))
 	})
 	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
 	return slices.Concat(

@@ -8,7 +8,7 @@ import (
 )
 
 // repairStore returns the actions for defects of the metadata store. No node may restart until
-// they are met.
+// they are done.
 func (*triage) repairStore(c *health.Condition) (list actions.List) {
 	for _, defect := range c.Defects {
 		switch defect.Kind {

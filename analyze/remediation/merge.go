@@ -15,8 +15,8 @@ func actionsOf(kinds ...actions.Kind) (list actions.List) {
 	return list
 }
 
-// AreIndependent reports whether the actions can be met at any time, regardless of other steps,
-// because they neither change the running cluster nor depend on it. That is true of no actions.
+// AreIndependent reports whether the actions can be taken at any time, regardless of other steps,
+// because they neither change the running cluster nor depend on it. That is true of an empty list.
 func AreIndependent(list actions.List) bool {
 	return !slices.ContainsFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
 }
@@ -25,7 +25,7 @@ func isIndependent(action *actions.Action) bool {
 	return definitionOf(action.Kind).isIndependent && action.Risk == ""
 }
 
-// An actionKey is equal for actions that one step can meet: those that differ at most in their nodes,
+// An actionKey is equal for actions that one step can cover: those that differ at most in their nodes,
 // logs and partitions. It is the only definition of "the same step".
 type actionKey struct {
 	kind actions.Kind
@@ -70,7 +70,7 @@ func mergeActions(same actions.List) actions.Action {
 	return merged
 }
 
-// covers reports whether a step for n meets other too.
+// covers reports whether a step for action does other too.
 func covers(action *actions.Action, other *actions.Action) bool {
 	return action.Kind == other.Kind && keyOf(action) == keyOf(other) && (definitionOf(action.Kind).isSingular ||
 		isSubset(other.Args.Nodes, action.Args.Nodes) && includes(action.Args.Logs, other.Args.Logs) &&

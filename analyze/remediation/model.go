@@ -123,9 +123,9 @@ func (m *model) hasDone(kinds ...actions.Kind) bool {
 	return slices.ContainsFunc(kinds, func(kind actions.Kind) bool { return slices.Contains(m.actions, kind) })
 }
 
-// hasMet reports whether the steps so far have met an action. For an action whose result the model
+// hasCovered reports whether the steps so far have covered an action. For an action whose result the model
 // does not record, any step with that action counts.
-func (m *model) hasMet(action *actions.Action) bool {
+func (m *model) hasCovered(action *actions.Action) bool {
 	if isDone := definitionOf(action.Kind).isDone; isDone != nil {
 		return isDone(m, action.Args)
 	}
@@ -309,7 +309,8 @@ func areLogsMoved(m *model, args message.Args) bool {
 func areLogsTrimmed(m *model, args message.Args) bool { return m.trimmed.includes(args.Logs...) }
 
 func areSnapshotsCreated(m *model, args message.Args) bool {
-	return m.snapshotted.includes(args.Partitions...)
+	total := m.status.Partitions.Total
+	return m.snapshotted.includes(args.Partitions...) || total > 0 && len(m.snapshotted.ids) == total
 }
 
 func isRepositoryShared(m *model, _ message.Args) bool {

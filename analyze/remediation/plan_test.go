@@ -271,7 +271,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
 	if len(diagnosis.NodesWith(health.PossiblyWiped)) == 0 || len(critical) == 0 {
-		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis.Headline)
+		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis)
 	}
 	if step := findStep(remediation.Steps(diagnosis), actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
@@ -424,7 +424,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		test.change(node, status)
 		d := status
 		if got := slices.ContainsFunc(remediation.Goals(d), func(r remediation.Goal) bool { return r.Actions.Has(actions.StartEmpty) }); got != test.want {
-			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d.Headline, d.Service, d.Data, actionsOf(remediation.Steps(d)))
+			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d, d.Service, d.Data, actionsOf(remediation.Steps(d)))
 		}
 	}
 }

@@ -47,7 +47,7 @@ type Plan struct {
 	parts [][]*placedStep // by goal
 }
 
-// Part returns, in order, the steps that meet the actions of the given goals, with the steps that
+// Part returns, in order, the steps that carry out the actions of the given goals, with the steps that
 // they depend on. Goals are given by their index in the call of NewPlan. The result is
 // never nil.
 func (p *Plan) Part(goals ...int) []actions.Step {
@@ -74,7 +74,7 @@ type placedStep struct {
 // Within a stage, actions are ordered by the phases of their kinds. A step whose precondition fails
 // in the model is preceded by the steps that establish it. If nothing can, the step is left out, and
 // the stage ends with a step of the kind NoKnownRepair that states what remains. A precondition that
-// is unknown becomes a check of the step. Actions that earlier steps have met get no step.
+// is unknown becomes a check of the step. Actions that earlier steps have covered get no step.
 //
 // To include what the conditions of the cluster need, pass the result of Goals.
 func NewPlan(status *health.Status, goals ...Goal) *Plan {
@@ -110,7 +110,7 @@ func NewPlan(status *health.Status, goals ...Goal) *Plan {
 		for _, r := range runs {
 			if r.branch == actions.DiskLost || slices.ContainsFunc(goals[i].Actions, usesKeptDisk) { // no choice concerns the others
 				fork := r.fork()
-				fork.hasEnded = false
+				fork.hasEnded = r.hasEnded && !AreIndependent(goals[i].Actions)
 				forks = append(forks, fork)
 			}
 		}
@@ -146,7 +146,7 @@ func runStage(runs []*run, goals []Goal, members []int) []*placedStep {
 	var steps []*placedStep
 	addBranch := func(r *run, own []*placedStep) {
 		for _, placed := range own {
-			placed.Branch, placed.When = r.branch, branchCondition(r.branch, runs[0].model.disks, r.model.nodes())
+			placed.Branch, placed.When = r.branch, branchCondition(r.branch, runs[0].model.disks)
 		}
 		steps = append(steps, own...)
 	}
@@ -377,8 +377,8 @@ func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
 	return queuedAction{action, rankOf(&action), goals, -1}
 }
 
-// reuseEarlierStep reports whether the action is already met, and gives its goals the step that
-// met it, if there is one.
+// reuseEarlierStep reports whether the action is already done, and gives its goals the step that
+// did it, if there is one.
 func (r *run) reuseEarlierStep(action queuedAction) bool {
 	var step int
 	if isDone := definitionOf(action.Kind).isDone; isDone == nil {
@@ -417,7 +417,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 	a, start := definitionOf(action.Kind), len(r.done)
 	var attempts []*precondition
 	for {
-		if a.isDone != nil && r.reuseEarlierStep(action) || r.leaveToNextReport(action) { // a prerequisite may have met it
+		if a.isDone != nil && r.reuseEarlierStep(action) || r.leaveToNextReport(action) { // a prerequisite may have done it
 			return nil
 		}
 		unmet := a.firstFailed(&r.model, action.Args)

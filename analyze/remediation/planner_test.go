@@ -72,7 +72,7 @@ func TestPlan_ChecksEachUnknownPreconditionOnce(t *testing.T) {
 	}
 }
 
-func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
+func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Snapshot
 	plan := remediation.NewPlan(d,
@@ -91,7 +91,7 @@ func TestPlan_MergesNeedsAndGivesEachRequestItsPart(t *testing.T) {
 		}
 	}
 	if len(plan.LaterSteps) > 0 {
-		t.Errorf("a need that is already met has the steps %v", actionsOf(plan.LaterSteps))
+		t.Errorf("an action that is already done has the steps %v", actionsOf(plan.LaterSteps))
 	}
 	withoutMove := slices.Delete(slices.Clone(planned), move, move+1)
 	for request, want := range [][]actions.Kind{withoutMove, planned, withoutMove} {

@@ -66,11 +66,11 @@ func (m *model) describeChecks(checks []actions.Check) (sentences message.Messag
 	}
 	if slices.Contains(checks, actions.RepositoryIsShared) {
 		// Setting the destination takes restarts, whose downtime this plan has not simulated.
-		otherwise := message.New("If you set it, ask `restate-lint whatif` before each restart.")
+		otherwise := message.Template(". Setting it takes restarts: " + surveyHint)
 		if m.status.Basis == health.MetadataOnly {
-			otherwise = message.New("Otherwise check a full capture.")
+			otherwise = ", or check a full capture."
 		}
-		sentences = sentences.Append(message.New("All workers need the same worker.snapshots.destination, not null."), otherwise)
+		sentences = sentences.Append(message.New("First confirm that all workers have the same worker.snapshots.destination (not null)" + otherwise))
 	}
 	return sentences
 }
@@ -81,7 +81,8 @@ func (p *precondition) unrepaired(m *model, args message.Args) *actions.Action {
 	if p.blockedLogs != nil {
 		action.Args.Logs = p.blockedLogs(m, args)
 	}
-	if p.mayPass || m.hasDone(actions.AwaitStartup) { // a node that is still starting may remove any obstacle
+	// A node that is still starting may remove any obstacle, and so may a repair that was not simulated.
+	if p.mayPass || m.hasDone(actions.AwaitStartup) || m.budget.IsSpent() {
 		action.Kind, action.Do = actions.CaptureAgain, action.Do.Append(message.New("Capture again after the other steps."))
 	}
 	return action
@@ -97,8 +98,8 @@ func says(sentence message.Template) func(*model, message.Args) message.Message 
 	return func(m *model, args message.Args) message.Message { return args.Expand(sentence) }
 }
 
-// needing returns a function that establishes a precondition by one action without arguments.
-func needing(kind actions.Kind) func(*model, message.Args) actions.List {
+// byAction returns a function that establishes a precondition by one action without arguments.
+func byAction(kind actions.Kind) func(*model, message.Args) actions.List {
 	return func(*model, message.Args) actions.List { return actions.List{{Kind: kind}} }
 }
 
@@ -156,7 +157,7 @@ var restartIsAllowed = &precondition{
 	obstacle:  says("The steps that restart nodes are left out, because a restart is not safe until the metadata is repaired."),
 }
 
-// restartHazards returns the actions that have no step yet, and that must be met before nodes restart.
+// restartHazards returns the actions that have no step yet, and that must be done before nodes restart.
 // They come from the cluster's conditions, and from the start of nodeset members, which the
 // precondition of a later step may ask for. An empty list of nodes means any node.
 func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
@@ -166,7 +167,7 @@ func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
 	}
 	return filter(list, func(action actions.Action) bool {
 		// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
-		return action.Kind != actions.AbandonSnapshots && forbidding(nodes)(action) && !m.hasMet(&action)
+		return action.Kind != actions.AbandonSnapshots && forbidding(nodes)(action) && !m.hasCovered(&action)
 	})
 }
 
@@ -230,14 +231,9 @@ var repositoryIsShared = &precondition{
 		}
 		return yesIf(m.destinations == durability.SharedDestination)
 	},
-	establish: func(m *model, _ message.Args) actions.List {
-		if m.destinations != durability.DifferentDestinations && len(m.status.DataRisks) == 0 {
-			return actions.List{{Kind: actions.ConfigureSnapshots}}
-		}
-		return actions.List{{Kind: actions.ShareSnapshotRepository}}
-	},
-	check:    actions.RepositoryIsShared,
-	obstacle: says("The workers do not share a snapshot repository."),
+	establish: byAction(actions.ConfigureSnapshots),
+	check:     actions.RepositoryIsShared,
+	obstacle:  says("The workers do not share a snapshot repository."),
 }
 
 // segmentCanBePlaced requires enough working log servers for a new segment.
@@ -267,7 +263,7 @@ var logServersSuffice = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(m.logServerShortage(args) == nil)
 	},
-	establish: needing(actions.AddLogServer),
+	establish: byAction(actions.AddLogServer),
 	obstacle:  says("Too few log servers would remain."),
 }
 
@@ -339,6 +335,19 @@ var partitionsCanBeRebuilt = &precondition{
 	mayPass: true,
 }
 
+// sparesAreActive requires that no partition waits for its only spare replica on a node other than
+// Args.Nodes, for the same reason.
+var sparesAreActive = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(!m.status.MustWait() || isSubset(m.status.NodesWith(health.ReplicasCatchingUp), args.Nodes) ||
+			m.hasDone(actions.AwaitActiveReplicas))
+	},
+	establish: func(m *model, _ message.Args) actions.List {
+		return actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(m.status.Find(health.ReplicasCatchingUp).Partitions...))
+	},
+	obstacle: says("No replica may be moved while others are catching up."),
+}
+
 // unprotectedPartitions returns the partitions of which a new replica cannot, or may not, be built.
 func (m *model) unprotectedPartitions() []cluster.PartitionID {
 	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
@@ -355,7 +364,7 @@ var localSegmentsAreTrimmed = &precondition{
 	},
 	establish: func(m *model, _ message.Args) (list actions.List) {
 		local := m.localSegments()
-		if m.snapshot().Logs.ReplicatedProvider().Replication.Copies() == 0 {
+		if m.snapshot().Logs.ReplicatedProvider().Replication.Copies() == 0 && !m.hasDone(actions.ReplicateLogs) {
 			list = actions.List{ReplicateLogsAction(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
 		}
 		return slices.Concat(list, actions.MoveLogWrites.UnlessEmpty(message.Logs(local.Filter(noderefs.Open).Logs()...)),

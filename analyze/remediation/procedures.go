@@ -82,7 +82,7 @@ func RetireActions(s *snapshots.Snapshot, segments noderefs.Segments) actions.Li
 }
 
 // LostDataActions returns the actions of the log servers ids, which lost their data. Either their old
-// disks are restored, if those have records that are still needed, or the actions retire are met and
+// disks are restored, if those have records that are still needed, or the actions retire are done and
 // the nodes rejoin with empty disks.
 func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.NodeID) actions.List {
 	marked := filter(ids, func(id cluster.NodeID) bool {

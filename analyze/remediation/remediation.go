@@ -22,7 +22,7 @@ import (
 // one. The result is never nil.
 func Steps(status *health.Status) []actions.Step { return NewPlan(status, Goals(status)...).Steps }
 
-// GoalsBeforeRemoval returns the part of Goals that must be met before the leaving nodes are
+// GoalsBeforeRemoval returns the part of Goals that must be reached before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
 // the nodes that stay.
 //

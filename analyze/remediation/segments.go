@@ -59,7 +59,7 @@ var membersAreObserved = &precondition{
 }
 
 // sealPreconditions are those of every step that runs `logs reconfigure`.
-var sealPreconditions = requires(metadataIsWritable, logsAreComplete, logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
+var sealPreconditions = requires(metadataIsWritable, localLogsAreInPlace, logsAreComplete, logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
 
 func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement) bool {
 	return !has(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
@@ -149,7 +149,7 @@ func (m *model) isStandInSafe(id cluster.NodeID) bool {
 // captureIsFull requires a capture of the running cluster, for a step that the metadata cannot justify.
 var captureIsFull = &precondition{
 	holds:     func(m *model, _ message.Args) sim.Tristate { return yesIf(isFullCapture(m.status)) },
-	establish: needing(actions.CheckFullCapture),
+	establish: byAction(actions.CheckFullCapture),
 	obstacle:  says("The repair needs a full capture."),
 }
 
@@ -167,6 +167,16 @@ var logsAreComplete = logsPrecondition(
 	func(m *model) []cluster.LogID {
 		return m.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
 	}).forAllLogs()
+
+const localLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
+
+// localLogsAreInPlace requires that no partition has moved away from its local log. Measured with
+// Restate 1.8.1: a local segment was sealed at the tail of the new leader's log, although the former
+// leader's was longer.
+var localLogsAreInPlace = &precondition{
+	holds:    func(m *model, _ message.Args) sim.Tristate { return yesIf(!m.status.Has(health.LocalLogsLeft)) },
+	obstacle: says(localLogsObstacle),
+}
 
 // forAllLogs returns a copy of p that lets no log go ahead if it fails for one.
 func (p precondition) forAllLogs() *precondition {
@@ -187,15 +197,16 @@ var snapshotsCanCoverLogs = logsPrecondition("{Log names} cannot be trimmed, bec
 
 // onlyMembersHaveRecords requires that no sealed segment of Args.Logs has an emptied server as its only
 // member. Measured with Restate 1.8.1: ten trims reported success, and such a segment stayed.
-var onlyMembersHaveRecords = logsPrecondition("{Log names} cannot be trimmed, because the only member of a segment has none of its records.",
+var onlyMembersHaveRecords = logsPrecondition("{Log names} cannot be trimmed, because no empty server can replace the only member of a segment.",
 	func(m *model) []cluster.LogID {
 		stores := &m.status.Evidence().Durability.LogStores
-		if len(stores.Damaged) == 0 {
+		if len(stores.Damaged)+len(m.mayStartEmpty) == 0 {
 			return nil
 		}
 		return m.logsWhere(func(p *durability.Partition) bool {
 			return slices.ContainsFunc(p.Log.Segments, func(s snapshots.Segment) bool {
-				return s.Placement != nil && len(s.Placement.Nodeset) == 1 && slices.Contains(stores.Damaged[s.Placement.Nodeset[0]], s.Loglet)
+				return s.Placement != nil && len(s.Placement.Nodeset) == 1 &&
+					(has(m.mayStartEmpty, s.Placement.Nodeset[0]) || slices.Contains(stores.Damaged[s.Placement.Nodeset[0]], s.Loglet))
 			})
 		})
 	})
@@ -226,10 +237,24 @@ func OwnDiskActions(status *health.Status) actions.List {
 		members = append(members, soleHolders(e, p)...)
 	}
 	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(removedAmong(e, sortedUnique(members))...)).In(actions.DiskKept)
-	if len(list) > 0 && !isFullCapture(status) {
+	if (len(list) > 0 || status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost)) && !isFullCapture(status) {
 		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
 	}
 	return list
+}
+
+// formerDisks returns the nodeset members that were removed, or whose ids other servers took, unless
+// the plan has already asked whether their disks exist.
+func (m *model) formerDisks() []cluster.NodeID {
+	ids := filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
+		return m.nodes().Class(id) == cluster.Removed || m.hasTakenID(id)
+	})
+	for _, goal := range m.faults() {
+		for _, action := range filter(goal.Actions, usesKeptDisk) {
+			ids = excluding(ids, action.Args.Nodes)
+		}
+	}
+	return ids
 }
 
 // soleHolders returns, with repeats, the removed nodes without which p may be unable to read a record.

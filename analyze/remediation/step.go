@@ -5,12 +5,11 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 // branchCondition returns the clause for Step.When. disks are the nodes that the choice is about.
-func branchCondition(b actions.Branch, disks []cluster.NodeID, names *snapshots.NodesConfiguration) message.Message {
+func branchCondition(b actions.Branch, disks []cluster.NodeID) message.Message {
 	if b == actions.DiskKept {
 		return message.Nodes(disks...).Format("If the old {disk|disks} of {nodes} still {exists|exist}")
 	}
@@ -21,6 +20,11 @@ func branchCondition(b actions.Branch, disks []cluster.NodeID, names *snapshots.
 // until the step is done.
 func ForbidsRestartOf(s actions.Step, id cluster.NodeID) bool {
 	return forbidsRestart(s.Action, s.Risk, s.Args.Nodes, []cluster.NodeID{id})
+}
+
+// ForbidsRestarts reports whether the action warns that a restart loses data or availability.
+func ForbidsRestarts(action actions.Action) bool {
+	return cmp.Or(action.Risk, definitionOf(action.Kind).risk) == actions.RiskRestart
 }
 
 // forbidsRestart reports whether an action with the given risk, applied to the nodes own, forbids

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -165,8 +167,8 @@ func varyFirstPartition(_ *definition, _ *model, args *message.Args) message.Mes
 
 // varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps.
 func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Message {
-	switch {
-	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return slices.Contains(m.unprotectedPartitions(), id) }):
+	switch unprotected := m.unprotectedPartitions(); {
+	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return has(unprotected, id) }):
 		a.warning = ""
 	case m.hasRestarted:
 		a.warning = "From now until it succeeds, keep the nodes that host {partition} running: they hold the only copies."
@@ -182,8 +184,12 @@ func varyStandIn(a *definition, m *model, args *message.Args) message.Message {
 
 // varyNodeNumbers fills in the values for force-node-id.
 func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Message {
-	if args.Text = fmt.Sprint(uint32(first(args.Nodes))); hasSeveralNodes(args) {
-		args.Text = "the number in each id"
+	numbers := make([]uint32, len(args.Nodes))
+	for i, id := range args.Nodes {
+		numbers[i] = uint32(id)
+	}
+	if args.Text = wording.JoinAnd(numbers); hasSeveralNodes(args) {
+		args.Text += " respectively"
 	}
 	return nil
 }
@@ -202,18 +208,43 @@ func varyMetadataRole(a *definition, m *model, _ *message.Args) message.Message 
 		"More partitions may stop until the quorum is back.")
 }
 
-// varyTrim adds a warning if some records have lost a copy, or may have.
-func varyTrim(a *definition, m *model, args *message.Args) message.Message {
-	if removed := removedAmong(m.status.Evidence(), m.status.NodesWith(health.UnderReplicated)); len(removed) > 0 {
-		a.warning, args.Nodes = "Until then, keep any disk of {nodes}, and remove no log server.", removed
+// warnOfMissingCopies says what to keep if some records have lost a copy, or may have.
+func warnOfMissingCopies(a *definition, m *model, args *message.Args) message.Message {
+	if former := m.formerDisks(); len(former) > 0 {
+		a.warning, args.Nodes = "Until the logs are trimmed, keep any old disk of {nodes}, and remove no log server.", former
 	} else if len(m.status.NodesWith(health.UnderReplicated, health.UnknownMembers, health.PossiblyWiped)) > 0 ||
 		slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-		a.warning = "Until then, remove no log server."
+		a.warning = "Until the logs are trimmed, remove no log server."
 	}
+	return nil
+}
+
+// varyTrim names the logs unless all are trimmed, and warns of missing copies.
+func varyTrim(a *definition, m *model, args *message.Args) message.Message {
+	if hasLogs(args) && len(args.Logs) < m.snapshot().Logs.Len() {
+		a.do = "Trim the old segments of {log names}. Repeat under traffic until `restatectl logs describe` shows them no more."
+	}
+	warnOfMissingCopies(a, m, args)
 	// Measured with Restate 1.8.1: in two of five clusters the trim of such a segment failed. Two minutes
 	// of retries did not help in one, and a rolling restart did in the other.
 	if slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), m.hasNoMembers) {
-		return message.New(`If "trim loglet operation failed" persists, restart the nodes, and ask ` + "`restate-lint whatif` before each.")
+		return message.New(`If "trim loglet operation failed" persists, restart the nodes one at a time. ` + surveyHint)
+	}
+	return nil
+}
+
+// varyReplicateLogs warns if the capture does not show whether localLogsAreInPlace holds.
+func varyReplicateLogs(a *definition, m *model, _ *message.Args) message.Message {
+	if m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.LeftLocalLog == sim.Unknown }) != nil {
+		a.warning = "If a partition has moved to another node, this drops the records on its former node."
+	}
+	return nil
+}
+
+// varyConfigureSnapshots warns if the logs may have been trimmed beyond the snapshots that a worker can read.
+func varyConfigureSnapshots(a *definition, m *model, _ *message.Args) message.Message {
+	if m.destinations == durability.DifferentDestinations || len(m.status.DataRisks) > 0 {
+		a.warning = "Never use SIGKILL: a killed node may need records that were already trimmed."
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ import (
 // newerPatchID is the id of the warning that a target is judged as an older patch.
 const newerPatchID = "newer-patch"
 
-// ErrUnknownRelease is returned by Evaluate if neither the capture nor the goal shows which
+// ErrUnknownRelease is returned by Evaluate if neither the capture nor the request shows which
 // release the cluster runs.
 var ErrUnknownRelease = errors.New("the capture does not show which release the cluster runs. " +
 	"Add nodes_config or a .cluster-marker to the capture, or use --from")
@@ -59,7 +59,7 @@ type evaluator struct {
 // report header.
 //
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
-// the goal is neither an upgrade nor a rollback of this cluster.
+// the request is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
 	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
@@ -95,7 +95,7 @@ func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, reques
 }
 
 // determineReleases determines the release of each node. Nodes report it since Restate 1.6. For
-// older nodes it uses the oldest of Goal.From and the cluster markers, or infers it from the
+// older nodes it uses the oldest of Request.From and the cluster markers, or infers it from the
 // cluster fingerprint.
 func (e *evaluator) determineReleases() {
 	fallback := e.request.From
@@ -150,7 +150,7 @@ func maxRelease(a, b cluster.Release) cluster.Release {
 	return a
 }
 
-// validateRequest returns an error if the goal names no release, upgrades to an older release,
+// validateRequest returns an error if the request names no release, upgrades to an older release,
 // or rolls back to a newer one. If the nodes are too far apart for a direct upgrade, the older ones
 // may upgrade to an intermediate release.
 func (e *evaluator) validateRequest() error {
@@ -207,7 +207,7 @@ func (e *evaluator) checkNewerPatches() {
 	}
 }
 
-// checkCompleteness applies Goal.RequireComplete. Call it after all other checks, and before
+// checkCompleteness applies Request.RequireComplete. Call it after all other checks, and before
 // adding steps.
 func (e *evaluator) checkCompleteness() {
 	if e.request.RequireComplete && e.report.Has(Undecided) {
@@ -466,7 +466,7 @@ func (e *evaluator) plan() {
 	}
 }
 
-// evaluateRollback evaluates a rollback from the running releases to Goal.RollbackTo.
+// evaluateRollback evaluates a rollback from the running releases to Request.RollbackTo.
 func (e *evaluator) evaluateRollback() {
 	target := e.request.RollbackTo
 	e.checkRollback()
@@ -499,8 +499,8 @@ func (e *evaluator) vqueuesActions(target cluster.Release) actions.List {
 	return actions.List{checkVqueues}
 }
 
-// checkRollback checks whether the cluster can return to Goal.RollbackTo after running its
-// newest release, or Goal.To.
+// checkRollback checks whether the cluster can return to Request.RollbackTo after running its
+// newest release, or Request.To.
 func (e *evaluator) checkRollback() {
 	target, newest := e.request.RollbackTo, maxRelease(e.newestEver, e.request.To)
 	e.checkKnownRelease(noRollbackID, newest)
@@ -553,7 +553,7 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 }
 
 // detectOrDeclared runs the gate's detector and merges in what the operator declared in
-// Goal.UsedFeatures.
+// Request.UsedFeatures.
 func (e *evaluator) detectOrDeclared(g *gate) detection {
 	a := g.detect(e.Snapshot)
 	if e.declares(g.id) {

@@ -48,7 +48,7 @@ type Finding struct {
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
-	goals         []remediation.Goal // those that check makes for the same fault; Needs adds to them
+	goals         []remediation.Goal // those that check makes for the same fault; Actions adds to them
 	stage         remediation.Stage
 	isOptional    bool            // the steps are advice, and no part of the change
 	isInSteps     bool            // the steps say all that the title says
@@ -66,6 +66,9 @@ const UndecidedRulesGate = "rules"
 
 // RepeatsStep reports whether the numbered steps of the report say all that f does.
 func (f *Finding) RepeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
+
+// IsWeakness reports whether f is a rule's finding that the change does not make worse.
+func (f *Finding) IsWeakness() bool { return f.Gate == "" && f.isOptional }
 
 // IsKnownFault reports whether f is about a known fault of a release.
 func (f *Finding) IsKnownFault() bool { return f.Rule == knownFaultID }

@@ -125,8 +125,8 @@ var upgradeGates = []gate{
 	{
 		id: "invocations-limit", since: compat.Release(8, 0), detect: detectCustomInvocationLimit,
 		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node instead of each partition.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Multiply the limit by the number of partitions on a node, or remove the setting. " +
-			"The default is 24000.")}},
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Multiply worker.invoker.concurrent-invocations-limit " +
+			"by the number of partitions on a node, or remove the setting. The default is 24000.")}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{

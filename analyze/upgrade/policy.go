@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -16,10 +17,10 @@ import (
 // This file holds all that makes an upgrade differ from the restart of one node, which
 // analyze.Result.MayStop decides.
 //
-// An upgrade allows more in two cases. A cluster without a fault may restart although it has too
-// little redundancy, because it could otherwise never be upgraded: the rule single-point-of-failure
-// and the restart step then state the downtime. And an upgrade may go ahead during an outage that it
-// ends.
+// An upgrade allows more in two cases. A cluster without a fault may restart although it has, or may
+// have, too little redundancy, because it could otherwise never be upgraded: the rule
+// single-point-of-failure and the restart step then state the downtime. And an upgrade may go ahead
+// during an outage that it ends.
 //
 // It demands more because every node restarts, and because the way back may close: no needed node
 // may be down, none may be impaired, and no leadership may be frozen.
@@ -37,8 +38,8 @@ func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
 // checkClusterStatus applies the policy of this file. The obstacles StoreDefect and RestartForbidden
 // have findings of their own, which checkRules reports.
 func (e *evaluator) checkClusterStatus() {
-	now := e.status
-	item := newFinding(upgradeBlockedID, "health", now.Headline.String())
+	now, verdict := e.status, analyze.StatusVerdict(e.status)
+	item := newFinding(upgradeBlockedID, "health", verdict.Text())
 	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {
 		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
@@ -50,9 +51,10 @@ func (e *evaluator) checkClusterStatus() {
 	switch has := e.restartObstacles(); {
 	case e.upgradeEndsOutage:
 	case has[health.CurrentOutage], has[health.DataAtRisk], len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0:
+		item.Observed = verdict.Caveats
 		e.report.add(Blocker, item)
 	case has[health.Recovering]:
-		item.Gate, item.Title = "wait", "Wait, and capture again. "+item.Title
+		item.Gate, item.Title = "wait", "Wait, and capture again. "+now.Describe(now.Awaited()[0]).String()
 		e.report.add(Blocker, item)
 	case now.LacksEvidence(health.ClaimRestartable):
 		e.report.add(Unknown, item) // its steps repeat the failed requests

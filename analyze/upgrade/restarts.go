@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -142,9 +141,11 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 
 // addRestartStep adds the step that restarts the remaining nodes with target.
 func (e *evaluator) addRestartStep(target cluster.Release) {
-	const oneAtATime = ", one at a time and in this order. Wait until each node is up before you restart the next."
-	ids := idsOf(e.report.Remaining)
-	nodeList, ordering := wording.JoinAnd(ids), oneAtATime
+	ids, hasRedundancy := idsOf(e.report.Remaining), len(e.status.CriticalNodes()) == 0
+	nodeList, ordering := wording.JoinAnd(ids), ", one at a time and in this order. Before each, wait until all replicas are active."
+	if hasRedundancy {
+		ordering = ", one at a time and in this order. Before each, wait for a yes from `restate-lint whatif --without NODE` on a new capture."
+	}
 	switch len(ids) {
 	case 0:
 		nodeList = "all nodes"
@@ -158,10 +159,8 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 		ordering += fmt.Sprintf(" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	e.addChange(remediation.Change, actions.Action{
-		Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: message.New("restatectl status"),
-	})
-	if e.status.FaultTolerance != health.ToleratesNone && !e.report.Has(Blocker) {
+	e.addChange(remediation.Change, actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do})
+	if hasRedundancy && !e.report.Has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}
 }

@@ -182,7 +182,7 @@ func TestRollback_RequiresVqueuesSetting(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"],"enabled_storage_features":[]}]`
 	for setting, want := range map[string]string{
-		"auto-provision":              enableVqueues.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status",
+		"auto-provision":              enableVqueues.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\n",
 		"experimental-enable-vqueues": "",
 	} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
@@ -357,7 +357,7 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 	}{
 		{"1.7.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14"},
 		{"1.7.3", "1.8", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14\nrestatectl status\nCapture the cluster again, and check the next upgrade."},
+		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14.\n\nCapture the cluster again, and check the next upgrade."},
 		{"1.6.2", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
 		{"1.7.12", "1.7.13", VerdictGo, "Restart N1 with Restate 1.7.13"},
 		{"1.7.12", "1.7.12", VerdictGo, ""},
@@ -375,7 +375,7 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 	} {
 		to, back, _ := strings.Cut(c.to, "back ")
 		report := mustEvaluate(t, singleNodeFiles(c.running), strings.TrimSpace(to), back)
-		if text := strings.ReplaceAll(stepsText(report), ".\nrestatectl status", "\nrestatectl status"); report.Verdict != c.want || !strings.HasPrefix(text, c.step) {
+		if text := stepsText(report); report.Verdict != c.want || !strings.HasPrefix(text, c.step) {
 			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)), text)
 		}
 	}

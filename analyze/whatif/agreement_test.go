@@ -57,7 +57,7 @@ func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Stat
 		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
 			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable
 		if node.Verdict == whatif.RemovalSafe && stops {
-			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
+			t.Errorf("%s may be removed, and without it: %s", node.Node, without)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status)
 			if slices.ContainsFunc(status.PossiblyRunning, func(id cluster.NodeID) bool {
 				return strings.Contains(called[1], id.String())
 			}) {
-				t.Errorf("%s says %q, but the headline is %q", f.Rule, f.Title, status.Headline)
+				t.Errorf("%s says %q, but the headline is %q", f.Rule, f.Title, status)
 			}
 		}
 	}
@@ -162,7 +162,7 @@ func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *health.Statu
 	for _, failure := range result.Layout.Failures {
 		if failure.Domain == "" && len(failure.Nodes) == 1 && status.FaultTolerance == health.ToleratesAnyNode &&
 			(failure.Metadata || len(failure.Partitions) > 0) {
-			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, status.Headline)
+			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, status)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	if w.Answer == health.Yes {
-		t.Errorf("N1 may stop: %s", w.After.Headline)
+		t.Errorf("N1 may stop: %s", w.After)
 	}
 }
 

@@ -74,7 +74,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 		}
 		whole := answersFor(capture.load(t))
 		if whole.restart[1] != health.Yes || whole.status.FaultTolerance != health.ToleratesAnyNode {
-			t.Fatalf("the whole capture is not healthy: %s", whole.status.Headline)
+			t.Fatalf("the whole capture is not healthy: %s", whole.status)
 		}
 		for _, table := range nodeTables {
 			file := "restatectl/" + table
@@ -148,7 +148,7 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 	} {
 		s := readRecordedCapture(t, "../../internal/testing/testdata/health/"+name+".txtar").load(t)
 		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || !passesCheck(s) {
-			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, st.Headline)
+			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, st)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func (whole answers) reversalsIn(got answers) (reversals []string) {
 	before, after := whole.status, got.status
 	report := func(reversed bool, format string, args ...any) {
 		if reversed {
-			reversals = append(reversals, fmt.Sprintf(format, args...)+": "+after.Headline.String())
+			reversals = append(reversals, fmt.Sprintf(format, args...)+": "+after.String())
 		}
 	}
 	serves := func(st *health.Status) bool {

@@ -97,7 +97,7 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 	var b blockerSummaries
 	if registered {
 		if r.status.Service == health.Outage {
-			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+r.status.Headline.String())
+			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+analyze.StatusVerdict(r.status).Explanation)
 		} else if r.canSimulate {
 			loss := r.status.LossWithout(&r.budget, node.ID)
 			b.addIf(loss.IsCertain(), BlockedByOutage, "removing the node would cause an outage of "+loss.Describe())

@@ -37,7 +37,8 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	if trims && slices.ContainsFunc(leaving, r.status.IsUp) {
 		shared = append(shared, remediation.RepositoryActions(r.status)...)
 	}
-	if isBlocked && r.status.Service == health.Outage { // nothing is drained during an outage
+	repairsFirst := isBlocked && (r.status.Service == health.Outage || len(leaving) > 0 && r.hasOtherDamage(all))
+	if repairsFirst { // nothing is drained until then
 		shared, perNode = nil, make([]remediation.Goal, len(removals))
 	}
 	if !isBlocked {
@@ -47,7 +48,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 		shared = append(shared, actions.RecheckRemovable.For(message.Nodes(all...)))
 	}
 	first := remediation.GoalsBeforeRemoval(r.status, leaving...)
-	if isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
+	if repairsFirst || isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
 		first = remediation.Goals(r.status)
 	}
 	common := slices.Concat(first, []remediation.Goal{{Actions: shared}})
@@ -61,6 +62,12 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 		removal.Steps = plan.Part(indexes...)
 	}
 	return plan.Steps
+}
+
+// hasOtherDamage reports whether the stored metadata or the logs have damage that the removal of the
+// nodes ids does not repair. Any node may then hold the last copy of something.
+func (r *removalChecker) hasOtherDamage(ids analyze.NodeList) bool {
+	return r.status.Has(health.RestartUnsafe) || r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
 }
 
 // drainActions returns the actions that take a registered node out of service. blockers are its own.

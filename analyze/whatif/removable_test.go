@@ -560,7 +560,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 	setsDestination := func(step actions.Step) bool {
-		return step.Action == actions.ConfigureSnapshots || step.Action == actions.ShareSnapshotRepository
+		return step.Action == actions.ConfigureSnapshots
 	}
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)

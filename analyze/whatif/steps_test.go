@@ -66,7 +66,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 							predictions[stillDown] = whatIf(t, s, stillDown)
 						}
 						if w := predictions[stillDown]; w.After.Service == health.Outage || len(w.After.Partitions.Unknown) > 0 {
-							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, w.After.Headline)
+							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, w.After)
 						}
 					}
 				}

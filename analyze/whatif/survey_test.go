@@ -66,7 +66,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.VerdictNoGo {
-			t.Errorf("an upgrade may start: %s", now.Headline)
+			t.Errorf("an upgrade may start: %s", now)
 		}
 		survives := true
 		for _, loss := range survey.Failures {
@@ -101,11 +101,11 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := r.Nodes[0]; w.After.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
-				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, w.After.Headline)
+				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, w.After)
 			}
 		}
-		if strings.Contains(now.Headline.String(), "tolerates the loss of any one node.") && !survives {
-			t.Errorf("some node cannot be lost: %s", now.Headline)
+		if strings.Contains(now.String(), "tolerates the loss of any one node.") && !survives {
+			t.Errorf("some node cannot be lost: %s", now)
 		}
 	})
 	if outages == 0 || fine == 0 {

@@ -88,6 +88,8 @@ type FailureSurvey struct {
 	// Current is the verdict on Before, for human-readable output. It includes the findings unless
 	// nodes are assumed to be down.
 	Current analyze.Verdict `json:"-"`
+	// Steps is the plan of check. It is nil if nodes are assumed to be down.
+	Steps []actions.Step `json:"-"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
 	// A set is skipped if one of its subsets already causes an outage.
 	Failures []FailureCase `json:"failures"`
@@ -132,8 +134,8 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 		Bootstraps:  base.Bootstraps,
 		Gaps:        base.Gaps,
 	}
-	if v.Current = base.Current; len(v.AssumedDown) > 0 {
-		v.Current = analyze.StatusVerdict(v.Before)
+	if v.Current, v.Steps = base.Current, base.Steps; len(v.AssumedDown) > 0 {
+		v.Current, v.Steps = analyze.StatusVerdict(v.Before), nil
 	}
 	v.simulate(analyze.ResponsiveNodes(s, v.Before))
 	return v, nil

@@ -22,7 +22,8 @@ groups:
         # One alert for all states, so that a change between them does not restart the clock.
         expr: >-
           max without (state) (restate_lint_service{state=~"degraded|unknown"} == 1
-          or restate_lint_fault_tolerance{state=~"none|pending|unknown"} == 1)
+          or (restate_lint_fault_tolerance{state=~"none|pending|unknown"} == 1
+          unless ignoring (state) restate_lint_data{state="suppressed"} == 1))
           unless ignoring (state) restate_lint_service{state="outage"} == 1
         for: 15m # longer than a rolling restart takes
         labels: {severity: warning}

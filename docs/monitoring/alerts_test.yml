@@ -69,6 +69,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "The Restate cluster has a fault, or cannot lose a node.", nodes: ""}
+  - name: the only reason for the lack of fault tolerance is suppressed
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_fault_tolerance{state="none"}', values: '1x19'}
+      - {series: 'restate_lint_data{state="suppressed"}', values: '1x19'}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: RestateDegraded
+        exp_alerts: []
   - name: the fault tolerance stays unknown
     interval: 1m
     input_series:

@@ -49,7 +49,7 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	}
 	m.shrink(&m.files)
 	after := analyze.Check(m.parse(), rules.All(), analyze.Options{})
-	comment := after.Health.Headline.String()
+	comment := after.Health.String()
 	if m.want != nil {
 		comment = m.want.Title + "."
 	}

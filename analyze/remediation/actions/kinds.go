@@ -133,7 +133,6 @@ const (
 	SaveNodeState             Kind = "save-node-state"
 	SetAsideCorruptData       Kind = "set-aside-corrupt-data"
 	SetPartitionCount         Kind = "set-partition-count"
-	ShareSnapshotRepository   Kind = "share-snapshot-repository"
 	ShrinkStoredDocument      Kind = "shrink-stored-document"
 	StartAllServers           Kind = "start-all-servers"
 	StartAnyNode              Kind = "start-any-node"

@@ -131,12 +131,12 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 	switch step.Action {
 	case actions.TrimLogs:
 		shared := e.Durability.Destinations == durability.SharedDestination || r.did(actions.ConfigureSnapshots,
-			actions.ShareSnapshotRepository, actions.ChangeSnapshotDestination, actions.AbandonSnapshots)
+			actions.ChangeSnapshotDestination, actions.AbandonSnapshots)
 		mayBeShared := e.Durability.Destinations == durability.UnknownDestinations || e.Durability.Destinations == durability.DifferentEndpoints
 		objectIf(!shared && (!mayBeShared || !r.checked(step, actions.RepositoryIsShared)), "trims without a shared snapshot repository")
 		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "trims although a snapshot is newer than its log")
 		objectIf(r.lacksWriteQuorum(step.Args.Logs), "trims a segment without a write quorum")
-	case actions.ConfigureSnapshots, actions.ShareSnapshotRepository:
+	case actions.ConfigureSnapshots:
 		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "lets replicas import snapshots that are newer than their logs")
 	case actions.AwaitPartitionsMoved:
 		table := e.Snapshot.EffectiveMetadata().Partitions

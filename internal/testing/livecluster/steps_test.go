@@ -120,7 +120,7 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 			}
 			op.Restart(id)
 		}
-	case actions.ConfigureSnapshots, actions.ShareSnapshotRepository:
+	case actions.ConfigureSnapshots:
 		op.restartAllGracefully(op.repository)
 	case actions.UndoDowngrade, actions.StartNewerRelease:
 		if op.previousServer != "" {

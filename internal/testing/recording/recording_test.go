@@ -109,7 +109,7 @@ var provedUnrecorded = strings.Fields(`
 	move-to-writable-servers raise-partition-replication raise-replication reactivate-worker recreate-lost-node
 	rejoin-metadata-store remove-metadata-member remove-nodes remove-stand-in renew-generation reopen-logs
 	replicate-logs restart-nodes restart-with-change restore-node-name restore-old-disk
-	restore-writable set-partition-count share-snapshot-repository start-empty start-newer-release start-nodes start-stand-in
+	restore-writable set-partition-count start-empty start-newer-release start-nodes start-stand-in
 	stop-nodes trim-logs undo-downgrade unfreeze-leadership unfreeze-placement unpin-leader use-all-log-servers`)
 
 // An action with preconditions must have been run on a cluster, or else its steps must say that it is

@@ -32,12 +32,12 @@
 - run: check trim-before-shared-destination.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, share-snapshot-repository, trim-logs]
+    'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, configure-snapshots, trim-logs]
     'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2, 3]
 - run: removable N3 trim-before-shared-destination.tar.gz
   exit: [1]
   json:
-    nodes.0.steps.0.action: share-snapshot-repository
+    'nodes.0.steps.#.action': [move-log-writes, configure-snapshots, trim-logs, recheck-removable]
 
 # The first segments have the replication 3 on N1, N2 and the removed N3. Every trim failed.
 - run: check trim-needs-write-quorum-before.tar.gz
@@ -203,7 +203,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
-  says: ['destination, not null', 'keep any disk of N3']
+  says: ['not null', 'keep any old disk of N3']
 
 # Two of three voters were restarted without their role. Waiting did not help.
 - run: check outage-role-dropped.tar.gz
@@ -227,3 +227,42 @@
 - run: removable N2 drained-node.tar.gz
   exit: [0]
   says: ['delete its volume']
+
+# No node is drained or restarted while the cluster has damage that its removal does not repair.
+- run: removable N2 ../nodesets/local-log-moved.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#.action': [preserve-partition-stores, recheck-removable, no-known-repair]
+- run: removable N1 ../params-not-json
+  exit: [1, 3]
+  json:
+    'nodes.0.steps.#.action': [save-cached-metadata, repair-stored-document, recheck-removable]
+- run: removable N1 old-disk-not-offered.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: start-removed-node
+  never: [draining, read-only]
+
+# A worker has the id of a removed log server, whose disk may still be needed.
+- run: check role-before-trim.tar.gz
+  exit: [1]
+  says: [keep any old disk of N3]
+# With one copy of each record, the two documents do not show whether a trim can succeed.
+- run: check role-before-trim.tar.gz
+  edit: [{files: bifrost_config.json, replace: 'node\\":2', with: 'node\":1'}]
+  exit: [1]
+  says: [Check a full capture, keep any old disk of N3]
+  never: [--trim-log]
+
+# The only member of the first segment of log 0 has lost its disk. An empty one does not allow a trim.
+- run: check ../exports/storage-dataloss-1.7.12/3-data-loss-state
+  edit: [{files: bifrost_config.json, replace: '(loglet_id\\":0,[^}]*node\\":)2([^[]*)\[[\d,]+\]', with: '${1}1${2}[3]'}]
+  exit: [1]
+  says: ['Log 0 cannot be trimmed, because no empty server', 'Keep the disks of [^.]*N3']
+
+# The missing document might forbid the other steps, so it is fetched first.
+- run: check ../nodesets/local-log-moved.tar.gz
+  edit: [{files: pp_epoch_2.json, replace: '(?s).+', with: ''}]
+  exit: [1, 3]
+  json:
+    captures.0.plan.0.action: repeat-request

@@ -27,10 +27,10 @@
   exit: [0, 1]
   says: ['_data.*"at-risk"} 1']
 
-# diff points to the plan, and its positions lead to the files.
+# diff points to the plan.
 - run: diff ../exports/healthy-3node-1.7.12 ../exports/removed-node-1.7.12/4-tombstone
   exit: [1]
-  says: ['run restate-lint check', '4-tombstone/metadata/bifrost_config.json:\d+']
+  says: ['run restate-lint check']
   never: ['restatectl snapshots']
 
 # Bookkeeping is behind --all. An all-clear still states its scope.

@@ -39,10 +39,32 @@
   says: ['single-point-of-failure', 'loss\s+of\s+region\s+region1\s+or\s+region2']
 - run: check --require-fault-tolerance region-loss-not-named/capture.tar.gz
   exit: [1]
-  says: ['region1']
+  says: ['region1', 'does not meet --require-fault-tolerance']
 
 # N3 of three log servers is read-only. No partition was available while N1, and then N2, restarted.
 - run: upgrade --to 1.8.1 read-only-server-stops-every-restart/capture.tar.gz
   exit: [0]
   says: ['stops\s+all\s+partitions', 'N3[^.]*\s+is\s+read-only']
   never: ['partial', 'partitions\s+1-3']
+
+# The only spare replicas were catching up on N2, so N3 must keep its own until then.
+- run: removable N3 gate-catching-up/capture.tar.gz
+  exit: [1]
+  says: ['(?s)Wait until all replicas.*--worker-state draining']
+
+# A node that is up may still be catching up, so the restart step names the gate.
+- run: upgrade --to 1.8.2 gate-ready/capture.tar.gz
+  exit: [0]
+  says: ['restate-lint whatif --without']
+
+# The name of N1 leads to another id, so it could not start again. A suppression does not change that.
+- run: check --fail-on never --require-fault-tolerance gate-ready/capture.tar.gz
+  edit: [{files: nodes_config.json, replace: '"restate-0": 1', with: '"restate-0": 2'}]
+  exit: [1]
+- run: check --config suppress-all.yaml --require-fault-tolerance gate-ready/capture.tar.gz
+  edit: [{files: nodes_config.json, replace: '"restate-0": 1', with: '"restate-0": 2'}]
+  exit: [1]
+- run: whatif --survey --all gate-ready/capture.tar.gz
+  edit: [{files: nodes_config.json, replace: '"restate-0": 1', with: '"restate-0": 2'}]
+  exit: [0, 1]
+  says: [Do not start or restart N1]

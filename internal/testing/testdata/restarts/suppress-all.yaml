@@ -1,0 +1,4 @@
+version: 1
+suppressions:
+  - rule: "*"
+    reason: accepted
