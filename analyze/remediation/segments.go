@@ -260,8 +260,8 @@ func (m *model) formerDisks() []cluster.NodeID {
 // soleHolders returns, with repeats, the removed nodes without which p may be unable to read a record.
 // An active replica has all records of the sealed segments.
 func soleHolders(e *sim.Evidence, p *durability.Partition) (ids []cluster.NodeID) {
-	if state := e.PartitionState(p.ID); state.IsStranded() {
-		if absent := state.Stranded[0].Absent; len(removedAmong(e, absent)) == len(absent) {
+	if len(e.Snapshot.Live.ProcessorsOf(p.ID)) > 0 && e.PartitionState(p.ID).IsStranded() {
+		if absent := e.PartitionState(p.ID).Stranded[0].Absent; len(removedAmong(e, absent)) == len(absent) {
 			ids = slices.Clone(absent)
 		}
 	}

@@ -185,8 +185,8 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 		previous.Replication == selector.replication && len(previous.Nodeset) == selector.selection.Size && quorum.WriteQuorum(responds) {
 		return Yes // the same nodes are selected again
 	}
-	if s.countUnresponsiveCandidates(c) <= selector.toleratedFailures {
-		return Yes
+	if s.countUnresponsiveCandidates(c) <= selector.toleratedFailures || s.reachable == nil && s.logRedundancyOf(c).forNewSegments >= 0 {
+		return Yes // whichever nodes are selected
 	}
 	if len(selector.candidates) > maxRankedCandidates {
 		return Unknown

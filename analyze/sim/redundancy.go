@@ -20,8 +20,9 @@ func (ss Scenarios) ToleratedFailures(id cluster.LogID) int {
 
 // logRedundancy holds what toleratedFailures needs to know of a component, for all logs.
 type logRedundancy struct {
-	// writers are the log servers that accept records.
-	writers *cluster.Pool
+	// writers are the log servers that accept records. isWriter marks them in Evidence.NodeStates.
+	writers  *cluster.Pool
+	isWriter []bool
 	// forNewSegments is the number of further failures after which a segment that Restate opens
 	// still has a write quorum. It is negative if such a segment may already lack one.
 	forNewSegments int
@@ -38,11 +39,8 @@ func (s *Scenario) toleratedFailures(log *logState) int {
 		return -1
 	}
 	c := &s.components[0] // the only one, because all links work
-	if c.logRedundancy == nil {
-		c.logRedundancy = s.newLogRedundancy(c)
-	}
-	forWrites := c.logRedundancy.writers.ToleratedFailures(tail.Placement.Nodeset, tail.Placement.Replication)
-	return min(forWrites, s.toleratedFailuresForSequencer(c, log), c.logRedundancy.forNewSegments)
+	forWrites := s.logRedundancyOf(c).writers.ToleratedFailures(tail.Placement.Nodeset, tail.Placement.Replication)
+	return min(forWrites, s.toleratedFailuresForSequencer(c, log), s.logRedundancyOf(c).forNewSegments)
 }
 
 // toleratedFailuresForSequencer returns a lower bound, possibly negative, on the number of nodes that
@@ -68,9 +66,9 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 // toleratedFailuresForSeal returns a lower bound, possibly negative, on the number of members of
 // placement that may fail while the others in component c are an f-majority.
 func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.Placement) int {
-	tolerated := placement.Replication.Copies() - 1
+	tolerated, isWriter := placement.Replication.Copies()-1, s.logRedundancyOf(c).isWriter
 	for _, id := range placement.Nodeset {
-		if member := s.evidence.EffectiveNodes.Member(id); member.Class != cluster.Removed && !s.storesRecords(c, -1, member) {
+		if i := s.evidence.nodeIndex(id); (!c.contains(i) || !isWriter[i]) && s.evidence.EffectiveNodes.Class(id) != cluster.Removed {
 			tolerated--
 		}
 	}
@@ -85,20 +83,25 @@ func (s *Scenario) countsWriteQuorum(placement *snapshots.Placement) bool {
 		return false
 	}
 	c := &s.components[0] // the only one, because all links work
+	return s.logRedundancyOf(c).writers.ToleratedFailures(placement.Nodeset, placement.Replication) >= 0
+}
+
+// logRedundancyOf returns c.logRedundancy, which the first call computes.
+func (s *Scenario) logRedundancyOf(c *component) *logRedundancy {
 	if c.logRedundancy == nil {
 		c.logRedundancy = s.newLogRedundancy(c)
 	}
-	return c.logRedundancy.writers.ToleratedFailures(placement.Nodeset, placement.Replication) >= 0
+	return c.logRedundancy
 }
 
 func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
-	writers := make([]cluster.Member, 0, len(s.evidence.NodeStates))
+	writers, isWriter := make([]cluster.Member, 0, len(s.evidence.NodeStates)), make([]bool, len(s.evidence.NodeStates))
 	for i := range s.evidence.NodeStates {
 		if member := s.evidence.EffectiveNodes.Member(s.evidence.NodeStates[i].ID); s.storesRecords(c, -1, member) {
-			writers = append(writers, member)
+			writers, isWriter[i] = append(writers, member), true
 		}
 	}
-	redundancy := &logRedundancy{writers: cluster.NewPool(writers), forNewSegments: -1}
+	redundancy := &logRedundancy{writers: cluster.NewPool(writers), isWriter: isWriter, forNewSegments: -1}
 	if selector := s.evidence.selector; selector != nil {
 		redundancy.forNewSegments = selector.toleratedFailures - s.countUnresponsiveCandidates(c)
 		responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
