@@ -83,7 +83,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate", nodes, logs),
-		maxTime:   withNoise(3), maxMB: 130,
+		maxTime:   withNoise(2.5), maxMB: 130,
 	}.run(b)
 }
 
@@ -118,8 +118,9 @@ func BenchmarkRowFastPath(b *testing.B) {
 		fmt.Fprintf(&table, `,{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.setting-%d","value":"100"}`, 1+i/260, i%260)
 	}
 	capture := fstest.MapFS{
-		"nodes_config.json": {Data: testcluster.Cluster{Nodes: 3}.NodesConfig()},
-		"sql-config.json":   {Data: fmt.Appendf(nil, "[%s]", table.Bytes()[1:])},
+		"nodes_config.json":   {Data: testcluster.Cluster{Nodes: 3}.NodesConfig()},
+		"bifrost_config.json": {Data: testcluster.Cluster{Nodes: 3, Logs: 1, Segments: 1}.LogsConfig()},
+		"sql-config.json":     {Data: fmt.Appendf(nil, "[%s]", table.Bytes()[1:])},
 	}
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", writeCapture(b, capture)),

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testrocksdb"
 )
 
@@ -42,7 +43,8 @@ func writeDatabase(dir string, tables map[uint64][]byte, writes ...testrocksdb.W
 func writeRaftLog(b *testing.B, versions uint64) string {
 	b.Helper()
 	server, random := new(testrocksdb.MetadataServer).Bootstrap(1, 1, 1, 1, 1), rand.NewChaCha8([32]byte{})
-	server.SetSnapshot(1, 1, "nodes_config", 1, []byte("\x05"+`{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`))
+	c := testcluster.Cluster{Nodes: 3, RemovedNodes: 1, Logs: 4, Segments: 2}
+	server.SetSnapshot(1, 1, "nodes_config", 1, append([]byte("\x05"), c.NodesConfig()...))
 	bootstrap, tables := len(server.Writes), make(map[uint64][]byte)
 	for version := range versions {
 		server.AppendEntry(1, testrocksdb.MetadataWrite("schema_registry", version+1, compressibleValue(random, 5<<20, 8), 0))
@@ -52,6 +54,7 @@ func writeRaftLog(b *testing.B, versions uint64) string {
 			[]testrocksdb.KeyVersion{{Key: entry.Key, Sequence: version + 1, Op: entry.Op, Value: entry.Value}}, nil)
 	}
 	server.AppendEntry(1, testrocksdb.MetadataWrite("schema_registry", 0, nil, 0)) // the values are no registries
+	server.AppendEntry(1, testrocksdb.MetadataWrite("bifrost_config", 1, append([]byte("\x05"), c.LogsConfig()...), 0))
 	return writeCapture(b, writeDatabase("n1/replicated-metadata-server", tables, server.Writes...))
 }
 
