@@ -91,22 +91,16 @@ var upgradeGates = []gate{
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions, isInSteps: true,
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
-			"The partition is unavailable during the migration, which takes long if it stores many invocations.",
-		plannedActions: actions.List{
-			{
-				Kind:    actions.Inspect,
-				Do:      message.New("Count the invocations. Each partition will be unavailable while it migrates them to vqueues."),
-				Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
-			},
-			{
-				Kind: actions.ManageServices,
-				Do: message.New("If a partition has more than 10 million invocations, upgrade in two stages. " +
-					"First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
-					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. " +
-					"Continue to 1.8 when most completed invocations have expired."),
-				Command: message.New(`restate sql "SELECT count(*), max(completed_at + completion_retention) FROM sys_invocation_status WHERE vqueue_id IS NULL AND status = 'completed'"`),
-			},
-		},
+			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
+			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
+			"experimental-enable-vqueues-migration-skip-completed = true on all nodes. " +
+			"Continue to 1.8 when most completed invocations have expired, at completed_at + completion_retention.",
+		plannedActions: actions.List{{
+			Kind: actions.Inspect,
+			Do: message.New("Each partition will be unavailable while it migrates its invocations to vqueues. " +
+				"If one has more than 10 million, upgrade in two stages: see --all."),
+			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
+		}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{

@@ -127,7 +127,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 	for _, fault := range knownfaults.OfMixedReleases() {
 		if workers := e.exposedWorkers(fault, target); len(workers) > 0 && (fault.Exposure == nil || fault.Exposure(pass) != "") {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
-			warn(fault, workers[0].Release, Finding{Finding: lint.Finding{Observed: observed, Actions: fault.Workaround}})
+			warn(fault, workers[0].Release, Finding{Finding: lint.Finding{Observed: observed, Actions: fault.Workaround}, isInSteps: true})
 		}
 	}
 }

@@ -126,7 +126,7 @@ var table = []*Fault{
 		},
 	},
 
-	// The faults of mixed releases.
+	// The faults of mixed releases. A workaround states the harm too, because its step replaces the warning.
 	{
 		Name: "sql-filters", Since: compat.Release(6, 0), Fixed: compat.Release(7, 0),
 		Beside: compat.Release(7, 0), BesideRole: cluster.RoleAdmin,
@@ -139,7 +139,7 @@ var table = []*Fault{
 		Beside: cluster.ConcurrencyRules.Since(), BesideRole: cluster.RoleAdmin,
 		titleFormat: "Workers on %s cannot decode concurrency rules in the log",
 		Why:         "A replica that has to replay a rule does not start.",
-		Workaround:  advice("Set no concurrency rule while a worker runs Restate 1.6."),
+		Workaround:  advice("Set no concurrency rule while a worker runs Restate 1.6: a replica that has to replay it does not start."),
 		observation: "observed with 1.6.2 and 1.7.12",
 	},
 	{
@@ -147,7 +147,8 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "Acknowledged writes can be lost if object state is edited while %s follows a leader on 1.8",
 		Why:         "The follower applies the state change when it becomes the leader, over later writes. Restate 1.7.13 has a fix.",
-		Workaround:  advice("Do not use restate state edit, patch or clear while a worker runs a release from 1.7.0 to 1.7.12."),
+		Workaround: advice("Do not use restate state edit, patch or clear while a worker runs a release from 1.7.0 to 1.7.12: " +
+			"acknowledged writes can be lost (Restate issue #5416)."),
 		observation: "observed with 1.7.12 and 1.8.1",
 	},
 	{

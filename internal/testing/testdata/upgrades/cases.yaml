@@ -151,7 +151,7 @@
 - run: upgrade --rollback-to 1.7.12 captures.tar.zst/migrated/capture
   exit: [0]
   says: ['has migrated partitions', 'do not edit state', 'Choose 1\.7\.13', '#5416']
-  never: ['accepts scoped calls']
+  never: ['using scopes only']
 - run: upgrade --rollback-to 1.7.13 captures.tar.zst/migrated/capture
   exit: [0]
   never: ['#5416']
@@ -162,7 +162,7 @@
   says: ['warning Each record has only one copy', 'causes downtime']
 - run: upgrade --to 1.8.1 captures.tar.zst/single-copy/halfway
   exit: [0]
-  says: ['Restart N2, N3 and N4', '#5416', 'accepts scoped calls']
+  says: ['Restart N2, N3 and N4', '#5416', 'using scopes only']
   never: ['\d\. Start a third node']
 
 # 1.7.4 ran on partition stores that 1.8.1 had created.
