@@ -152,9 +152,9 @@ func (p *page) addHeading(level int, parts ...any) *block {
 
 // addSection starts a section with a blank line and a bold title. more follows the title on the
 // same line, without emphasis.
-func (p *page) addSection(title string, more ...any) *block {
+func (p *page) addSection(title string, more ...any) {
 	p.addBlankLine()
-	return p.addHeading(3, boldStyle.span(title), joinSpans(more...))
+	p.addHeading(3, boldStyle.span(title), joinSpans(more...))
 }
 
 func (p *page) addLine(parts ...any) *block { return p.addIndented(0, parts...) }

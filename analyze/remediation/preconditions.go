@@ -95,7 +95,7 @@ var restartPreconditions = requires(livenessIsKnown, restartIsAllowed, snapshots
 
 // says returns an obstacle that is a constant sentence about the arguments of the step.
 func says(sentence message.Template) func(*model, message.Args) message.Message {
-	return func(m *model, args message.Args) message.Message { return args.Expand(sentence) }
+	return func(_ *model, args message.Args) message.Message { return args.Expand(sentence) }
 }
 
 // byAction returns a function that establishes a precondition by one action without arguments.

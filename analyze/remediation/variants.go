@@ -32,7 +32,7 @@ func instructionIf(applies func(*message.Args) bool, instruction message.Templat
 
 // appendIf returns the variant that extends the instruction for some arguments.
 func appendIf(applies func(*message.Args) bool, sentences message.Template) variant {
-	return func(_ *definition, m *model, args *message.Args) message.Message {
+	return func(_ *definition, _ *model, args *message.Args) message.Message {
 		if applies(args) {
 			return args.Expand(sentences)
 		}
