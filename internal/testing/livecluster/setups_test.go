@@ -25,6 +25,9 @@ func (op *operator) dropRole(id int, role string) {
 	roles := []string{"admin", "http-ingress", "log-server", "metadata-server", "worker"}
 	op.node(id).roles = slices.DeleteFunc(roles, func(other string) bool { return other == role })
 	op.reconfigure(id)
+	// The killed process still counts as alive, and the new one may exit before it has registered: see
+	// findings/restate-exits-on-a-wrong-metadata-address.sh.
+	op.awaitRow(fmt.Sprintf("nodes WHERE plain_node_id = 'N%d' AND NOT has_%s_role", id, strings.ReplaceAll(role, "-", "_")))
 	op.awaitAlive(id)
 }
 
