@@ -72,8 +72,8 @@ func (s *sample) checkFacts(t *testing.T) {
 
 // checkPartitions compares the partitions assessed as stopped with those measured. The fact
 // "undecided" lists partitions that the capture cannot decide, because it was made on one side of a
-// network partition. The fact "unsure" lists partitions for which the measurement itself was
-// inconclusive.
+// network partition, or has contradictory evidence. The fact "unsure" lists partitions for which the
+// measurement itself was inconclusive.
 func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 	t.Helper()
 	want, known := s.facts[strings.TrimSpace(cmp.Or(when, "stopped"))]

@@ -74,7 +74,7 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 		"broken-link-1.6.2":           {"aaaaaa", "aaaaaa"},
 		"leader-in-minority":          {"aaaaaa", "aaaaaa"},
 		"leaders-change":              {"aaaa", "aaaa"},
-		"reads-time-out":              {"AUAAUA", "auaaaa"},
+		"reads-time-out":              {"AUAAUA", "auaa?a"},
 	}
 	for _, s := range loadSamples(t, "progress") {
 		st := health.Assess(s.read(t, false))

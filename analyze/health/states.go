@@ -116,6 +116,10 @@ func (a *assessor) decidePartition(partition *snapshots.Partition, proof sim.Sce
 		}
 		return Unavailable, nil
 	}
+	// A recent record may be the last before the log lost its write quorum (seen with Restate 1.8.1).
+	if _, doubt := a.decideLog(partition.Log, proof); doubt != nil && observed != sim.Yes {
+		return Unknown, doubt
+	}
 	for i := range a.lostAvailability {
 		if lost := &a.lostAvailability[i]; a.hidesPartition(lost, id) {
 			state = Unknown

@@ -216,3 +216,9 @@
   exit: [1]
   json:
     'captures.0.plan.#(action=="no-known-repair")': null
+
+# Three copies on three nodes, seconds after N3 was killed and removed (Restate 1.8.1). Partition 1 had
+# just applied a record, but no partition responded.
+- run: check just-lost-write-quorum.tar.gz
+  exit: [1]
+  says: [at most 1 of 4 available]
