@@ -142,10 +142,12 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 // addRestartStep adds the step that restarts the remaining nodes with target.
 func (e *evaluator) addRestartStep(target cluster.Release) {
 	ids, hasRedundancy := idsOf(e.report.Remaining), len(e.status.CriticalNodes()) == 0
-	nodeList, ordering := wording.JoinAnd(ids), ", one at a time and in this order. Before each, wait until all replicas are active."
-	if hasRedundancy {
-		ordering = ", one at a time and in this order. Before each, wait for a yes from `restate-lint whatif --without NODE` on a new capture."
+	precaution := "wait for a yes from"
+	if !hasRedundancy { // the answer may never be yes
+		precaution = "wait until all replicas are active, and check the downtime with"
 	}
+	nodeList := wording.JoinAnd(ids)
+	ordering := ", one at a time and in this order. Before each, " + precaution + " `restate-lint whatif --without NODE` on a new capture."
 	switch len(ids) {
 	case 0:
 		nodeList = "all nodes"
