@@ -234,7 +234,7 @@
   json:
     'nodes.0.steps.#.action': [preserve-partition-stores, recheck-removable, no-known-repair]
 - run: removable N1 ../params-not-json
-  exit: [1, 3]
+  exit: [3]
   json:
     'nodes.0.steps.#.action': [save-cached-metadata, repair-stored-document, recheck-removable]
 - run: removable N1 old-disk-not-offered.tar.gz
@@ -263,6 +263,6 @@
 # The missing document might forbid the other steps, so it is fetched first.
 - run: check ../nodesets/local-log-moved.tar.gz
   edit: [{files: pp_epoch_2.json, replace: '(?s).+', with: ''}]
-  exit: [1, 3]
+  exit: [3]
   json:
     captures.0.plan.0.action: repeat-request

@@ -69,5 +69,5 @@
   exit: [1]
 - run: whatif --survey --all gate-ready/capture.tar.gz
   edit: [{files: nodes_config.json, replace: '"restate-0": 1', with: '"restate-0": 2'}]
-  exit: [0, 1]
+  exit: [0]
   says: [Do not start or restart N1]
