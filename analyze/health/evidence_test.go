@@ -189,7 +189,7 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 }
 
 // The warning of a step about one node lists all critical nodes, except those that need a restart.
-func TestDiagnosis_WarningListsCriticalNodes(t *testing.T) {
+func TestSteps_WarningListsCriticalNodes(t *testing.T) {
 	c := health.Assess(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
 	for _, node := range c.Evidence().NodeStates {
 		if c.IsCritical(node.ID) != strings.Contains(remediation.Steps(c)[0].Warning.String(), node.ID.String()) {
@@ -200,7 +200,7 @@ func TestDiagnosis_WarningListsCriticalNodes(t *testing.T) {
 
 // With only one of three votes left, no member may be taken out of the metadata store, because
 // there is no dependable quorum.
-func TestDiagnosis_NoRejoinWithMajorityOnStandby(t *testing.T) {
+func TestSteps_NoRejoinWithMajorityOnStandby(t *testing.T) {
 	const servers = `Metadata service
  NODE  STATUS   VERSION  LEADER  MEMBERS     APPLIED  COMMITTED  TERM  LOG-LENGTH  SNAP-INDEX  SNAP-SIZE
  N2    Standby  v0       -       []          0        0          0     0           0           0 B

@@ -70,7 +70,7 @@ func mergeActions(same actions.List) actions.Action {
 	return merged
 }
 
-// covers reports whether a step for action does other too.
+// covers reports whether the step for action also carries out other.
 func covers(action *actions.Action, other *actions.Action) bool {
 	return action.Kind == other.Kind && keyOf(action) == keyOf(other) && (definitionOf(action.Kind).isSingular ||
 		isSubset(other.Args.Nodes, action.Args.Nodes) && includes(action.Args.Logs, other.Args.Logs) &&

@@ -336,7 +336,7 @@ var partitionsCanBeRebuilt = &precondition{
 }
 
 // sparesAreActive requires that no partition waits for its only spare replica on a node other than
-// Args.Nodes, for the same reason.
+// Args.Nodes. A draining worker gives up its replica before the new one has started.
 var sparesAreActive = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(!m.status.MustWait() || isSubset(m.status.NodesWith(health.ReplicasCatchingUp), args.Nodes) ||

@@ -208,7 +208,8 @@ func varyMetadataRole(a *definition, m *model, _ *message.Args) message.Message 
 		"More partitions may stop until the quorum is back.")
 }
 
-// warnOfMissingCopies says what to keep if some records have lost a copy, or may have.
+// warnOfMissingCopies adds a warning to keep disks and log servers if records are, or may be,
+// under-replicated.
 func warnOfMissingCopies(a *definition, m *model, args *message.Args) message.Message {
 	if former := m.formerDisks(); len(former) > 0 {
 		a.warning, args.Nodes = "Until the logs are trimmed, keep any old disk of {nodes}, and remove no log server.", former
@@ -222,7 +223,7 @@ func warnOfMissingCopies(a *definition, m *model, args *message.Args) message.Me
 // varyTrim names the logs unless all are trimmed, and warns of missing copies.
 func varyTrim(a *definition, m *model, args *message.Args) message.Message {
 	if hasLogs(args) && len(args.Logs) < m.snapshot().Logs.Len() {
-		a.do = "Trim the old segments of {log names}. Repeat under traffic until `restatectl logs describe` shows them no more."
+		a.do = "Trim the old segments of {log names}. Repeat under traffic until `restatectl logs describe` no longer lists them."
 	}
 	warnOfMissingCopies(a, m, args)
 	// Measured with Restate 1.8.1: in two of five clusters the trim of such a segment failed. Two minutes

@@ -22,8 +22,8 @@ import (
 // single-point-of-failure and the restart step then state the downtime. And an upgrade may go ahead
 // during an outage that it ends.
 //
-// It demands more because every node restarts, and because the way back may close: no needed node
-// may be down, none may be impaired, and no leadership may be frozen.
+// It demands more because every node restarts, and because a rollback may become impossible: no
+// needed node may be down, none may be impaired, and no leadership may be frozen.
 
 // restartObstacles returns the obstacles to stopping each node on its own.
 func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
