@@ -218,11 +218,13 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	for i := range 150 {
 		r := smallResult(t)
 		r.Name = text.Untrusted(fmt.Sprint("cluster-", i))
+		var findings []lint.Finding
 		for k := range 40 {
 			f := smallFinding(r, k, 0)
 			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error
-			addFindings(r, f)
+			findings = append(findings, f)
 		}
+		addFindings(r, findings...)
 		fleet = append(fleet, r)
 	}
 	formats := format.Formats()
