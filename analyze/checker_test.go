@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -11,7 +12,7 @@ import (
 
 func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 	independentRuns := 0
-	checker := analyze.NewChecker(snapshots.NewReader("empty").Snapshot(), []*lint.Rule{
+	checker := diagnosis.NewChecker(snapshots.NewReader("empty").Snapshot(), []*lint.Rule{
 		{ID: "dependent", Severity: lint.Note, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: pass.Target().String()}) }},
 		{ID: "independent", Severity: lint.Note, Run: func(pass *lint.Pass) {
 			independentRuns++

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
@@ -191,15 +190,4 @@ func isManualExport(s *snapshots.Snapshot) bool {
 	}
 	hasDocument := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.IsStored() })
 	return s.Live == nil && (s.Pasted != nil || hasDocument)
-}
-
-// verdict returns the verdict on a partial export or an unchecked capture that shows no problem. It
-// is never an all-clear.
-func (c Coverage) verdict() Verdict {
-	v := newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
-	if c.Unchecked != nil {
-		v = newVerdict(NotCheckedLabel, c.Unchecked.Reason)
-	}
-	v.Severity = lint.Note
-	return v
 }

@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/rules"
+	"restate-lint/rules/nodesets"
 	"restate-lint/snapshots/load"
 )
 
@@ -17,7 +17,7 @@ func ExampleCheck() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := analyze.Check(capture, rules.All(), analyze.Options{})
+	result := analyze.Check(capture, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
 	for _, problem := range result.Problems {
 		if problem.Severity > lint.Note {
 			fmt.Println(problem.Severity, problem.Causes[0].Fingerprint)

@@ -5,9 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/pasted"
@@ -26,19 +24,20 @@ func (r *Result) addExamples() {
 	for i := range r.Findings {
 		findings[i] = &r.Findings[i]
 	}
-	NewLocator(r.Health).AddExamples(findings)
+	NewLocator(r.Snapshot, r.Model).AddExamples(findings)
 }
 
 // A Locator looks up the nodesets and positions of the segments that findings affect.
 type Locator struct {
-	evidence *sim.Evidence
+	snapshot *snapshots.Snapshot
+	model    lint.Model
 	pasted   map[cluster.LogletID]*pasted.Loglet
 }
 
-// NewLocator returns a locator for the capture whose assessment is status.
-func NewLocator(status *health.Status) *Locator {
-	l := &Locator{status.Evidence(), make(map[cluster.LogletID]*pasted.Loglet)}
-	for _, loglet := range l.evidence.Snapshot.PastedLoglets() {
+// NewLocator returns a locator for the capture s.
+func NewLocator(s *snapshots.Snapshot, model lint.Model) *Locator {
+	l := &Locator{s, model, make(map[cluster.LogletID]*pasted.Loglet)}
+	for _, loglet := range l.snapshot.PastedLoglets() {
 		l.pasted[loglet.ID] = loglet
 	}
 	return l
@@ -100,7 +99,7 @@ func (l *Locator) Examples(f *lint.Finding, set lint.Set) iter.Seq[lint.Evidence
 // locateSegment fills in the nodeset and the position of the segment that is the subject of e. The
 // position is that of the subject's node in the nodeset, or else that of the replication.
 func (l *Locator) locateSegment(e *lint.Evidence) {
-	s, subject := l.evidence.Snapshot, &e.Subject
+	s, subject := l.snapshot, &e.Subject
 	if loglet := l.pasted[cluster.NewLogletID(*subject.Log, *subject.Segment)]; loglet != nil {
 		e.Pos, e.Nodeset = loglet.Pos, make(lint.Nodeset, len(loglet.Nodeset))
 		for i, id := range loglet.Nodeset {
@@ -122,7 +121,7 @@ func (l *Locator) locateSegment(e *lint.Evidence) {
 		return
 	}
 	if e.Pos = log.ReplicationPos(i); len(segment.Placement.Nodeset) <= maxMembersInExample {
-		e.Nodeset = lint.NodesetOf(l.evidence.Durability.Members(segment))
+		e.Nodeset = lint.NodesetOf(l.model.Members(segment))
 	}
 	if subject.Node != nil {
 		if k := slices.Index(segment.Placement.Nodeset, *subject.Node); k >= 0 {

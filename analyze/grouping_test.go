@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/rules"
 )
 
 // parseFindings builds a result from lines such as "error node-dead@N3 < first@N1": a severity, a
@@ -32,6 +31,11 @@ func parseFindings(t *testing.T, lines ...string) *Result {
 }
 
 func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
+	rules := []*lint.Rule{
+		{ID: "log-not-writable", Urgency: lint.Urgency{Topic: lint.TopicOutage}},
+		{ID: "metadata-quorum", Urgency: lint.Urgency{Topic: lint.TopicOutage}},
+		{ID: "nodeset-removed-node", Urgency: lint.Urgency{Topic: lint.TopicData, Priority: 40}},
+	}
 	for _, test := range []struct {
 		name     string
 		findings []string
@@ -58,7 +62,7 @@ func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
 			"error z@1 -> metadata-quorum@c; error nodeset-removed-node@4; error a@1"},
 	} {
 		var got []string
-		for _, p := range (grouper{rules: rules.All()}).problems(parseFindings(t, test.findings...).Findings) {
+		for _, p := range (grouper{rules: rules}).problems(parseFindings(t, test.findings...).Findings) {
 			words := []string{p.Severity.String()}
 			for _, f := range p.Causes {
 				words = append(words, f.Fingerprint)

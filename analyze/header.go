@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -145,16 +144,4 @@ func OrEmpty[T any](list []T) []T {
 		return []T{}
 	}
 	return list
-}
-
-// A TimelineReport is the JSON output of the timeline command.
-type TimelineReport struct {
-	SchemaVersion int  `json:"schema_version"`
-	Tool          Tool `json:"tool"`
-	*timeline.Timeline
-}
-
-// NewTimelineReport wraps the timeline t for JSON output. version is that of restate-lint.
-func NewTimelineReport(version string, t *timeline.Timeline) *TimelineReport {
-	return &TimelineReport{SchemaVersion, Tool{Name: toolName, Version: version}, t}
 }

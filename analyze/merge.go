@@ -24,7 +24,7 @@ type origin struct {
 //
 // It returns the remaining findings, in the order of their first members, and their causes. It adds
 // the merged findings to origins.
-func mergeFindings(findings []*lint.Finding, origins map[*lint.Finding]origin, causes causeMap) ([]*lint.Finding, causeMap) {
+func mergeFindings(findings []*lint.Finding, origins map[*lint.Finding]origin, causes CauseMap) ([]*lint.Finding, CauseMap) {
 	type group struct {
 		id      int
 		members []*lint.Finding
@@ -71,7 +71,7 @@ func mergeFindings(findings []*lint.Finding, origins map[*lint.Finding]origin, c
 			ordered = append(ordered, g)
 		}
 	}
-	merged, mergedCauses := make([]*lint.Finding, len(ordered)), make(causeMap)
+	merged, mergedCauses := make([]*lint.Finding, len(ordered)), make(CauseMap)
 	for i, g := range ordered {
 		if g.merged == nil {
 			plural := origins[g.members[0]].plural
@@ -96,7 +96,7 @@ func mergeKey(f *lint.Finding, plural string) (key string, ok bool) {
 	if unit != lint.LogUnit && unit != lint.PartitionUnit || plural == "" || !f.Affected.IsZero() {
 		return "", false
 	}
-	words := []string{f.Rule, string(f.FaultKind()), string(unit), f.Subject.WithoutElement().Key(), plural}
+	words := []string{f.Rule, f.Fault.Kind, string(unit), f.Subject.WithoutElement().Key(), plural}
 	for i := range f.Actions {
 		action := &f.Actions[i]
 		words = action.Warning.AppendTemplates(action.Command.AppendTemplates(action.Do.AppendTemplates(append(words, string(action.Kind)))))

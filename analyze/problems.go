@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 )
 
 // A Problem groups root-cause findings with all findings that they explain.
@@ -52,7 +52,7 @@ type grouper struct {
 func (g grouper) pluralOf(f *lint.Finding) string { return g.origins[f.Fingerprint].plural }
 
 func (g grouper) urgencyOf(f *lint.Finding) lint.Urgency {
-	if rule := findRule(g.rules, f.Rule); rule != nil {
+	if rule := FindRule(g.rules, f.Rule); rule != nil {
 		return rule.Urgency
 	}
 	return lint.Urgency{}
@@ -103,7 +103,7 @@ func (g grouper) problems(findings []lint.Finding) (problems []*Problem) {
 		p.Title, p.Effects = g.title(p.Causes), g.byRule(explained)
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
-			p.Outage = p.Outage || f.Severity == lint.Error && g.urgencyOf(f).Topic == health.TopicOutage
+			p.Outage = p.Outage || f.Severity == lint.Error && g.urgencyOf(f).Topic == lint.TopicOutage
 		}
 		problems = append(problems, p)
 	}
@@ -157,3 +157,29 @@ func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
 	slices.Sort(explained)
 	return explained
 }
+
+// verdictTitle returns the sentence that stands for a non-empty list of findings of one rule in the
+// verdict. If they report the same problem of several nodes or partitions, it names them all.
+// Otherwise it is the title of the first finding.
+func (g grouper) verdictTitle(findings []*lint.Finding) string {
+	first := findings[0]
+	var partitions lint.Set
+	for _, f := range findings {
+		if f.Affected.Unit == lint.PartitionUnit && g.pluralOf(f) == g.pluralOf(first) {
+			partitions = lint.Union(partitions, f.Active())
+		}
+	}
+	if first.Subject.Node != nil && g.pluralOf(first) != "" && len(groupFindings(findings, g.pluralOf)) == 1 {
+		return g.title(findings)
+	}
+	if partitions.Len() < 2 || g.pluralOf(first) == "" {
+		return first.Title
+	}
+	return wording.Capitalize(partitions.String()) + " " + g.pluralOf(first)
+}
+
+// TitleOf returns one sentence for a non-empty list of findings of one rule.
+func (r *Result) TitleOf(findings []*lint.Finding) string { return r.grouper.verdictTitle(findings) }
+
+// UrgencyOf returns the urgency of the rule that reported f.
+func (r *Result) UrgencyOf(f *lint.Finding) lint.Urgency { return r.grouper.urgencyOf(f) }

@@ -1,9 +1,7 @@
-// Package analyze is the engine of restate-lint. Check assesses the health of a captured cluster,
-// runs lint rules on the capture, and links their findings into problems by root cause. The engine
-// contains no checks: the caller passes them in, usually from package rules.
+// Package analyze is the engine of restate-lint. Check runs lint rules on a capture, and groups their
+// findings into problems. The engine contains no checks: the caller passes them in.
 //
-// Package format prints a Result, and package report declares its JSON form. Other
-// subpackages simulate the cluster (sim) and implement the remaining commands.
+// Package diagnosis builds on it, and adds the health of the cluster, a plan and a verdict.
 package analyze
 
 import (
@@ -12,10 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -78,20 +73,8 @@ type Result struct {
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
 	// unknown.
 	CapturedAt time.Time
-	Health     *health.Status
-	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
-	Steps, LaterSteps []actions.Step
-	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report that.
-	IsDataRiskSuppressed bool
-	// Verdict summarizes Health and Findings.
-	Verdict Verdict
-	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
-	Layout *Layout
-	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and
-	// without server logs.
-	Timeline  *timeline.Timeline
-	Documents []Document
-	Gaps      []Gap
+	Documents  []Document
+	Gaps       []Gap
 	// Coverage says what was read from loose files, and what the nodeset check lacks.
 	Coverage Coverage
 	// Outcomes has one entry for every selected rule, sorted by rule id.
@@ -107,6 +90,10 @@ type Result struct {
 	// NodeNames lists the nodes whose names differ from their ids. Messages use only the ids.
 	NodeNames []NodeName
 	Snapshot  *snapshots.Snapshot
+	// Model is what the rules knew about the cluster.
+	Model Model
+
+	grouper grouper
 }
 
 // A Document identifies one document of a capture and its source file.

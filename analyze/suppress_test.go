@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
@@ -25,7 +26,7 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 		}}
 	}
 	selected := []*lint.Rule{rule("all", 2), rule("crashed", 1), rule("none", 0), rule("some", 2)}
-	result := analyze.Check(new(snapshots.Snapshot), selected, analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+	result := diagnosis.Check(new(snapshots.Snapshot), selected, analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
 		if f.Fingerprint == "some@cluster#2" {
 			return nil
 		}
@@ -46,7 +47,7 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 	}
 	want := analyze.Summary{Error: 1, Suppressed: 4, Crashed: 1}
 	var got analyze.Summary
-	if got.Add(result); got != want {
+	if got.Add(&result.Result); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

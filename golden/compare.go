@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 )
@@ -344,28 +341,6 @@ func (s ComparisonCounts) String() string {
 		return wording.CountWithVerb(total, "capture", "matches its golden file", "match their golden files")
 	}
 	return wording.Count(total, "capture") + ": " + strings.Join(parts, ", ")
-}
-
-// WriteJSON writes the JSON output of "golden check" to w: the comparisons, the names of orphaned
-// goldens, the remarks about configuration files, and the counts by state.
-func WriteJSON(w io.Writer, comparisons []*Comparison, orphaned []string, remarks []analyze.ConfigNotice) error {
-	type capture struct {
-		*Comparison
-		Findings []report.Change `json:"findings,omitzero"`
-	}
-	captures := make([]capture, len(comparisons))
-	for i, v := range comparisons {
-		if captures[i].Comparison = v; v.Difference != nil {
-			captures[i].Findings = format.ChangesJSON(v.Findings)
-		}
-	}
-	return format.EncodeJSON(w, struct {
-		SchemaVersion int                    `json:"schema_version"`
-		Captures      []capture              `json:"captures"`
-		Orphaned      []string               `json:"orphaned"`
-		Remarks       []analyze.ConfigNotice `json:"config_notices,omitempty"`
-		Summary       ComparisonCounts       `json:"summary"`
-	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, CountComparisons(comparisons)})
 }
 
 // CompareRedacted applies the store's redactions r to current and calls CompareWithBaseline.

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
 )
 
 // ErrConflict is wrapped by the error for a golden that contains git merge conflict markers.
@@ -156,7 +156,7 @@ func joinJSONLines(list []string) string {
 }
 
 func quoteJSON(text string) string {
-	quoted, _ := format.MarshalJSON(text, "", "") // marshaling a string cannot fail
+	quoted, _ := escape.MarshalJSON(text, "", "") // marshaling a string cannot fail
 	return string(quoted)
 }
 

@@ -5,6 +5,7 @@ import (
 	"log"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/golden"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -17,7 +18,7 @@ func ExampleCompare() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		return golden.FromResult(analyze.Check(snapshot, rules.All(), analyze.Options{}))
+		return golden.FromResult(&diagnosis.Check(snapshot, rules.All(), analyze.Options{}).Result)
 	}
 	difference := golden.Compare(report("3-disabled"), report("4-tombstone"))
 	for _, event := range difference.Events {

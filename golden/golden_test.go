@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -17,6 +18,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // findTestCaptures returns all test captures of the repository.
@@ -32,10 +34,10 @@ func findTestCaptures(t *testing.T) []load.Capture {
 // goldenOf checks a capture with all rules and returns the result as a golden.
 func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
 	t.Helper()
-	return golden.FromResult(checkCapture(t, capture))
+	return golden.FromResult(&checkCapture(t, capture).Result)
 }
 
-func checkCapture(t *testing.T, capture load.Capture) *analyze.Result {
+func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 	t.Helper()
 	snapshot, err := capture.Read()
 	if err != nil {
@@ -199,7 +201,7 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 	other := golden.FromResult(&analyze.Result{Name: hostile})
 	verdict := store.CompareWithBaseline(other, "")
 	var asJSON bytes.Buffer
-	if err := golden.WriteJSON(&asJSON, []*golden.Comparison{verdict}, []string{hostile}, nil); err != nil {
+	if err := escape.EncodeJSON(&asJSON, verdict); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{

@@ -27,7 +27,7 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 	// the golden plus volatile facts and nodesets
 	encodeState := func(capture load.Capture) []byte {
 		result := checkCapture(t, capture)
-		g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(result)}
+		g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(&result.Result)}
 		nodesets := make(map[cluster.LogletID][]cluster.NodeID)
 		for id, log := range g.Chains {
 			for _, segment := range log.Segments {

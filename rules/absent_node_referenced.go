@@ -1,67 +1,70 @@
 package rules
 
 import (
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
+	"restate-lint/rules/nodesets"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-// This rule reports the absent nodes that no needed segment has in its nodeset. The nodeset rules
-// report all others.
-var _ = register(lint.Rule{
+// AbsentNodeReferenced reports the absent nodes that no needed segment has in its nodeset. The
+// nodeset rules report all others.
+var AbsentNodeReferenced = &lint.Rule{
 	ID:       "absent-node-referenced",
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicData, Priority: 30},
-	Explains: []lint.Explanation{nodeLossCausesOutage, lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node")},
-	Run: func(pass *lint.Pass) {
-		pass.RequireDocuments(documents.BifrostConfig, documents.EpochMetadata)
-		index := referencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.Class == cluster.Unknown })
-		for _, id := range index.ReferencedNodes() {
-			switch refs := index.Lookup(id); {
-			case refs.Nodesets.Count(noderefs.Untrimmed) > 0:
-			case pass.Snapshot.Nodes.Class(id) == cluster.Unknown:
-				reportUnknownNode(pass, refs)
-			case refs.IsNeeded():
-				uses, at := describeOtherUses(refs)
-				pass.ReportAs(lint.Predicate{One: "was removed too early: " + formatDependents(pass, refs, "it")}, lint.Finding{
-					Subject:  lint.Subject{Node: &id},
-					Observed: "still referenced by " + uses,
-					Expected: "no references to a node when it is removed",
-					Why:      "The partitions have fewer replicas than configured, or no leader.",
-					Pos:      at,
-					Evidence: relatedNode(pass, id),
-					Actions:  remediation.RemovalActions(pass.Snapshot, index, refs),
-				})
-			}
+	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 30},
+	Explains: []lint.Explanation{kit.NodeLossCausesOutage, lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node")},
+	Run:      checkAbsentNodeReferenced,
+}
+
+func checkAbsentNodeReferenced(pass *lint.Pass) {
+	pass.RequireDocuments(documents.BifrostConfig, documents.EpochMetadata)
+	index := kit.ReferencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.Class == cluster.Unknown })
+	for _, id := range index.ReferencedNodes() {
+		switch refs := index.Lookup(id); {
+		case refs.Nodesets.Count(noderefs.Untrimmed) > 0:
+		case pass.Snapshot.Nodes.Class(id) == cluster.Unknown:
+			reportUnknownNode(pass, refs)
+		case refs.IsNeeded():
+			uses, at := kit.DescribeOtherUses(refs)
+			pass.ReportAs(lint.Predicate{One: "was removed too early: " + kit.FormatDependents(pass, refs, "it")}, lint.Finding{
+				Subject:  lint.Subject{Node: &id},
+				Observed: "still referenced by " + uses,
+				Expected: "no references to a node when it is removed",
+				Why:      "The partitions have fewer replicas than configured, or no leader.",
+				Pos:      at,
+				Evidence: kit.RelatedNode(pass, id),
+				Actions:  retire.RemovalActions(pass.Snapshot, index, refs),
+			})
 		}
-	},
-})
+	}
+}
 
 // reportUnknownNode reports a sequencer, a leader or a replica that is not in the nodes
 // configuration. A leadership pin is harmless, and no node reads a trimmed segment.
 func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
-	segments, partitions := refs.SequencerOf.Filter(noderefs.Untrimmed), sortedUnion(refs.LeaderOf, refs.CurrentReplicaOf, refs.NextReplicaOf)
+	segments, partitions := refs.SequencerOf.Filter(noderefs.Untrimmed), kit.SortedUnion(refs.LeaderOf, refs.CurrentReplicaOf, refs.NextReplicaOf)
 	count := len(segments.Logs()) + len(partitions)
 	if count == 0 {
 		return
 	}
-	users := wording.JoinAnd(nonEmpty(formatCount(segments.Logs(), "log"), wording.NounWithIDs("partition", partitions)))
-	says := lint.Predicate{One: isUnknown.One + ", but " + users + wording.Plural(count, " references it", " reference it")}
-	pass.ReportAs(says, withUnknownNodeActions(pass, refs, lint.Finding{
+	users := wording.JoinAnd(kit.NonEmpty(kit.FormatCount(segments.Logs(), "log"), wording.NounWithIDs("partition", partitions)))
+	says := lint.Predicate{One: nodesets.IsUnknown.One + ", but " + users + wording.Plural(count, " references it", " reference it")}
+	pass.ReportAs(says, nodesets.WithUnknownNodeActions(pass, refs, lint.Finding{
 		Subject: lint.Subject{Node: &refs.ID},
-		Observed: wording.Join(nonEmpty(
-			textIfAny(segments, "sequencer of "+summarizeSegments(segments)),
-			textIfAny(partitions, "leader or replica of "+wording.NounWithIDs("partition", partitions)),
+		Observed: wording.Join(kit.NonEmpty(
+			kit.TextIfAny(segments, "sequencer of "+kit.SummarizeSegments(segments)),
+			kit.TextIfAny(partitions, "leader or replica of "+wording.NounWithIDs("partition", partitions)),
 		), "; "),
 		Expected: "a registered node",
 		Why:      "Restate waits for responses that never arrive. The metadata was edited, or comes from two clusters.",
 		Pos:      refs.Pos,
-		Evidence: relatedNode(pass, refs.ID),
+		Evidence: kit.RelatedNode(pass, refs.ID),
 	}))
 }

@@ -2,8 +2,8 @@ package rules
 
 import (
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -14,20 +14,10 @@ func advise(kind actions.Kind, sentence message.Template, values ...any) actions
 	return actions.List{kind.Described(sentence, values...)}
 }
 
-// listPartitions is the action to look at the state of all partition replicas.
-var listPartitions = actions.Action{
-	Kind:    actions.Inspect,
-	Do:      message.New("Check which nodes run each partition now, and in which state."),
-	Command: remediation.CommandOf(actions.VerifyPartitionsActive, message.Args{}),
-}
-
 // createSnapshot returns the action for a new snapshot of the partition.
 func createSnapshot(id cluster.PartitionID) actions.Action {
 	return actions.CreateMissingSnapshots.For(message.Partitions(id))
 }
-
-// recaptureNodes is for findings that can result from documents being captured at different times.
-var recaptureNodes = actions.Action{Kind: actions.RecaptureNodes}
 
 // unrepairable returns the action for a defect that no tested step repairs. The sentence states what
 // remains.
@@ -47,7 +37,7 @@ func forbidRestarts(action actions.Action, node *snapshots.Node) actions.Action 
 // restart returns the action to restart the given nodes, or any node if none are given. The planner
 // adds a warning if something becomes unavailable.
 func restart(sentence message.Message, nodes ...*snapshots.Node) actions.Action {
-	return actions.Action{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(nodeIDs(nodes)...)}
+	return actions.Action{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(kit.NodeIDs(nodes)...)}
 }
 
 // adviseRestart is like advise, for a restart of the given nodes, or of any node if nodes is empty.

@@ -3,6 +3,7 @@ package rules
 import (
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -10,7 +11,7 @@ import (
 
 // forEachAnomaly calls visit for every anomaly in the captured documents, with its subject. It
 // marks incomplete documents as missing, because their unread parts may contain more anomalies.
-func forEachAnomaly(pass *lint.Pass, visit func(snapshots.Anomaly, lint.Subject)) {
+func forEachAnomaly(pass *diagnosis.Pass, visit func(snapshots.Anomaly, lint.Subject)) {
 	for _, document := range pass.Snapshot.Documents {
 		pass.Require(document.Complete, document.Kind)
 	}

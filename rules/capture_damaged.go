@@ -6,75 +6,80 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "capture-damaged",
-	Severity: lint.Warning,
-	Category: lint.Capture,
-	Run: func(pass *lint.Pass) {
-		reportDuplicateDocuments(pass)
-		reportClusterMismatch(pass)
-		reportUnreadableStores(pass)
-		reportOrphanedEpochs(pass)
-		titles := map[text.AnomalyKind]string{
-			text.DuplicateKey:     "duplicate key",
-			text.ControlCharacter: "unescaped control character in a string",
-			text.InvalidUTF8:      "invalid UTF-8",
+// CaptureDamaged reports that part of the capture is damaged or inconsistent.
+var CaptureDamaged = &lint.Rule{
+	ID:        "capture-damaged",
+	Severity:  lint.Warning,
+	Category:  lint.Capture,
+	WithModel: diagnosis.Checks{Run: checkCaptureDamaged},
+}
+
+func checkCaptureDamaged(pass *diagnosis.Pass) {
+	reportDuplicateDocuments(pass)
+	reportClusterMismatch(pass)
+	reportUnreadableStores(pass)
+	reportOrphanedEpochs(pass)
+	titles := map[text.AnomalyKind]string{
+		text.DuplicateKey:     "duplicate key",
+		text.ControlCharacter: "unescaped control character in a string",
+		text.InvalidUTF8:      "invalid UTF-8",
+	}
+	var rounded []snapshots.Anomaly
+	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
+		if anomaly.Kind == text.RoundedNumber {
+			rounded = append(rounded, anomaly)
 		}
-		var rounded []snapshots.Anomaly
-		forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
-			if anomaly.Kind == text.RoundedNumber {
-				rounded = append(rounded, anomaly)
-			}
-			title, ok := titles[anomaly.Kind]
-			if !ok {
-				return
-			}
-			f := lint.Finding{
-				Subject:  subject,
-				Title:    subject.Document + ": " + title,
-				Observed: anomaly.Value,
-				Expected: anomaly.Expected,
-				Why:      "restatectl does not print such text. The file was edited or is damaged.",
-				Pos:      anomaly.Pos,
-				Actions:  actions.List{{Kind: actions.Recapture, Command: recaptureCommand(anomaly.Document)}},
-			}
-			if anomaly.Kind == text.DuplicateKey {
-				f.Title += ": " + anomaly.Value
-				f.Expected = "unique keys"
-				f.Why += " restate-lint uses the first value; other tools may use the last."
-			}
-			pass.Report(f)
+		title, ok := titles[anomaly.Kind]
+		if !ok {
+			return
+		}
+		f := lint.Finding{
+			Subject:  subject,
+			Title:    subject.Document + ": " + title,
+			Observed: anomaly.Value,
+			Expected: anomaly.Expected,
+			Why:      "restatectl does not print such text. The file was edited or is damaged.",
+			Pos:      anomaly.Pos,
+			Actions:  actions.List{{Kind: actions.Recapture, Command: recaptureCommand(anomaly.Document)}},
+		}
+		if anomaly.Kind == text.DuplicateKey {
+			f.Title += ": " + anomaly.Value
+			f.Expected = "unique keys"
+			f.Why += " restate-lint uses the first value; other tools may use the last."
+		}
+		pass.Report(f)
+	})
+	for _, list := range kit.GroupBy(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
+		document := list[0].Document
+		// independent of the order in the file
+		first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
+		pass.Report(lint.Finding{
+			Subject:  lint.Subject{Document: document.Key()},
+			Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
+			Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
+			Expected: "exact 64-bit integers",
+			Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
+				"Findings about key ranges and fingerprints may be wrong.",
+			Pos:     first.Pos,
+			Actions: actions.List{{Kind: actions.Recapture, Command: recaptureCommand(document)}},
 		})
-		for _, list := range groupBy(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
-			document := list[0].Document
-			// independent of the order in the file
-			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
-			pass.Report(lint.Finding{
-				Subject:  lint.Subject{Document: document.Key()},
-				Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
-				Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
-				Expected: "exact 64-bit integers",
-				Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
-					"Findings about key ranges and fingerprints may be wrong.",
-				Pos:     first.Pos,
-				Actions: actions.List{{Kind: actions.Recapture, Command: recaptureCommand(document)}},
-			})
-		}
-	},
-})
+	}
+}
 
 // reportOrphanedEpochs reports epoch metadata of partitions that are not in the partition table.
-func reportOrphanedEpochs(pass *lint.Pass) {
+func reportOrphanedEpochs(pass *diagnosis.Pass) {
 	table := pass.Snapshot.Partitions
 	if !pass.Snapshot.IsFullyCaptured(documents.PartitionTable) || table.Len() == 0 {
 		return
@@ -96,7 +101,7 @@ func reportOrphanedEpochs(pass *lint.Pass) {
 
 // reportDuplicateDocuments reports every document that was captured more than once with different
 // content.
-func reportDuplicateDocuments(pass *lint.Pass) {
+func reportDuplicateDocuments(pass *diagnosis.Pass) {
 	names := make(map[*documents.Document]text.Untrusted) // the cluster name in each document
 	duplicates := make(map[string][]*documents.Document)
 	for _, duplicate := range pass.Snapshot.Duplicates {
@@ -125,7 +130,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 			Actions:  advise(actions.Recapture, "Capture the cluster again, into an empty directory."),
 		}
 		for i, other := range others {
-			if i < maxListed {
+			if i < kit.MaxListed {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
 				f.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
 			}
@@ -140,7 +145,7 @@ func reportDuplicateDocuments(pass *lint.Pass) {
 
 // reportClusterMismatch reports a capture whose stored metadata and live query results come from
 // different clusters.
-func reportClusterMismatch(pass *lint.Pass) {
+func reportClusterMismatch(pass *diagnosis.Pass) {
 	if mixed := integrity.ClusterMismatch(pass.Snapshot); mixed != nil {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
@@ -157,7 +162,7 @@ func reportClusterMismatch(pass *lint.Pass) {
 
 // reportUnreadableStores reports the damaged parts of stores, with one finding per metadata key.
 // Problems without a key are grouped by the kind of store.
-func reportUnreadableStores(pass *lint.Pass) {
+func reportUnreadableStores(pass *diagnosis.Pass) {
 	var all []lint.Finding
 	for _, store := range pass.Snapshot.Stores {
 		for _, problem := range store.Problems {
@@ -180,12 +185,12 @@ func reportUnreadableStores(pass *lint.Pass) {
 			})
 		}
 	}
-	for _, same := range groupBy(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
+	for _, same := range kit.GroupBy(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
 		f := same[0]
 		if len(same) > 1 {
 			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
-		f.Observed = strings.Join(mapSlice(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
+		f.Observed = strings.Join(kit.MapSlice(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
 		pass.Report(f)
 	}
 }

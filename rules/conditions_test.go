@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
@@ -11,7 +12,11 @@ import (
 
 func TestRules_ReportEveryKindOfFault(t *testing.T) {
 	for _, kind := range health.Kinds() {
-		if kind.IsFault() && !slices.ContainsFunc(rules.All(), func(r *lint.Rule) bool { return r.OnFault[kind] != nil }) {
+		reportsKind := func(r *lint.Rule) bool {
+			checks, _ := r.WithModel.(diagnosis.Checks)
+			return checks.OnFault[kind] != nil
+		}
+		if kind.IsFault() && !slices.ContainsFunc(rules.All(), reportsKind) {
 			t.Errorf("no rule reports %s", kind)
 		}
 	}

@@ -5,41 +5,46 @@ import (
 	"fmt"
 	"path"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "data-not-kept",
-	Severity: lint.Warning,
-	Category: lint.Nodes,
-	Urgency:  lint.Urgency{Topic: health.TopicData},
-	Run: func(pass *lint.Pass) {
-		for _, configs := range plannedClusters(pass) {
-			for _, config := range configs {
-				checkDataVolume(pass, config)
-			}
-			nodes := countContainerNodes(configs)
-			if config := findFirst(configs, provisionsSingleCopy); config != nil && nodes >= 3 {
-				pass.Report(lint.Finding{
-					Subject:  serverSubject(config, "default-replication"),
-					Title:    fmt.Sprintf("default-replication stores each record on only one of %d nodes", nodes),
-					Expected: "two copies of each record",
-					Why:      "If a node loses its disk, its records are lost. While a node is down, its partitions are unavailable.",
-					Pos:      config.Pos("default-replication"),
-					Actions:  advise(actions.EditConfiguration, "Set {} to 2 on all nodes.", config.Spelling("default-replication")),
-				})
-			}
+// DataNotKept reports that a server will lose its data, or not find it after its container is
+// recreated.
+var DataNotKept = &lint.Rule{
+	ID:        "data-not-kept",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Urgency:   lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{Run: checkDataNotKept},
+}
+
+func checkDataNotKept(pass *diagnosis.Pass) {
+	for _, configs := range plannedClusters(pass) {
+		for _, config := range configs {
+			checkDataVolume(pass, config)
 		}
-	},
-})
+		nodes := countContainerNodes(configs)
+		if config := kit.FindFirst(configs, provisionsSingleCopy); config != nil && nodes >= 3 {
+			pass.Report(lint.Finding{
+				Subject:  serverSubject(config, "default-replication"),
+				Title:    fmt.Sprintf("default-replication stores each record on only one of %d nodes", nodes),
+				Expected: "two copies of each record",
+				Why:      "If a node loses its disk, its records are lost. While a node is down, its partitions are unavailable.",
+				Pos:      config.Pos("default-replication"),
+				Actions:  advise(actions.EditConfiguration, "Set {} to 2 on all nodes.", config.Spelling("default-replication")),
+			})
+		}
+	}
+}
 
 // checkDataVolume reports a container whose data directory is not on a persistent volume, or whose
 // node name changes when the container is recreated.
-func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
+func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
 	c := config.Container
 	f := lint.Finding{Subject: serverSubject(config, "base-dir"), Expected: "a persistent volume at the data directory"}
 	switch {

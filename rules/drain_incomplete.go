@@ -3,61 +3,66 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
-	ID:       "drain-incomplete",
-	Severity: lint.Warning,
-	Category: lint.Nodes,
-	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicRedundancy, Priority: 20},
-	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
-	Run: func(pass *lint.Pass) {
-		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			return node.StorageState.IsDraining() || node.IsWorkerLeaving()
-		})
-		index := referencesTo(pass, leaving)
-		for _, node := range leaving {
-			references, uses := index.Lookup(node.ID), &noderefs.NodeRefs{ID: node.ID}
-			if node.IsWorkerLeaving() {
-				uses.CurrentReplicaOf, uses.NextReplicaOf = references.CurrentReplicaOf, references.NextReplicaOf
-				uses.PartitionPos = references.PartitionPos
-				// the table lists the expected epochs
-				pass.RequireDocuments(documents.EpochMetadata, documents.PartitionTable)
-			}
-			if node.StorageState.IsDraining() {
-				uses.Nodesets = references.Nodesets.Filter(noderefs.Untrimmed)
-				pass.RequireDocuments(documents.BifrostConfig)
-			}
-			if uses.IsNeeded() {
-				pass.Report(drainIncompleteFinding(pass, node, index, uses))
-			}
+// DrainIncomplete reports that a node is being drained, but logs or partitions still need it.
+var DrainIncomplete = &lint.Rule{
+	ID:        "drain-incomplete",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicRedundancy, Priority: 20},
+	Explains:  []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets},
+	WithModel: diagnosis.Checks{Run: checkDrainIncomplete},
+}
+
+func checkDrainIncomplete(pass *diagnosis.Pass) {
+	leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+		return node.StorageState.IsDraining() || node.IsWorkerLeaving()
+	})
+	index := kit.ReferencesTo(pass.Pass, leaving)
+	for _, node := range leaving {
+		references, uses := index.Lookup(node.ID), &noderefs.NodeRefs{ID: node.ID}
+		if node.IsWorkerLeaving() {
+			uses.CurrentReplicaOf, uses.NextReplicaOf = references.CurrentReplicaOf, references.NextReplicaOf
+			uses.PartitionPos = references.PartitionPos
+			// the table lists the expected epochs
+			pass.RequireDocuments(documents.EpochMetadata, documents.PartitionTable)
 		}
-	},
-})
+		if node.StorageState.IsDraining() {
+			uses.Nodesets = references.Nodesets.Filter(noderefs.Untrimmed)
+			pass.RequireDocuments(documents.BifrostConfig)
+		}
+		if uses.IsNeeded() {
+			pass.Report(drainIncompleteFinding(pass, node, index, uses))
+		}
+	}
+}
 
 // drainIncompleteFinding returns the finding for a draining node that the segments or partitions in
 // uses still depend on.
-func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.NodeRefs) lint.Finding {
-	listed, related := describeReferences(uses)
+func drainIncompleteFinding(pass *diagnosis.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.NodeRefs) lint.Finding {
+	listed, related := kit.DescribeReferences(uses)
 	f := lint.Finding{
-		Subject:  nodeSubject(node),
-		Title:    node.String() + " is being drained, but cannot be removed yet: " + formatDependents(pass, uses, "it"),
+		Subject:  kit.NodeSubject(node),
+		Title:    node.String() + " is being drained, but cannot be removed yet: " + kit.FormatDependents(pass.Pass, uses, "it"),
 		Observed: fmt.Sprintf("log server %s, worker %s; referenced by %s", node.StorageState, node.WorkerState, listed),
 		Expected: "no references to a node that is being drained",
 		Why:      "Removing the node would lose the data that it holds.",
 		Pos:      node.StorageStatePos,
 		Evidence: related,
 	}
-	f.Actions = append(remediation.RemovalActions(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+	f.Actions = append(retire.RemovalActions(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
 		f.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && isPartitionReplicationUnsatisfiable(pass, table) {

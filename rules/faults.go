@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -14,13 +15,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// faults is the type of lint.Rule.OnFault.
-type faults = map[health.Kind]func(*lint.Pass, *health.Condition)
-
-// forEachNode returns a function for lint.Rule.OnFault that calls report for each node of the fault. It
+// forEachNode returns a function for diagnosis.Faults that calls report for each node of the fault. It
 // suits the faults of an assessed cluster, whose nodes all have an entry.
-func forEachNode(report func(*lint.Pass, *snapshots.Node)) func(*lint.Pass, *health.Condition) {
-	return func(pass *lint.Pass, fault *health.Condition) {
+func forEachNode(report func(*diagnosis.Pass, *snapshots.Node)) func(*diagnosis.Pass, *health.Condition) {
+	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		for _, id := range fault.Nodes {
 			report(pass, nodeEntry(pass, id))
 		}
@@ -28,8 +26,8 @@ func forEachNode(report func(*lint.Pass, *snapshots.Node)) func(*lint.Pass, *hea
 }
 
 // forEachPartition is like forEachNode, for the faults about the data of partitions.
-func forEachPartition(report func(*lint.Pass, *durability.Partition)) func(*lint.Pass, *health.Condition) {
-	return func(pass *lint.Pass, fault *health.Condition) {
+func forEachPartition(report func(*diagnosis.Pass, *durability.Partition)) func(*diagnosis.Pass, *health.Condition) {
+	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		for _, id := range fault.Partitions {
 			report(pass, pass.Health.Evidence().Durability.Partition(id))
 		}
@@ -37,17 +35,17 @@ func forEachPartition(report func(*lint.Pass, *durability.Partition)) func(*lint
 }
 
 // nodeEntry returns the stored entry of a node, or else the one that the nodes have cached, or nil.
-func nodeEntry(pass *lint.Pass, id cluster.NodeID) *snapshots.Node {
+func nodeEntry(pass *diagnosis.Pass, id cluster.NodeID) *snapshots.Node {
 	return cmp.Or(pass.Snapshot.Nodes.Get(id), pass.Snapshot.EffectiveMetadata().Nodes.Get(id))
 }
 
 // hasFault reports whether a node is part of a fault of one of the kinds.
-func hasFault(pass *lint.Pass, node *snapshots.Node, kinds ...health.Kind) bool {
+func hasFault(pass *diagnosis.Pass, node *snapshots.Node, kinds ...health.Kind) bool {
 	return slices.Contains(pass.Health.NodesWith(kinds...), node.ID)
 }
 
 // titleOf returns the sentence of a fault as the title of a finding.
-func titleOf(pass *lint.Pass, fault *health.Condition) string {
+func titleOf(pass *diagnosis.Pass, fault *health.Condition) string {
 	return strings.TrimSuffix(pass.Health.Describe(*fault).String(), ".")
 }
 

@@ -6,44 +6,49 @@ import (
 	"math"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
-	ID:       "key-ranges-broken",
-	Severity: lint.Error,
-	Category: lint.Partitions,
-	Requires: []documents.Kind{documents.PartitionTable},
-	Explains: []lint.Explanation{splitsMetadataViews, lint.Explain(lint.SameLog, "snapshot-unusable")},
-	Run: func(pass *lint.Pass) {
-		table := pass.Snapshot.Partitions
-		if !pass.Require(!pass.Snapshot.HasInexactNumbers(table.Document), documents.PartitionTable) || table.Len() == 0 {
-			return
+// KeyRangesBroken reports that keys belong to no partition, or to several.
+var KeyRangesBroken = &lint.Rule{
+	ID:        "key-ranges-broken",
+	Severity:  lint.Error,
+	Category:  lint.Partitions,
+	Requires:  []documents.Kind{documents.PartitionTable},
+	Explains:  []lint.Explanation{kit.SplitsMetadataViews, lint.Explain(lint.SameLog, "snapshot-unusable")},
+	WithModel: diagnosis.Checks{Run: checkKeyRangesBroken},
+}
+
+func checkKeyRangesBroken(pass *diagnosis.Pass) {
+	table := pass.Snapshot.Partitions
+	if !pass.Require(!pass.Snapshot.HasInexactNumbers(table.Document), documents.PartitionTable) || table.Len() == 0 {
+		return
+	}
+	var ranges []*snapshots.Partition
+	for partition := range table.All() {
+		switch {
+		case partition != table.Get(partition.ID):
+			reportWithTableRepair(pass, invalidPartitionFinding(partition, "twice", "is listed twice", "two entries with the same id"))
+		case partition.Start > partition.End:
+			f := invalidPartitionFinding(partition, "reversed", "owns no key",
+				fmt.Sprintf("its range starts at %d and ends at %d", partition.Start, partition.End))
+			f.Expected, f.Why = "a range of at least one key", "No request is routed to this partition."
+			reportWithTableRepair(pass, f)
+		default:
+			ranges = append(ranges, partition)
 		}
-		var ranges []*snapshots.Partition
-		for partition := range table.All() {
-			switch {
-			case partition != table.Get(partition.ID):
-				reportWithTableRepair(pass, invalidPartitionFinding(partition, "twice", "is listed twice", "two entries with the same id"))
-			case partition.Start > partition.End:
-				f := invalidPartitionFinding(partition, "reversed", "owns no key",
-					fmt.Sprintf("its range starts at %d and ends at %d", partition.Start, partition.End))
-				f.Expected, f.Why = "a range of at least one key", "No request is routed to this partition."
-				reportWithTableRepair(pass, f)
-			default:
-				ranges = append(ranges, partition)
-			}
-		}
-		reportHolesAndOverlaps(pass, ranges)
-	},
-})
+	}
+	reportHolesAndOverlaps(pass, ranges)
+}
 
 // reportHolesAndOverlaps sorts the partitions by key range, and reports the keys that belong to no
 // partition or to several. It uses exact 64-bit arithmetic.
-func reportHolesAndOverlaps(pass *lint.Pass, ranges []*snapshots.Partition) {
+func reportHolesAndOverlaps(pass *diagnosis.Pass, ranges []*snapshots.Partition) {
 	slices.SortFunc(ranges, func(a, b *snapshots.Partition) int {
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.End, b.End), cmp.Compare(a.ID, b.ID))
 	})
@@ -89,8 +94,8 @@ func reportHolesAndOverlaps(pass *lint.Pass, ranges []*snapshots.Partition) {
 
 // reportOrSummarize reports key range findings of one kind, whose plural is noun. One edit can
 // shift thousands of ranges, so a long list is reduced to its first finding and a count.
-func reportOrSummarize(pass *lint.Pass, noun string, findings []lint.Finding) {
-	if more := len(findings) - 1; more >= maxListed {
+func reportOrSummarize(pass *diagnosis.Pass, noun string, findings []lint.Finding) {
+	if more := len(findings) - 1; more >= kit.MaxListed {
 		findings = findings[:1]
 		findings[0].Title += fmt.Sprintf("; there are %d more such %s", more, noun)
 		findings[0].Subject = lint.DocumentSubject(documents.PartitionTable, "many-"+noun)
@@ -98,7 +103,7 @@ func reportOrSummarize(pass *lint.Pass, noun string, findings []lint.Finding) {
 	reportWithTableRepair(pass, findings...)
 }
 
-func reportWithTableRepair(pass *lint.Pass, findings ...lint.Finding) {
+func reportWithTableRepair(pass *diagnosis.Pass, findings ...lint.Finding) {
 	for _, f := range findings {
 		f.Actions = remediation.RepairDocumentActions(documents.PartitionTable)
 		pass.Report(f)

@@ -6,17 +6,21 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 )
 
-var _ = register(lint.Rule{
+// LogNotTrimmed reports that a log keeps growing because it is not being trimmed.
+var LogNotTrimmed = &lint.Rule{
 	ID:       "log-not-trimmed",
 	Severity: lint.Warning,
 	Category: lint.Logs,
@@ -31,34 +35,36 @@ var _ = register(lint.Rule{
 			Doc:     "How many days a partition's latest snapshot may be older than the median of all partitions.",
 		},
 	},
-	Run: func(pass *lint.Pass) {
-		reportOverdueSnapshots(pass)
-		reportStaleSnapshots(pass)
-		maxSegments := pass.Option("max-segments")
-		long := filterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool { return int64(len(log.Segments)) > maxSegments })
-		if len(long) == 0 {
-			return
-		}
-		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
-		trim := remediation.TrimAction(pass.Snapshot, sortedUnion(logIDs(long))...)
-		pass.Report(lint.Finding{
-			Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
-			Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",
-				wording.CountWithVerb(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
-			Observed: wording.JoinAnd(mapSlice(long, func(log *snapshots.Log) string {
-				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
-			})),
-			Expected: fmt.Sprintf("at most %d segments", maxSegments),
-			Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
-			Pos:      long[0].Pos(),
-			Actions:  append(actions.List{trim}, remediation.CompactActions(pass.Snapshot, trim)...),
-		})
-	},
-})
+	WithModel: diagnosis.Checks{Run: checkLogNotTrimmed},
+}
+
+func checkLogNotTrimmed(pass *diagnosis.Pass) {
+	reportOverdueSnapshots(pass)
+	reportStaleSnapshots(pass)
+	maxSegments := pass.Option("max-segments")
+	long := kit.FilterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool { return int64(len(log.Segments)) > maxSegments })
+	if len(long) == 0 {
+		return
+	}
+	slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
+	trim := retire.TrimAction(pass.Snapshot, kit.SortedUnion(kit.LogIDs(long))...)
+	pass.Report(lint.Finding{
+		Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
+		Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",
+			wording.CountWithVerb(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
+		Observed: wording.JoinAnd(kit.MapSlice(long, func(log *snapshots.Log) string {
+			return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
+		})),
+		Expected: fmt.Sprintf("at most %d segments", maxSegments),
+		Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
+		Pos:      long[0].Pos(),
+		Actions:  append(actions.List{trim}, remediation.CompactActions(pass.Snapshot, trim)...),
+	})
+}
 
 // reportOverdueSnapshots reports partitions that have not created a snapshot within the configured
 // interval.
-func reportOverdueSnapshots(pass *lint.Pass) {
+func reportOverdueSnapshots(pass *diagnosis.Pass) {
 	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 		leader, records := pass.Health.Evidence().OverdueSnapshot(partition.ID)
 		if leader == nil {
@@ -82,12 +88,12 @@ func reportOverdueSnapshots(pass *lint.Pass) {
 
 // reportStaleSnapshots reports active partitions whose latest snapshot is more than max-days older
 // than the median of all partitions.
-func reportStaleSnapshots(pass *lint.Pass) {
+func reportStaleSnapshots(pass *diagnosis.Pass) {
 	repo, maxLag := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
 	if repo == nil {
 		return
 	}
-	times := mapSlice(repo.Latest, func(latest *repository.LatestSnapshot) time.Time { return latest.CreatedAt })
+	times := kit.MapSlice(repo.Latest, func(latest *repository.LatestSnapshot) time.Time { return latest.CreatedAt })
 	times = slices.DeleteFunc(times, time.Time.IsZero)
 	if len(times) < 2 {
 		return

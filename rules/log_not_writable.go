@@ -5,30 +5,40 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// LogNotWritable reports that a log is not writable.
+var LogNotWritable = &lint.Rule{
 	ID:       "log-not-writable",
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	OnFault:  faults{health.LogsUnwritable: reportUnwritableLogs, health.LogsSealed: reportUnwritableLogs},
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
 	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
-	Run: func(pass *lint.Pass) {
-		pass.Require(pass.Health.IsAssessed() && len(pass.Health.Logs.Unknown) == 0, documents.BifrostConfig)
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.LogsUnwritable: reportUnwritableLogs,
+			health.LogsSealed:     reportUnwritableLogs,
+		},
+		Run: checkLogNotWritable,
 	},
-})
+}
 
-func reportUnwritableLogs(pass *lint.Pass, fault *health.Condition) {
+func checkLogNotWritable(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed() && len(pass.Health.Logs.Unknown) == 0, documents.BifrostConfig)
+}
+
+func reportUnwritableLogs(pass *diagnosis.Pass, fault *health.Condition) {
 	for _, id := range fault.Logs {
 		if log := pass.Snapshot.EffectiveMetadata().Logs.Get(id); log.Tail() != nil {
 			pass.ReportAs(unwritableLogFinding(pass, log, fault.Kind == health.LogsUnwritable))
@@ -38,7 +48,7 @@ func reportUnwritableLogs(pass *lint.Pass, fault *health.Condition) {
 
 // unwritableLogFinding returns the finding for a log that accepts no writes. stopped is false if
 // the log is merely sealed and the next write can extend it.
-func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (lint.Predicate, lint.Finding) {
+func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool) (lint.Predicate, lint.Finding) {
 	i := len(log.Segments) - 1
 	tail := log.Tail()
 	status := pass.Health
@@ -66,7 +76,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
 		ids := cluster.IDs(writable)
 		missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
-		_, needed := formatShortfalls(missing)
+		_, needed := kit.FormatShortfalls(missing)
 		f.Evidence = []lint.Evidence{{Subject: f.Subject, Nodeset: lint.NodesetOf(members), Pos: f.Pos}}
 		f.Observed = "writable members: " + wording.JoinAnd(ids)
 		if len(writable) == 0 {
@@ -80,7 +90,7 @@ func unwritableLogFinding(pass *lint.Pass, log *snapshots.Log, stopped bool) (li
 		} else {
 			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
 		}
-		f.Evidence = append(f.Evidence, relatedMembers(pass, members, isUnwritable)...)
+		f.Evidence = append(f.Evidence, kit.RelatedMembers(pass.Pass, members, isUnwritable)...)
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
 		says.One, says.Many = "is permanently sealed", "are permanently sealed"
 		f.Why = "The log can never get another segment, so its partition stays unavailable."

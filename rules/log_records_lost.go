@@ -4,29 +4,39 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// LogRecordsLost reports that a log has lost records that a new replica needs.
+var LogRecordsLost = &lint.Rule{
 	ID:       "log-records-lost",
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig},
-	Explains: []lint.Explanation{delaysReplica},
-	Urgency:  lint.Urgency{Topic: health.TopicData},
-	OnFault:  faults{health.RecordsLost: forEachPartition(reportLostRecords), health.LocalLogsLeft: forEachPartition(reportLeftLocalLog)},
-	Run: func(pass *lint.Pass) {
-		pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	Explains: []lint.Explanation{kit.DelaysReplica},
+	Urgency:  lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.RecordsLost:   forEachPartition(reportLostRecords),
+			health.LocalLogsLeft: forEachPartition(reportLeftLocalLog),
+		},
+		Run: checkLogRecordsLost,
 	},
-})
+}
 
-func reportLostRecords(pass *lint.Pass, p *durability.Partition) {
+func checkLogRecordsLost(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+}
+
+func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
 	says := lint.Predicate{One: "has lost records from its log", Many: "have lost records from their logs"}
 	f := lint.Finding{
 		Subject:  lint.Subject{Partition: &p.ID},
@@ -41,7 +51,7 @@ func reportLostRecords(pass *lint.Pass, p *durability.Partition) {
 		}
 		f.Pos = p.Log.SegmentPos(max(next-1, 0))
 	} else {
-		f.Observed = "parked as ahead_of_log on " + formatNodeIDs(p.AheadOfLog)
+		f.Observed = "parked as ahead_of_log on " + kit.FormatNodeIDs(p.AheadOfLog)
 		f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
 			wording.ListWithVerb(p.AheadOfLog, "has", "have"))
 		processors := pass.Snapshot.Live.ProcessorsOf(p.ID)
@@ -50,11 +60,11 @@ func reportLostRecords(pass *lint.Pass, p *durability.Partition) {
 	pass.ReportAs(says, f)
 }
 
-func reportLeftLocalLog(pass *lint.Pass, p *durability.Partition) {
+func reportLeftLocalLog(pass *diagnosis.Pass, p *durability.Partition) {
 	set := pass.Snapshot.Epoch(p.ID).Current
 	pass.ReportAs(lint.Predicate{One: "moved away from its local log", Many: "moved away from their local logs"}, lint.Finding{
 		Subject: lint.Subject{Partition: &p.ID}, Pos: set.Pos,
-		Observed: fmt.Sprintf("version %d of the replica set: %s", set.Version, formatNodeIDs(set.ReplicaSet)),
+		Observed: fmt.Sprintf("version %d of the replica set: %s", set.Version, kit.FormatNodeIDs(set.ReplicaSet)),
 		Expected: "a partition that stays on the node of its local log",
 		Why:      "The new leader starts on an empty log. Requests succeed, but the earlier state is only on the former node.",
 	})

@@ -3,47 +3,59 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
-	ID:         "log-server-data-loss",
-	Severity:   lint.Error,
-	Category:   lint.Nodes,
-	Requires:   []documents.Kind{documents.NodesConfig},
-	Urgency:    lint.Urgency{Topic: health.TopicData, Priority: 50},
-	OnFault:    faults{health.NodesLostData: reportStoppedByDataLoss, health.PossiblyWiped: forEachNode(reportPossiblyWiped)},
-	Explains:   []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
-	RunPartial: reportPastedDataLoss,
-	Run: func(pass *lint.Pass) {
-		// The cluster does not miss these nodes: they are retired, or still run.
-		reportDataLoss(pass, pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-			isEmptied := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID] != nil
-			return (node.StorageState.HasLostData() || isEmptied) && !hasFault(pass, node, health.NodesLostData)
-		}))
+// LogServerDataLoss reports that a log server lost its data, whether or not Restate detected the
+// loss.
+var LogServerDataLoss = &lint.Rule{
+	ID:       "log-server-data-loss",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 50},
+	Explains: []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets, kit.ExplainsDeadNode},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.NodesLostData: reportStoppedByDataLoss,
+			health.PossiblyWiped: forEachNode(reportPossiblyWiped),
+		},
+		Run:        checkLogServerDataLoss,
+		RunPartial: reportPastedDataLoss,
 	},
-})
-
-func reportStoppedByDataLoss(pass *lint.Pass, fault *health.Condition) {
-	reportDataLoss(pass, mapSlice(fault.Nodes, pass.Health.Evidence().EffectiveNodes.Get))
 }
 
-func reportDataLoss(pass *lint.Pass, lost []*snapshots.Node) {
-	index := referencesTo(pass, lost)
+func checkLogServerDataLoss(pass *diagnosis.Pass) {
+	// The cluster does not miss these nodes: they are retired, or still run.
+	reportDataLoss(pass, pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+		isEmptied := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID] != nil
+		return (node.StorageState.HasLostData() || isEmptied) && !hasFault(pass, node, health.NodesLostData)
+	}))
+}
+
+func reportStoppedByDataLoss(pass *diagnosis.Pass, fault *health.Condition) {
+	reportDataLoss(pass, kit.MapSlice(fault.Nodes, pass.Health.Evidence().EffectiveNodes.Get))
+}
+
+func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
+	index := kit.ReferencesTo(pass.Pass, lost)
 	for _, node := range lost {
 		named := index.Lookup(node.ID).Nodesets
 		says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
 		f := lint.Finding{
-			Subject:  nodeSubject(node),
-			Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, formatNodesetMembership(pass, named)),
+			Subject:  kit.NodeSubject(node),
+			Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, kit.FormatNodesetMembership(pass.Pass, named)),
 			Expected: "a log server with its data",
 			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 			Pos:      node.StorageStatePos,
@@ -54,9 +66,9 @@ func reportDataLoss(pass *lint.Pass, lost []*snapshots.Node) {
 				f.Severity = lint.Warning // no untrimmed record had a copy on the node
 			}
 			f.Why = "Every segment with the node in its nodeset has lost a copy."
-			f.Actions = append(remediation.RetireActions(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+			f.Actions = append(retire.RetireActions(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 		case state.AwaitsRepair():
-			f.Actions = remediation.LostDataActions(pass.Health, remediation.RetireActions(pass.Snapshot, named), node.ID)
+			f.Actions = remediation.LostDataActions(pass.Health, retire.RetireActions(pass.Snapshot, named), node.ID)
 		default:
 			segments := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID]
 			says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
@@ -64,16 +76,16 @@ func reportDataLoss(pass *lint.Pass, lost []*snapshots.Node) {
 			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 				"If another node fails now, records can be lost.",
 				wording.Count(len(segments), "log segment"))
-			f.Actions = actions.List{remediation.TrimAction(pass.Snapshot, sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)}
+			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, kit.SortedUnion(kit.MapSlice(segments, cluster.LogletID.Log))...)}
 		}
 		pass.ReportAs(says, f)
 	}
 }
 
-func reportPossiblyWiped(pass *lint.Pass, node *snapshots.Node) {
+func reportPossiblyWiped(pass *diagnosis.Pass, node *snapshots.Node) {
 	pass.ReportAs(lint.Predicate{One: "may have lost records"}, lint.Finding{
 		Severity: lint.Note,
-		Subject:  nodeSubject(node),
+		Subject:  kit.NodeSubject(node),
 		Observed: "no records of " + wording.JoinAnd(pass.Health.Evidence().Durability.LogStores.PossiblyEmptied[node.ID]),
 		Expected: "a log server with its data",
 		Why:      "Either the node lost its disk, or it was down while these segments were written.",

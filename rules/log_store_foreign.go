@@ -3,28 +3,35 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// LogStoreForeign reports that a log server runs on the data of another cluster.
+var LogStoreForeign = &lint.Rule{
 	ID:       "log-store-foreign",
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveLoglets},
-	Urgency:  lint.Urgency{Topic: health.TopicData, Priority: 60},
-	OnFault:  faults{health.ForeignDisks: reportForeignDisks},
+	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 60},
 	Explains: []lint.Explanation{
-		nodeLossAffectsNodesets,
+		kit.NodeLossAffectsNodesets,
 		lint.Explain(lint.SameCluster, "fingerprint-mismatch", "log-records-lost", "partition-not-working", "replica-not-ready"),
 	},
-	Run: func(pass *lint.Pass) {
-		pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.ForeignDisks: reportForeignDisks},
+		Run:     checkLogStoreForeign,
 	},
-})
+}
 
-func reportForeignDisks(pass *lint.Pass, fault *health.Condition) {
+func checkLogStoreForeign(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+}
+
+func reportForeignDisks(pass *diagnosis.Pass, fault *health.Condition) {
 	for _, id := range fault.Nodes {
 		row := pass.Health.Evidence().Durability.LogStores.Foreign[id]
 		pass.ReportAs(lint.Predicate{One: "has the log store of another cluster, or of another history of this one"}, lint.Finding{

@@ -6,32 +6,37 @@ import (
 	"math"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "metadata-corrupt",
-	Severity: lint.Error,
-	Category: lint.Metadata,
-	Explains: []lint.Explanation{splitsMetadataViews},
-	Run: func(pass *lint.Pass) {
-		reportNodeIDZero(pass)
-		reportInvalidValues(pass)
-		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-		reportCorruptChains(pass)
-	},
-})
+// MetadataCorrupt reports that a metadata document contains a value that Restate would never write.
+var MetadataCorrupt = &lint.Rule{
+	ID:        "metadata-corrupt",
+	Severity:  lint.Error,
+	Category:  lint.Metadata,
+	Explains:  []lint.Explanation{kit.SplitsMetadataViews},
+	WithModel: diagnosis.Checks{Run: checkMetadataCorrupt},
+}
 
-func reportInvalidValues(pass *lint.Pass) {
+func checkMetadataCorrupt(pass *diagnosis.Pass) {
+	reportNodeIDZero(pass)
+	reportInvalidValues(pass)
+	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+	reportCorruptChains(pass)
+}
+
+func reportInvalidValues(pass *diagnosis.Pass) {
 	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
 			return // reportCorruptChains covers this log
@@ -67,7 +72,7 @@ func reportInvalidValues(pass *lint.Pass) {
 // reportNodeIDZero reports a registered node with the id 0. The finding is only a note if the
 // cluster may run Restate 1.0 or 1.1, which numbered nodes from 0. Those releases record neither a
 // node's release nor a default log provider.
-func reportNodeIDZero(pass *lint.Pass) {
+func reportNodeIDZero(pass *diagnosis.Pass) {
 	nodes, logs := pass.Snapshot.Nodes, pass.Snapshot.Logs
 	if nodes.Class(0) != cluster.Registered {
 		return
@@ -79,7 +84,7 @@ func reportNodeIDZero(pass *lint.Pass) {
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
-		Actions:  actions.List{recaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
+		Actions:  actions.List{kit.RecaptureNodes, forbidRestarts(unrepairable("The metadata is corrupt."), nil)},
 	}
 	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
@@ -89,7 +94,7 @@ func reportNodeIDZero(pass *lint.Pass) {
 	pass.Report(f)
 }
 
-func reportCorruptChains(pass *lint.Pass) {
+func reportCorruptChains(pass *diagnosis.Pass) {
 	var corrupt noderefs.Segments
 	for log := range pass.Snapshot.Logs.All() {
 		if log != pass.Snapshot.Logs.Get(log.ID) {
@@ -113,7 +118,7 @@ func reportCorruptChains(pass *lint.Pass) {
 func corruptSegmentsFinding(s *snapshots.Snapshot, corrupt noderefs.Segments) lint.Finding {
 	first := corrupt[0].Metadata()
 	f := lint.Finding{
-		Affected: segmentSet(corrupt),
+		Affected: kit.SegmentSet(corrupt),
 		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", first.BaseLSN, first.Index, first.Kind),
 		Expected: "a valid log chain",
 		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
@@ -127,11 +132,11 @@ func corruptSegmentsFinding(s *snapshots.Snapshot, corrupt noderefs.Segments) li
 			Pos:     at(segment.ChainIndex),
 		})
 	}
-	f.Pos, f.Title = f.Evidence[0].Pos, segmentsTitle(f.Affected, "is corrupt: "+f.Evidence[0].Message, "are corrupt")
+	f.Pos, f.Title = f.Evidence[0].Pos, kit.SegmentsTitle(f.Affected, "is corrupt: "+f.Evidence[0].Message, "are corrupt")
 	return f
 }
 
-func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
+func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID, Part: part},
 		Title:    fmt.Sprintf("The metadata of log %d is corrupt: %s", log.ID, observed),

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
@@ -27,7 +28,8 @@ const (
 	sizeWarningPercent, sizeErrorPercent = 80, 95
 )
 
-var _ = register(lint.Rule{
+// MetadataOversize reports that a metadata document is close to a size limit.
+var MetadataOversize = &lint.Rule{
 	ID:       "metadata-oversize",
 	Severity: lint.Error,
 	Category: lint.Metadata,
@@ -39,23 +41,25 @@ var _ = register(lint.Rule{
 		Name: "etcd-request-limit-kib", Default: 0, Min: 0, Max: 4095 << 10,
 		Doc: "The `--max-request-bytes` of etcd, in KiB. 0 means etcd's default of 1536, unless a larger document is stored.",
 	}},
-	Run: func(pass *lint.Pass) {
-		limits := sizeLimits(pass)
-		for _, kind := range sizeCheckedKinds {
-			d := pass.Snapshot.Document(kind)
-			if d == nil {
-				pass.Require(wasQueried(pass.Snapshot, kind), kind)
-				continue
-			}
-			size, exact := pass.Snapshot.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
-			// of equally severe limits, MaxFunc returns the first, which is the smallest
-			limit := slices.MaxFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.severityAt(size), b.severityAt(size)) })
-			if limit.severityAt(size) != 0 {
-				pass.Report(oversizeFinding(pass, d, size, exact, limit))
-			}
+	WithModel: diagnosis.Checks{Run: checkMetadataOversize},
+}
+
+func checkMetadataOversize(pass *diagnosis.Pass) {
+	limits := sizeLimits(pass)
+	for _, kind := range sizeCheckedKinds {
+		d := pass.Snapshot.Document(kind)
+		if d == nil {
+			pass.Require(wasQueried(pass.Snapshot, kind), kind)
+			continue
 		}
-	},
-})
+		size, exact := pass.Snapshot.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
+		// of equally severe limits, MaxFunc returns the first, which is the smallest
+		limit := slices.MaxFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.severityAt(size), b.severityAt(size)) })
+		if limit.severityAt(size) != 0 {
+			pass.Report(oversizeFinding(pass, d, size, exact, limit))
+		}
+	}
+}
 
 // sizeCheckedKinds are the documents that grow with the cluster.
 var sizeCheckedKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry}
@@ -83,7 +87,7 @@ func (l sizeLimit) severityAt(size int64) lint.Severity {
 }
 
 // sizeLimits returns the limits that apply to the cluster, smallest first. There is at least one.
-func sizeLimits(pass *lint.Pass) []sizeLimit {
+func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 	limits := []sizeLimit{{
 		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Snapshot)), name: "the message size limit",
 		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
@@ -102,7 +106,7 @@ func sizeLimits(pass *lint.Pass) []sizeLimit {
 }
 
 // etcdLimits returns the limits that apply only if the metadata store is etcd.
-func etcdLimits(pass *lint.Pass) (limits []sizeLimit) {
+func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 	limits = append(limits, sizeLimit{
 		bytes: integrity.EtcdReadLimit, name: "the size that Restate can read from etcd", maxSeverity: lint.Error,
 		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
@@ -171,7 +175,7 @@ func exceedsEtcdDefault(s *snapshots.Snapshot) bool {
 
 // oversizeFinding returns the finding for the document d, whose stored size in bytes is close to
 // limit or above it. exact is false if the size is an estimate.
-func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact bool, limit sizeLimit) lint.Finding {
+func oversizeFinding(pass *diagnosis.Pass, d *documents.Document, size int64, exact bool, limit sizeLimit) lint.Finding {
 	about := "about "
 	if exact {
 		about = ""
@@ -192,7 +196,7 @@ func oversizeFinding(pass *lint.Pass, d *documents.Document, size int64, exact b
 			{Kind: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
 		}
 	case documents.BifrostConfig:
-		f.Actions = actions.List{remediation.TrimAction(pass.Snapshot)}
+		f.Actions = actions.List{retire.TrimAction(pass.Snapshot)}
 	}
 	f.Actions = append(f.Actions, limit.plannedActions...)
 	return f

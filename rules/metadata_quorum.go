@@ -1,32 +1,40 @@
 package rules
 
 import (
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// MetadataQuorum reports that the metadata store has no quorum, so no cluster metadata can be
+// changed.
+var MetadataQuorum = &lint.Rule{
 	ID:       "metadata-quorum",
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	OnFault:  faults{health.MetadataUnavailable: reportLostQuorum, health.RemovedVoters: forEachNode(reportRemovedVoter)},
-	Explains: []lint.Explanation{blocksReconfiguration},
-	SimulateRepair: func(_ *lint.Finding, repair *sim.Repair) {
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
+	Explains: []lint.Explanation{kit.BlocksReconfiguration},
+	SimulateRepair: func(_ *lint.Finding, repair *lint.Repair) {
 		repair.MetadataQuorum = true
 	},
-})
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.MetadataUnavailable: reportLostQuorum,
+			health.RemovedVoters:       forEachNode(reportRemovedVoter),
+		},
+	},
+}
 
-func reportLostQuorum(pass *lint.Pass, _ *health.Condition) {
+func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 	store := pass.Health.Metadata
 	nodes := registeredNodes(pass)
 	members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
@@ -53,17 +61,17 @@ func reportLostQuorum(pass *lint.Pass, _ *health.Condition) {
 	case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 		f.Title = "No metadata server is a member of the metadata store"
 		f.Pos = nodes[0].MetadataServerStatePos
-		if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
+		if server := kit.FindFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
 			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(server.ID))}
 		}
 	}
 	pass.Report(f)
 }
 
-func reportRemovedVoter(pass *lint.Pass, node *snapshots.Node) {
+func reportRemovedVoter(pass *diagnosis.Pass, node *snapshots.Node) {
 	pass.ReportAs(lint.Predicate{One: "was removed, but still counts toward the metadata quorum"}, lint.Finding{
 		Severity: lint.Warning,
-		Subject:  nodeSubject(node),
+		Subject:  kit.NodeSubject(node),
 		Observed: "a tombstone for a member of the metadata store",
 		Expected: "only registered nodes as members",
 		Why:      "The node never votes, so the metadata store tolerates one failure fewer.",

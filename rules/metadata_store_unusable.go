@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
@@ -11,43 +12,51 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// MetadataStoreUnusable reports that the metadata store cannot start a node: it is outdated,
+// belongs to another cluster, or lacks a readable document.
+var MetadataStoreUnusable = &lint.Rule{
 	ID:       "metadata-store-unusable",
 	Severity: lint.Error,
 	Category: lint.Metadata,
-	Urgency:  lint.Urgency{Topic: health.TopicFault},
-	OnFault: faults{health.StoreDefective: func(pass *lint.Pass, fault *health.Condition) {
-		for i := range fault.Defects {
-			pass.Report(storeDefectFinding(&fault.Defects[i]))
-		}
-	}},
+	Urgency:  lint.Urgency{Topic: lint.TopicFault},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "node-id-reused")},
-	Run: func(pass *lint.Pass) {
-		s := pass.Snapshot
-		pass.Require(s.Nodes != nil, documents.NodesConfig)
-		if len(pass.Health.StoreDefects) > 0 {
-			return
-		}
-		for _, defect := range integrity.SuspectedStoreDefects(s) {
-			f := storeDefectFinding(&defect)
-			f.Severity = lint.Warning
-			f.Title = fmt.Sprintf("The metadata store may hold an older %s than the nodes use", defect.Key)
-			f.Why = "Either the document changed during the capture, or the store was restored from a backup."
-			readAgain := message.New("Read the document again. Its version must be at least {}.", defect.Used)
-			if defect.Document == documents.EpochMetadata {
-				readAgain = message.New("Read the document again. Its epoch must be at least {}.", defect.Used)
-			}
-			f.Actions = actions.List{{
-				Kind:    actions.Recapture,
-				Do:      readAgain,
-				Command: metadataGetCommand(defect.Key),
-				Warning: message.New("Do not restart any node until you have checked the version."),
-				Risk:    actions.RiskRestart,
-			}}
-			pass.Report(f)
-		}
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.StoreDefective: reportStoreDefective},
+		Run:     checkMetadataStoreUnusable,
 	},
-})
+}
+
+func checkMetadataStoreUnusable(pass *diagnosis.Pass) {
+	s := pass.Snapshot
+	pass.Require(s.Nodes != nil, documents.NodesConfig)
+	if len(pass.Health.StoreDefects) > 0 {
+		return
+	}
+	for _, defect := range integrity.SuspectedStoreDefects(s) {
+		f := storeDefectFinding(&defect)
+		f.Severity = lint.Warning
+		f.Title = fmt.Sprintf("The metadata store may hold an older %s than the nodes use", defect.Key)
+		f.Why = "Either the document changed during the capture, or the store was restored from a backup."
+		readAgain := message.New("Read the document again. Its version must be at least {}.", defect.Used)
+		if defect.Document == documents.EpochMetadata {
+			readAgain = message.New("Read the document again. Its epoch must be at least {}.", defect.Used)
+		}
+		f.Actions = actions.List{{
+			Kind:    actions.Recapture,
+			Do:      readAgain,
+			Command: metadataGetCommand(defect.Key),
+			Warning: message.New("Do not restart any node until you have checked the version."),
+			Risk:    actions.RiskRestart,
+		}}
+		pass.Report(f)
+	}
+}
+
+func reportStoreDefective(pass *diagnosis.Pass, fault *health.Condition) {
+	for i := range fault.Defects {
+		pass.Report(storeDefectFinding(&fault.Defects[i]))
+	}
+}
 
 // storeDefectFinding returns the finding for a defect of the metadata store, without actions.
 func storeDefectFinding(defect *integrity.StoreDefect) lint.Finding {

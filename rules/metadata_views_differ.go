@@ -7,34 +7,40 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 )
 
-var _ = register(lint.Rule{
-	ID:       "metadata-views-differ",
-	Severity: lint.Error,
-	Category: lint.Metadata,
-	Since:    cluster.Release{Major: 1, Minor: 3},
-	Run: func(pass *lint.Pass) {
-		reportOutdatedViews(pass)
-		for _, store := range pass.Snapshot.Stores {
-			if store.Raft != nil {
-				reportRaftInconsistencies(pass, store)
-			}
+// MetadataViewsDiffer reports that nodes use an older document than the metadata store holds, or
+// the store's members disagree.
+var MetadataViewsDiffer = &lint.Rule{
+	ID:        "metadata-views-differ",
+	Severity:  lint.Error,
+	Category:  lint.Metadata,
+	Since:     cluster.Release{Major: 1, Minor: 3},
+	WithModel: diagnosis.Checks{Run: checkMetadataViewsDiffer},
+}
+
+func checkMetadataViewsDiffer(pass *diagnosis.Pass) {
+	reportOutdatedViews(pass)
+	for _, store := range pass.Snapshot.Stores {
+		if store.Raft != nil {
+			reportRaftInconsistencies(pass, store)
 		}
-	},
-})
+	}
+}
 
 // reportOutdatedViews reports each document of which the nodes have cached an older version than
 // the metadata store holds.
-func reportOutdatedViews(pass *lint.Pass) {
+func reportOutdatedViews(pass *diagnosis.Pass) {
 	s := pass.Snapshot
 	for _, pair := range []struct{ stored, asked documents.Kind }{
 		{documents.NodesConfig, documents.LiveNodes},
@@ -113,7 +119,7 @@ func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedV
 
 // reportRaftInconsistencies reports conflicting, uncommitted and torn Raft logs in the data
 // directories of the metadata servers.
-func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
+func reportRaftInconsistencies(pass *diagnosis.Pass, store *stores.Store) {
 	raft := store.Raft
 	used := &raft.Members[raft.SourceMember]
 	for _, conflict := range raft.Conflicts {
@@ -147,7 +153,7 @@ func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 
 // raftConflictFinding returns the finding for a metadata server whose Raft log contradicts that of
 // the server whose values are used, or that belongs to another cluster.
-func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
+func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
 	raft := store.Raft
 	used, member := &raft.Members[raft.SourceMember], &raft.Members[conflict.Member]
 	f := lint.Finding{
@@ -186,7 +192,7 @@ func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.C
 
 // uncommittedEntriesFinding returns the finding for Raft log entries that are not known to be
 // committed and may still be discarded.
-func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Finding {
+func uncommittedEntriesFinding(pass *diagnosis.Pass, store *stores.Store) lint.Finding {
 	raft := store.Raft
 	used := &raft.Members[raft.SourceMember]
 	first, last := raft.CommitIndex+1, used.LastEntry.Index
@@ -224,7 +230,7 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 
 // formatVoters lists the node ids of the Raft voters in ascending order.
 func formatVoters(voters []uint64) string {
-	return wording.JoinAnd(mapSlice(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
+	return wording.JoinAnd(kit.MapSlice(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
 }
 
 // keysChangedAfter describes up to maxListed keys that were written or deleted by Raft log entries
@@ -241,7 +247,7 @@ func keysChangedAfter(store *stores.Store, index uint64) (keys []string) {
 		}
 	}
 	slices.Sort(keys)
-	return truncateList(keys)
+	return kit.TruncateList(keys)
 }
 
 // isTornTail reports whether problem is an incomplete last record in the write-ahead log of a

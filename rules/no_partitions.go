@@ -1,24 +1,31 @@
 package rules
 
 import (
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// NoPartitions reports that the cluster was provisioned with 0 partitions, so it serves no
+// requests.
+var NoPartitions = &lint.Rule{
 	ID:       "no-partitions",
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.PartitionTable},
-	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	OnFault:  faults{health.NoPartitions: reportNoPartitions},
-	Run: func(pass *lint.Pass) {
-		pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.NoPartitions: reportNoPartitions},
+		Run:     checkNoPartitions,
 	},
-})
+}
 
-func reportNoPartitions(pass *lint.Pass, _ *health.Condition) {
+func checkNoPartitions(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+}
+
+func reportNoPartitions(pass *diagnosis.Pass, _ *health.Condition) {
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
 		Title:    "The cluster has no partitions",

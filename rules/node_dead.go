@@ -4,64 +4,74 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
+// NodeDead reports that a node is down.
+var NodeDead = &lint.Rule{
 	ID:       "node-dead",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
-	Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 60},
-	OnFault:  faults{health.NodesDown: reportDownNodes, health.NodesLostData: reportDownNodes},
+	Urgency:  lint.Urgency{Topic: lint.TopicFault, Priority: 60},
 	Explains: []lint.Explanation{
-		nodeLossCausesOutage,
-		nodeLossAffectsNodesets,
+		kit.NodeLossCausesOutage,
+		kit.NodeLossAffectsNodesets,
 		lint.Explain(lint.SameCluster, "log-trim-blocked"),
 	},
-	RunPartial: reportPastedDownNodes,
-	Run: func(pass *lint.Pass) {
-		live := pass.Snapshot.Live
-		if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
-			pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
-			return
-		}
-		var drained []*snapshots.Node // no fault of the cluster, which does not depend on them
-		for _, node := range registeredNodes(pass) {
-			switch reported := live.Node(node.ID); {
-			case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
-				pass.MarkMissing(documents.LiveNodes)
-			case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
-				node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData):
-				drained = append(drained, node)
-			case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
-				pass.MarkMissing(documents.LiveNodes)
-			}
-		}
-		reportDeadNodes(pass, drained, "")
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.NodesDown:     reportDownNodes,
+			health.NodesLostData: reportDownNodes,
+		},
+		Run:        checkNodeDead,
+		RunPartial: reportPastedDownNodes,
 	},
-})
+}
 
-func reportDownNodes(pass *lint.Pass, fault *health.Condition) {
+func checkNodeDead(pass *diagnosis.Pass) {
+	live := pass.Snapshot.Live
+	if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
+		pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
+		return
+	}
+	var drained []*snapshots.Node // no fault of the cluster, which does not depend on them
+	for _, node := range registeredNodes(pass) {
+		switch reported := live.Node(node.ID); {
+		case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
+			pass.MarkMissing(documents.LiveNodes)
+		case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
+			node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData):
+			drained = append(drained, node)
+		case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
+			pass.MarkMissing(documents.LiveNodes)
+		}
+	}
+	reportDeadNodes(pass, drained, "")
+}
+
+func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {
 	if fault.Kind == health.NodesLostData && pass.Health.Basis == health.MetadataOnly {
 		return // only inferred from the storage state
 	}
-	reportDeadNodes(pass, mapSlice(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
+	reportDeadNodes(pass, kit.MapSlice(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
 		return cmp.Or(nodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Snapshot)}) // an outage can hide the nodes configuration
 	}), fault.Name)
 }
 
 // reportDeadNodes reports the nodes dead. zone is the name of the zone that they form, or empty.
-func reportDeadNodes(pass *lint.Pass, dead []*snapshots.Node, zone string) {
-	index, severity := referencesTo(pass, dead), lint.Warning
+func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) {
+	index, severity := kit.ReferencesTo(pass.Pass, dead), lint.Warning
 	// the observer itself may be the isolated node
 	if pass.Health.Basis == health.SingleObserver {
 		severity = lint.Error
@@ -70,13 +80,13 @@ func reportDeadNodes(pass *lint.Pass, dead []*snapshots.Node, zone string) {
 		phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
 		says := lint.Predicate{One: phrase, Many: pluralPhrase}
 		f := lint.Finding{
-			Subject:  nodeSubject(node),
+			Subject:  kit.NodeSubject(node),
 			Severity: severity,
-			Observed: formatNodesetMembership(pass, index.Lookup(node.ID).Nodesets),
+			Observed: kit.FormatNodesetMembership(pass.Pass, index.Lookup(node.ID).Nodesets),
 			Expected: "a node that is up",
 			Why:      nodeLossImpact(pass),
 			Pos:      livenessPos(pass, node),
-			Evidence: relatedNode(pass, node.ID),
+			Evidence: kit.RelatedNode(pass.Pass, node.ID),
 		}
 		if zone != "" {
 			f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
@@ -93,7 +103,7 @@ func reportDeadNodes(pass *lint.Pass, dead []*snapshots.Node, zone string) {
 }
 
 // livenessPos returns the position of the live state of a node, or else that of its entry.
-func livenessPos(pass *lint.Pass, node *snapshots.Node) text.Position {
+func livenessPos(pass *diagnosis.Pass, node *snapshots.Node) text.Position {
 	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
 		return live.Pos()
 	}
@@ -102,7 +112,7 @@ func livenessPos(pass *lint.Pass, node *snapshots.Node) text.Position {
 
 // nodeLossImpact returns what the status says about the cluster without its failed nodes, and
 // about a further failure.
-func nodeLossImpact(pass *lint.Pass) string {
+func nodeLossImpact(pass *diagnosis.Pass) string {
 	switch pass.Health.Service {
 	case health.Outage:
 		return "Part of the cluster is unavailable."

@@ -3,9 +3,11 @@ package rules
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
@@ -13,47 +15,55 @@ import (
 // These rules report the running nodes that the health assessment considers impaired. Each cause
 // has its own rule, so that suppressing one cause does not hide the others. role-state-mismatch
 // covers health.FaultNoLogServerRole.
-var _ = []*lint.Rule{
-	registerImpairment("node-clock-skew", "a clock that agrees with those of the other nodes", health.FaultClockSkew),
-	registerImpairment("node-crash-loop", "a process that keeps running", health.FaultCrashLoop),
-	registerImpairment("node-disk-full", "a log server that accepts writes", health.FaultWritesRejected),
-	registerImpairment("node-flaky", "a node that responds to every request", health.FaultFlaky),
-	registerImpairment("node-hanging", "a node that responds in time", health.FaultHanging, health.IngressHangs),
-	registerImpairment("node-metadata-standby", "a metadata server that votes", health.FaultMetadataStandby),
-	registerImpairment("node-metadata-unreachable", "a node that reaches the metadata store", health.FaultStoreUnreachable),
-	registerImpairment("node-network-partition", "a node that reaches all other nodes", health.FaultPartitioned, health.SequencersIsolated),
-	registerImpairment("node-query-failed", "a node that responds to restatectl",
-		health.FaultUnreachableFromClient, health.FaultUnexplained),
-	registerImpairment("node-unreachable", "a node that all other nodes can connect to", health.FaultUnreachable,
-		health.FaultGenerationReused, health.FaultConsideredDead),
-}
+var (
+	NodeClockSkew = impairmentRule("node-clock-skew", "a clock that agrees with those of the other nodes",
+		health.FaultClockSkew)
+	NodeCrashLoop = impairmentRule("node-crash-loop", "a process that keeps running",
+		health.FaultCrashLoop)
+	NodeDiskFull = impairmentRule("node-disk-full", "a log server that accepts writes",
+		health.FaultWritesRejected)
+	NodeFlaky = impairmentRule("node-flaky", "a node that responds to every request",
+		health.FaultFlaky)
+	NodeHanging = impairmentRule("node-hanging", "a node that responds in time",
+		health.FaultHanging, health.IngressHangs)
+	NodeMetadataStandby = impairmentRule("node-metadata-standby", "a metadata server that votes",
+		health.FaultMetadataStandby)
+	NodeMetadataUnreachable = impairmentRule("node-metadata-unreachable", "a node that reaches the metadata store",
+		health.FaultStoreUnreachable)
+	NodeNetworkPartition = impairmentRule("node-network-partition", "a node that reaches all other nodes",
+		health.FaultPartitioned, health.SequencersIsolated)
+	NodeQueryFailed = impairmentRule("node-query-failed", "a node that responds to restatectl",
+		health.FaultUnreachableFromClient, health.FaultUnexplained)
+	NodeUnreachable = impairmentRule("node-unreachable", "a node that all other nodes can connect to",
+		health.FaultUnreachable, health.FaultGenerationReused, health.FaultConsideredDead)
+)
 
-// registerImpairment registers the rule with the given id, which reports each node that has a fault of
+// impairmentRule returns the rule with the given id, which reports each node that has a fault of
 // one of the kinds. expected describes a healthy node, for Finding.Expected.
-func registerImpairment(id, expected string, kinds ...health.Kind) *lint.Rule {
-	onFault := make(faults)
+func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
+	onFault := make(diagnosis.Faults)
 	for _, kind := range kinds {
-		onFault[kind] = func(pass *lint.Pass, fault *health.Condition) {
+		onFault[kind] = func(pass *diagnosis.Pass, fault *health.Condition) {
 			for _, id := range fault.Nodes {
 				reportImpairment(pass, fault, nodeEntry(pass, id), expected)
 			}
 		}
 	}
-	return register(lint.Rule{
-		ID:       id,
-		Severity: lint.Warning,
-		Category: lint.Nodes,
-		Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
-		Urgency:  lint.Urgency{Topic: health.TopicFault, Priority: 10},
-		Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
-		OnFault:  onFault,
-	})
+	return &lint.Rule{
+		ID:        id,
+		Severity:  lint.Warning,
+		Category:  lint.Nodes,
+		Requires:  []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+		Urgency:   lint.Urgency{Topic: lint.TopicFault, Priority: 10},
+		Explains:  []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets},
+		WithModel: diagnosis.Checks{OnFault: onFault},
+	}
 }
 
-func reportImpairment(pass *lint.Pass, fault *health.Condition, node *snapshots.Node, expected string) {
+func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snapshots.Node, expected string) {
 	says := lint.Predicate{One: fault.Kind.Describe(1), Many: fault.Kind.Describe(2)}
 	f := lint.Finding{
-		Subject:  nodeSubject(node),
+		Subject:  kit.NodeSubject(node),
 		Observed: "fault: " + fault.Kind.Label(),
 		Expected: expected,
 		Why:      nodeLossImpact(pass),

@@ -3,14 +3,16 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/nodesets"
 )
 
 // reportPastedDataLoss reports the nodes that pasted restatectl output shows in the storage state
 // data-loss. The output does not show which records they held, so the steps only collect evidence.
-func reportPastedDataLoss(pass *lint.Pass) {
+func reportPastedDataLoss(pass *diagnosis.Pass) {
 	for _, node := range pass.Snapshot.Pasted.NodesWithLostData() {
 		pass.ReportAs(lint.Predicate{One: "lost its log data", Many: "lost their log data"}, lint.Finding{
 			Subject:  lint.Subject{Node: &node.ID},
@@ -18,14 +20,14 @@ func reportPastedDataLoss(pass *lint.Pass) {
 			Expected: "a log server with its data",
 			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 			Pos:      node.StorageStatePos,
-			Actions:  exportMetadata(pass.Snapshot),
+			Actions:  nodesets.ExportMetadata(pass.Snapshot),
 		})
 	}
 }
 
 // reportPastedDownNodes reports the nodes that pasted restatectl output shows as offline or dead,
 // if there is no nodes configuration with which the health of the cluster could be assessed.
-func reportPastedDownNodes(pass *lint.Pass) {
+func reportPastedDownNodes(pass *diagnosis.Pass) {
 	s := pass.Snapshot
 	if s.Pasted == nil || s.Nodes != nil || s.Manifest != nil {
 		return

@@ -5,42 +5,52 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// PartitionNotWorking reports that a partition has no working leader, several leaders, or a stalled
+// leader.
+var PartitionNotWorking = &lint.Rule{
 	ID:       "partition-not-working",
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicOutage},
-	OnFault: faults{health.PartitionsUnavailable: func(pass *lint.Pass, fault *health.Condition) {
-		for _, id := range fault.Partitions {
-			checkLeader(pass, pass.Snapshot.EffectiveMetadata().Partitions.Get(id))
-		}
-	}},
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
 	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
-	Run: func(pass *lint.Pass) {
-		pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
-		for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
-			if !isPartitionDown(pass, partition.ID) {
-				checkLeader(pass, partition)
-			}
-		}
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.PartitionsUnavailable: reportPartitionsUnavailable},
+		Run:     checkPartitionNotWorking,
 	},
-})
+}
+
+func checkPartitionNotWorking(pass *diagnosis.Pass) {
+	pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
+	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
+		if !isPartitionDown(pass, partition.ID) {
+			checkLeader(pass, partition)
+		}
+	}
+}
+
+func reportPartitionsUnavailable(pass *diagnosis.Pass, fault *health.Condition) {
+	for _, id := range fault.Partitions {
+		checkLeader(pass, pass.Snapshot.EffectiveMetadata().Partitions.Get(id))
+	}
+}
 
 // checkLeader reports a partition unless it has exactly one working leader.
-func checkLeader(pass *lint.Pass, partition *snapshots.Partition) {
+func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-	leaders := filter(processors, func(p snapshots.ProcessorStatus) bool {
+	leaders := kit.Filter(processors, func(p snapshots.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
 	})
 	var says lint.Predicate
@@ -48,7 +58,7 @@ func checkLeader(pass *lint.Pass, partition *snapshots.Partition) {
 		Subject:  lint.Subject{Partition: &partition.ID},
 		Expected: "exactly one working leader",
 		Pos:      partition.Pos,
-		Actions:  actions.List{listPartitions},
+		Actions:  actions.List{kit.ListPartitions},
 	}
 	if len(processors) > 0 {
 		f.Pos = processors[0].Pos()
@@ -66,7 +76,7 @@ func checkLeader(pass *lint.Pass, partition *snapshots.Partition) {
 		addLogEvidence(pass, &f, 0, &partition.ID)
 	} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
 		says.One, says.Many = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
-		f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
+		f.Observed = "leaders: " + kit.FormatNodeIDs(processorNodeIDs(leaders))
 		f.Why = "Only the newest leader can write. Requests that reach another leader hang."
 	} else {
 		return
@@ -77,7 +87,7 @@ func checkLeader(pass *lint.Pass, partition *snapshots.Partition) {
 // isHandover reports whether a second leader of the partition is only a cached status from before a
 // change of leader, as it is after a rolling restart: the capture also sampled the leaders, and
 // shows the partition as available.
-func isHandover(pass *lint.Pass, id cluster.PartitionID) bool {
+func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
 	state := pass.Health.Partitions.State(id)
 	return pass.Snapshot.Progress != nil && (state == health.Available || state == health.NoRedundancy)
 }
@@ -91,13 +101,9 @@ func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.F
 	return says
 }
 
-// isAheadOfLog reports whether the partition processor has applied records that its log does not
-// contain.
-func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.IsAheadOfLog() }
-
 // explainUnavailable fills in f with the reason why the partition is unavailable, and with the
 // remediation. processors are the captured statuses of the partition's replicas.
-func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
+func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
 	var reasons []string
 	for _, p := range processors {
 		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
@@ -105,10 +111,10 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		}
 	}
 	says.One, says.Many = "is unavailable: it has no working leader", "are unavailable: they have no working leader"
-	f.Observed, f.Why = "replicas: "+formatNodeIDs(processorNodeIDs(processors)), "All requests to the partition hang."
+	f.Observed, f.Why = "replicas: "+kit.FormatNodeIDs(processorNodeIDs(processors)), "All requests to the partition hang."
 	epoch := pass.Snapshot.Epoch(partition.ID)
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
-		f.Observed = "replicas: " + formatNodeIDs(epoch.Current.ReplicaSet)
+		f.Observed = "replicas: " + kit.FormatNodeIDs(epoch.Current.ReplicaSet)
 	}
 	switch state := pass.Health.Evidence().PartitionState(partition.ID); {
 	case slices.ContainsFunc(processors, isAheadOfLog):
@@ -135,7 +141,7 @@ func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, process
 		says.Many = "are unavailable: their replicas cannot read their logs"
 	case pass.Health.MayLackTail(partition.Log):
 		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
-	case len(processors) > 0 && allMatch(processors, isStarting):
+	case len(processors) > 0 && kit.AllMatch(processors, isStarting):
 		f.Why += " All its replicas are still starting."
 	}
 	return says

@@ -4,39 +4,45 @@ import (
 	"fmt"
 	"maps"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "planned-cluster-broken",
-	Severity: lint.Error,
-	Category: lint.Nodes,
-	Run: func(pass *lint.Pass) {
-		var withVolume []*serverconfig.Server
-		for _, configs := range plannedClusters(pass) {
-			for _, all := range groupBy(configs, deploymentUnitOf) {
-				checkPlannedCluster(pass, all)
-			}
-			withVolume = append(withVolume,
-				filter(configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.DataVolume != "" })...)
+// PlannedClusterBroken reports that the servers in a Compose file or manifest cannot form a working
+// cluster.
+var PlannedClusterBroken = &lint.Rule{
+	ID:        "planned-cluster-broken",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkPlannedClusterBroken},
+}
+
+func checkPlannedClusterBroken(pass *diagnosis.Pass) {
+	var withVolume []*serverconfig.Server
+	for _, configs := range plannedClusters(pass) {
+		for _, all := range kit.GroupBy(configs, deploymentUnitOf) {
+			checkPlannedCluster(pass, all)
 		}
-		volumeOf := func(c *serverconfig.Server) [3]string {
-			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.DataVolume}
-		}
-		for _, all := range groupBy(withVolume, volumeOf) {
-			reportDuplicateSetting(pass, all, "node-name", "The servers share a volume, and would use the same data directory.")
-		}
-	},
-})
+		withVolume = append(withVolume,
+			kit.Filter(configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.DataVolume != "" })...)
+	}
+	volumeOf := func(c *serverconfig.Server) [3]string {
+		return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.DataVolume}
+	}
+	for _, all := range kit.GroupBy(withVolume, volumeOf) {
+		reportDuplicateSetting(pass, all, "node-name", "The servers share a volume, and would use the same data directory.")
+	}
+}
 
 // checkPlannedCluster checks the servers of one deployment unit that are meant to form a cluster.
-func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
+func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 	nodes := countContainerNodes(all)
 	hosts := make(map[string]bool)
 	ports := map[string]bool{"5122": true}
@@ -57,7 +63,7 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 			return settingMatches(config, "roles", "!none|"+string(role)) &&
 				(role != cluster.RoleLogServer || config.FormatValue("bifrost.default-provider") != "local")
 		}
-		if nodes > 0 && len(hosts) <= nodes && allMatch(all, without) {
+		if nodes > 0 && len(hosts) <= nodes && kit.AllMatch(all, without) {
 			written := all[0].Spelling("roles")
 			reportSetting(pass, all[0], "roles", lint.Finding{
 				Title:    "No node has the " + string(role) + " role",
@@ -129,9 +135,9 @@ func checkPlannedCluster(pass *lint.Pass, all []*serverconfig.Server) {
 
 // reportDuplicateSetting reports servers that have the same value for a setting that must be unique
 // per node. why explains the consequence.
-func reportDuplicateSetting(pass *lint.Pass, all []*serverconfig.Server, setting, why string) {
-	set := filter(all, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
-	for _, same := range groupBy(set, func(c *serverconfig.Server) string { return c.FormatValue(setting) }) {
+func reportDuplicateSetting(pass *diagnosis.Pass, all []*serverconfig.Server, setting, why string) {
+	set := kit.Filter(all, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
+	for _, same := range kit.GroupBy(set, func(c *serverconfig.Server) string { return c.FormatValue(setting) }) {
 		last, value := same[len(same)-1], same[0].FormatValue(setting)
 		written := last.Spelling(setting)
 		// a Kubernetes operator may override a file
@@ -140,7 +146,7 @@ func reportDuplicateSetting(pass *lint.Pass, all []*serverconfig.Server, setting
 			continue
 		}
 		reportSetting(pass, last, setting, lint.Finding{
-			Title:    wording.JoinAnd(mapSlice(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
+			Title:    wording.JoinAnd(kit.MapSlice(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
 			Expected: "a unique value for each node",
 			Why:      why,
 			Actions:  advise(actions.EditConfiguration, "Give each node a unique {}.", written),

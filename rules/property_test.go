@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
@@ -270,7 +271,7 @@ func (s modelSegment) params(log uint32, indent string) string {
 	return string(text)
 }
 
-func runRules(t rapid.TB, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
+func runRules(t rapid.TB, files fstest.MapFS, selected []*lint.Rule) *diagnosis.Result {
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := invariant.Check(t, snapshot, selected, analyze.Options{})
 	if err := result.ResolvePositions(); err != nil {
@@ -306,7 +307,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 			if f.Subject.Node == nil {
 				continue
 			}
-			for o := range analyze.NewLocator(result.Health).Examples(&f, f.Affected) {
+			for o := range analyze.NewLocator(result.Snapshot, result.Model).Examples(&f, f.Affected) {
 				if _, err := analyze.ResolvePositions([]*text.Position{&o.Pos}); err != nil {
 					t.Fatal(err)
 				}

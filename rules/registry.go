@@ -20,27 +20,102 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/spelling"
+	"restate-lint/rules/internal/kit"
+	"restate-lint/rules/nodesets"
 )
 
-var registry []*lint.Rule
+// declared lists every rule, by subject.
+var declared = []*lint.Rule{
+	nodesets.RemovedNode,
+	nodesets.UnknownNode,
+	AbsentNodeReferenced,
+	AdvertisedAddressUnreachable,
+	CaptureDamaged,
+	ClusterNotFormed,
+	DataNotKept,
+	DeploymentAddressLocal,
+	DeploymentProtocolUnsupported,
+	DrainIncomplete,
+	DuplicateAddress,
+	EtcdMemberUnreachable,
+	FingerprintMismatch,
+	KeyRangesBroken,
+	LocationInconsistent,
+	LogNotTrimmed,
+	LogNotWritable,
+	LogRecordsLost,
+	LogServerDataLoss,
+	LogSingleCopy,
+	LogStoreForeign,
+	LogTrimBlocked,
+	MemoryAboveLimit,
+	MetadataAddressSingle,
+	MetadataCorrupt,
+	MetadataOversize,
+	MetadataQuorum,
+	MetadataStoreUnusable,
+	MetadataViewsDiffer,
+	NoPartitions,
+	NoSnapshotInterval,
+	NoSnapshotRepository,
+	NodeClockSkew,
+	NodeCrashLoop,
+	NodeDead,
+	NodeDiskFull,
+	NodeFindsNoCluster,
+	NodeFlaky,
+	NodeHanging,
+	NodeIDReused,
+	NodeMetadataStandby,
+	NodeMetadataUnreachable,
+	NodeNameConflict,
+	NodeNetworkPartition,
+	NodeQueryFailed,
+	NodeUnreachable,
+	PartitionNotWorking,
+	PartitionWithoutLog,
+	PlannedClusterBroken,
+	PodIPAdvertised,
+	PolicyFrozen,
+	ReleaseWithKnownFault,
+	ReplicaNotReady,
+	ReplicationDrift,
+	ReplicationUnsatisfiable,
+	RoleMissing,
+	RoleStateMismatch,
+	SchedulerDisabled,
+	SchemaUnreadable,
+	SecretsInSnapshot,
+	SegmentReplicationOutdated,
+	SegmentUnderReplicated,
+	SettingIgnored,
+	SettingNotApplied,
+	SettingUnusable,
+	SettingsContradictory,
+	SettingsDiffer,
+	SinglePointOfFailure,
+	SnapshotAheadOfLog,
+	SnapshotUnusable,
+	SubscriptionDangling,
+	TrimGap,
+	TrimmedWithoutSnapshot,
+	VersionSkew,
+}
 
 //go:embed docs
 var docs embed.FS
 
-// register loads the rule's documentation and adds the rule to the list that All returns.
-func register(rule lint.Rule) *lint.Rule {
-	registry = append(registry, lint.WithDocs(docs, rule))
-	return registry[len(registry)-1]
-}
+// documented has a copy of each declared rule, with the text of its page.
+var documented = kit.MapSlice(declared, func(rule *lint.Rule) *lint.Rule { return lint.WithDocs(docs, *rule) })
 
 // All returns every rule, sorted by id.
 func All() []*lint.Rule {
-	return slices.SortedFunc(slices.Values(registry), func(a, b *lint.Rule) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.SortedFunc(slices.Values(documented), func(a, b *lint.Rule) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 // Find returns the rule with the given id, or nil.
 func Find(id string) *lint.Rule {
-	return findFirst(registry, func(r *lint.Rule) bool { return r.ID == id })
+	return kit.FindFirst(documented, func(r *lint.Rule) bool { return r.ID == id })
 }
 
 // Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.
@@ -50,9 +125,9 @@ func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err erro
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, fmt.Errorf("%q is not a valid pattern", pattern)
 	}
-	matching = filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
+	matching = kit.Filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
 	if len(matching) == 0 {
-		ids := mapSlice(all, func(rule *lint.Rule) string { return rule.ID })
+		ids := kit.MapSlice(all, func(rule *lint.Rule) string { return rule.ID })
 		return nil, fmt.Errorf("%q is not a rule%s", pattern, spelling.DidYouMean(pattern, ids))
 	}
 	return matching, nil

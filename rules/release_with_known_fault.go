@@ -4,45 +4,51 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
-	ID:       "release-with-known-fault",
-	Severity: lint.Warning,
-	Category: lint.Nodes,
-	Requires: []documents.Kind{documents.NodesConfig},
-	Doc:      lint.Doc{Evidence: mapSlice(knownfaults.OfReleases(), (*knownfaults.Fault).Source)},
-	Run: func(pass *lint.Pass) {
-		for _, bug := range knownfaults.OfReleases() {
-			affected := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return bug.Affects(node.Release) })
-			if len(affected) == 0 {
-				continue
-			}
-			f := lint.Finding{
-				Severity: bug.Severity,
-				Subject:  lint.DocumentSubject(documents.NodesConfig, bug.ID()),
-				Title:    bug.Title(affected[0].Release),
-				Observed: bug.Exposure(pass),
-				Expected: "a release with a fix, when one is available",
-				Why:      bug.Why,
-				Pos:      affected[0].ReleasePos,
-				Actions:  bug.Workaround,
-			}
-			if !bug.Fixed.IsZero() {
-				f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
-				f.Actions = append(slices.Clip(f.Actions),
-					restart(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
-						bug.Fixed, rollingRestartSuffix(affected)), affected...))
-			}
-			if f.Observed != "" {
-				pass.Report(f)
-			}
+// ReleaseWithKnownFault reports that the running release has a known bug that can affect this
+// cluster.
+var ReleaseWithKnownFault = &lint.Rule{
+	ID:        "release-with-known-fault",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Doc:       lint.Doc{Evidence: kit.MapSlice(knownfaults.OfReleases(), (*knownfaults.Fault).Source)},
+	WithModel: diagnosis.Checks{Run: checkReleaseWithKnownFault},
+}
+
+func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
+	for _, bug := range knownfaults.OfReleases() {
+		affected := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return bug.Affects(node.Release) })
+		if len(affected) == 0 {
+			continue
 		}
-	},
-})
+		f := lint.Finding{
+			Severity: bug.Severity,
+			Subject:  lint.DocumentSubject(documents.NodesConfig, bug.ID()),
+			Title:    bug.Title(affected[0].Release),
+			Observed: bug.Exposure(pass),
+			Expected: "a release with a fix, when one is available",
+			Why:      bug.Why,
+			Pos:      affected[0].ReleasePos,
+			Actions:  bug.Workaround,
+		}
+		if !bug.Fixed.IsZero() {
+			f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
+			f.Actions = append(slices.Clip(f.Actions),
+				restart(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
+					bug.Fixed, rollingRestartSuffix(affected)), affected...))
+		}
+		if f.Observed != "" {
+			pass.Report(f)
+		}
+	}
+}

@@ -3,37 +3,41 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "replication-drift",
-	Severity: lint.Warning,
-	Category: lint.Logs,
-	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicRedundancy},
-	Run: func(pass *lint.Pass) {
-		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
-			pass.RequireDocuments(documents.EpochMetadata)
-		}
-		checkLogDrift(pass)
-		checkPartitionDrift(pass)
-		checkDeclaredReplication(pass)
-	},
-})
+// ReplicationDrift reports that logs or partitions are below the configured replication.
+var ReplicationDrift = &lint.Rule{
+	ID:        "replication-drift",
+	Severity:  lint.Warning,
+	Category:  lint.Logs,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicRedundancy},
+	WithModel: diagnosis.Checks{Run: checkReplicationDrift},
+}
+
+func checkReplicationDrift(pass *diagnosis.Pass) {
+	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+	if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+		pass.RequireDocuments(documents.EpochMetadata)
+	}
+	checkLogDrift(pass)
+	checkPartitionDrift(pass)
+	checkDeclaredReplication(pass)
+}
 
 // checkDeclaredReplication reports a default-replication setting that is stronger than the
 // cluster's actual default. Restate reads that setting only when it provisions a cluster.
-func checkDeclaredReplication(pass *lint.Pass) {
+func checkDeclaredReplication(pass *diagnosis.Pass) {
 	configured := defaultReplication(pass)
 	if configured.Copies() < 2 {
 		return
@@ -68,7 +72,7 @@ func checkDeclaredReplication(pass *lint.Pass) {
 	}
 }
 
-func checkLogDrift(pass *lint.Pass) {
+func checkLogDrift(pass *diagnosis.Pass) {
 	configured := defaultReplication(pass)
 	if !selectNodeset(pass, configured).Possible() {
 		return
@@ -92,32 +96,32 @@ func checkLogDrift(pass *lint.Pass) {
 	}
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
-		Title:    weakerThanConfiguredTitle("log", logIDs(behind)),
+		Title:    weakerThanConfiguredTitle("log", kit.LogIDs(behind)),
 		Observed: wording.JoinAnd(observed),
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
 		Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-		Actions:  actions.MoveLogWrites.UnlessEmpty(message.Logs(logIDs(behind)...)),
+		Actions:  actions.MoveLogWrites.UnlessEmpty(message.Logs(kit.LogIDs(behind)...)),
 	})
 }
 
-func checkPartitionDrift(pass *lint.Pass) {
+func checkPartitionDrift(pass *diagnosis.Pass) {
 	table := pass.Snapshot.Partitions
 	if table == nil || table.Replication.Copies() == 0 || isPartitionReplicationUnsatisfiable(pass, table) {
 		return // not captured, "everywhere", unset or unsatisfiable
 	}
-	behind := filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
+	behind := kit.Filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
 		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(table.Replication)
 		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 &&
 			current.Replication.IsWeakerThan(table.Replication) && !pending
 	})
-	for _, epochs := range groupBy(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
-		first, ids := epochs[0], mapSlice(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
+	for _, epochs := range kit.GroupBy(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
+		first, ids := epochs[0], kit.MapSlice(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := lint.Finding{
 			Subject: lint.DocumentSubject(documents.PartitionTable, ""),
 			Title:   weakerThanConfiguredTitle("partition", ids),
-			Observed: wording.JoinAnd(mapSlice(epochs, func(epoch *snapshots.Epoch) string {
+			Observed: wording.JoinAnd(kit.MapSlice(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
 			})),
 			Expected: "the partition replication " + table.Replication.String(),
@@ -132,7 +136,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
 			f.Why = "The replication does not change until the placement is unfrozen."
-			for _, epoch := range truncateList(epochs) {
+			for _, epoch := range kit.TruncateList(epochs) {
 				f.AddEvidence(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
 			f.Actions = actions.List{actions.UnfreezePlacement.For(message.Partitions(ids...))}

@@ -5,55 +5,65 @@ import (
 	"slices"
 	"strconv"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// ReplicationUnsatisfiable reports that the configured replication needs more nodes or zones than
+// the cluster has.
+var ReplicationUnsatisfiable = &lint.Rule{
 	ID:       "replication-unsatisfiable",
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Urgency:  lint.Urgency{Topic: health.TopicFault},
-	OnFault:  faults{health.TooFewLogServers: checkLogReplication, health.ReplicationTooHigh: checkLogReplication},
-	Explains: []lint.Explanation{blocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
-	SimulateRepair: func(f *lint.Finding, repair *sim.Repair) {
+	Urgency:  lint.Urgency{Topic: lint.TopicFault},
+	Explains: []lint.Explanation{kit.BlocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
+	SimulateRepair: func(f *lint.Finding, repair *lint.Repair) {
 		if f.Subject.Document == string(documents.BifrostConfig) {
 			repair.LogReplication = true
 		} else {
 			repair.PartitionReplication = true
 		}
 	},
-	Run: func(pass *lint.Pass) {
-		if pass.Health.Has(health.SelfProvisioned) {
-			return // the real problem is that the other nodes never joined
-		}
-		if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
-			checkNodesetRejection(pass)
-		}
-		if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
-			checkPartitionReplication(pass)
-		}
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.TooFewLogServers:   checkLogReplication,
+			health.ReplicationTooHigh: checkLogReplication,
+		},
+		Run: checkReplicationUnsatisfiable,
 	},
-})
+}
+
+func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
+	if pass.Health.Has(health.SelfProvisioned) {
+		return // the real problem is that the other nodes never joined
+	}
+	if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
+		checkNodesetRejection(pass)
+	}
+	if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+		checkPartitionReplication(pass)
+	}
+}
 
 // isLogReplicationUnsatisfiable reports whether the writable log servers cannot satisfy the default
 // log replication. The log metadata must be present.
-func isLogReplicationUnsatisfiable(pass *lint.Pass) bool {
+func isLogReplicationUnsatisfiable(pass *diagnosis.Pass) bool {
 	replication := defaultReplication(pass)
 	return replication.Copies() > 0 && !selectNodeset(pass, replication).Possible()
 }
 
 // checkLogReplication reports a lack of log servers that remains when all nodes are up.
-func checkLogReplication(pass *lint.Pass, _ *health.Condition) {
+func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 	if !isLogReplicationUnsatisfiable(pass) || pass.Health.Has(health.SelfProvisioned) {
 		return
 	}
@@ -63,7 +73,7 @@ func checkLogReplication(pass *lint.Pass, _ *health.Condition) {
 	list := actions.List{{Kind: actions.AddLogServer}}
 	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
 		list = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
-	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(nodeIDs(candidates))); ok {
+	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(kit.NodeIDs(candidates))); ok {
 		list = actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 	}
 	f := lint.Finding{
@@ -83,7 +93,7 @@ func checkLogReplication(pass *lint.Pass, _ *health.Condition) {
 		f.Observed += "; enough once the provisioning nodes are ready"
 	}
 	// Use the effective metadata, because the stored logs may not show the seals yet.
-	closed := filterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
+	closed := kit.FilterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
 		return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
 	})
 	if n := len(closed); n > 0 {
@@ -97,13 +107,13 @@ func checkLogReplication(pass *lint.Pass, _ *health.Condition) {
 	if len(selection.Shortfalls) > 0 {
 		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls, "is eligible", "are eligible")
 	} else {
-		f.Title += "the default replication needs zones, but there is no zone for " + formatNodeIDs(selection.Unlocated)
-		unlocated := filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
+		f.Title += "the default replication needs zones, but there is no zone for " + kit.FormatNodeIDs(selection.Unlocated)
+		unlocated := kit.Filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
 		located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(unlocated, n) })
 		if cluster.SelectNodeset(located, replication, 0).Possible() {
 			f.Actions = actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selection.Unlocated...))
 		} else {
-			f.Actions = adviseRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", formatNodeIDs(selection.Unlocated))
+			f.Actions = adviseRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", kit.FormatNodeIDs(selection.Unlocated))
 		}
 	}
 	pass.Report(f)
@@ -111,7 +121,7 @@ func checkLogReplication(pass *lint.Pass, _ *health.Condition) {
 
 // checkNodesetRejection reports a default replication for which Restate can select a nodeset that
 // it then rejects.
-func checkNodesetRejection(pass *lint.Pass) {
+func checkNodesetRejection(pass *diagnosis.Pass) {
 	provider, servers := pass.Snapshot.Logs.ReplicatedProvider(), pass.Snapshot.Nodes.Candidates((*snapshots.Node).IsNodesetCandidate)
 	if !cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected {
 		return
@@ -140,14 +150,14 @@ func checkNodesetRejection(pass *lint.Pass) {
 // formatShortage returns a phrase such as "needs 5 nodes, but only 3 are eligible", which ends with
 // singular or plural. missing must not be empty.
 func formatShortage(missing []cluster.Shortfall, singular, plural string) string {
-	have, want := formatShortfalls(missing)
+	have, want := kit.FormatShortfalls(missing)
 	if len(missing) == 1 {
 		have = strconv.Itoa(missing[0].Have)
 	}
 	return "needs " + want + ", but only " + have + " " + wording.Plural(missing[0].Have, singular, plural)
 }
 
-func checkPartitionReplication(pass *lint.Pass) {
+func checkPartitionReplication(pass *diagnosis.Pass) {
 	table := pass.Snapshot.Partitions
 	if !isPartitionReplicationUnsatisfiable(pass, table) {
 		return
@@ -171,7 +181,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
 		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)
 	}
-	f.Observed += textIfAny(selection.Unlocated, "; without the zone that the replication needs: "+formatNodeIDs(selection.Unlocated))
+	f.Observed += kit.TextIfAny(selection.Unlocated, "; without the zone that the replication needs: "+kit.FormatNodeIDs(selection.Unlocated))
 	if cluster.SelectReplicas(withProvisioning, table.Replication).Possible() {
 		f.Severity = lint.Warning
 		f.Observed += "; enough once the provisioning nodes are ready"
@@ -181,7 +191,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 
 // isPartitionReplicationUnsatisfiable reports whether the active workers cannot satisfy the table's
 // partition replication.
-func isPartitionReplicationUnsatisfiable(pass *lint.Pass, table *snapshots.Partitions) bool {
+func isPartitionReplicationUnsatisfiable(pass *diagnosis.Pass, table *snapshots.Partitions) bool {
 	return table.Replication.Copies() > 0 && hasWorkerStates(pass) &&
 		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.ReplicaCandidateFilter()), table.Replication).Possible()
 }
@@ -195,6 +205,6 @@ func formatDomains(nodes []*snapshots.Node, scope cluster.Scope) string {
 			names = append(names, domain.String())
 		}
 	}
-	names = sortedUnion(names)
+	names = kit.SortedUnion(names)
 	return wording.Count(len(names), scope.String()) + " (" + wording.JoinAnd(names) + ")"
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
@@ -12,47 +13,52 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// RoleMissing reports that no node has a role that the cluster needs.
+var RoleMissing = &lint.Rule{
 	ID:       "role-missing",
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	OnFault:  faults{health.MigratingMetadata: reportMigration},
 	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working")},
-	Run: func(pass *lint.Pass) {
-		nodes := registeredNodes(pass)
-		if len(nodes) == 0 || pass.Health.Has(health.MigratingMetadata) {
-			return
-		}
-		pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-		newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
-		for _, duty := range []struct {
-			role   cluster.Role
-			needed bool
-			why    string
-		}{
-			{cluster.RoleAdmin, true, "No cluster controller runs, so failed leaders and replicas are not replaced."},
-			{cluster.RoleHTTPIngress, newest.Has(cluster.IngressNeedsRole), "The cluster cannot accept requests."},
-			{cluster.RoleWorker, true, "No requests are processed."},
-			{cluster.RoleLogServer, defaultReplication(pass).Copies() > 0, "No log can get a new segment."},
-		} {
-			if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(duty.role) }) {
-				continue
-			}
-			pass.Report(lint.Finding{
-				Subject:  lint.DocumentSubject(documents.NodesConfig, string(duty.role)),
-				Title:    fmt.Sprintf("No node has the %s role", duty.role),
-				Observed: wording.Count(len(nodes), "node") + " without the role",
-				Expected: fmt.Sprintf("nodes with the %s role", duty.role),
-				Why:      duty.why,
-				Pos:      nodes[0].RolesPos,
-				Actions:  adviseRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
-			})
-		}
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.MigratingMetadata: reportMigration},
+		Run:     checkRoleMissing,
 	},
-})
+}
 
-func reportMigration(pass *lint.Pass, _ *health.Condition) {
+func checkRoleMissing(pass *diagnosis.Pass) {
+	nodes := registeredNodes(pass)
+	if len(nodes) == 0 || pass.Health.Has(health.MigratingMetadata) {
+		return
+	}
+	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+	newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
+	for _, duty := range []struct {
+		role   cluster.Role
+		needed bool
+		why    string
+	}{
+		{cluster.RoleAdmin, true, "No cluster controller runs, so failed leaders and replicas are not replaced."},
+		{cluster.RoleHTTPIngress, newest.Has(cluster.IngressNeedsRole), "The cluster cannot accept requests."},
+		{cluster.RoleWorker, true, "No requests are processed."},
+		{cluster.RoleLogServer, defaultReplication(pass).Copies() > 0, "No log can get a new segment."},
+	} {
+		if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(duty.role) }) {
+			continue
+		}
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.NodesConfig, string(duty.role)),
+			Title:    fmt.Sprintf("No node has the %s role", duty.role),
+			Observed: wording.Count(len(nodes), "node") + " without the role",
+			Expected: fmt.Sprintf("nodes with the %s role", duty.role),
+			Why:      duty.why,
+			Pos:      nodes[0].RolesPos,
+			Actions:  adviseRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
+		})
+	}
+}
+
+func reportMigration(pass *diagnosis.Pass, _ *health.Condition) {
 	nodes := registeredNodes(pass)
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
@@ -55,12 +56,12 @@ type testCase struct {
 
 // A caseOutcome holds the results of runRule for a test case.
 type caseOutcome struct {
-	result  *analyze.Result
+	result  *diagnosis.Result
 	summary []string
 }
 
 // run returns the results of runRule for the case. Only the first call runs the rule.
-func (c testCase) run(t *testing.T) (*analyze.Result, []string) {
+func (c testCase) run(t *testing.T) (*diagnosis.Result, []string) {
 	t.Helper()
 	if c.outcome.result == nil {
 		c.outcome.result, c.outcome.summary = runRule(t, rules.Find(c.rule), c.files, c.target, c.options)
@@ -205,7 +206,7 @@ func paddingOf(t *testing.T, size string) []byte {
 
 // runRule runs one rule on the capture in files. It returns the result, and its summary in the
 // format of a test case's want file.
-func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*analyze.Result, []string) {
+func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*diagnosis.Result, []string) {
 	t.Helper()
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := invariant.Check(t, snapshot, []*lint.Rule{rule},
@@ -407,7 +408,7 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 				}
 				result, _ := runRule(t, rule, without, c.target, c.options)
 				outcome := result.Outcomes[0]
-				if rule.HasFaultIn(result.Health) && len(result.Findings) > 0 {
+				if checks, _ := rule.ChecksFor(result.Model); checks.ReportFaults != nil && len(result.Findings) > 0 {
 					return // other evidence shows the fault
 				}
 				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {
@@ -436,7 +437,7 @@ func TestRules_AreDocumented(t *testing.T) {
 			t.Errorf("%q is not kebab case", rule.ID)
 		}
 		doc := rule.Doc
-		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil && rule.OnFault == nil ||
+		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil && rule.WithModel == nil ||
 			doc.Checks == "" || doc.Why == "" || doc.WhenHarmless == "" || doc.Fix == "" || len(doc.Evidence) == 0 {
 			t.Errorf("%s: the documentation is incomplete", rule.ID)
 		}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -50,20 +52,20 @@ func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 	if c.Container != nil {
 		name = cmp.Or(c.Container.Name, name)
 	}
-	return lint.SettingSubject(subjectPart(cmp.Or(string(name), setting)))
+	return lint.SettingSubject(kit.SubjectPart(cmp.Or(string(name), setting)))
 }
 
 // reportSetting reports the finding f about a setting of a server. Servers can share files and
 // variables, so each position is reported only once. It sets the subject, and fills in defaults for
 // an empty position, explanation or list of actions.
-func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
+func reportSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
 	if pass.ReportedPositions[f.Pos] {
 		return
 	}
 	pass.ReportedPositions[f.Pos] = true
 	written := config.Spelling(setting)
-	f.Subject = lint.SettingSubject(subjectPart(setting))
+	f.Subject = lint.SettingSubject(kit.SubjectPart(setting))
 	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
 	if f.Actions == nil {
 		f.Actions = advise(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
@@ -82,7 +84,7 @@ func configuredCopies(c *serverconfig.Server) int {
 // belong together if they have the same cluster name, or if one file deploys both and they share a
 // metadata server address. The result is nil if the capture contains a real cluster, whose nodes
 // are the better source.
-func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
+func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
 	if !pass.Snapshot.HasOnlySettings() {
 		return nil
 	}

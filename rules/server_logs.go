@@ -6,10 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
@@ -25,7 +27,7 @@ func readLog(node fmt.Stringer, hint message.Message) actions.Action {
 // has an unresolved error about it. If partition is nil, it looks for an error of the node.
 // Otherwise it looks for an error of the partition on that node, or on any node if node is 0. The
 // actions of f are then replaced by a specific remediation, if one is known.
-func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
+func addLogEvidence(p *diagnosis.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
 	t := loggedErrorOf(p, node, partition)
 	if t == nil {
 		return
@@ -56,7 +58,7 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 
 // loggedErrorOf returns the error that addLogEvidence looks for, or nil. A fatal error does not
 // count for a node that is running again.
-func loggedErrorOf(p *lint.Pass, node cluster.NodeID, partition *cluster.PartitionID) *serverlog.Message {
+func loggedErrorOf(p *diagnosis.Pass, node cluster.NodeID, partition *cluster.PartitionID) *serverlog.Message {
 	if partition != nil {
 		return p.Snapshot.ProcessorError(*partition, node)
 	}
@@ -68,7 +70,7 @@ func loggedErrorOf(p *lint.Pass, node cluster.NodeID, partition *cluster.Partiti
 
 // reportRepositoryErrors reports each node whose server log ends with failing requests to the
 // snapshot repository.
-func reportRepositoryErrors(pass *lint.Pass) {
+func reportRepositoryErrors(pass *diagnosis.Pass) {
 	reported := make(map[cluster.NodeID]bool)
 	for i := range pass.Snapshot.UnresolvedErrors {
 		m := &pass.Snapshot.UnresolvedErrors[i]
@@ -83,7 +85,7 @@ func reportRepositoryErrors(pass *lint.Pass) {
 		}
 		pass.ReportAs(lint.Predicate{One: phrase, Many: phrase}, lint.Finding{
 			Severity: lint.Warning,
-			Subject:  nodeSubject(node),
+			Subject:  kit.NodeSubject(node),
 			Observed: fmt.Sprintf("%d failures since %s UTC: %v", m.Count, m.Time.UTC().Format(time.DateTime), m.Reason),
 			Expected: "a snapshot repository that all workers can read and write",
 			Why:      "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
@@ -96,6 +98,6 @@ func reportRepositoryErrors(pass *lint.Pass) {
 
 // hasLoggedStartFailure reports whether a server log has an unresolved error that explains why the
 // partition's processor fails.
-func hasLoggedStartFailure(p *lint.Pass, partition *snapshots.Partition) bool {
+func hasLoggedStartFailure(p *diagnosis.Pass, partition *snapshots.Partition) bool {
 	return p.Snapshot.ProcessorError(partition.ID, 0) != nil
 }

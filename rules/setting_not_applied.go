@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -18,70 +19,74 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "setting-not-applied",
-	Severity: lint.Warning,
-	Category: lint.Nodes,
-	Requires: []documents.Kind{documents.ServerConfigs, documents.LiveConfig},
-	Run: func(pass *lint.Pass) {
-		live := pass.Snapshot.Live
-		for _, config := range pass.Snapshot.Configs {
-			if config.Container != nil {
-				continue // the container definition may not be deployed yet
+// SettingNotApplied reports that a node runs with a different value than its restate.toml
+// specifies.
+var SettingNotApplied = &lint.Rule{
+	ID:        "setting-not-applied",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.ServerConfigs, documents.LiveConfig},
+	WithModel: diagnosis.Checks{Run: checkSettingNotApplied},
+}
+
+func checkSettingNotApplied(pass *diagnosis.Pass) {
+	live := pass.Snapshot.Live
+	for _, config := range pass.Snapshot.Configs {
+		if config.Container != nil {
+			continue // the container definition may not be deployed yet
+		}
+		differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
+		appliesTo := configScope(live, config)
+		for setting, value := range config.All() {
+			if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Snapshot, setting) {
+				continue
 			}
-			differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
-			appliesTo := configScope(live, config)
-			for setting, value := range config.All() {
-				if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Snapshot, setting) {
+			for _, running := range live.SettingsOf(setting) {
+				if !appliesTo(running.Node) {
 					continue
 				}
-				for _, running := range live.SettingsOf(setting) {
-					if !appliesTo(running.Node) {
-						continue
-					}
-					if follows, known := matchesConfiguredValue(running, value); follows {
-						equal[setting] = true
-					} else if known {
-						differing[running.Node] = append(differing[running.Node], setting)
-					}
+				if follows, known := matchesConfiguredValue(running, value); follows {
+					equal[setting] = true
+				} else if known {
+					differing[running.Node] = append(differing[running.Node], setting)
 				}
-			}
-			for _, id := range slices.Sorted(maps.Keys(differing)) {
-				settings := differing[id]
-				// if any node has the value, the file may apply to only some nodes
-				if config.NodeName == "" {
-					settings = slices.DeleteFunc(settings, func(setting string) bool { return equal[setting] })
-				}
-				if len(settings) == 0 {
-					continue
-				}
-				sentence := message.New("Restart {} to apply the file. "+
-					"If the value does not change, the node reads another file (see --config-file and RESTATE_CONFIG), "+
-					"or an environment variable or flag overrides the value.",
-					id)
-				if file := loggedConfigFile(pass.Snapshot, id); file != "" {
-					sentence = message.New("{} reads {}. If that is the checked file, restart the node. "+
-						"Otherwise, make the change in the file that the node reads. "+
-						"If the value still does not change, an environment variable or flag overrides it.",
-						id, file)
-				}
-				says := lint.Predicate{
-					One:  "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
-					Many: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
-				}
-				pass.ReportAs(says, lint.Finding{
-					Subject:  lint.Subject{Node: &id, NodeName: config.NodeName},
-					Observed: id.String() + " runs with a different value of " + wording.JoinAnd(settings),
-					Expected: "the values in " + config.Source.Name.String(),
-					Why:      "The server has not reloaded the file, or reads a different file.",
-					Pos:      config.Pos(settings[0]),
-					Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-					Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
-				})
 			}
 		}
-	},
-})
+		for _, id := range slices.Sorted(maps.Keys(differing)) {
+			settings := differing[id]
+			// if any node has the value, the file may apply to only some nodes
+			if config.NodeName == "" {
+				settings = slices.DeleteFunc(settings, func(setting string) bool { return equal[setting] })
+			}
+			if len(settings) == 0 {
+				continue
+			}
+			sentence := message.New("Restart {} to apply the file. "+
+				"If the value does not change, the node reads another file (see --config-file and RESTATE_CONFIG), "+
+				"or an environment variable or flag overrides the value.",
+				id)
+			if file := loggedConfigFile(pass.Snapshot, id); file != "" {
+				sentence = message.New("{} reads {}. If that is the checked file, restart the node. "+
+					"Otherwise, make the change in the file that the node reads. "+
+					"If the value still does not change, an environment variable or flag overrides it.",
+					id, file)
+			}
+			says := lint.Predicate{
+				One:  "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
+				Many: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
+			}
+			pass.ReportAs(says, lint.Finding{
+				Subject:  lint.Subject{Node: &id, NodeName: config.NodeName},
+				Observed: id.String() + " runs with a different value of " + wording.JoinAnd(settings),
+				Expected: "the values in " + config.Source.Name.String(),
+				Why:      "The server has not reloaded the file, or reads a different file.",
+				Pos:      config.Pos(settings[0]),
+				Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
+				Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
+			})
+		}
+	}
+}
 
 // matchesConfiguredValue reports whether a running node's setting equals the value from a
 // configuration file, allowing for different spellings of sizes and durations. known is false if

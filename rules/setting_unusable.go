@@ -7,27 +7,32 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
 )
 
-var _ = register(lint.Rule{
-	ID:       "setting-unusable",
-	Severity: lint.Error,
-	Category: lint.Nodes,
-	Run: func(pass *lint.Pass) {
-		for _, config := range pass.Snapshot.Configs {
-			if !config.Mounted { // a mounted file is checked with its container
-				checkSettingValues(pass, config)
-			}
-		}
-	},
-})
+// SettingUnusable reports that a setting has an invalid value.
+var SettingUnusable = &lint.Rule{
+	ID:        "setting-unusable",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkSettingUnusable},
+}
 
-func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
+func checkSettingUnusable(pass *diagnosis.Pass) {
+	for _, config := range pass.Snapshot.Configs {
+		if !config.Mounted { // a mounted file is checked with its container
+			checkSettingValues(pass, config)
+		}
+	}
+}
+
+func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 	release := releaseForConfig(pass, config)
 	if config.SyntaxErrorPos.Source != nil {
 		reportSetting(pass, config, "syntax", lint.Finding{
@@ -53,7 +58,7 @@ func checkSettingValues(pass *lint.Pass, config *serverconfig.Server) {
 	missing := config.MissingRequired()
 	for _, setting := range slices.Sorted(maps.Keys(missing)) {
 		if serverconfig.IgnoredPrefix(setting, release) == "" {
-			names := wording.JoinAnd(mapSlice(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
+			names := wording.JoinAnd(kit.MapSlice(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
 			f := lint.Finding{
 				Title:    config.Spelling(setting) + " needs " + names,
 				Expected: names + " as well",
@@ -84,7 +89,7 @@ const placeholderImpact = "The server does not start with this value, or is unre
 
 // reportPlaceholder reports an unexpanded placeholder or an example domain in a setting, and
 // returns whether it found one.
-func reportPlaceholder(pass *lint.Pass, config *serverconfig.Server, setting string) bool {
+func reportPlaceholder(pass *diagnosis.Pass, config *serverconfig.Server, setting string) bool {
 	for _, text := range config.Strings(setting) {
 		if found := serverconfig.PlaceholderPattern.FindString(text); found != "" {
 			f := lint.Finding{

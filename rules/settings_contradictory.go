@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -19,24 +20,27 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "settings-contradictory",
-	Severity: lint.Error,
-	Category: lint.Nodes,
-	Run: func(pass *lint.Pass) {
-		if !pass.Snapshot.HasOnlySettings() {
-			return // the nodes of a real cluster are the better source
-		}
-		for _, config := range pass.Snapshot.Configs {
-			checkProbes(pass, config)
-			if !config.Mounted {
-				checkContradictions(pass, config)
-			}
-		}
-	},
-})
+// SettingsContradictory reports that settings are valid individually, but do not work together.
+var SettingsContradictory = &lint.Rule{
+	ID:        "settings-contradictory",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkSettingsContradictory},
+}
 
-func checkContradictions(pass *lint.Pass, config *serverconfig.Server) {
+func checkSettingsContradictory(pass *diagnosis.Pass) {
+	if !pass.Snapshot.HasOnlySettings() {
+		return // the nodes of a real cluster are the better source
+	}
+	for _, config := range pass.Snapshot.Configs {
+		checkProbes(pass, config)
+		if !config.Mounted {
+			checkContradictions(pass, config)
+		}
+	}
+}
+
+func checkContradictions(pass *diagnosis.Pass, config *serverconfig.Server) {
 	special := []contradiction{{
 		setting: findPortConflict(config), phrase: "uses a port that the server already listens on", expected: "three different ports",
 		fix: message.New("Choose a different port. By default, 5122 is for nodes, 9070 for the admin API, and 8080 for the ingress."),
@@ -305,7 +309,7 @@ func (l listener) servesProbePath(path string, release cluster.Release) bool {
 }
 
 // checkProbes reports container health probes for paths that the server does not serve.
-func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
+func checkProbes(pass *diagnosis.Pass, config *serverconfig.Server) {
 	if config.Container == nil {
 		return
 	}

@@ -7,10 +7,12 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -18,33 +20,36 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "settings-differ",
-	Severity: lint.Warning,
-	Category: lint.Nodes,
-	Run: func(pass *lint.Pass) {
-		if pass.Snapshot.HasOnlySettings() {
-			for _, configs := range plannedClusters(pass) {
-				compareSettings(pass, collectConfigSettings(configs))
-			}
-			return
-		}
-		if !pass.RequireDocuments(documents.NodesConfig) {
-			return
-		}
-		nodes := collectNodeSettings(pass)
-		pass.Require(len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial }), documents.LiveConfig)
-		compareSettings(pass, nodes)
-	},
-})
+// SettingsDiffer reports that nodes have different values for a setting that must match.
+var SettingsDiffer = &lint.Rule{
+	ID:        "settings-differ",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkSettingsDiffer},
+}
 
-func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
+func checkSettingsDiffer(pass *diagnosis.Pass) {
+	if pass.Snapshot.HasOnlySettings() {
+		for _, configs := range plannedClusters(pass) {
+			compareSettings(pass, collectConfigSettings(configs))
+		}
+		return
+	}
+	if !pass.RequireDocuments(documents.NodesConfig) {
+		return
+	}
+	nodes := collectNodeSettings(pass)
+	pass.Require(len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial }), documents.LiveConfig)
+	compareSettings(pass, nodes)
+}
+
+func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 	var keys []string
 	for _, node := range nodes {
 		keys = slices.AppendSeq(keys, maps.Keys(node.values))
 	}
-	minors := groupBy(registeredNodes(pass), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
-	for _, key := range sortedUnion(keys) {
+	minors := kit.GroupBy(registeredNodes(pass), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
+	for _, key := range kit.SortedUnion(keys) {
 		groups := groupBySettingValue(nodes, key)
 		if key == autoProvisionSetting {
 			checkAutoProvision(pass, nodes)
@@ -52,7 +57,7 @@ func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 			pass.Report(lint.Finding{
 				Subject:  lint.SettingSubject(key),
 				Title:    "The nodes have different values for " + key,
-				Observed: strings.Join(mapSlice(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
+				Observed: strings.Join(kit.MapSlice(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
 				Expected: "the same value on all nodes",
 				Why:      "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
@@ -84,15 +89,15 @@ func describeValue(group []nodeSettings, key string) string {
 // groupBySettingValue groups the nodes by their value of the setting key, sorted by value. Nodes
 // that lack the setting form the first group, unless their settings are partial.
 func groupBySettingValue(nodes []nodeSettings, key string) [][]nodeSettings {
-	nodes = filter(nodes, func(n nodeSettings) bool { return n.values[key] != "" || !n.isPartial })
-	groups := groupBy(nodes, func(n nodeSettings) string { return n.values[key] })
+	nodes = kit.Filter(nodes, func(n nodeSettings) bool { return n.values[key] != "" || !n.isPartial })
+	groups := kit.GroupBy(nodes, func(n nodeSettings) string { return n.values[key] })
 	slices.SortFunc(groups, func(a, b []nodeSettings) int { return cmp.Compare(a[0].values[key], b[0].values[key]) })
 	return groups
 }
 
 // checkAutoProvision reports if more than one node may provision a new cluster automatically.
-func checkAutoProvision(pass *lint.Pass, nodes []nodeSettings) {
-	provisioners := filter(nodes, func(n nodeSettings) bool { return n.values[autoProvisionSetting] == "true" })
+func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
+	provisioners := kit.Filter(nodes, func(n nodeSettings) bool { return n.values[autoProvisionSetting] == "true" })
 	if len(provisioners) == 0 || len(provisioners) == 1 && !provisioners[0].shared {
 		return
 	}
@@ -146,7 +151,7 @@ type nodeSettings struct {
 }
 
 func nodeNames(nodes []nodeSettings) string {
-	return wording.JoinAnd(mapSlice(nodes, func(n nodeSettings) string { return n.name }))
+	return wording.JoinAnd(kit.MapSlice(nodes, func(n nodeSettings) string { return n.name }))
 }
 
 // isComparedSetting reports whether the rule compares the setting key across nodes.
@@ -156,10 +161,10 @@ func isComparedSetting(key string) bool {
 
 // collectNodeSettings returns the settings that the running nodes reported. If those were not
 // captured, it falls back to the configuration files that name a node.
-func collectNodeSettings(pass *lint.Pass) (nodes []nodeSettings) {
+func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
 	s := pass.Snapshot
 	if !s.IsFullyCaptured(documents.LiveConfig) {
-		return collectConfigSettings(filter(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
+		return collectConfigSettings(kit.Filter(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
 	}
 	indexByNode := make(map[cluster.NodeID]int)
 	for i := range s.Live.Settings {

@@ -3,34 +3,42 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-var _ = register(lint.Rule{
+// SnapshotAheadOfLog reports that a snapshot is newer than its log, so the cluster was restored
+// from an older backup.
+var SnapshotAheadOfLog = &lint.Rule{
 	ID:       "snapshot-ahead-of-log",
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},
-	Explains: []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
-	Urgency:  lint.Urgency{Topic: health.TopicData},
-	OnFault:  faults{health.SnapshotsAhead: forEachPartition(reportSnapshotAhead)},
-	Run: func(pass *lint.Pass) {
-		pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
-		s := pass.Snapshot
-		for _, p := range pass.Health.Evidence().Durability.Partitions() {
-			if archived := s.Live.LatestArchived(p.ID); !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
-				// only a later status tells a new snapshot from one that predates a restore
-				pass.Require(archived.SampledLSN > 0 || archived.ReplayStatus != cluster.ReplayActive, documents.ProgressSample)
-			}
-		}
+	Explains: []lint.Explanation{kit.DelaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
+	Urgency:  lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.SnapshotsAhead: forEachPartition(reportSnapshotAhead)},
+		Run:     checkSnapshotAheadOfLog,
 	},
-})
+}
 
-func reportSnapshotAhead(pass *lint.Pass, p *durability.Partition) {
+func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	s := pass.Snapshot
+	for _, p := range pass.Health.Evidence().Durability.Partitions() {
+		if archived := s.Live.LatestArchived(p.ID); !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
+			// only a later status tells a new snapshot from one that predates a restore
+			pass.Require(archived.SampledLSN > 0 || archived.ReplayStatus != cluster.ReplayActive, documents.ProgressSample)
+		}
+	}
+}
+
+func reportSnapshotAhead(pass *diagnosis.Pass, p *durability.Partition) {
 	s := pass.Snapshot
 	says := lint.Predicate{
 		One:  "has a snapshot that is newer than its log",

@@ -4,68 +4,75 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/kit"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 )
 
-var _ = register(lint.Rule{
-	ID:         "snapshot-unusable",
-	Severity:   lint.Error,
-	Category:   lint.Partitions,
-	Requires:   []documents.Kind{documents.SnapshotRepository},
-	Urgency:    lint.Urgency{Topic: health.TopicData},
-	Explains:   []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap")},
-	RunPartial: reportRepositoryErrors,
-	Run: func(pass *lint.Pass) {
-		s := pass.Snapshot
-		reportRepositoryErrors(pass)
-		for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
-			pass.Require(s.Document(kind) != nil, kind)
-		}
-		foreign := make(map[cluster.PartitionID]bool)
-		checkOrigin := func(o *repository.Origin, more func() (lint.Predicate, lint.Finding)) {
-			says, f := foreignSnapshotFinding(pass, o)
-			if says.One == "" {
-				says, f = more()
-			}
-			if id := o.Partition; says.One != "" && !foreign[id] {
-				foreign[id] = true
-				if o.HasPathPartition {
-					id = o.PathPartition
-				}
-				f.Subject = lint.Subject{Partition: &id}
-				f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
-				f.Actions = actions.List{
-					{Kind: actions.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
-					createSnapshot(id),
-				}
-				if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
-					f.Actions[0] = actions.Action{Kind: actions.ChangeSnapshotDestination}
-				}
-				pass.ReportAs(says, f)
-			}
-		}
-		for _, latest := range s.Repository.Latest {
-			checkOrigin(&latest.Origin, func() (lint.Predicate, lint.Finding) { return snapshotAheadOfLogFinding(pass, latest) })
-			reportMissingSnapshots(pass, latest)
-			reportRetainedOrder(pass, latest)
-		}
-		for _, stored := range s.Repository.Stored {
-			checkOrigin(&stored.Origin, func() (lint.Predicate, lint.Finding) { return keyRangeMismatchFinding(pass, stored) })
-		}
+// SnapshotUnusable reports that a partition's latest snapshot is missing, damaged, or belongs to
+// another cluster or partition.
+var SnapshotUnusable = &lint.Rule{
+	ID:       "snapshot-unusable",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.SnapshotRepository},
+	Urgency:  lint.Urgency{Topic: lint.TopicData},
+	Explains: []lint.Explanation{kit.DelaysReplica, lint.Explain(lint.SameLog, "trim-gap")},
+	WithModel: diagnosis.Checks{
+		Run:        checkSnapshotUnusable,
+		RunPartial: reportRepositoryErrors,
 	},
-})
+}
+
+func checkSnapshotUnusable(pass *diagnosis.Pass) {
+	s := pass.Snapshot
+	reportRepositoryErrors(pass)
+	for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
+		pass.Require(s.Document(kind) != nil, kind)
+	}
+	foreign := make(map[cluster.PartitionID]bool)
+	checkOrigin := func(o *repository.Origin, more func() (lint.Predicate, lint.Finding)) {
+		says, f := foreignSnapshotFinding(pass, o)
+		if says.One == "" {
+			says, f = more()
+		}
+		if id := o.Partition; says.One != "" && !foreign[id] {
+			foreign[id] = true
+			if o.HasPathPartition {
+				id = o.PathPartition
+			}
+			f.Subject = lint.Subject{Partition: &id}
+			f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
+			f.Actions = actions.List{
+				{Kind: actions.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
+				createSnapshot(id),
+			}
+			if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
+				f.Actions[0] = actions.Action{Kind: actions.ChangeSnapshotDestination}
+			}
+			pass.ReportAs(says, f)
+		}
+	}
+	for _, latest := range s.Repository.Latest {
+		checkOrigin(&latest.Origin, func() (lint.Predicate, lint.Finding) { return snapshotAheadOfLogFinding(pass, latest) })
+		reportMissingSnapshots(pass, latest)
+		reportRetainedOrder(pass, latest)
+	}
+	for _, stored := range s.Repository.Stored {
+		checkOrigin(&stored.Origin, func() (lint.Predicate, lint.Finding) { return keyRangeMismatchFinding(pass, stored) })
+	}
+}
 
 // foreignSnapshotFinding returns a finding if a file in the snapshot repository belongs to another
 // cluster, partition or log. Otherwise it returns the zero Finding.
-func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (says lint.Predicate, f lint.Finding) {
+func foreignSnapshotFinding(pass *diagnosis.Pass, o *repository.Origin) (says lint.Predicate, f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
 	switch name, fingerprint := integrity.OriginMismatch(pass.Snapshot, o); {
 	case name:
@@ -107,7 +114,7 @@ func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (says lint.Pr
 
 // keyRangeMismatchFinding returns a finding if the snapshot's key range differs from that of its
 // partition. Otherwise it returns the zero Finding.
-func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot) (says lint.Predicate, f lint.Finding) {
+func keyRangeMismatchFinding(pass *diagnosis.Pass, stored *repository.StoredSnapshot) (says lint.Predicate, f lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
 		pass.Snapshot.HasInexactNumbers(stored.Document) || pass.Snapshot.HasInexactNumbers(pass.Snapshot.Partitions.Document) {
@@ -124,7 +131,7 @@ func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot)
 
 // snapshotAheadOfLogFinding returns a finding if the snapshot includes records beyond the end of
 // its sealed log. Otherwise it returns the zero Finding.
-func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapshot) (says lint.Predicate, f lint.Finding) {
+func snapshotAheadOfLogFinding(pass *diagnosis.Pass, latest *repository.LatestSnapshot) (says lint.Predicate, f lint.Finding) {
 	id := cluster.LogID(latest.Partition) // by default, log and partition have the same id
 	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
 		id = partition.Log
@@ -148,7 +155,7 @@ func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapsho
 
 // reportMissingSnapshots reports the snapshots that a partition's latest.json references, but that
 // are absent or truncated in the repository.
-func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) {
+func reportMissingSnapshots(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {
 	repo := pass.Snapshot.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
 		folder, known := repo.Folder(latest, s.Path)
@@ -197,7 +204,7 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 	}
 }
 
-func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
+func reportRetainedOrder(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {
 	for i, s := range latest.Retained {
 		if i == 0 && s.ID == latest.ID || i > 0 && s.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN {
 			continue

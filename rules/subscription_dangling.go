@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -14,49 +15,53 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-var _ = register(lint.Rule{
-	ID:       "subscription-dangling",
-	Severity: lint.Warning,
-	Category: lint.Services,
-	Requires: []documents.Kind{documents.SchemaRegistry},
-	Run: func(pass *lint.Pass) {
-		registry := pass.Snapshot.Registry
-		services := make(map[text.Untrusted]*schema.ServiceRevision)
-		for _, list := range registry.ServicesByDeployment() {
-			for _, service := range list {
-				services[service.Name] = service
-			}
-		}
-		kafkaClusters, isComplete := knownKafkaClusters(pass)
-		for i := range registry.Subscriptions {
-			subscription := &registry.Subscriptions[i]
-			if name := subscription.KafkaCluster; isComplete && name != "" && !kafkaClusters[name] {
-				reportMissingKafkaCluster(pass, subscription)
-			}
-			service, missing := services[subscription.Service], "service "+subscription.Service.String()
-			switch {
-			case !pass.Require(subscription.Service != "", documents.SchemaRegistry):
-				continue
-			case service == nil:
-			case subscription.Handler != "" && len(service.Handlers) > 0 && !service.HasHandler(subscription.Handler):
-				missing = fmt.Sprintf("handler %s of service %s", subscription.Handler, subscription.Service)
-			default:
-				continue
-			}
-			pass.Report(lint.Finding{
-				Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
-				Title:    fmt.Sprintf("Kafka subscription %s delivers to %s, which does not exist", subscription.ID, missing),
-				Observed: "no " + missing,
-				Expected: "a registered service and handler",
-				Why:      "The topic's records are not delivered.",
-				Pos:      subscription.Pos,
-				Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restate subscriptions list")}},
-			})
-		}
-	},
-})
+// SubscriptionDangling reports that the Kafka cluster, service or handler of a subscription does
+// not exist.
+var SubscriptionDangling = &lint.Rule{
+	ID:        "subscription-dangling",
+	Severity:  lint.Warning,
+	Category:  lint.Services,
+	Requires:  []documents.Kind{documents.SchemaRegistry},
+	WithModel: diagnosis.Checks{Run: checkSubscriptionDangling},
+}
 
-func reportMissingKafkaCluster(pass *lint.Pass, subscription *schema.Subscription) {
+func checkSubscriptionDangling(pass *diagnosis.Pass) {
+	registry := pass.Snapshot.Registry
+	services := make(map[text.Untrusted]*schema.ServiceRevision)
+	for _, list := range registry.ServicesByDeployment() {
+		for _, service := range list {
+			services[service.Name] = service
+		}
+	}
+	kafkaClusters, isComplete := knownKafkaClusters(pass)
+	for i := range registry.Subscriptions {
+		subscription := &registry.Subscriptions[i]
+		if name := subscription.KafkaCluster; isComplete && name != "" && !kafkaClusters[name] {
+			reportMissingKafkaCluster(pass, subscription)
+		}
+		service, missing := services[subscription.Service], "service "+subscription.Service.String()
+		switch {
+		case !pass.Require(subscription.Service != "", documents.SchemaRegistry):
+			continue
+		case service == nil:
+		case subscription.Handler != "" && len(service.Handlers) > 0 && !service.HasHandler(subscription.Handler):
+			missing = fmt.Sprintf("handler %s of service %s", subscription.Handler, subscription.Service)
+		default:
+			continue
+		}
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
+			Title:    fmt.Sprintf("Kafka subscription %s delivers to %s, which does not exist", subscription.ID, missing),
+			Observed: "no " + missing,
+			Expected: "a registered service and handler",
+			Why:      "The topic's records are not delivered.",
+			Pos:      subscription.Pos,
+			Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restate subscriptions list")}},
+		})
+	}
+}
+
+func reportMissingKafkaCluster(pass *diagnosis.Pass, subscription *schema.Subscription) {
 	name := subscription.KafkaCluster
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()+"/source"),
@@ -72,7 +77,7 @@ func reportMissingKafkaCluster(pass *lint.Pass, subscription *schema.Subscriptio
 
 // knownKafkaClusters returns the names of the Kafka clusters in the schema registry and in the
 // server configurations. isComplete is false if a node may have further ones.
-func knownKafkaClusters(pass *lint.Pass) (names map[text.Untrusted]bool, isComplete bool) {
+func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, isComplete bool) {
 	const setting = "ingress.kafka-clusters"
 	s, names := pass.Snapshot, make(map[text.Untrusted]bool)
 	for _, kafka := range s.Registry.KafkaClusters {

@@ -9,6 +9,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
@@ -389,12 +391,9 @@ func TestSinglePointOfFailure_ReportsIncompleteSimulation(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, incomplete := range []bool{false, true} {
-		rule := *original
-		rule.Run = func(pass *lint.Pass) {
-			pass.Health.RedundancyIncomplete = incomplete
-			original.Run(pass)
-		}
-		if got := analyze.Check(s, []*lint.Rule{&rule}, analyze.Options{}).Findings; hasText(got, "too large") != incomplete {
+		checker := diagnosis.NewChecker(s, []*lint.Rule{original}, analyze.Options{})
+		checker.Health.RedundancyIncomplete = incomplete
+		if got := checker.Check(cluster.Release{}).Findings; hasText(got, "too large") != incomplete {
 			t.Errorf("incomplete %t: %+v", incomplete, got)
 		}
 	}
@@ -434,8 +433,8 @@ func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
 			if f.Subject.Part != "affinity" {
 				continue
 			}
-			if pins++; problem.Severity != lint.Note || f.FaultKind() != "" {
-				t.Errorf("%s is part of a problem of severity %v, with the condition %q", f.Fingerprint, problem.Severity, f.FaultKind())
+			if pins++; problem.Severity != lint.Note || health.Kind(f.Fault.Kind) != "" {
+				t.Errorf("%s is part of a problem of severity %v, with the condition %q", f.Fingerprint, problem.Severity, health.Kind(f.Fault.Kind))
 			}
 		}
 	}

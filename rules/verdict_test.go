@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -21,6 +22,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 // TestReport checks properties of the reports on all real captures and all rule test cases. They
@@ -42,7 +44,7 @@ func TestReport(t *testing.T) {
 			captures = append(captures, s)
 		}
 	}
-	var results []*analyze.Result
+	var results []*diagnosis.Result
 	for _, s := range captures {
 		r := invariant.Check(t, s, rules.All(), analyze.Options{})
 		if err := format.Prepare(r); err != nil {
@@ -51,14 +53,14 @@ func TestReport(t *testing.T) {
 		results = append(results, r)
 	}
 	for _, claim := range invariant.Claims {
-		if !slices.ContainsFunc(results, func(r *analyze.Result) bool { return strings.Contains(invariant.Statements(r), claim.Phrase) }) {
+		if !slices.ContainsFunc(results, func(r *diagnosis.Result) bool { return strings.Contains(invariant.Statements(r), claim.Phrase) }) {
 			t.Errorf("no report contains %q any more: update invariant.Claims", claim.Phrase)
 		}
 	}
 	for _, property := range []struct {
 		name string
 		// check reports whether the property applies to the result.
-		check func(*testing.T, *analyze.Result) bool
+		check func(*testing.T, *diagnosis.Result) bool
 		// minResults is the number of results that the property must apply to.
 		minResults int
 	}{
@@ -88,7 +90,7 @@ func TestReport(t *testing.T) {
 }
 
 // printReport returns the report on r in the named format.
-func printReport(t *testing.T, r *analyze.Result, formatName string, options format.TextOptions) string {
+func printReport(t *testing.T, r *diagnosis.Result, formatName string, options format.TextOptions) string {
 	t.Helper()
 	formats := format.Formats()
 	f := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == formatName })]
@@ -105,7 +107,7 @@ func printReport(t *testing.T, r *analyze.Result, formatName string, options for
 	return out.String()
 }
 
-func hasError(r *analyze.Result) bool {
+func hasError(r *diagnosis.Result) bool {
 	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Severity == lint.Error })
 }
 
@@ -120,7 +122,7 @@ var (
 	alarmPattern = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
 )
 
-func checkNoAllClearWithError(t *testing.T, r *analyze.Result) bool {
+func checkNoAllClearWithError(t *testing.T, r *diagnosis.Result) bool {
 	if !hasError(r) {
 		return false
 	}
@@ -165,7 +167,7 @@ func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
 	return slices.Compact(absent)
 }
 
-func checkVerdictNamesAbsentNodes(t *testing.T, r *analyze.Result) bool {
+func checkVerdictNamesAbsentNodes(t *testing.T, r *diagnosis.Result) bool {
 	absent := absentMembers(r.Snapshot)
 	_, named, _ := strings.Cut(r.Verdict.WithCaveats(), "odesets reference ")
 	for _, id := range absent {
@@ -179,7 +181,7 @@ func checkVerdictNamesAbsentNodes(t *testing.T, r *analyze.Result) bool {
 	return len(absent) > 0
 }
 
-func checkNodesetRulesFailLikeFullRun(t *testing.T, full *analyze.Result) bool {
+func checkNodesetRulesFailLikeFullRun(t *testing.T, full *diagnosis.Result) bool {
 	selected, err := rules.Matching(rules.All(), "nodeset-*")
 	if err != nil {
 		t.Fatal(err)
@@ -193,7 +195,7 @@ func checkNodesetRulesFailLikeFullRun(t *testing.T, full *analyze.Result) bool {
 
 var countsPattern = regexp.MustCompile(`(?m)^(\d+ (?:error|warning|note).*?) · `)
 
-func checkCountsAgree(t *testing.T, r *analyze.Result) bool {
+func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 	if len(r.Findings) == 0 {
 		return false
 	}
@@ -222,7 +224,7 @@ func checkCountsAgree(t *testing.T, r *analyze.Result) bool {
 // findingDetailPattern matches the segments and the commands that are listed under a finding.
 var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+  |Run: .*\n)`)
 
-func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
+func checkNothingIsPrintedTwice(t *testing.T, r *diagnosis.Result) bool {
 	report := printReport(t, r, "text", format.TextOptions{})
 	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
 	steps := slices.Concat(r.Steps, r.LaterSteps)
@@ -247,7 +249,7 @@ func checkNothingIsPrintedTwice(t *testing.T, r *analyze.Result) bool {
 	return len(details) > 0
 }
 
-func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
+func checkSkippingRulesKeepsTheState(t *testing.T, full *diagnosis.Result) bool {
 	if full.Health.Service != health.Outage {
 		return false
 	}
@@ -259,7 +261,7 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *analyze.Result) bool {
 }
 
 // unwrappedReport returns the text report on r in one line, as check prints it by default or with --all.
-func unwrappedReport(t *testing.T, r *analyze.Result, showAll bool) string {
+func unwrappedReport(t *testing.T, r *diagnosis.Result, showAll bool) string {
 	options := format.TextOptions{MinSeverity: lint.Warning}
 	if showAll {
 		options = format.TextOptions{ShowAll: true}
@@ -270,7 +272,7 @@ func unwrappedReport(t *testing.T, r *analyze.Result, showAll bool) string {
 func unwrap(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // Only the legend has the name of a node.
-func checkNodesAreNamedOnce(t *testing.T, r *analyze.Result) bool {
+func checkNodesAreNamedOnce(t *testing.T, r *diagnosis.Result) bool {
 	if len(r.NodeNames) == 0 || !hasError(r) {
 		return false
 	}
@@ -283,7 +285,7 @@ func checkNodesAreNamedOnce(t *testing.T, r *analyze.Result) bool {
 	return true
 }
 
-func checkVerdictHasTwoSentences(t *testing.T, r *analyze.Result) bool {
+func checkVerdictHasTwoSentences(t *testing.T, r *diagnosis.Result) bool {
 	if strings.Count(r.Verdict.Text(), ". ") > 1 {
 		t.Errorf("%s: %s", r.Name, r.Verdict.Text())
 	}
@@ -291,11 +293,11 @@ func checkVerdictHasTwoSentences(t *testing.T, r *analyze.Result) bool {
 }
 
 // What the default report leaves out is in that of --all, and in JSON.
-func checkNoFactIsLost(t *testing.T, r *analyze.Result) bool {
+func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
 	all, asJSON := unwrappedReport(t, r, true), format.CaptureJSON(r)
 	var facts []string
 	for _, c := range asJSON.Health.Conditions {
-		if r.Health.Basis == health.Observed && c.Kind.Topic() <= health.TopicData {
+		if r.Health.Basis == health.Observed && c.Kind.Topic() <= lint.TopicData {
 			facts = append(facts, c.Text.String())
 		}
 	}
@@ -306,7 +308,7 @@ func checkNoFactIsLost(t *testing.T, r *analyze.Result) bool {
 		facts = append(facts, step.Command, step.Warning, step.Verification)
 	}
 	for _, fact := range facts {
-		if !strings.Contains(strings.ToLower(all), strings.ToLower(unwrap(format.Sanitize(fact)))) {
+		if !strings.Contains(strings.ToLower(all), strings.ToLower(unwrap(escape.Sanitize(fact)))) {
 			t.Errorf("%s: --all lacks %q", r.Name, fact)
 		}
 	}
@@ -316,7 +318,7 @@ func checkNoFactIsLost(t *testing.T, r *analyze.Result) bool {
 	return r.Verdict.Details != ""
 }
 
-func checkWarningsOfHarmStay(t *testing.T, r *analyze.Result) bool {
+func checkWarningsOfHarmStay(t *testing.T, r *diagnosis.Result) bool {
 	var warnings []string
 	asJSON := format.CaptureJSON(r)
 	for _, c := range asJSON.Health.Conditions {

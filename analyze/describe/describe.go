@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -38,7 +39,7 @@ func Capture(version string, s *snapshots.Snapshot, options Options) (*Descripti
 		d.Sources, d.Stores = describeSources(s), describeStores(s)
 	}
 	if options.Nodes && s.Nodes != nil {
-		d.Nodes = analyze.LayoutNodes(s, health.AssessEvidence(w.evidence))
+		d.Nodes = diagnosis.LayoutNodes(s, health.AssessEvidence(w.evidence))
 	}
 	if options.Nodes {
 		d.Options = describeOptions(w.evidence)

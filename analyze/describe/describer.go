@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -78,7 +79,7 @@ func hasLogletID(log *snapshots.Log, i int) bool {
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
 // generation in the nodes configuration.
 func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *Generation {
-	if class := analyze.LookupMember(w.snapshot, id.ID).Class; class != cluster.Registered {
+	if class := diagnosis.LookupMember(w.snapshot, id.ID).Class; class != cluster.Registered {
 		return &Generation{Node: id, Relation: GenerationRelation(class.String())}
 	}
 	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
@@ -94,7 +95,7 @@ func (w *describer) describeNodeset(placement *snapshots.Placement) []Member {
 	if w.nodesetCache[placement] == nil {
 		described := make([]Member, len(placement.Nodeset))
 		for i, id := range placement.Nodeset {
-			member := analyze.LookupMember(w.snapshot, id)
+			member := diagnosis.LookupMember(w.snapshot, id)
 			described[i] = Member{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
 		}
 		w.nodesetCache[placement] = described
@@ -107,7 +108,7 @@ func (w *describer) describeNodeset(placement *snapshots.Placement) []Member {
 func (w *describer) describeReplicas(ids []cluster.NodeID) []Member {
 	described := make([]Member, len(ids))
 	for i, id := range ids {
-		class, node := analyze.LookupMember(w.snapshot, id).Class, w.snapshot.Nodes.Get(id)
+		class, node := diagnosis.LookupMember(w.snapshot, id).Class, w.snapshot.Nodes.Get(id)
 		described[i] = Member{Node: id, Class: class, Label: class.String()}
 		if class == cluster.Registered && !node.WorkerState.IsActive() {
 			described[i].Label = "worker " + string(node.WorkerState)
@@ -157,7 +158,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	writes := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
 	effective, known := cluster.IDs(checker.Effective()), true
 	for k, id := range placement.Nodeset {
-		member, m := analyze.LookupMember(w.snapshot, id), &described.Nodeset[k]
+		member, m := diagnosis.LookupMember(w.snapshot, id), &described.Nodeset[k]
 		if member.Class == cluster.Undetermined {
 			known = false
 			continue

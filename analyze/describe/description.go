@@ -2,6 +2,7 @@ package describe
 
 import (
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -31,11 +32,11 @@ type Description struct {
 	Stores  []Store  `json:"stores,omitzero"`
 
 	// Nodes lists every registered and removed node, then every unknown node that a log references.
-	Nodes      []analyze.NodeDescription `json:"nodes,omitzero"`
-	Provider   *Provider                 `json:"default_provider,omitempty"`
-	Logs       []Log                     `json:"logs,omitzero"` // sorted by id, without chains
-	Partitions []Partition               `json:"partitions,omitzero"`
-	Services   []Service                 `json:"services,omitzero"` // sorted by name
+	Nodes      []diagnosis.NodeDescription `json:"nodes,omitzero"`
+	Provider   *Provider                   `json:"default_provider,omitempty"`
+	Logs       []Log                       `json:"logs,omitzero"` // sorted by id, without chains
+	Partitions []Partition                 `json:"partitions,omitzero"`
+	Services   []Service                   `json:"services,omitzero"` // sorted by name
 	// Options lists the experimental and maintenance options in force, sorted by name. It is
 	// selected together with Nodes.
 	Options []ServerOption `json:"options,omitempty"`

@@ -10,8 +10,9 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/capturediff"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/statediff"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -54,10 +55,10 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
-		check := func(s *snapshots.Snapshot) *analyze.Result {
-			return analyze.Check(s, rules.All(), analyze.Options{})
+		check := func(s *snapshots.Snapshot) *diagnosis.Result {
+			return diagnosis.Check(s, rules.All(), analyze.Options{})
 		}
-		return writeAnswerJSON(w, format.Diff(statediff.NewDiff("1.2.3", check(before), check(s))))
+		return writeAnswerJSON(w, format.Diff(capturediff.NewDiff("1.2.3", check(before), check(s))))
 	}},
 	{"removable", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		a, err := whatif.NewRemovalReport("1.2.3", s, nil)

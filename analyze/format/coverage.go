@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // maxInputsNamed is the number of loose files up to which a report names each of them.
@@ -28,7 +29,7 @@ func (p *page) addInputs(inputs []snapshots.Input) {
 	for _, input := range inputs {
 		var contents []string
 		for _, content := range input.Contents {
-			name := Sanitize(string(content))
+			name := escape.Sanitize(string(content))
 			if contents = append(contents, name); !slices.Contains(all, name) && len(all) < 100 {
 				all = append(all, name)
 			}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
@@ -22,9 +23,9 @@ import (
 )
 
 // checkWithAllRules returns the result for s, prepared for all formats.
-func checkWithAllRules(t *testing.T, s *snapshots.Snapshot) *analyze.Result {
+func checkWithAllRules(t *testing.T, s *snapshots.Snapshot) *diagnosis.Result {
 	t.Helper()
-	result := analyze.Check(s, rules.All(), analyze.Options{})
+	result := diagnosis.Check(s, rules.All(), analyze.Options{})
 	if err := format.Prepare(result, format.Formats()...); err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +91,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 	for _, capture := range slices.Sorted(maps.Keys(captures)) {
 		files := captures[capture]
 		names := slices.Sorted(maps.Keys(files))
-		check := func() *analyze.Result { return checkWithAllRules(t, must(load.Read("capture", files, names...))) }
+		check := func() *diagnosis.Result { return checkWithAllRules(t, must(load.Read("capture", files, names...))) }
 		if whole := check(); whole.Verdict.Severity != lint.Error || whole.Coverage.Unchecked != nil {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -113,7 +114,7 @@ func (p *page) addNodeTable(d *describe.Description) {
 	p.addDocumentTitle("nodes", documents.NodesConfig, d.Documents)
 	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE",
 		"IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
-	addTable(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
+	addTable(p, names, d.Nodes, func(n *diagnosis.NodeDescription) []string {
 		use := make([]string, 3)
 		if n.Usage != nil {
 			use = formatCells(n.Usage.Open, n.Usage.Sealed, n.Usage.Sequencer)

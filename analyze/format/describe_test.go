@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 var fullView = describe.Options{Nodes: true, Logs: true, Partitions: true}
@@ -183,7 +184,7 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 	var text, json bytes.Buffer
 	text.WriteString(format.TextOptions{}.Render(format.Describe(d)))
 	assertTerminalSafe(t, text.Bytes())
-	if err := format.EncodeJSON(&json, d); err != nil {
+	if err := escape.EncodeJSON(&json, d); err != nil {
 		t.Fatal(err)
 	}
 	assertTerminalSafe(t, json.Bytes())
@@ -210,7 +211,7 @@ func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
 				}
 			}
 			var out bytes.Buffer
-			if err := format.EncodeJSON(&out, d); err != nil {
+			if err := escape.EncodeJSON(&out, d); err != nil {
 				t.Fatal(err)
 			}
 			assertValidJSON(t, schema, out.Bytes())
@@ -232,7 +233,7 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		if err := format.EncodeJSON(&out, d); err != nil || len(d.Stores) == 0 {
+		if err := escape.EncodeJSON(&out, d); err != nil || len(d.Stores) == 0 {
 			t.Fatal(store, err)
 		}
 		assertValidJSON(t, schema, out.Bytes())
@@ -241,7 +242,7 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 
 func TestDescribeJSON(t *testing.T) {
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))); err != nil {
+	if err := escape.EncodeJSON(&out, mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))); err != nil {
 		t.Fatal(err)
 	}
 	assertGolden(t, "describe-loglet.json", out.Bytes())

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
@@ -15,13 +17,13 @@ import (
 )
 
 // Diff formats the changes to a cluster between two captures.
-func Diff(d *statediff.Diff) PrintableAnswer {
+func Diff(d *capturediff.Diff) PrintableAnswer {
 	a := newAnswer(d, (*page).addDiff).withJSON(func() any { return diffJSON(d) })
 	a.skipComment = !d.HasChanges() && d.Unchecked == nil
 	return a
 }
 
-func (p *page) addDiff(d *statediff.Diff) {
+func (p *page) addDiff(d *capturediff.Diff) {
 	p.addInventory(d.ClusterName, &d.Inventory)
 	p.addLegend(d.NodeNames, d.After.Unresponsive)
 	p.addBlankLine()
@@ -96,7 +98,7 @@ func (p *page) addClusterMismatch(d *statediff.Difference) {
 	}
 }
 
-func (p *page) addAlignedVerdict(label string, v analyze.Verdict) *block {
+func (p *page) addAlignedVerdict(label string, v diagnosis.Verdict) *block {
 	return p.addBlock(block{
 		Kind:       paragraphBlock,
 		labelWidth: len("Before:"),

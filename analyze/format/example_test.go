@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/snapshots/load"
 )
@@ -16,7 +17,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := analyze.Check(snapshot, nil, analyze.Options{})
+	result := diagnosis.Check(snapshot, nil, analyze.Options{})
 
 	textFormat := format.Formats()[0]
 	if err := format.Prepare(result, textFormat); err != nil {

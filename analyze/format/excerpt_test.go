@@ -9,6 +9,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // lineAt loads content as a source and returns the line at the first occurrence of needle.
@@ -66,7 +67,7 @@ func TestCutExcerpt_AlignsCaretWithPosition(t *testing.T) {
 		if displayWidth(content) > excerptWidth {
 			t.Errorf("behind %.20q…: %q has %d columns", before, content, displayWidth(content))
 		}
-		if Sanitize(content) != content {
+		if escape.Sanitize(content) != content {
 			t.Errorf("behind %.20q…: %q is not clean", before, content)
 		}
 	}

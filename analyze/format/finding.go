@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // Finding formats one finding with all its details, after a blank line. The source excerpt is
@@ -149,7 +150,7 @@ const (
 // cutExcerpt sanitizes a source line and truncates it around its position. caret is the zero-based
 // display column of that position in text.
 func cutExcerpt(line text.Line) (text string, caret int) {
-	printable := func(part []byte) string { return Sanitize(strings.ReplaceAll(string(part), "\t", " ")) }
+	printable := func(part []byte) string { return escape.Sanitize(strings.ReplaceAll(string(part), "\t", " ")) }
 	at := min(max(line.Pos.Column-line.StartColumn, 0), int64(len(line.Text)))
 	left, right := printable(line.Text[:at]), strings.TrimRight(printable(line.Text[at:]), " ")
 	right = terminalWidths.Truncate(right, excerptWidthAfterCaret, " …")
@@ -165,7 +166,7 @@ func cutExcerpt(line text.Line) (text string, caret int) {
 		left = "… " + left
 	}
 	// the halves were sanitized separately, but form a workflow command together
-	if hasWorkflowCommand(left + right) {
+	if escape.HasWorkflowCommand(left + right) {
 		return "", 0
 	}
 	return left + right, displayWidth(left)

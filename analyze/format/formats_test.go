@@ -23,6 +23,7 @@ import (
 	mdtext "github.com/yuin/goldmark/text"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -81,7 +82,7 @@ func comprehensiveReport(t testing.TB) *checkRun {
 		Reason:  "not JSON",
 		Damaged: true,
 	})
-	for _, r := range []*analyze.Result{captured, small} {
+	for _, r := range []*diagnosis.Result{captured, small} {
 		if err := errors.Join(r.ResolvePositions(), r.HashSources()); err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +134,7 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 			options := format.Options{
 				Tool:   report.Tool,
 				Rules:  documentedRules,
-				FailOn: func(*analyze.Result) lint.Severity { return lint.Warning },
+				FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning },
 				Text:   format.TextOptions{MultipleCaptures: true},
 			}
 			if f.Name == "html" {
@@ -670,14 +671,14 @@ func renderReport(t testing.TB, f format.Format, report *checkRun) []byte {
 }
 
 // newReport returns a report with the results sorted by name, and their summary.
-func newReport(version string, results ...*analyze.Result) *checkRun {
+func newReport(version string, results ...*diagnosis.Result) *checkRun {
 	report := &checkRun{
 		Tool:     analyze.Tool{Name: "restate-lint", Version: version},
-		Captures: append([]*analyze.Result{}, results...),
+		Captures: append([]*diagnosis.Result{}, results...),
 	}
-	slices.SortStableFunc(report.Captures, func(a, b *analyze.Result) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(report.Captures, func(a, b *diagnosis.Result) int { return cmp.Compare(a.Name, b.Name) })
 	for _, result := range results {
-		report.Summary.Add(result)
+		report.Summary.Add(&result.Result)
 	}
 	return report
 }
@@ -685,7 +686,7 @@ func newReport(version string, results ...*analyze.Result) *checkRun {
 // A checkRun holds what one run of check passes to a printer.
 type checkRun struct {
 	Tool          analyze.Tool
-	Captures      []*analyze.Result
+	Captures      []*diagnosis.Result
 	Failures      []analyze.CaptureFailure
 	ConfigNotices []analyze.ConfigNotice
 	Summary       analyze.Summary

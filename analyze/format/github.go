@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
@@ -49,7 +49,7 @@ func githubCommand(name, location, title string, lines ...string) string {
 		githubMessageEscaper.Replace(strings.Join(lines, "\n")) + "\n"
 }
 
-func githubLines(options Options, r *analyze.Result, notes []captureNote) (all []githubLine) {
+func githubLines(options Options, r *diagnosis.Result, notes []captureNote) (all []githubLine) {
 	annotate := func(severity lint.Severity, urgency int, at text.Position, title string, lines ...string) {
 		place := ""
 		if at.File != "" || r.Archive != "" {

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // gitlabFormat writes a GitLab code quality report. GitLab compares fingerprints with the target
@@ -31,7 +32,7 @@ type gitlabIssue struct {
 // gitlabSeverities are GitLab's severity levels in ascending order.
 var gitlabSeverities = []string{"info", "minor", "major", "critical", "blocker"}
 
-func gitlabIssues(_ Options, r *analyze.Result, notes []captureNote) (issues []gitlabIssue) {
+func gitlabIssues(_ Options, r *diagnosis.Result, notes []captureNote) (issues []gitlabIssue) {
 	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at text.Position, text string) {
 		issue := gitlabIssue{
 			Description: text,
@@ -64,5 +65,5 @@ func writeGitLab(w io.Writer, _ Options, issues []gitlabIssue, _ *Tally) error {
 	slices.SortStableFunc(issues, func(a, b gitlabIssue) int {
 		return slices.Index(gitlabSeverities, b.Severity) - slices.Index(gitlabSeverities, a.Severity)
 	})
-	return EncodeJSON(w, issues)
+	return escape.EncodeJSON(w, issues)
 }

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
 )
 
 // A GoldenResult is the outcome of comparing one capture with its golden file.
@@ -50,7 +51,7 @@ func writeGoldenGitHub(t TextOptions, w io.Writer, verdicts []GoldenResult) erro
 	for _, v := range verdicts {
 		if v.Problem != "" {
 			lines = append(lines, githubCommand("error", "", "golden",
-				strings.TrimSpace(Sanitize(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
+				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
 		}
 	}
 	summary := wording.CountWithVerb(len(verdicts), "capture", "matches its golden file", "match their golden files")
@@ -65,9 +66,9 @@ func writeGoldenGitHub(t TextOptions, w io.Writer, verdicts []GoldenResult) erro
 func writeGoldenJUnit(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
-		test := junitCase{Class: "golden", Name: Sanitize(v.Capture)}
+		test := junitCase{Class: "golden", Name: escape.Sanitize(v.Capture)}
 		if v.Problem != "" {
-			test.Failure = &junitProblem{Type: "golden", Message: Sanitize(v.Problem), junitText: junitText{t.plainDifference(v)}}
+			test.Failure = &junitProblem{Type: "golden", Message: escape.Sanitize(v.Problem), junitText: junitText{t.plainDifference(v)}}
 		}
 		suite.add(test)
 	}

@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -22,6 +23,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 var htmlFormat = Format{
@@ -120,7 +122,7 @@ type htmlArticle struct {
 // An htmlCluster is the template data of one capture.
 type htmlCluster struct {
 	htmlArticle
-	Result                             *analyze.Result
+	Result                             *diagnosis.Result
 	Subtitle, PlainText, FindingCounts string
 	Headline                           richText
 
@@ -158,7 +160,7 @@ type htmlProblem struct {
 	OmittedNodesets int
 }
 
-func (p *htmlPrinter) printResult(r *analyze.Result) error {
+func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 	r = sanitizedCopy(r)
 	c := &htmlCluster{
 		Result:     r,
@@ -221,7 +223,7 @@ func sentenceCase(label string) string {
 
 // undecidedBlocks returns the blocks that list all undecided rules, and the command that captures
 // the documents that they need.
-func undecidedBlocks(r *analyze.Result) []*block {
+func undecidedBlocks(r *diagnosis.Result) []*block {
 	p := &page{TextOptions: TextOptions{ShowAll: true}}
 	p.addUndecidedRules(r)
 	var flags []string
@@ -244,7 +246,7 @@ func undecidedBlocks(r *analyze.Result) []*block {
 
 // caveatBlocks returns the blocks that limit the verdict: crashed rules, unreadable documents, and
 // missing evidence that could change the verdict.
-func caveatBlocks(r *analyze.Result) []*block {
+func caveatBlocks(r *diagnosis.Result) []*block {
 	p := &page{TextOptions: TextOptions{ShowAll: true}}
 	p.addRuleCrashes(r)
 	p.addUnreadableSummary(r)
@@ -286,7 +288,7 @@ func (p *htmlPrinter) finish(total *Tally) error {
 		notices.addLine(boldRedStyle.span(f.Capture.String()+" could not be checked:"), " ", f.Reason)
 	}
 	for _, remark := range total.Remarks {
-		notices.addLine(boldRedStyle.span(Sanitize(remark.String())))
+		notices.addLine(boldRedStyle.span(escape.Sanitize(remark.String())))
 	}
 	p.Blocks = notices.blocks
 	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.StatusRank - a.StatusRank })

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -15,7 +15,7 @@ import (
 // An htmlMap is the template data of the cluster map: the nodes, the partitions on each, and the
 // impact of each node's failure.
 type htmlMap struct {
-	*analyze.Layout
+	*diagnosis.Layout
 	Metadata       health.State
 	FailureDomains []htmlDomain
 	Summary        string
@@ -33,7 +33,7 @@ type htmlDomain struct {
 }
 
 type htmlNode struct {
-	analyze.NodeDescription
+	diagnosis.NodeDescription
 	State       string // empty for a healthy node
 	IsDown      bool   // the node is unresponsive or not an active member
 	IsWarning   bool   // State is shown as a warning: the node is not known to be down
@@ -45,7 +45,7 @@ type htmlNode struct {
 }
 
 // logsByAbsentMember returns the logs that the findings of r list for each absent nodeset member.
-func logsByAbsentMember(r *analyze.Result) map[cluster.NodeID]map[cluster.LogID]bool {
+func logsByAbsentMember(r *diagnosis.Result) map[cluster.NodeID]map[cluster.LogID]bool {
 	logs := make(map[cluster.NodeID]map[cluster.LogID]bool)
 	for f := range r.Unsuppressed {
 		if !f.IsAboutMember() {
@@ -62,7 +62,7 @@ func logsByAbsentMember(r *analyze.Result) map[cluster.NodeID]map[cluster.LogID]
 }
 
 // ScriptData returns the layout for page.js, with node names and addresses in their printable form.
-func (m *htmlMap) ScriptData() *analyze.Layout {
+func (m *htmlMap) ScriptData() *diagnosis.Layout {
 	layout := *m.Layout
 	layout.Nodes = slices.Clone(layout.Nodes)
 	for i := range layout.Nodes {
@@ -88,7 +88,7 @@ func stateClass(state health.State) string {
 
 // newHTMLMap builds the cluster map of r. It returns nil if the layout is unknown or has fewer than
 // two nodes.
-func newHTMLMap(r *analyze.Result) *htmlMap {
+func newHTMLMap(r *diagnosis.Result) *htmlMap {
 	if r.Layout == nil || len(r.Layout.Nodes) < 2 {
 		return nil
 	}
@@ -98,7 +98,7 @@ func newHTMLMap(r *analyze.Result) *htmlMap {
 		HasManyPartitions: len(r.Layout.Partitions) > maxPartitionColumns,
 		Unresponsive:      r.Health.Unresponsive,
 	}
-	forecasts := make(map[string]*analyze.Forecast)
+	forecasts := make(map[string]*diagnosis.Forecast)
 	for _, f := range slices.Concat(r.Layout.Restarts, r.Layout.Failures) {
 		if len(f.Nodes) == 1 || f.Domain != "" {
 			forecasts[cmp.Or(f.Domain, f.Nodes[0].String())] = &f
@@ -183,7 +183,7 @@ func (n *htmlNode) setState(c *health.Status) {
 // describeImpact describes what becomes unavailable if n fails or, if n is down, what recovers when
 // it returns. critical reports whether the failure causes an outage. f is nil if there is no
 // forecast for n.
-func (m *htmlMap) describeImpact(n *htmlNode, f *analyze.Forecast) (text string, critical bool) {
+func (m *htmlMap) describeImpact(n *htmlNode, f *diagnosis.Forecast) (text string, critical bool) {
 	if f == nil {
 		if n.Usage != nil && n.Class != cluster.Registered {
 			return "still referenced by " + wording.Count(n.Usage.Open+n.Usage.Sealed, "log segment"), false

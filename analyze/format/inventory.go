@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -64,7 +65,7 @@ func (t TextOptions) legend(names []analyze.NodeName, involved []cluster.NodeID)
 }
 
 // involvedNodes returns the nodes that the findings of r and their steps are about.
-func involvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
+func involvedNodes(r *diagnosis.Result) (nodes []cluster.NodeID) {
 	for f := range r.Unsuppressed {
 		if f.Subject.Node != nil {
 			nodes = append(nodes, *f.Subject.Node)
@@ -84,7 +85,7 @@ func formatGateTime(t time.Time) string {
 
 // captureSummary returns a line with the cluster's name, releases and size, and the time of the
 // capture.
-func captureSummary(name text.Untrusted, r *analyze.Result) string {
+func captureSummary(name text.Untrusted, r *diagnosis.Result) string {
 	if r.Health.Basis == health.ConfigFilesOnly {
 		return joinWithDots(name.String(), r.Name.String())
 	}
@@ -193,7 +194,7 @@ func isUnreadable(gap analyze.Gap) bool {
 
 // isPartialResponse reports whether gap affects only some nodes of a live table, because another
 // file has the rows of the nodes that responded.
-func isPartialResponse(r *analyze.Result, gap analyze.Gap) bool {
+func isPartialResponse(r *diagnosis.Result, gap analyze.Gap) bool {
 	return documents.Kind(gap.Kind).IsLive() &&
 		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
 }
@@ -217,7 +218,7 @@ type missingDocument struct {
 
 // missingDocuments returns the documents that undecided rules need, ordered by descending number of
 // rules. A rule that needs several documents is listed under each.
-func missingDocuments(r *analyze.Result) (list []missingDocument) {
+func missingDocuments(r *diagnosis.Result) (list []missingDocument) {
 	absent := make(map[string][]string)
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {

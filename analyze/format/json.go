@@ -8,7 +8,9 @@ import (
 	"io"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/report"
+	"restate-lint/snapshots/text/escape"
 )
 
 var jsonFormat = Format{
@@ -19,7 +21,7 @@ var jsonFormat = Format{
 	makePrinter:   newJSONPrinter,
 	WriteAnswer: func(w io.Writer, _ Options, a PrintableAnswer) (err error) {
 		for _, value := range a.jsonValues {
-			err = errors.Join(err, EncodeJSON(w, value()))
+			err = errors.Join(err, escape.EncodeJSON(w, value()))
 		}
 		return err
 	},
@@ -30,15 +32,15 @@ var jsonFormat = Format{
 func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 	const listIndent, resultIndent = "  ", "    "
 	var results [][]byte
-	p.Result = func(r *analyze.Result) error {
-		text, err := MarshalJSON(CaptureJSON(r), resultIndent, "  ")
+	p.Result = func(r *diagnosis.Result) error {
+		text, err := escape.MarshalJSON(CaptureJSON(r), resultIndent, "  ")
 		if err == nil {
 			results = append(results, text)
 		}
 		return err
 	}
 	p.End = func(total *Tally) error {
-		frame, err := MarshalJSON(report.Report{
+		frame, err := escape.MarshalJSON(report.Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []report.Capture{},
 			Failures:      convertAll(total.Failures, func(f analyze.CaptureFailure) report.Failure { return report.Failure(f) }),
 			ConfigNotices: total.Remarks, Summary: report.Summary(total.Summary),

@@ -1,9 +1,9 @@
 package format
 
 import (
+	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/report"
-	"restate-lint/analyze/statediff"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 )
@@ -49,9 +49,9 @@ func removalJSON(r *whatif.RemovalReport) any {
 	}{r, healthJSON(r.Status), nodes, joint}
 }
 
-func diffJSON(d *statediff.Diff) any {
+func diffJSON(d *capturediff.Diff) any {
 	return struct {
-		*statediff.Diff
+		*capturediff.Diff
 		Before   report.Health   `json:"before"`
 		After    report.Health   `json:"after"`
 		Findings []report.Change `json:"findings"`

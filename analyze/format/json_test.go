@@ -14,6 +14,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
@@ -222,7 +223,7 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 
 func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
 	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
-		r := analyze.Check(s, rules.All(), analyze.Options{})
+		r := diagnosis.Check(s, rules.All(), analyze.Options{})
 		c, seen := format.CaptureJSON(r), make(map[string]bool)
 		for i, step := range c.Plan {
 			content := fmt.Sprint(step.Stage, step.Do, step.Command, step.Warning, step.Args)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
@@ -23,7 +24,7 @@ func convertAll[From, To any](items []From, convert func(From) To) []To {
 
 // CaptureJSON returns r as the JSON report has it, and shares slices with r. Lines, columns and
 // hashes are absent unless Prepare has been called.
-func CaptureJSON(r *analyze.Result) report.Capture {
+func CaptureJSON(r *diagnosis.Result) report.Capture {
 	c := report.Capture{
 		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt, NodeNames: r.NodeNames,
 		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text(), Caveats: r.Verdict.Caveats},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
@@ -50,7 +51,7 @@ type (
 	}
 )
 
-func junitSuites(options Options, r *analyze.Result, notes []captureNote) []junitSuite {
+func junitSuites(options Options, r *diagnosis.Result, notes []captureNote) []junitSuite {
 	failOn := lint.Error
 	if options.FailOn != nil && r.Health != nil {
 		failOn = options.FailOn(r)
@@ -98,7 +99,7 @@ func (s *junitSuite) add(test junitCase) {
 
 // junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
 // problem of at least severity failOn. The rule's other findings go to system-out.
-func junitRuleCase(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn lint.Severity) junitCase {
+func junitRuleCase(r *diagnosis.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn lint.Severity) junitCase {
 	test := junitCase{Class: junitClassEscaper.Replace(r.Name.String()), Name: o.Rule}
 	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == o.Rule })
 	failing := i >= 0 && problems[i].Severity >= failOn

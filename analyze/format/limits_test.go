@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
@@ -27,7 +28,7 @@ func TestJUnitFindings_CountsThoseBeyondLimit(t *testing.T) {
 
 func TestJUnitRuleCase_SkipsSuppressedRule(t *testing.T) {
 	for state, skipped := range map[analyze.OutcomeState]bool{analyze.Passed: false, analyze.Suppressed: true} {
-		got := junitRuleCase(new(analyze.Result), &analyze.Outcome{Rule: "r", State: state}, nil, lint.Error)
+		got := junitRuleCase(new(diagnosis.Result), &analyze.Outcome{Rule: "r", State: state}, nil, lint.Error)
 		if (got.Skipped != nil) != skipped || got.Failure != nil {
 			t.Errorf("%s: %+v", state, got)
 		}
@@ -69,16 +70,16 @@ func TestHTMLMap_SummaryCountsManySinglePointsOfFailure(t *testing.T) {
 	for critical, want := range map[int]string{
 		0: "too large to simulate", 6: "N5 and N6 are single points", 7: "7 nodes are single points", 8: "Every node that is up",
 	} {
-		layout := &analyze.Layout{Partitions: make([]analyze.PartitionPlacement, 1)}
+		layout := &diagnosis.Layout{Partitions: make([]diagnosis.PartitionPlacement, 1)}
 		for id := cluster.NodeID(1); id <= 8; id++ {
-			layout.Nodes = append(layout.Nodes, analyze.NodeDescription{Node: id, Class: cluster.Registered})
+			layout.Nodes = append(layout.Nodes, diagnosis.NodeDescription{Node: id, Class: cluster.Registered})
 			if int(id) <= critical {
-				forecast := analyze.Forecast{Nodes: []cluster.NodeID{id}}
+				forecast := diagnosis.Forecast{Nodes: []cluster.NodeID{id}}
 				forecast.Partitions = []cluster.PartitionID{0}
 				layout.Failures = append(layout.Failures, forecast)
 			}
 		}
-		if got := newHTMLMap(&analyze.Result{Layout: layout, Health: new(health.Status)}).Summary; !strings.Contains(got, want) {
+		if got := newHTMLMap(&diagnosis.Result{Layout: layout, Health: new(health.Status)}).Summary; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -133,9 +134,9 @@ func TestNodeRemoval_ExplainsUndeterminedClass(t *testing.T) {
 }
 
 func TestEditorPath_DoesNotPointIntoArchive(t *testing.T) {
-	for want, r := range map[string]*analyze.Result{
-		"dir/c.tar.gz":     {LocalPath: "dir/c.tar.gz", Archive: "c.tar.gz"},
-		"dir/c/nodes.json": {LocalPath: "dir/c"},
+	for want, r := range map[string]*diagnosis.Result{
+		"dir/c.tar.gz":     {Result: analyze.Result{LocalPath: "dir/c.tar.gz", Archive: "c.tar.gz"}},
+		"dir/c/nodes.json": {Result: analyze.Result{LocalPath: "dir/c"}},
 	} {
 		if got := editorPath(r, "nodes.json"); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -8,8 +8,10 @@ import (
 	"sync"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // lineFormat writes "file:line:column: severity: message [rule]", as compilers do, for each
@@ -22,7 +24,7 @@ var lineFormat = Format{
 	makePrinter: collectingPrinter(findingLines, writeFindingLines),
 }
 
-func findingLines(options Options, r *analyze.Result, notes []captureNote) (lines []string) {
+func findingLines(options Options, r *diagnosis.Result, notes []captureNote) (lines []string) {
 	add := func(at text.Position, severity lint.Severity, message, rule string) {
 		place := editorPath(r, at.File)
 		if line, column := reportedLine(r, at); line > 0 {
@@ -41,7 +43,7 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 	}
 	for _, f := range splitBySegment(r) {
 		if f.Severity >= options.Text.MinSeverity {
-			add(findingPos(r, f), f.Severity, Sanitize(f.Title)+archivePosSuffix(r, f), f.Rule)
+			add(findingPos(r, f), f.Severity, escape.Sanitize(f.Title)+archivePosSuffix(r, f), f.Rule)
 		}
 	}
 	return lines
@@ -49,8 +51,8 @@ func findingLines(options Options, r *analyze.Result, notes []captureNote) (line
 
 // splitBySegment returns the unsuppressed findings of r, with one finding for each affected segment.
 // Their positions have lines and columns unless their source is unreadable.
-func splitBySegment(r *analyze.Result) (findings []*lint.Finding) {
-	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(r.Health) })
+func splitBySegment(r *diagnosis.Result) (findings []*lint.Finding) {
+	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(r.Snapshot, r.Model) })
 	for f := range r.Unsuppressed {
 		if f.Affected.Unit != lint.SegmentUnit {
 			findings = append(findings, &lint.Finding{Rule: f.Rule, Severity: f.Severity, Subject: f.Subject, Title: f.Title, Pos: f.Pos})
@@ -69,16 +71,16 @@ func splitBySegment(r *analyze.Result) (findings []*lint.Finding) {
 
 // editorPath returns the path of a file of the capture relative to the working directory, or its
 // reportedPath if that is unknown.
-func editorPath(r *analyze.Result, file text.Untrusted) string {
+func editorPath(r *diagnosis.Result, file text.Untrusted) string {
 	switch {
 	case r.LocalPath == "":
 		return reportedPath(r, file)
 	case r.Archive != "":
-		return Sanitize(r.LocalPath)
+		return escape.Sanitize(r.LocalPath)
 	case file == "" && len(r.Documents) > 0:
 		file = r.Documents[0].Source
 	}
-	return path.Join(Sanitize(r.LocalPath), confinePath(string(file)))
+	return path.Join(escape.Sanitize(r.LocalPath), confinePath(string(file)))
 }
 
 func writeFindingLines(w io.Writer, _ Options, lines []string, _ *Tally) error {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -12,7 +13,7 @@ import (
 
 func TestCouldChangeVerdict(t *testing.T) {
 	const repository, configs, nodes = documents.SnapshotRepository, documents.ServerConfigs, documents.NodesConfig
-	type result = analyze.Result
+	type result = diagnosis.Result
 	unchanged := func(*result) {}
 	uncovered := func(r *result) {
 		r.Health.Service, r.Health.SnapshotCoverage.Unknown = health.Outage, []cluster.PartitionID{0}

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
 )
 
 var ndjsonFormat = Format{
@@ -15,7 +17,7 @@ var ndjsonFormat = Format{
 	escapesItself: true,
 	makePrinter: func(w io.Writer, _ Options) Printer {
 		return Printer{
-			Result: func(r *analyze.Result) error { return writeRows(w, resultRows(r)) },
+			Result: func(r *diagnosis.Result) error { return writeRows(w, resultRows(r)) },
 			End:    func(total *Tally) error { return writeRows(w, failureRows(total.Failures)) },
 		}
 	},
@@ -46,7 +48,7 @@ type NDJSONRow struct {
 	Step string `json:"step"`
 }
 
-func resultRows(r *analyze.Result) []NDJSONRow {
+func resultRows(r *diagnosis.Result) []NDJSONRow {
 	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Verdict.WithCaveats(), Step: firstStepText(r.Steps)}}
 	for i := range r.Findings {
 		f, kind := &r.Findings[i], "finding"
@@ -98,7 +100,7 @@ func failureRows(failures []analyze.CaptureFailure) (rows []NDJSONRow) {
 
 func writeRows(w io.Writer, rows []NDJSONRow) error {
 	for _, row := range rows {
-		line, err := MarshalJSON(row, "", "")
+		line, err := escape.MarshalJSON(row, "", "")
 		if err == nil {
 			_, err = w.Write(append(line, '\n'))
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
@@ -40,15 +41,15 @@ type captureNote struct {
 
 // isResult reports whether the note belongs among the findings of r. Of the verdicts, only those on
 // an outage or an unknown status do, because findings already cover the other cases.
-func (n captureNote) isResult(r *analyze.Result) bool {
+func (n captureNote) isResult(r *diagnosis.Result) bool {
 	return n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage || r.Health.Service == health.ServiceUnknown)
 }
 
 // captureNotes returns the notes for r: the verdict first, then crashed rules, gaps and
 // undecided rules.
-func captureNotes(r *analyze.Result) []captureNote {
+func captureNotes(r *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
-	severity := analyze.StatusSeverity(r.Health)
+	severity := diagnosis.StatusSeverity(r.Health)
 	verdict := appendStep(r.Verdict.WithCaveats(), textIf(r.Verdict.Severity > 0, TextOptions{}.legend(r.NodeNames, involvedNodes(r))))
 	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
 	for _, o := range r.Outcomes {

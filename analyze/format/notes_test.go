@@ -9,6 +9,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -32,7 +33,7 @@ func TestSARIF_OnlyUnreadableInputFailsExecution(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
 		r.Gaps = []analyze.Gap{{Kind: "nodes", Source: "a.json", Reason: "truncated", Damaged: damaged}}
-		got := gjson.Get(renderAs(t, "sarif", &checkRun{Captures: []*analyze.Result{r}}), "runs.0.invocations.0.executionSuccessful")
+		got := gjson.Get(renderAs(t, "sarif", &checkRun{Captures: []*diagnosis.Result{r}}), "runs.0.invocations.0.executionSuccessful")
 		if !got.Exists() || got.Bool() == damaged {
 			t.Errorf("an outage, damaged input %t: executionSuccessful is %s", damaged, got)
 		}
@@ -70,7 +71,7 @@ func TestPrometheus_CaptureIsIncompleteIfRuleCrashed(t *testing.T) {
 		if crashed {
 			r.Outcomes, want = []analyze.Outcome{{Rule: "a", State: analyze.Crashed}}, "0"
 		}
-		got := renderAs(t, "prometheus", &checkRun{Captures: []*analyze.Result{r}})
+		got := renderAs(t, "prometheus", &checkRun{Captures: []*diagnosis.Result{r}})
 		if !regexp.MustCompile(`(?m)^\w+_complete\{.*\} ` + want + `$`).MatchString(got) {
 			t.Errorf("crashed %t:\n%s", crashed, got)
 		}
@@ -97,7 +98,7 @@ func TestText_UnknownReasonNamesOnlyItsOwnParts(t *testing.T) {
 func TestText_ShowsOnlyNoticeOfBundledConfiguration(t *testing.T) {
 	for _, kind := range []analyze.ConfigNoticeKind{analyze.BundledWithCapture, analyze.UnusedEntry} {
 		got := renderAs(t, "text", &checkRun{
-			Captures: []*analyze.Result{smallResult(t)}, ConfigNotices: []analyze.ConfigNotice{{Kind: kind, Message: "the notice"}},
+			Captures: []*diagnosis.Result{smallResult(t)}, ConfigNotices: []analyze.ConfigNotice{{Kind: kind, Message: "the notice"}},
 		})
 		if strings.Contains(got, "the notice") != (kind == analyze.BundledWithCapture) {
 			t.Errorf("%s:\n%s", kind, got)

@@ -14,9 +14,10 @@ import (
 	mdtext "github.com/yuin/goldmark/text"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/capturediff"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/statediff"
 	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
@@ -50,8 +51,8 @@ func must[T any](value T, err error) T {
 func answerCases() []answerCase {
 	before, after := must(load.Open(capturesDir+"removed-node-1.7.12/0-before")), must(load.Open(capturesDir+
 		"removed-node-1.7.12/3-disabled"))
-	check := func(s *snapshots.Snapshot) *analyze.Result {
-		return analyze.Check(s, fixedRuleSet(), analyze.Options{})
+	check := func(s *snapshots.Snapshot) *diagnosis.Result {
+		return diagnosis.Check(s, fixedRuleSet(), analyze.Options{})
 	}
 	removable := func(brief bool) func(*whatif.RemovalReport) format.PrintableAnswer {
 		return func(r *whatif.RemovalReport) format.PrintableAnswer { return format.Removable(r, brief) }
@@ -65,7 +66,7 @@ func answerCases() []answerCase {
 		newAnswerCase("removable-all", must(whatif.NewRemovalReport("1", after, nil)), removable(true)),
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
 			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
-		newAnswerCase("diff", statediff.NewDiff("1", check(before),
+		newAnswerCase("diff", capturediff.NewDiff("1", check(before),
 			check(must(load.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), format.Diff),
 		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) format.PrintableAnswer {
 			return format.Timelines("1", []*timeline.Timeline{h})
@@ -214,7 +215,7 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	var fleet []*analyze.Result
+	var fleet []*diagnosis.Result
 	for i := range 150 {
 		r := smallResult(t)
 		r.Name = text.Untrusted(fmt.Sprint("cluster-", i))

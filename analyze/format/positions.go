@@ -8,14 +8,16 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // reportedPath returns the path under which CI systems can find a file of the capture: relative to
 // the repository root if that is known, otherwise under the capture's name. A file in an archive
 // maps to the archive. An empty file maps to the capture's first document.
-func reportedPath(r *analyze.Result, file text.Untrusted) string {
+func reportedPath(r *diagnosis.Result, file text.Untrusted) string {
 	if file == "" && len(r.Documents) > 0 {
 		file = r.Documents[0].Source
 	}
@@ -35,7 +37,7 @@ func reportedPath(r *analyze.Result, file text.Untrusted) string {
 
 // reportedLine returns the line and column of a position in the file that reportedPath names, or
 // zeros if that file is an archive.
-func reportedLine(r *analyze.Result, at text.Position) (line, column int64) {
+func reportedLine(r *diagnosis.Result, at text.Position) (line, column int64) {
 	if r.Archive != "" {
 		return 0, 0
 	}
@@ -44,16 +46,18 @@ func reportedLine(r *analyze.Result, at text.Position) (line, column int64) {
 
 // archivePosSuffix returns " (in FILE:LINE:COLUMN)" for a finding inside an archive, where an
 // annotation can only point at the archive. Otherwise it returns "".
-func archivePosSuffix(r *analyze.Result, f *lint.Finding) string {
+func archivePosSuffix(r *diagnosis.Result, f *lint.Finding) string {
 	return textIf(r.Archive != "" && f.Pos.File != "", " (in "+formatPos(&f.Pos)+")")
 }
 
 // confinePath returns file as a sanitized relative path without ".." elements.
-func confinePath(file string) string { return Sanitize(strings.TrimPrefix(path.Clean("/"+file), "/")) }
+func confinePath(file string) string {
+	return escape.Sanitize(strings.TrimPrefix(path.Clean("/"+file), "/"))
+}
 
 // findingPos returns the position of f. If f has none, it falls back to the file of the subject's
 // document, or of the capture's first document.
-func findingPos(r *analyze.Result, f *lint.Finding) text.Position {
+func findingPos(r *diagnosis.Result, f *lint.Finding) text.Position {
 	if f.Pos.File != "" || len(r.Documents) == 0 {
 		return f.Pos
 	}

@@ -5,6 +5,7 @@ import (
 	"reflect"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 )
 
@@ -12,7 +13,7 @@ import (
 // their names, and then End. The output is incomplete until End returns. If Result panics, that
 // capture is omitted and the rest of the report stays well-formed.
 type Printer struct {
-	Result func(*analyze.Result) error
+	Result func(*diagnosis.Result) error
 	End    func(*Tally) error
 }
 
@@ -23,7 +24,7 @@ type Options struct {
 	Rules []*lint.Rule
 	// FailOn returns the lowest severity that fails a JUnit test of the given capture. nil means
 	// lint.Error.
-	FailOn func(*analyze.Result) lint.Severity
+	FailOn func(*diagnosis.Result) lint.Severity
 	// Text configures the text format. Its MinSeverity and ShowAll also apply to the other
 	// human-readable formats.
 	Text TextOptions
@@ -53,7 +54,7 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 	options.Tool = *sanitizedCopy(&options.Tool)
 	p := f.makePrinter(w, options)
 	return Printer{
-		Result: func(r *analyze.Result) error {
+		Result: func(r *diagnosis.Result) error {
 			if !isSanitized(reflect.ValueOf(r)) { // rare, and a result can be large
 				r = sanitizedCopy(r)
 			}
@@ -67,18 +68,18 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 // itemsOf, and pass all items to write at the end. For a capture that could not be checked, itemsOf
 // receives a result with only a name and path, and one captureFailureNote.
 func collectingPrinter[T any](
-	itemsOf func(Options, *analyze.Result, []captureNote) []T, write func(io.Writer, Options, []T, *Tally) error,
+	itemsOf func(Options, *diagnosis.Result, []captureNote) []T, write func(io.Writer, Options, []T, *Tally) error,
 ) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) (p Printer) {
 		items := []T{}
-		p.Result = func(r *analyze.Result) error {
+		p.Result = func(r *diagnosis.Result) error {
 			items = append(items, itemsOf(options, r, captureNotes(r))...)
 			return nil
 		}
 		p.End = func(total *Tally) error {
 			for _, f := range total.Failures {
 				n := captureNote{captureFailureNote, string(captureFailureNote), "capture", lint.Error, "", f.Reason}
-				items = append(items, itemsOf(options, &analyze.Result{Name: f.Capture, Archive: f.Path}, []captureNote{n})...)
+				items = append(items, itemsOf(options, &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path}}, []captureNote{n})...)
 			}
 			return write(w, options, items, total)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
@@ -21,7 +22,7 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var all []*analyze.Result
+	var all []*diagnosis.Result
 	for _, capture := range found {
 		s, err := capture.Read()
 		if err != nil {

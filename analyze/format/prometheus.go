@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
@@ -23,7 +24,7 @@ var prometheusFormat = Format{
 // A gauge is a metric family. samples returns its samples for one capture.
 type gauge struct {
 	name, help string
-	samples    func(*analyze.Result) []sample
+	samples    func(*diagnosis.Result) []sample
 }
 
 // A sample is one value of a gauge. labels alternates between names and values.
@@ -34,27 +35,27 @@ type sample struct {
 
 // gauges begins with the only gauge that a capture has if it could not be checked at all.
 var gauges = []gauge{
-	{"complete", "1 if all input was readable and no rule crashed.", func(r *analyze.Result) []sample {
+	{"complete", "1 if all input was readable and no rule crashed.", func(r *diagnosis.Result) []sample {
 		hasCrashed := func(o analyze.Outcome) bool { return o.State == analyze.Crashed }
 		if r.Health == nil || slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable) || slices.ContainsFunc(r.Outcomes, hasCrashed) {
 			return []sample{{value: 0}}
 		}
 		return []sample{{value: 1}}
 	}},
-	{"capture_timestamp_seconds", "When the capture was taken, in Unix time.", func(r *analyze.Result) []sample {
+	{"capture_timestamp_seconds", "When the capture was taken, in Unix time.", func(r *diagnosis.Result) []sample {
 		if r.CapturedAt.IsZero() {
 			return nil
 		}
 		return []sample{{value: r.CapturedAt.Unix()}}
 	}},
-	{"service", "1 for the current availability of the cluster.", func(r *analyze.Result) []sample {
+	{"service", "1 for the current availability of the cluster.", func(r *diagnosis.Result) []sample {
 		service := r.Health.Service
 		if service == health.ServiceAvailable && r.Health.Basis != health.Observed {
 			service = health.ServiceUnknown // the nodes are only assumed to be up
 		}
 		return stateSamples(service, health.ServiceAvailable, health.Degraded, health.Outage, health.ServiceUnknown)
 	}},
-	{"data", "1 for the current safety of the data.", func(r *analyze.Result) []sample {
+	{"data", "1 for the current safety of the data.", func(r *diagnosis.Result) []sample {
 		const suppressed health.Data = "suppressed"
 		data := r.Health.Data
 		if r.IsDataRiskSuppressed {
@@ -62,7 +63,7 @@ var gauges = []gauge{
 		}
 		return stateSamples(data, health.Safe, health.AtRisk, health.Lost, health.DataUnknown, suppressed)
 	}},
-	{"fault_tolerance", "1 for the node failures that the cluster currently tolerates.", func(r *analyze.Result) []sample {
+	{"fault_tolerance", "1 for the node failures that the cluster currently tolerates.", func(r *diagnosis.Result) []sample {
 		return stateSamples(r.Health.ObservedFaultTolerance(),
 			health.ToleratesAnyNode, health.ToleratesNone, health.TolerancePending, health.ToleranceUnknown)
 	}},
@@ -72,7 +73,7 @@ var gauges = []gauge{
 }
 
 // nodeSamples counts the errors and warnings about each node, so that an alert can name the nodes.
-func nodeSamples(r *analyze.Result) (samples []sample) {
+func nodeSamples(r *diagnosis.Result) (samples []sample) {
 	counts, names := make(map[cluster.NodeID]int64), make(map[cluster.NodeID]string)
 	for f := range r.Unsuppressed {
 		if f.Subject.Node != nil && f.Severity >= lint.Warning {
@@ -100,7 +101,7 @@ func stateSamples[State ~string](current State, states ...State) (samples []samp
 	return samples
 }
 
-func partitionSamples(r *analyze.Result) []sample {
+func partitionSamples(r *diagnosis.Result) []sample {
 	partitions := &r.Health.Partitions
 	if partitions.Total == 0 || r.Health.Basis == health.MetadataOnly {
 		return nil
@@ -115,7 +116,7 @@ func partitionSamples(r *analyze.Result) []sample {
 
 // findingSamples counts the findings of each rule by level. A rule that passed has a count of 0 at
 // its default level.
-func findingSamples(r *analyze.Result) (samples []sample) {
+func findingSamples(r *diagnosis.Result) (samples []sample) {
 	counts := make(map[string][lint.Error + 1]int64)
 	for f := range r.Unsuppressed {
 		byLevel := counts[f.Rule]
@@ -140,7 +141,7 @@ type captureSamples struct {
 	byGauge          [][]sample
 }
 
-func prometheusSamples(_ Options, r *analyze.Result, _ []captureNote) []captureSamples {
+func prometheusSamples(_ Options, r *diagnosis.Result, _ []captureNote) []captureSamples {
 	all := captureSamples{capture: r.Name.String(), cluster: r.ClusterName.String(), byGauge: make([][]sample, len(gauges))}
 	for i, g := range gauges {
 		if i == 0 || r.Health != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -27,7 +27,7 @@ func Removable(r *whatif.RemovalReport, brief bool) PrintableAnswer {
 		}
 		if statusRank(r.Status) > 0 {
 			p.addBlankLine()
-			p.addLabelledVerdict("Current state", analyze.StatusVerdict(r.Status))
+			p.addLabelledVerdict("Current state", diagnosis.StatusVerdict(r.Status))
 		}
 		if r.Manifest != nil {
 			p.addManifestMatch(r.Manifest)

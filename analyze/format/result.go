@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
@@ -18,7 +19,7 @@ import (
 
 // visibleProblems returns the problems of r of at least MinSeverity, without their effects below
 // MinSeverity.
-func (t TextOptions) visibleProblems(r *analyze.Result) (problems []*analyze.Problem) {
+func (t TextOptions) visibleProblems(r *diagnosis.Result) (problems []*analyze.Problem) {
 	for _, p := range r.Problems {
 		if shown := *p; p.Severity >= t.MinSeverity {
 			shown.Effects = slices.DeleteFunc(slices.Clone(p.Effects), func(g analyze.Group) bool { return g.Findings[0].Severity < t.MinSeverity })
@@ -54,7 +55,7 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 
 // addResult adds the report on one capture: the verdict, the findings, the remediation plan, and
 // what could not be checked. An urgent plan precedes the findings.
-func (p *page) addResult(r *analyze.Result) {
+func (p *page) addResult(r *diagnosis.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	p.addInputs(r.Coverage.Inputs)
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r.Findings)
@@ -98,18 +99,18 @@ func (p *page) addResult(r *analyze.Result) {
 
 // isUrgent reports whether the plan of r comes before anything else: there is an outage, or a
 // restart would cause harm until its first step is done.
-func isUrgent(r *analyze.Result) bool {
+func isUrgent(r *diagnosis.Result) bool {
 	return len(r.Steps) > 0 && (r.Health.Service == health.Outage || r.Steps[0].Risk == actions.RiskRestart)
 }
 
 // addPlan adds the numbered steps of r.
-func (p *page) addPlan(r *analyze.Result) {
+func (p *page) addPlan(r *diagnosis.Result) {
 	p.addStepsSection("Remediation", r.Steps)
 	p.addStepsSection(laterTitle(r), r.LaterSteps)
 }
 
 // laterTitle returns the title of the steps that only warnings need.
-func laterTitle(r *analyze.Result) string {
+func laterTitle(r *diagnosis.Result) string {
 	if len(r.Steps) == 0 {
 		return "Remediation"
 	}
@@ -131,7 +132,7 @@ func (p *page) addFindings(problems []*analyze.Problem, suppressed []*lint.Findi
 	}
 }
 
-func (p *page) addRuleCrashes(r *analyze.Result) {
+func (p *page) addRuleCrashes(r *diagnosis.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			p.addParagraph(boldRedStyle.span("CRASHED["+o.Rule+"]"),
@@ -145,7 +146,7 @@ func (p *page) addRuleCrashes(r *analyze.Result) {
 const maxDocumentsShown = 6
 
 // addUndecidedRules lists the undecided rules, grouped by the missing document.
-func (p *page) addUndecidedRules(r *analyze.Result) {
+func (p *page) addUndecidedRules(r *diagnosis.Result) {
 	list := missingDocuments(r)
 	width := 0
 	for _, absent := range list {
@@ -162,7 +163,7 @@ func (p *page) addUndecidedRules(r *analyze.Result) {
 // addFindingCounts adds the summary line with the number of problems. It adds nothing where the
 // line would only repeat the all-clear on a capture without liveness data, or suggest one for
 // nodesets that were not checked.
-func (p *page) addFindingCounts(r *analyze.Result) {
+func (p *page) addFindingCounts(r *diagnosis.Result) {
 	var tally Tally
 	tally.Add(r)
 	switch found := tally.formatFindings(lint.Note); {
@@ -170,14 +171,14 @@ func (p *page) addFindingCounts(r *analyze.Result) {
 		p.addLine(tally.formatFindings(p.MinSeverity), " · ", joinWithDots(tally.formatGrouping(), tally.formatOutcomes()))
 	case tally.Error+tally.Warning+tally.Note > 0:
 		p.addLine(found, " · details: ", codeStyle.span("--all"), ", ", codeStyle.span("restate-lint explain RULE"))
-	case len(r.Findings) > 0 || r.Verdict.Label != analyze.NotCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
+	case len(r.Findings) > 0 || r.Verdict.Label != diagnosis.NotCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
 		p.addLine(found)
 	}
 }
 
 // addUnreadableSummary lists the documents that could not be read: each damaged file with its
 // first error, and the others grouped by reason where a request failed.
-func (p *page) addUnreadableSummary(r *analyze.Result) {
+func (p *page) addUnreadableSummary(r *diagnosis.Result) {
 	var unread, skipped, damagedSources, damaged []string
 	incompleteByReason := make(map[string][]string)
 	// document kinds, keyed by the reason for their gap
@@ -236,13 +237,13 @@ func explainsPartialResponses(c *health.Status) bool {
 }
 
 // lacksLiveState reports whether the capture has metadata, but no liveness data.
-func lacksLiveState(r *analyze.Result) bool {
+func lacksLiveState(r *diagnosis.Result) bool {
 	return r.Health.Basis == health.MetadataOnly && !r.Health.Has(health.OnlyDataDirs)
 }
 
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
 // and how to capture it. With ShowAllMissingDocuments it names all missing evidence.
-func (p *page) addUndecidedSummary(r *analyze.Result) {
+func (p *page) addUndecidedSummary(r *diagnosis.Result) {
 	if r.IsPartialExport() && !p.ShowAllMissingDocuments {
 		return // addMissingMetadata names what matters most
 	}
@@ -270,7 +271,7 @@ func (p *page) addUndecidedSummary(r *analyze.Result) {
 
 // couldChangeVerdict reports whether a missing document is worth capturing: it could reveal a
 // problem with the nodesets, or the cause of a failure that the report cannot explain otherwise.
-func couldChangeVerdict(r *analyze.Result, kind documents.Kind) bool {
+func couldChangeVerdict(r *diagnosis.Result, kind documents.Kind) bool {
 	c := r.Health
 	switch {
 	case slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(kind) && gap.Source != "" }),
@@ -290,7 +291,7 @@ func couldChangeVerdict(r *analyze.Result, kind documents.Kind) bool {
 
 // cachedMetadataNotice returns a notice that the report rests on the nodes' cached metadata instead
 // of the metadata store, or "" if it does not.
-func cachedMetadataNotice(r *analyze.Result) string {
+func cachedMetadataNotice(r *diagnosis.Result) string {
 	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(documents.NodesConfig) })
 	if stored || r.Health.Basis != health.Observed {
 		return ""

@@ -10,11 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // sarifFormat writes one SARIF run for each capture. GitHub code scanning closes the alerts that a
@@ -55,7 +56,7 @@ func sarifRule(rule *lint.Rule) sarifObject {
 
 // newSARIFRun returns the run for one capture. Every note becomes a notification, and also a result
 // if captureNote.isResult says so.
-func newSARIFRun(options Options, r *analyze.Result, notes []captureNote) []*sarifRun {
+func newSARIFRun(options Options, r *diagnosis.Result, notes []captureNote) []*sarifRun {
 	run := &sarifRun{name: r.Name, results: []sarifObject{}, notifications: []sarifObject{}}
 	for _, n := range notes {
 		level := cmp.Or(formatNonZero(n.severity), "none")
@@ -79,7 +80,7 @@ func sarifNotification(id noteKind, level, text string) sarifObject {
 	return sarifObject{"descriptor": sarifObject{"id": id}, "level": level, "message": sarifText(escapeSARIFMessage(text))}
 }
 
-func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, place sarifObject) sarifObject {
+func sarifResult(r *diagnosis.Result, rule, fingerprint, level, message string, place sarifObject) sarifObject {
 	return sarifObject{
 		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarifObject{place},
 		"partialFingerprints": sarifObject{
@@ -91,7 +92,7 @@ func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, pl
 	}
 }
 
-func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
+func sarifFinding(r *diagnosis.Result, f *lint.Finding) sarifObject {
 	properties := sarifObject{ // fields that have no standard SARIF property
 		"capture": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.Pos.Pointer,
 		"observed": f.Observed, "expected": f.Expected, "why": f.Why,
@@ -166,7 +167,7 @@ func escapeSARIFMessage(text string) string {
 
 // sarifLocation returns the SARIF location of a position. The file is a relative URI reference (RFC
 // 3986).
-func sarifLocation(r *analyze.Result, at text.Position) sarifObject {
+func sarifLocation(r *diagnosis.Result, at text.Position) sarifObject {
 	file := url.URL{Path: reportedPath(r, at.File)}
 	place := sarifObject{"artifactLocation": sarifObject{"uri": file.String()}}
 	line, column := reportedLine(r, at)
@@ -194,7 +195,7 @@ func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 // code scanning distinguishes it.
 func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *Tally) error {
 	if len(all) == 0 {
-		all = newSARIFRun(options, &analyze.Result{}, nil)
+		all = newSARIFRun(options, &diagnosis.Result{}, nil)
 	}
 	byID := make(map[string]*sarifRun)
 	for _, run := range all {
@@ -228,7 +229,7 @@ func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *Tally) err
 		}
 		runs = append(runs, run)
 	}
-	return EncodeJSON(w, sarifObject{
+	return escape.EncodeJSON(w, sarifObject{
 		"version": "2.1.0",
 		"$schema": "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		"runs":    runs,

@@ -12,6 +12,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
@@ -62,7 +63,7 @@ func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			r := analyze.Check(s, rules.All(), analyze.Options{})
+			r := diagnosis.Check(s, rules.All(), analyze.Options{})
 			var causes []lint.Finding // copies, which a printer cannot change
 			for _, p := range r.Problems {
 				if cause := *p.Causes[0]; cause.Severity != p.Severity {
@@ -85,13 +86,13 @@ func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
 	}
 }
 
-func checkComparedSeverities(t *testing.T, r *analyze.Result, causes []lint.Finding) {
+func checkComparedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Finding) {
 	t.Helper()
-	stored, err := golden.Decode(golden.FromResult(r).Encode())
+	stored, err := golden.Decode(golden.FromResult(&r.Result).Encode())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, state := range map[string]*statediff.State{"golden file": stored.State, "diff": statediff.StateOf(r)} {
+	for name, state := range map[string]*statediff.State{"golden file": stored.State, "diff": statediff.StateOf(&r.Result)} {
 		changes := statediff.Compare(new(statediff.State), state).Findings
 		for _, f := range causes {
 			identity, _, _ := strings.Cut(f.Fingerprint, "#")
@@ -107,12 +108,12 @@ func checkComparedSeverities(t *testing.T, r *analyze.Result, causes []lint.Find
 	}
 }
 
-func checkPrintedSeverities(t *testing.T, r *analyze.Result, causes []lint.Finding) {
+func checkPrintedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Finding) {
 	t.Helper()
 	if err := format.Prepare(r, format.Formats()...); err != nil {
 		t.Fatal(err)
 	}
-	options := format.Options{Text: format.TextOptions{ShowAll: true}, FailOn: func(*analyze.Result) lint.Severity { return lint.Warning }}
+	options := format.Options{Text: format.TextOptions{ShowAll: true}, FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning }}
 	for _, output := range format.Formats() {
 		var out bytes.Buffer
 		printer := output.NewPrinter(&out, options)

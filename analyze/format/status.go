@@ -4,19 +4,22 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text/escape"
 )
 
 // StatusLine returns the name of the capture and its verdict on one line.
-func StatusLine(r *analyze.Result) string { return Sanitize(r.Name.String() + ": " + r.Verdict.Text()) }
+func StatusLine(r *diagnosis.Result) string {
+	return escape.Sanitize(r.Name.String() + ": " + r.Verdict.Text())
+}
 
 // statusRank is analyze.StatusSeverity as a number: 0 for a healthy cluster, up to 3.
-func statusRank(c *health.Status) int { return int(analyze.StatusSeverity(c)) }
+func statusRank(c *health.Status) int { return int(diagnosis.StatusSeverity(c)) }
 
 // verdictStyles is indexed by the severity of a verdict.
 var verdictStyles = [...]textStyle{greenStyle, boldMagentaStyle, boldMagentaStyle, boldRedStyle}
@@ -26,12 +29,12 @@ var stateStyles = map[health.State]textStyle{
 }
 
 // styledVerdict returns the text of v with its label coloured.
-func styledVerdict(v analyze.Verdict) richText {
+func styledVerdict(v diagnosis.Verdict) richText {
 	return joinSpans(verdictStyles[v.Severity].span(v.Label), v.AfterLabel())
 }
 
 // addLabelledVerdict adds v after a label. A period replaces the verdict's own colon.
-func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
+func (p *page) addLabelledVerdict(label string, v diagnosis.Verdict) *block {
 	if v.Punctuation == ':' {
 		v.Punctuation, v.Explanation = '.', wording.Capitalize(v.Explanation)
 	}
@@ -41,7 +44,7 @@ func (p *page) addLabelledVerdict(label string, v analyze.Verdict) *block {
 // addVerdict adds the verdict and its caveats. The status rows follow if the cluster is unhealthy,
 // and the capture shows more about its logs or partitions than the verdict does. With ShowAll they
 // also follow for a healthy cluster, if they can tell observed states from inferred ones.
-func (p *page) addVerdict(r *analyze.Result) {
+func (p *page) addVerdict(r *diagnosis.Result) {
 	p.addLine(styledVerdict(r.Verdict))
 	if more := joinNonEmpty(" ", r.Verdict.Caveats, textIf(p.ShowAll, r.Verdict.Details)); more != "" {
 		p.addLine(more)

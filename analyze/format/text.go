@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/internal/wording"
 )
 
@@ -63,12 +64,12 @@ const (
 type captureEntry struct {
 	Tally
 	name       string
-	verdict    analyze.Verdict
+	verdict    diagnosis.Verdict
 	statusRank int
 	report     []byte
 }
 
-func (p *pagePrinter) printResult(r *analyze.Result) error {
+func (p *pagePrinter) printResult(r *diagnosis.Result) error {
 	page := &page{TextOptions: p.TextOptions, isComment: p.isComment}
 	if p.MultipleCaptures || p.isComment {
 		page.addBlankLine()

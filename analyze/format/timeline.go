@@ -23,7 +23,7 @@ func Timelines(version string, timelines []*timeline.Timeline) PrintableAnswer {
 		}
 	}}
 	for _, tl := range timelines {
-		a.jsonValues = append(a.jsonValues, func() any { return analyze.NewTimelineReport(version, tl) })
+		a.jsonValues = append(a.jsonValues, func() any { return NewTimelineReport(version, tl) })
 	}
 	return a
 }
@@ -74,4 +74,16 @@ func (p *page) addMetadataChanges(tl *timeline.Timeline) {
 		}
 		p.addField(len(time.DateTime)+1, at, change.Title)
 	}
+}
+
+// A TimelineReport is the JSON output of the timeline command.
+type TimelineReport struct {
+	SchemaVersion int          `json:"schema_version"`
+	Tool          analyze.Tool `json:"tool"`
+	*timeline.Timeline
+}
+
+// NewTimelineReport wraps the timeline t for JSON output. version is that of restate-lint.
+func NewTimelineReport(version string, t *timeline.Timeline) *TimelineReport {
+	return &TimelineReport{analyze.SchemaVersion, analyze.Tool{Name: "restate-lint", Version: version}, t}
 }

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"testing"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 func TestTimelines_MatchSchema(t *testing.T) {
@@ -21,7 +21,7 @@ func TestTimelines_MatchSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		if err := format.EncodeJSON(&out, analyze.NewTimelineReport("1.2.3", timeline.New(logs, captures...))); err != nil {
+		if err := escape.EncodeJSON(&out, format.NewTimelineReport("1.2.3", timeline.New(logs, captures...))); err != nil {
 			t.Fatal(err)
 		}
 		assertValidJSON(t, schema, out.Bytes())

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -40,7 +40,7 @@ func WhatIf(r *whatif.WhatIf) PrintableAnswer {
 		}
 		if p.ShowAll {
 			p.addSection("What check would report without " + wording.JoinAnd(r.AssumedDown))
-			after := analyze.StatusVerdict(r.After)
+			after := diagnosis.StatusVerdict(r.After)
 			p.addLine(styledVerdict(after), " ", after.Caveats, " ", after.Details)
 			p.addStatusRows(availabilityRows(r.Before, r.After))
 			p.addUnknownReasons(r.After.UnknownReasons)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -237,24 +238,10 @@ const (
 	causeAllNodes  Cause = "all-nodes"
 )
 
-// A Topic ranks conditions and findings by urgency.
-type Topic int
-
-// The topics, the most urgent first.
-const (
-	TopicOutage  Topic = iota + 1 // a part of the cluster is unavailable
-	TopicUnknown                  // it may be
-	TopicFault                    // a node, a replica or the metadata store is down or impaired
-	TopicData
-	TopicRedundancy
-	TopicHousekeeping
-	TopicScope // what the capture does not show
-)
-
 // kindTraits is the meaning of one Kind.
 type kindTraits struct {
 	kind  Kind
-	topic Topic
+	topic lint.Topic
 	// service is the best availability of a cluster with the condition, or "" for any.
 	service Service
 	// isFault is true if the condition is a defect in its own right, and not the consequence of
@@ -271,90 +258,90 @@ type kindTraits struct {
 
 // kindTable defines the kinds, in the order in which the headline states them.
 var kindTable = slices.Concat([]kindTraits{
-	{kind: SelfProvisioned, topic: TopicFault, isFault: true,
+	{kind: SelfProvisioned, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} provisioned its own cluster, which no other node has joined.")},
 
-	{kind: NoResponse, topic: TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
-	{kind: ServersUnjoined, topic: TopicOutage, service: Outage, isFault: true, sentence: say("{} {has|have} not joined a cluster.")},
-	{kind: MembersWithoutQuorum, topic: TopicOutage, service: Outage, isFault: true, sentence: sayMembersWithoutQuorum},
-	{kind: MigratingMetadata, topic: TopicOutage, service: Outage, isFault: true,
+	{kind: NoResponse, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
+	{kind: ServersUnjoined, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: say("{} {has|have} not joined a cluster.")},
+	{kind: MembersWithoutQuorum, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: sayMembersWithoutQuorum},
+	{kind: MigratingMetadata, topic: lint.TopicOutage, service: Outage, isFault: true,
 		sentence: say("The cluster serves no requests: all nodes run in metadata migration mode.")},
-	{kind: NoPartitions, topic: TopicOutage, service: Outage, isFault: true, yields: true,
+	{kind: NoPartitions, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
 		sentence: say("The cluster has no partitions, so it serves no requests.")},
-	{kind: OneSidedOutage, topic: TopicOutage, service: Outage, yields: true, sentence: sayOneSidedOutage},
-	{kind: PartitionsUnavailable, topic: TopicOutage, service: Outage, isFault: true, yields: true,
+	{kind: OneSidedOutage, topic: lint.TopicOutage, service: Outage, yields: true, sentence: sayOneSidedOutage},
+	{kind: PartitionsUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
 		sentence: sayPartitionsUnavailable},
-	{kind: LogsUnwritable, topic: TopicOutage, service: Outage, isFault: true,
+	{kind: LogsUnwritable, topic: lint.TopicOutage, service: Outage, isFault: true,
 		sentence: sayLogsUnwritable},
-	{kind: ReplicationTooHigh, topic: TopicOutage,
+	{kind: ReplicationTooHigh, topic: lint.TopicOutage,
 		sentence: say("The configured log replication needs {total} log servers, but the cluster has only {count}.")},
-	{kind: MetadataUnavailable, topic: TopicOutage, service: Outage, isFault: true, yields: true, sentence: sayMetadataUnavailable},
+	{kind: MetadataUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true, sentence: sayMetadataUnavailable},
 
-	{kind: NothingCaptured, topic: TopicUnknown, service: ServiceUnknown, sentence: sayCaptureFailure},
-	{kind: NotAssessed, topic: TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
-	{kind: ConfigurationOnly, topic: TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
-	{kind: DataDirsMissing, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
+	{kind: NothingCaptured, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayCaptureFailure},
+	{kind: NotAssessed, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
+	{kind: ConfigurationOnly, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
+	{kind: DataDirsMissing, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
 		"The input has only data directories, and lacks the log data of {nodes}.")},
-	{kind: AvailabilityUnknown, topic: TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
+	{kind: AvailabilityUnknown, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
 
-	{kind: ForeignDisks, topic: TopicFault, service: Degraded, isFault: true,
+	{kind: ForeignDisks, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {runs|run} on the data of another cluster, or of another history of this one.")},
-	{kind: TooFewLogServers, topic: TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
-	{kind: LogsSealed, topic: TopicFault, service: Degraded, isFault: true, yields: true,
+	{kind: TooFewLogServers, topic: lint.TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
+	{kind: LogsSealed, topic: lint.TopicFault, service: Degraded, isFault: true, yields: true,
 		sentence: sayLogsSealed},
-	{kind: OnlyDataDirs, topic: TopicFault, yields: true, sentence: sayOnlyDataDirs},
-	{kind: SchedulerDisabled, topic: TopicFault, isFault: true,
+	{kind: OnlyDataDirs, topic: lint.TopicFault, yields: true, sentence: sayOnlyDataDirs},
+	{kind: SchedulerDisabled, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} {runs|run} with the maintenance option worker.disable-scheduler.")},
-	{kind: StoreDefective, topic: TopicFault, service: Degraded, isFault: true, sentence: sayStoreDefect},
-	{kind: DocumentUndecodable, topic: TopicFault, sentence: say("Only running servers may still have the valid {document}.")},
-	{kind: RestartUnsafe, topic: TopicFault, sentence: say("Do not restart any node.")},
-	{kind: NodesDown, topic: TopicFault, service: Degraded, isFault: true, sentence: sayNodesDown},
-	{kind: NodesLostData, topic: TopicFault, service: Degraded, isFault: true,
+	{kind: StoreDefective, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayStoreDefect},
+	{kind: DocumentUndecodable, topic: lint.TopicFault, sentence: say("Only running servers may still have the valid {document}.")},
+	{kind: RestartUnsafe, topic: lint.TopicFault, sentence: say("Do not restart any node.")},
+	{kind: NodesDown, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayNodesDown},
+	{kind: NodesLostData, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {has|have} lost {its|their} log data.")},
-	{kind: ReplicasUnready, topic: TopicFault, service: Degraded, isFault: true,
+	{kind: ReplicasUnready, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: sayReplicasUnready},
 }, impairmentKinds(), []kindTraits{
-	{kind: IngressHangs, topic: TopicFault, service: Degraded, isFault: true, sentence: sayIngressHangs},
-	{kind: NodesStarting, topic: TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
-	{kind: ReplicasCatchingUp, topic: TopicFault, isTransient: true,
+	{kind: IngressHangs, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayIngressHangs},
+	{kind: NodesStarting, topic: lint.TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
+	{kind: ReplicasCatchingUp, topic: lint.TopicFault, isTransient: true,
 		sentence: say("Replicas on {nodes} are still catching up, which leaves {partition} without a spare.")},
-	{kind: RemovedVoters, topic: TopicFault, isFault: true,
+	{kind: RemovedVoters, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")},
-	{kind: SequencersIsolated, topic: TopicFault, isFault: true, sentence: say("{nodes} cannot reach enough log servers.")},
-	{kind: SequencersBackingOff, topic: TopicFault},
+	{kind: SequencersIsolated, topic: lint.TopicFault, isFault: true, sentence: say("{nodes} cannot reach enough log servers.")},
+	{kind: SequencersBackingOff, topic: lint.TopicFault},
 
-	{kind: UnderReplicated, topic: TopicData, sentence: sayUnderReplicated},
-	{kind: LastCopiesMissing, topic: TopicData, sentence: say("Some records may have no copy left without {nodes}.")},
-	{kind: UnknownMembers, topic: TopicData},
-	{kind: RecordsLost, topic: TopicData, isFault: true,
+	{kind: UnderReplicated, topic: lint.TopicData, sentence: sayUnderReplicated},
+	{kind: LastCopiesMissing, topic: lint.TopicData, sentence: say("Some records may have no copy left without {nodes}.")},
+	{kind: UnknownMembers, topic: lint.TopicData},
+	{kind: RecordsLost, topic: lint.TopicData, isFault: true,
 		sentence: sayRecordsLost},
-	{kind: LocalLogsLeft, topic: TopicData, isFault: true,
+	{kind: LocalLogsLeft, topic: lint.TopicData, isFault: true,
 		sentence: say("{Partition} moved away from {its local log|their local logs}, so {its|their} earlier state is out of reach.")},
-	{kind: ReplicasAhead, topic: TopicData, sentence: sayRecordsLost},
-	{kind: SnapshotsAhead, topic: TopicData, isFault: true,
+	{kind: ReplicasAhead, topic: lint.TopicData, sentence: sayRecordsLost},
+	{kind: SnapshotsAhead, topic: lint.TopicData, isFault: true,
 		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},
-	{kind: CannotRebuild, topic: TopicData, isFault: true,
+	{kind: CannotRebuild, topic: lint.TopicData, isFault: true,
 		sentence: say("The {log|logs} of {partition} {was|were} trimmed without a usable snapshot.")},
-	{kind: DisksNeeded, topic: TopicData, sentence: sayDisksNeeded},
-	{kind: PossiblyWiped, topic: TopicData, isFault: true, sentence: say("{nodes} may have lost records.")},
+	{kind: DisksNeeded, topic: lint.TopicData, sentence: sayDisksNeeded},
+	{kind: PossiblyWiped, topic: lint.TopicData, isFault: true, sentence: say("{nodes} may have lost records.")},
 
-	{kind: SinglePointOfFailure, topic: TopicRedundancy, sentence: saySinglePointOfFailure},
-	{kind: CriticalNodes, topic: TopicRedundancy, sentence: sayCriticalNodes},
-	{kind: SingleNode, topic: TopicRedundancy, sentence: say("The cluster has only one node.")},
-	{kind: CriticalDomain, topic: TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
+	{kind: SinglePointOfFailure, topic: lint.TopicRedundancy, sentence: saySinglePointOfFailure},
+	{kind: CriticalNodes, topic: lint.TopicRedundancy, sentence: sayCriticalNodes},
+	{kind: SingleNode, topic: lint.TopicRedundancy, sentence: say("The cluster has only one node.")},
+	{kind: CriticalDomain, topic: lint.TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
 		"": "Losing {} would cause an outage.", causeUncertain: "Losing {} could cause an outage.",
 	})},
-	{kind: SoleCopies, topic: TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
+	{kind: SoleCopies, topic: lint.TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
 		"": "Losing one node can leave some log records unreadable.", causeUncertain: "Losing one node might leave some log records unreadable.",
 	})},
-	{kind: FaultTolerant, topic: TopicRedundancy, sentence: sayFaultTolerant},
+	{kind: FaultTolerant, topic: lint.TopicRedundancy, sentence: sayFaultTolerant},
 
-	{kind: ClaimsUnknown, topic: TopicScope, sentence: sayClaimsUnknown},
-	{kind: RequestsFailed, topic: TopicScope},
-	{kind: ExternalStoreAssumed, topic: TopicScope, sentence: say(
+	{kind: ClaimsUnknown, topic: lint.TopicScope, sentence: sayClaimsUnknown},
+	{kind: RequestsFailed, topic: lint.TopicScope},
+	{kind: ExternalStoreAssumed, topic: lint.TopicScope, sentence: say(
 		"No member has the metadata-server role, so this report assumes that the metadata was migrated to an external store.")},
-	{kind: AllAvailable, topic: TopicScope, sentence: say("All logs are writable and all partitions are available.")},
-	{kind: LivenessUnknown, topic: TopicScope, yields: true, sentence: say("The capture does not show which nodes are running.")},
+	{kind: AllAvailable, topic: lint.TopicScope, sentence: say("All logs are writable and all partitions are available.")},
+	{kind: LivenessUnknown, topic: lint.TopicScope, yields: true, sentence: say("The capture does not show which nodes are running.")},
 })
 
 // kindIndex maps each kind to its index in kindTable.
@@ -383,7 +370,7 @@ func (k Kind) traits() kindTraits {
 }
 
 // Topic returns the urgency of conditions of this kind.
-func (k Kind) Topic() Topic { return k.traits().topic }
+func (k Kind) Topic() lint.Topic { return k.traits().topic }
 
 // Degrades reports whether a cluster with a condition of this kind is at best Degraded.
 func (k Kind) Degrades() bool { return k.traits().service == Degraded }
@@ -444,7 +431,7 @@ func (st *Status) conclude() {
 		c := &st.Conditions[i]
 		if traits := c.Kind.traits(); traits.sentence != nil && (!traits.yields || !hasMainProblem) {
 			c.Text = traits.sentence(st, c)
-			hasMainProblem = hasMainProblem || traits.yields || traits.topic == TopicOutage
+			hasMainProblem = hasMainProblem || traits.yields || traits.topic == lint.TopicOutage
 		}
 	}
 }

@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
@@ -74,7 +75,7 @@ func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
 	decision := func(answer Answer, obstacle Obstacle, causes []Condition) Decision {
 		return Decision{answer, obstacle, loss, causes}
 	}
-	on := func(topic Topic) []Condition {
+	on := func(topic lint.Topic) []Condition {
 		return filter(st.Conditions, func(c Condition) bool { return c.Kind.Topic() == topic })
 	}
 	of := func(kinds ...Kind) []Condition {
@@ -85,20 +86,20 @@ func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
 	case len(st.StoreDefects) > 0:
 		return decision(No, StoreDefect, of(StoreDefective, DocumentUndecodable))
 	case service == Outage:
-		return decision(No, CurrentOutage, on(TopicOutage))
+		return decision(No, CurrentOutage, on(lint.TopicOutage))
 	case st.MustWait():
 		return decision(Wait, Recovering, st.Awaited())
 	case loss.IsCertain() && service == ServiceAvailable && !lacksEvidence:
 		return decision(No, TooLittleRedundancy, of(SinglePointOfFailure, SingleNode))
 	case loss.IsCertain():
-		return decision(No, PredictedOutage, on(TopicFault))
+		return decision(No, PredictedOutage, on(lint.TopicFault))
 	case st.isDataAtRisk():
-		return decision(No, DataAtRisk, on(TopicData))
+		return decision(No, DataAtRisk, on(lint.TopicData))
 	case objections.IsForbidden:
-		return decision(No, RestartForbidden, on(TopicFault))
+		return decision(No, RestartForbidden, on(lint.TopicFault))
 	case service == ServiceUnknown, loss.LeavesUnknown(), st.PartitionsUnobserved, len(st.HangingIngresses()) > 0,
 		st.evidence.Snapshot.MetadataStore.IsAssumed:
-		return decision(Undecided, UnknownAvailability, slices.Concat(on(TopicUnknown), of(IngressHangs, ExternalStoreAssumed)))
+		return decision(Undecided, UnknownAvailability, slices.Concat(on(lint.TopicUnknown), of(IngressHangs, ExternalStoreAssumed)))
 	case lacksEvidence, objections.IsUnchecked:
 		return decision(Undecided, MissingEvidence, of(ClaimsUnknown))
 	}

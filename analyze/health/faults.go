@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 )
@@ -80,7 +81,7 @@ var faultTexts = []faultText{
 func impairmentKinds() (kinds []kindTraits) {
 	for _, known := range faultTexts {
 		kinds = append(kinds, kindTraits{
-			kind: known.fault, topic: TopicFault, service: Degraded, isFault: true, sentence: sayFault(known.description),
+			kind: known.fault, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayFault(known.description),
 		})
 	}
 	return kinds

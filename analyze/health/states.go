@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -68,7 +69,7 @@ func (a *assessor) outageProof() sim.Scenarios {
 	}) {
 		return nil
 	}
-	return st.Scenarios.AfterRepair(&sim.Repair{Nodes: disputed}).Without(st.AssumedDown...)
+	return st.Scenarios.AfterRepair(&lint.Repair{Nodes: disputed}).Without(st.AssumedDown...)
 }
 
 func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {

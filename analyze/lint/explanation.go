@@ -1,6 +1,6 @@
 package lint
 
-import "restate-lint/analyze/health"
+import "restate-lint/snapshots/cluster"
 
 // An Explanation declares that the findings of a rule are the cause of findings of other rules. The
 // engine records the result in Finding.CausedBy, so that a report shows one problem per root cause.
@@ -55,12 +55,43 @@ const (
 // Urgency is the part of a rule's declaration that orders the problems in a report, and the
 // sentences of its verdict.
 type Urgency struct {
-	// Topic is what the rule's findings endanger. The zero value means health.TopicHousekeeping.
-	// With health.TopicOutage, an error means that a part of the cluster is unavailable, and its
+	// Topic is what the rule's findings endanger. The zero value means TopicHousekeeping.
+	// With TopicOutage, an error means that a part of the cluster is unavailable, and its
 	// problem is listed before all others.
-	Topic health.Topic
+	Topic Topic
 	// Priority orders problems of equal severity by the rule of their root cause, highest first.
 	// Rules about failed nodes set it, so that they precede rules about configuration, which have
 	// 0. Advice that is never urgent has less.
 	Priority int
+}
+
+// A Topic ranks conditions and findings by urgency.
+type Topic int
+
+// The topics, the most urgent first.
+const (
+	TopicOutage  Topic = iota + 1 // a part of the cluster is unavailable
+	TopicUnknown                  // it may be
+	TopicFault                    // a node, a replica or the metadata store is down or impaired
+	TopicData
+	TopicRedundancy
+	TopicHousekeeping
+	TopicScope // what the capture does not show
+)
+
+// A Repair lists the faults to assume fixed in a simulation. The zero value fixes nothing.
+type Repair struct {
+	// Nodes are assumed to run again, with their data and cluster membership, and to reach all
+	// peers. They may currently be dead, wiped, draining, removed or unregistered.
+	Nodes []cluster.NodeID
+	// Logs are assumed to get a new segment, which ends their sequencer's backoff.
+	Logs []cluster.LogID
+	// MetadataQuorum assumes that the metadata store has a quorum.
+	MetadataQuorum bool
+	// LogReplication and PartitionReplication assume that there are enough nodes for the configured
+	// replication of logs and of partitions.
+	LogReplication, PartitionReplication bool
+	// Unfrozen lists the partitions whose leadership and placement freezes are assumed to be
+	// lifted.
+	Unfrozen []cluster.PartitionID
 }

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -44,8 +43,8 @@ type Finding struct {
 	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
 	// cluster. It ends in "#2", "#3" and so on where findings share an entity.
 	Fingerprint string
-	// Fault is the condition of the status for which Rule.OnFault reported the finding, or nil.
-	Fault *health.Condition
+	// Fault is the fault of the model that the finding reports, or zero.
+	Fault Fault
 	// CausedBy lists the fingerprints of the findings that explain this one. See Rule.Explains.
 	CausedBy []string
 	// Steps are the finding's part of the remediation plan, in order.
@@ -62,14 +61,6 @@ func (f *Finding) Entity() string {
 		return f.Affected.Unit.plural()
 	}
 	return f.Subject.Key()
-}
-
-// FaultKind returns the kind of Fault, or "" if there is none.
-func (f *Finding) FaultKind() health.Kind {
-	if f.Fault == nil {
-		return ""
-	}
-	return f.Fault.Kind
 }
 
 // A Suppression records the source of and the reason for suppressing a finding.

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -57,16 +55,15 @@ type Rule struct {
 	// SimulateRepair adds to repair the change that resolves the finding f, for explanations with
 	// the link FixedByRepair. It may be nil: the engine already restores the node that is the
 	// subject of f.
-	SimulateRepair func(f *Finding, repair *sim.Repair)
-	// OnFault has a function for each kind of fault that the rule reports. It is called for each such
-	// fault of the status, even if a required document is missing, and adds the evidence.
-	OnFault map[health.Kind]func(*Pass, *health.Condition)
-	// Run, if not nil, checks one capture for what the status has no fault about. If a function of the
-	// rule panics, the engine reports the rule as crashed and continues.
+	SimulateRepair func(f *Finding, repair *Repair)
+	// Run checks one capture. If it panics, the engine reports the rule as crashed and continues.
 	Run func(*Pass)
 	// RunPartial, if not nil, runs in place of Run when a required document is missing or unusable.
 	// It reports what the remaining evidence proves. Without a finding, the rule stays undecided.
 	RunPartial func(*Pass)
+	// WithModel replaces Run and RunPartial in a rule that needs more than the documents, such as
+	// the health of the cluster. Such a rule is undecided if the engine runs without that model.
+	WithModel ModelChecks
 }
 
 // A Doc is the user documentation of a rule, in Markdown. Every field is required.
@@ -154,14 +151,14 @@ func (r *Rule) SeverityFor(reported Severity, settings Settings) Severity {
 // A Pass is one run of a rule on one capture. It provides the input and collects the findings.
 type Pass struct {
 	Snapshot *snapshots.Snapshot
-	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
+	// Model is what is known about the cluster. Rules query it instead of computing quorums
 	// themselves.
-	Health *health.Status
+	Model Model
 
 	rule       *Rule
 	request    Request
 	usedTarget bool
-	fault      *health.Condition // during a call of Rule.OnFault
+	fault      Fault // set during ForFault
 	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
 	// Plurals has Predicate.Many, or "", for each of Findings.
@@ -182,35 +179,28 @@ type Request struct {
 	Options map[string]int64
 }
 
-// Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
-// health. If the rule panics, the pass records the panic and keeps the earlier findings.
-func (r *Rule) Check(snapshot *snapshots.Snapshot, status *health.Status, request Request) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Health: status, rule: r, request: request}
+// Check runs the rule on a capture and returns the finished pass.
+// If the rule panics, the pass records the panic and keeps the earlier findings.
+func (r *Rule) Check(snapshot *snapshots.Snapshot, model Model, request Request) (pass *Pass) {
+	pass = &Pass{Snapshot: snapshot, Model: model, rule: r, request: request}
 	pass.ReportedPositions = make(map[text.Position]bool)
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
 			pass.Crash = fmt.Sprint(panicValue)
 		}
 	}()
-	for i := range status.Conditions {
-		if pass.fault = &status.Conditions[i]; r.OnFault[pass.fault.Kind] != nil {
-			r.OnFault[pass.fault.Kind](pass, pass.fault)
-		}
+	checks, _ := r.ChecksFor(model) // with the wrong model, all functions are nil
+	if checks.ReportFaults != nil {
+		checks.ReportFaults(pass)
 	}
-	pass.fault = nil
-	run := r.RunPartial
+	run := checks.RunPartial
 	if _, canRun := CheckRequirements(snapshot, r.Requires...); canRun {
-		run = r.Run
+		run = checks.Run
 	}
 	if run != nil {
 		run(pass)
 	}
 	return pass
-}
-
-// HasFaultIn reports whether status has a fault of a kind in OnFault.
-func (r *Rule) HasFaultIn(status *health.Status) bool {
-	return slices.ContainsFunc(status.Conditions, func(c health.Condition) bool { return r.OnFault[c.Kind] != nil })
 }
 
 // Target returns the Restate release of a planned upgrade. If it is zero, rules check against the
@@ -227,6 +217,13 @@ func (p *Pass) DependsOnTarget() bool { return p.usedTarget }
 // Report adds a finding, which must have a title. A rule about segments reports each cause once, with
 // all its segments in Affected. The engine adds their nodesets and positions as examples.
 func (p *Pass) Report(finding Finding) { p.ReportAs(Predicate{}, finding) }
+
+// ForFault calls report, and sets Finding.Fault in the findings that it adds.
+func (p *Pass) ForFault(fault Fault, report func()) {
+	p.fault = fault
+	report()
+	p.fault = Fault{}
+}
 
 // A Predicate is what a title says about its subject.
 type Predicate struct {

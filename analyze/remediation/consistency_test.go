@@ -142,7 +142,7 @@ func TestStep_EqualComparesArguments(t *testing.T) {
 		reopen.Equal(step(actions.ReopenLogs, message.Logs(1))) || reopen.Equal(wait) {
 		t.Error("steps must be equal exactly if their actions and arguments are")
 	}
-	if !reopen.Command.Equal(wait.Command) || reopen.Command.Equal(remediation.CommandOf(actions.ReopenLogs, message.Logs(1))) {
+	if !reopen.Command.Equal(wait.Command) || reopen.Command.Equal(step(actions.ReopenLogs, message.Logs(1)).Command) {
 		t.Error("commands are the same if their templates and their arguments are")
 	}
 	// Rendered text lists at most eight nodes.

@@ -138,11 +138,6 @@ func ChangesCluster(kind actions.Kind) bool { return len(definitionOf(kind).requ
 // IsUntested reports whether no test has run the action on a cluster. Its steps say so.
 func IsUntested(kind actions.Kind) bool { return definitionOf(kind).isUntested }
 
-// CommandOf returns the command of a kind, for an action of another kind.
-func CommandOf(kind actions.Kind, args message.Args) message.Message {
-	return args.Expand(definitionOf(kind).command)
-}
-
 // instantiate returns the step for an action of this kind, in the cluster m.
 func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 	args := action.Args

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -66,7 +67,7 @@ func (m *simulator) stateAfter(done progress) *clusterState {
 	state := &clusterState{progress: done, scenarios: m.status.Scenarios}
 	if m.budget.ReserveRepair(m.status.Evidence()) {
 		if len(done.repaired)+len(done.leftMetadata) > 0 {
-			state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&sim.Repair{Nodes: done.repaired}), done)
+			state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&lint.Repair{Nodes: done.repaired}), done)
 		}
 		m.states = append(m.states, state)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -230,7 +231,7 @@ func (p *triage) endsOutageAlone(id cluster.NodeID) bool {
 		return !lost.IsExplainedByFault()
 	})
 	if lacksEvidence || candidates < 2 || candidates > maxStartCandidates || scenarios.HasNetworkPartition() ||
-		!p.isOutageOverIn(scenarios.AfterRepair(&sim.Repair{Nodes: []cluster.NodeID{id}})) {
+		!p.isOutageOverIn(scenarios.AfterRepair(&lint.Repair{Nodes: []cluster.NodeID{id}})) {
 		return false
 	}
 	// If the node's failure is only assumed, the cluster in which it never failed must work too.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -17,7 +18,7 @@ import (
 // afterNodeRepairs returns the scenarios in which all missing and impaired nodes are repaired. If those
 // repairs fail, the next capture results in a different plan.
 func (p *triage) afterNodeRepairs() sim.Scenarios {
-	return p.status.Scenarios.AfterRepair(&sim.Repair{Nodes: slices.Concat(p.missing.withData, p.status.Impaired), Logs: p.status.Logs.Unavailable})
+	return p.status.Scenarios.AfterRepair(&lint.Repair{Nodes: slices.Concat(p.missing.withData, p.status.Impaired), Logs: p.status.Logs.Unavailable})
 }
 
 // repairPartitions returns the actions for the partitions that stay unavailable even after their nodes

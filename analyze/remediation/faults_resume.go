@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
@@ -81,7 +82,7 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 		return n.StorageState.IsDraining() && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
 			!status.IsImpaired(n.ID)
 	}))
-	if len(ids) == 0 || scenarios.AfterRepair(&sim.Repair{Nodes: ids}).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Yes {
+	if len(ids) == 0 || scenarios.AfterRepair(&lint.Repair{Nodes: ids}).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Yes {
 		return nil
 	}
 	return ids

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -253,7 +254,7 @@ func (p *triage) retireSegments(c *health.Condition) actions.List {
 	if len(logs) == p.snapshot.Logs.Len() {
 		logs = nil // the command needs no list
 	}
-	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{TrimAction(p.snapshot, logs...)},
+	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{retire.TrimAction(p.snapshot, logs...)},
 		actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...)))
 	if isSubset(c.Nodes, p.missing.dataLost) { // the old disks would restore every copy
 		return list.In(actions.DiskLost)
@@ -336,5 +337,5 @@ func (p *triage) checkPossiblyWipedNodes(c *health.Condition) actions.List {
 		}
 	}
 	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
-	return actions.List{locate, TrimAction(p.snapshot, sortedUnique(logs)...)}
+	return actions.List{locate, retire.TrimAction(p.snapshot, sortedUnique(logs)...)}
 }

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
@@ -68,7 +69,7 @@ func (c *toyCluster) with(ids []cluster.NodeID, states ...string) []cluster.Node
 }
 
 // check returns the report on the two documents, with the state of nodes and replicas if isFull is set.
-func (c *toyCluster) check(t *testing.T, failures invariant.T, isFull bool) *analyze.Result {
+func (c *toyCluster) check(t *testing.T, failures invariant.T, isFull bool) *diagnosis.Result {
 	var nodes, names, liveness, logs, replicas []string
 	for id := 1; id < len(c.states); id++ {
 		roles, storage, vote, live := `"log-server"`, c.states[id], "standby", "dead"

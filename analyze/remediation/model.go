@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -158,7 +159,7 @@ func (m *model) remainingOutage() message.Message {
 	if !m.isAssessed() || m.isOpenEnded {
 		return nil
 	}
-	scenarios := m.status.Scenarios.AfterRepair(&sim.Repair{
+	scenarios := m.status.Scenarios.AfterRepair(&lint.Repair{
 		Nodes: m.repaired, Logs: m.status.Logs.Unavailable, Unfrozen: union(m.freeLeaders, m.freePlacements),
 		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
 	})

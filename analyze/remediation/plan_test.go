@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -125,12 +126,12 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 	t.Helper()
 	diagnosis := health.Assess(s, assumedDown...)
 	checkStepsConsistent(t, s, diagnosis)
-	repair, isConclusive := sim.Repair{}, true
+	repair, isConclusive := lint.Repair{}, true
 	for _, step := range remediation.Steps(diagnosis) {
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == actions.StartAnyNode {
 			for _, id := range step.Args.Nodes {
-				if repairedState := applyRepair(sim.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
+				if repairedState := applyRepair(lint.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
 					t.Errorf("without %v, %s is not enough", diagnosis.Unresponsive, id)
 				}
 			}

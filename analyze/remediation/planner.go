@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
@@ -258,7 +260,7 @@ func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 			}
 		}
 	}
-	outages := filter(members, func(i int) bool { return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == health.TopicOutage })
+	outages := filter(members, func(i int) bool { return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage })
 	if len(outages) > 0 {
 		if remains := r.model.remainingOutage(); remains != nil {
 			r.apply(queuedAction{Action: actions.Action{Kind: actions.NoKnownRepair, Do: remains}, goals: outages, follows: -1}, nil)
@@ -296,7 +298,7 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 		}
 	}
 	if action.Args.Logs = logs; action.Kind == actions.TrimLogs {
-		action.Args.Partitions = partitionsOf(s, logs)
+		action.Args.Partitions = retire.PartitionsOf(s, logs)
 	}
 	return len(logs) > 0
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -76,9 +77,9 @@ func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Snapshot
 	plan := remediation.NewPlan(d,
-		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 2)}},
-		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
-		remediation.Goal{Actions: actions.List{remediation.TrimAction(s, 2)}, Stage: remediation.Later},
+		remediation.Goal{Actions: actions.List{retire.TrimAction(s, 2)}},
+		remediation.Goal{Actions: actions.List{retire.TrimAction(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
+		remediation.Goal{Actions: actions.List{retire.TrimAction(s, 2)}, Stage: remediation.Later},
 	)
 	planned := actionsOf(plan.Steps)
 	move, trim := slices.Index(planned, actions.MoveLogWrites), slices.Index(planned, actions.TrimLogs)
@@ -264,7 +265,7 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
 		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar")
-		if list := remediation.CompactActions(s, remediation.TrimAction(s, 0)); list.Has(actions.CompactStorage) != want {
+		if list := remediation.CompactActions(s, retire.TrimAction(s, 0)); list.Has(actions.CompactStorage) != want {
 			t.Errorf("%s: got %+v", release, list)
 		}
 	}

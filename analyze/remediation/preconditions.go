@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -465,7 +466,7 @@ var nodesAreUnused = &precondition{
 var logsAreTrimmed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
 	establish: func(m *model, args message.Args) actions.List {
-		return actions.List{TrimAction(m.snapshot(), args.Logs...)}
+		return actions.List{retire.TrimAction(m.snapshot(), args.Logs...)}
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }

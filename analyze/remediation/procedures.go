@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -46,23 +45,6 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 	)
 }
 
-// TrimAction returns the action to trim logs, which must be in ascending order. All logs are trimmed if
-// logs is empty or the captured log metadata is incomplete.
-func TrimAction(s *snapshots.Snapshot, logs ...cluster.LogID) actions.Action {
-	if !s.IsFullyCaptured(documents.BifrostConfig) {
-		logs = nil
-	}
-	return actions.TrimLogs.For(message.Args{Logs: logs, Partitions: partitionsOf(s, logs)})
-}
-
-// partitionsOf returns the partitions that read logs, in ascending order.
-func partitionsOf(s *snapshots.Snapshot, logs []cluster.LogID) (ids []cluster.PartitionID) {
-	for _, log := range logs {
-		ids = append(ids, s.Partitions.IDOfLog(log))
-	}
-	return sortedUnique(ids)
-}
-
 // CompactActions returns the action to free the disk space after a trim, unless the release of the
 // cluster cannot.
 func CompactActions(s *snapshots.Snapshot, trim actions.Action) actions.List {
@@ -70,15 +52,6 @@ func CompactActions(s *snapshots.Snapshot, trim actions.Action) actions.List {
 		return nil
 	}
 	return actions.List{actions.CompactStorage.For(message.Logs(trim.Args.Logs...))}
-}
-
-// RetireActions returns the actions that take segments out of their chains: the logs whose open
-// segment is among them get a new one, and all their logs are trimmed.
-func RetireActions(s *snapshots.Snapshot, segments noderefs.Segments) actions.List {
-	if len(segments) == 0 {
-		return nil
-	}
-	return append(actions.MoveLogWrites.UnlessEmpty(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimAction(s, segments.Logs()...))
 }
 
 // LostDataActions returns the actions of the log servers ids, which lost their data. Either their old
@@ -131,24 +104,6 @@ func RenameActions(original, renamed *snapshots.Node) actions.List {
 		{Kind: actions.RestoreNodeName, Args: args, Branch: actions.DiskKept},
 		{Kind: actions.RemoveReplacedNode, Args: message.Nodes(original.ID), Branch: actions.DiskLost},
 	}
-}
-
-// RemovalActions returns the actions that remove all references to a node, so that other nodes lead and
-// run its partitions and no log segment depends on it. refs is the node's entry in index.
-func RemovalActions(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.List {
-	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
-	list := slices.Concat(
-		actions.UnpinLeader.UnlessEmpty(message.Partitions(refs.PinnedLeaderOf...)),
-		actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(refs.FrozenLeaderOf...)),
-		actions.MoveLogWrites.UnlessEmpty(message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...)),
-	)
-	if len(replicas) > 0 {
-		list = append(list, actions.AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
-	}
-	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
-		list = append(list, TrimAction(s, logs...))
-	}
-	return list
 }
 
 // RepositoryActions returns the action to give all workers one snapshot repository, or no action unless

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -13,7 +14,7 @@ import (
 func TestRepair_EmptyRepairChangesNothing(t *testing.T) {
 	for _, s := range findSamples(t, "captures", "trials", "gray") {
 		snapshot := s.read(t)
-		now, later := health.Assess(snapshot), applyRepair(sim.Repair{}, snapshot)
+		now, later := health.Assess(snapshot), applyRepair(lint.Repair{}, snapshot)
 		for log := range snapshot.EffectiveMetadata().Logs.All() {
 			if stopped := slices.Contains(now.Logs.Unavailable, log.ID); later.isLogWritable(log.ID) == stopped {
 				t.Errorf("%s: log %d stopped: %t", s.name, log.ID, stopped)
@@ -33,22 +34,22 @@ func TestRepair_EmptyRepairChangesNothing(t *testing.T) {
 func TestRepair_RestoresStoppedLog(t *testing.T) {
 	for _, test := range []struct {
 		capture string
-		repair  sim.Repair
+		repair  lint.Repair
 		writes  bool
 	}{
-		{"faults-1.8.1-9-n3-n5-dead", sim.Repair{}, false},
-		{"faults-1.8.1-9-n3-n5-dead", sim.Repair{Nodes: []cluster.NodeID{3}}, true},
-		{"faults-1.8.1-9-n3-n5-dead", sim.Repair{Nodes: []cluster.NodeID{5}}, true},
-		{"faults-1.8.1-9-n3-n5-dead", sim.Repair{Nodes: []cluster.NodeID{1, 99}}, false},
-		{"faults-1.8.1-9-n3-n5-dead", sim.Repair{LogReplication: true}, false},
+		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{}, false},
+		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{Nodes: []cluster.NodeID{3}}, true},
+		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{Nodes: []cluster.NodeID{5}}, true},
+		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{Nodes: []cluster.NodeID{1, 99}}, false},
+		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{LogReplication: true}, false},
 		// the sequencer of log 0 was waiting for N2
-		{"disk-full-2-n2-dead", sim.Repair{Nodes: []cluster.NodeID{2}}, true},
-		{"stuck-after-return-2-just-back", sim.Repair{LogReplication: true}, false},
-		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{MetadataQuorum: true}, false},
-		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{LogReplication: true}, true},
-		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{PartitionReplication: true}, false},
+		{"disk-full-2-n2-dead", lint.Repair{Nodes: []cluster.NodeID{2}}, true},
+		{"stuck-after-return-2-just-back", lint.Repair{LogReplication: true}, false},
+		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{MetadataQuorum: true}, false},
+		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{LogReplication: true}, true},
+		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{PartitionReplication: true}, false},
 		// adds two log servers
-		{"impossible-replication-1.7.12-1-after-config-set", sim.Repair{Nodes: []cluster.NodeID{7, 8}}, true},
+		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{Nodes: []cluster.NodeID{7, 8}}, true},
 	} {
 		all := findSamples(t, "captures", "gray")
 		s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == test.capture })]
@@ -66,7 +67,7 @@ type repairedCluster struct{ scenarios sim.Scenarios }
 
 // applyRepair simulates a repair of the captured cluster, after the additional failure of the nodes
 // assumedDown. It returns nil if the capture has no nodes configuration.
-func applyRepair(repair sim.Repair, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *repairedCluster {
+func applyRepair(repair lint.Repair, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *repairedCluster {
 	if s.Nodes == nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -302,7 +303,7 @@ var takenIDsAreUnreferenced = &precondition{
 		return yesIf(len(m.segmentsOn(filter(args.Nodes, m.hasTakenID))) == 0)
 	},
 	establish: func(m *model, args message.Args) actions.List {
-		return RetireActions(m.snapshot(), m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
+		return retire.RetireActions(m.snapshot(), m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
 	},
 	obstacle: says("{nodes} must not get the log-server role until the logs are trimmed."),
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
@@ -154,7 +155,7 @@ func TestNewEvidence_LeavesObservationsUnchanged(t *testing.T) {
 		raw := slices.Clone(e.Snapshot.Observations)
 		e = NewEvidence(e.Snapshot)
 		first := []cluster.NodeID{e.NodeStates[0].ID}
-		e.Scenarios().Without(first...).AfterRepair(&Repair{Nodes: first})
+		e.Scenarios().Without(first...).AfterRepair(&lint.Repair{Nodes: first})
 		if !reflect.DeepEqual(raw, e.Snapshot.Observations) || !reflect.DeepEqual(e.observed, e.collectObservations()) {
 			t.Errorf("%s: the observations were modified", name)
 		}

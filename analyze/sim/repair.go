@@ -4,12 +4,13 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 // AfterRepair returns copies of the scenarios in which repair has been carried out.
-func (ss Scenarios) AfterRepair(repair *Repair) Scenarios {
+func (ss Scenarios) AfterRepair(repair *lint.Repair) Scenarios {
 	next := make(Scenarios, len(ss))
 	for i, s := range ss {
 		next[i] = s.afterRepair(repair)
@@ -17,7 +18,7 @@ func (ss Scenarios) AfterRepair(repair *Repair) Scenarios {
 	return next
 }
 
-func (s *Scenario) afterRepair(repair *Repair) *Scenario {
+func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
 	evidence, next := *s.evidence, *s
 	next.evidence = &evidence
 	next.running = slices.Clone(s.running)
@@ -104,7 +105,7 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 
 // partitionAfterRepair returns the state of partition after repair, with the stalls and start
 // failures cleared that the repair resolves.
-func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *Repair) *PartitionState {
+func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *lint.Repair) *PartitionState {
 	state := *s.evidence.PartitionState(partition.ID)
 	state.releaseStranded(repair.Nodes)
 	// any of these repairs may remove the cause of what was observed

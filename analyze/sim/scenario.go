@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -34,7 +35,7 @@ type Scenario struct {
 	// controller may reassign replicas after detecting only the first. Observed on Restate 1.8.1:
 	// two runs of the same failure left different partitions unavailable.
 	failoverRace bool
-	repair       Repair
+	repair       lint.Repair
 	// skipsProofs lets nextSegmentWritable return Unknown in place of Yes, which takes longer to
 	// prove. See IsLogUnwritable.
 	skipsProofs bool
@@ -291,23 +292,6 @@ func (s *Scenario) isAnyNodeDown() bool {
 // isTraced reports whether the decisions of queries, or their looks at nodes, are being recorded.
 func (s *Scenario) isTraced() bool {
 	return s.decisions != nil || s.probe != nil && s.probe.isRecording
-}
-
-// A Repair lists the faults to assume fixed in a simulation. The zero value fixes nothing.
-type Repair struct {
-	// Nodes are assumed to run again, with their data and cluster membership, and to reach all
-	// peers. They may currently be dead, wiped, draining, removed or unregistered.
-	Nodes []cluster.NodeID
-	// Logs are assumed to get a new segment, which ends their sequencer's backoff.
-	Logs []cluster.LogID
-	// MetadataQuorum assumes that the metadata store has a quorum.
-	MetadataQuorum bool
-	// LogReplication and PartitionReplication assume that there are enough nodes for the configured
-	// replication of logs and of partitions.
-	LogReplication, PartitionReplication bool
-	// Unfrozen lists the partitions whose leadership and placement freezes are assumed to be
-	// lifted.
-	Unfrozen []cluster.PartitionID
 }
 
 // countVoters returns the most votes that one metadata server in nodeMask can collect. Raft uses

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
@@ -41,7 +42,7 @@ func TestLossWithout_AgreesWithExhaustiveSearch(t *testing.T) {
 		e, random := randomEvidence(t, seed), rand.New(rand.NewPCG(seed, 1))
 		ids, scenarios := nodeIDs(e), e.Scenarios()
 		if seed%4 == 0 {
-			scenarios = scenarios.Without(ids[1]).AfterRepair(&Repair{Nodes: ids[:1]})
+			scenarios = scenarios.Without(ids[1]).AfterRepair(&lint.Repair{Nodes: ids[:1]})
 		}
 		m := NewSimulator(scenarios)
 		for _, failed := range failureSets(e) {

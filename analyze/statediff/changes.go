@@ -6,9 +6,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/describe"
-	"restate-lint/analyze/health"
-	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
@@ -66,9 +63,9 @@ func Compare(before, after *State) *Difference {
 			unseen[e.Kind] = true
 		}
 		// An outage is a change even if the earlier state did not observe the service.
-		if service := newFacts[serviceFact]; e == healthEntity && service.Text == string(health.Outage) &&
+		if service := newFacts[serviceFact]; e == healthEntity && service.Text == "outage" &&
 			oldFacts[serviceFact].Text == "" && len(before.Facts) > 0 {
-			changed(e, serviceFact, analyze.FactValue{Text: string(health.ServiceUnknown)}, service)
+			changed(e, serviceFact, analyze.FactValue{Text: "unknown"}, service)
 		}
 		for fact, value := range oldFacts {
 			if now, known := newFacts[fact]; known && !now.Equal(value) {
@@ -148,7 +145,7 @@ func (d *Difference) addLostFeatures(before, after *snapshots.NodesConfiguration
 	if before == nil || after == nil {
 		return
 	}
-	if f := upgrade.LostFeaturesFinding(before, after); f != nil {
+	if f := lostFeaturesFinding(before, after); f != nil {
 		d.Findings = slices.Insert(d.Findings, 0, newChange(FindingNew, f))
 	}
 }
@@ -232,7 +229,7 @@ func (d *Difference) FindingsOfKind(kind ChangeKind) (findings []Record) {
 // IsOutage reports whether the later state is an outage, and the earlier one is not known to be.
 func (d *Difference) IsOutage() bool {
 	return slices.ContainsFunc(d.Events, func(e Event) bool {
-		return e.Kind == healthEntity.Kind && e.Fact == serviceFact && e.Entities[0].After.Text == string(health.Outage)
+		return e.Kind == healthEntity.Kind && e.Fact == serviceFact && e.Entities[0].After.Text == "outage"
 	})
 }
 
@@ -244,8 +241,8 @@ func (d *Difference) HealthGotWorse() bool {
 
 // healthRanks orders the states of availability and of data safety. All others have the best rank, 0.
 var healthRanks = map[string]int{
-	string(health.Degraded): 1, string(health.Outage): 2,
-	string(health.AtRisk): 1, string(health.Lost): 2,
+	"degraded": 1, "outage": 2,
+	"at-risk": 1, "lost": 2,
 }
 
 // healthDecline is positive if the event is a deterioration of availability or data safety,
@@ -261,7 +258,7 @@ func (e Event) healthDecline() int {
 // rule outcomes. The result has no Chains.
 func (state *State) WithContents(facts map[analyze.Entity]analyze.Facts, findings []Record) *State {
 	return &State{
-		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, status: state.status,
+		Facts: facts, Findings: findings, outcomes: state.outcomes, snapshot: state.snapshot, model: state.model,
 		recentRestart: state.recentRestart, Unchecked: state.Unchecked,
 	}
 }
@@ -291,33 +288,4 @@ func (state *State) DurableState() *State {
 		}
 	}
 	return lasting
-}
-
-// A Diff is the result of the diff command: the status of a cluster in two captures and the changes
-// between them.
-type Diff struct {
-	analyze.Header
-	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
-	BeforeName text.Untrusted `json:"before_name"`
-	Before     *health.Status `json:"-"`
-	After      *health.Status `json:"-"`
-	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
-	BeforeVerdict analyze.Verdict `json:"-"`
-	AfterVerdict  analyze.Verdict `json:"-"`
-	// Services are the services registered in the later capture.
-	Services []describe.Service `json:"services,omitzero"`
-	*Difference
-}
-
-// NewDiff compares the check results of two captures. version is the version of restate-lint, for
-// the report header.
-func NewDiff(version string, before, after *analyze.Result) *Diff {
-	header := analyze.NewHeader(version, after.Snapshot)
-	// The report mentions the nodes of both captures, so it omits the name of a node whose id was reused.
-	header.NodeNames = slices.DeleteFunc(header.NodeNames, func(named analyze.NodeName) bool {
-		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
-		return earlier != nil && earlier.Name != named.Name
-	})
-	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
-		describe.Services(after.Snapshot), Compare(StateOf(before), StateOf(after))}
 }

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
@@ -29,7 +30,7 @@ import (
 // A seriesStep is one capture of a series, with the action that preceded it.
 type seriesStep struct {
 	name, action string
-	result       *analyze.Result
+	result       *diagnosis.Result
 }
 
 // loadSeries returns the checked captures of each test cluster in chronological order, keyed by
@@ -100,7 +101,7 @@ func TestCompare_RealCaptureSeries(t *testing.T) {
 		for i := range steps[1:] {
 			before, after := steps[i], steps[i+1]
 			fmt.Fprintf(&described, "== %s: %s ==\n", after.name, after.action)
-			d := statediff.Compare(statediff.StateOf(before.result), statediff.StateOf(after.result))
+			d := statediff.Compare(statediff.StateOf(&before.result.Result), statediff.StateOf(&after.result.Result))
 			for _, event := range d.Events {
 				var entities []string
 				for _, changed := range event.Entities {
@@ -143,7 +144,7 @@ func TestCompare_IsSymmetric(t *testing.T) {
 	for series, steps := range loadSeries(t) {
 		for _, a := range steps {
 			for _, b := range steps {
-				one, other := statediff.StateOf(a.result), statediff.StateOf(b.result)
+				one, other := statediff.StateOf(&a.result.Result), statediff.StateOf(&b.result.Result)
 				there, back := statediff.Compare(one, other), statediff.Compare(other, one)
 				exactly := func(c entityChange) bool { return slices.Contains(increaseOnlyFacts, c.fact) }
 				want := slices.DeleteFunc(changesOf(there), exactly)
@@ -377,7 +378,7 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 -- bifrost_config.json --
 {"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[[0,{"chain":[%s,%s]}]]}
 `, version, name, node(1, "n1", 1), node(2, "n2", 1), node(3, name, generation), segment(0, 1, "[3]"), segment(1, 2, "[1,2]"))))
-		return statediff.StateOf(invariant.Check(t, s, rules.All(), analyze.Options{}))
+		return statediff.StateOf(&invariant.Check(t, s, rules.All(), analyze.Options{}).Result)
 	}
 	before := stateWith(5, "n3", 4)
 	for name, test := range map[string]struct {
@@ -404,7 +405,7 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 func TestDifference_IsOutageOnlyWhenOutageBegins(t *testing.T) {
 	stateOf := func(capture string) *statediff.State {
 		s := testcapture.FindAll(t, "../../internal/testing/testdata/exports/"+capture)[0]
-		return statediff.StateOf(invariant.Check(t, s, nil, analyze.Options{}))
+		return statediff.StateOf(&invariant.Check(t, s, nil, analyze.Options{}).Result)
 	}
 	healthy, outage := stateOf("healthy-3node-1.7.12"), stateOf("faults-1.8.1/9-n3-n5-dead")
 	begins, ends, lasts := statediff.Compare(healthy, outage), statediff.Compare(outage, healthy), statediff.Compare(outage, outage)
@@ -428,7 +429,7 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 {"version":7,"logs":[[0,{"chain":[%s,%s]}]]}
 `, version, fmt.Sprintf(node, 1, "n1", storageOfN1), fmt.Sprintf(node, 3, name, storage),
 			fmt.Sprintf(segment, 1, 0, 3), fmt.Sprintf(segment, 11, 1, 1))))
-		return statediff.StateOf(invariant.Check(t, s, rules.All(), analyze.Options{}))
+		return statediff.StateOf(&invariant.Check(t, s, rules.All(), analyze.Options{}).Result)
 	}
 	for name, want := range map[string]bool{"n3": true, "other": false} {
 		d := statediff.Compare(stateWith(5, "read-write", "n3", "data-loss"), stateWith(9, "read-write", name, "read-write"))
@@ -466,7 +467,7 @@ func TestStateOf_LogWithEmptyChainExistsWithoutFacts(t *testing.T) {
 	s := testcapture.ReadArchive(t, "empty", txtar.Parse([]byte(`-- bifrost_config.json --
 {"version":7,"logs":[[0,{"chain":[]}]]}
 `)))
-	state := statediff.StateOf(invariant.Check(t, s, nil, analyze.Options{}))
+	state := statediff.StateOf(&invariant.Check(t, s, nil, analyze.Options{}).Result)
 	if facts, exists := state.Facts[analyze.NumberedEntity("log", cluster.LogID(0))]; !exists || len(facts) > 0 {
 		t.Errorf("got %v", state.Facts)
 	}

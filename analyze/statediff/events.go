@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/describe"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -92,7 +91,7 @@ var factSpecs = []factSpec{
 	{"node", "location", SignificanceDurable, describeTransition("location")},
 	{"node", "address", SignificanceRoutine, describeQuotedTransition("address")},
 	{"log", "", SignificanceDurable, describeExistence("created", "removed")},
-	{"log", "state", SignificanceManual, describeByNewValue(string(describe.SealedSegment), "sealed", "reopened")},
+	{"log", "state", SignificanceManual, describeByNewValue("sealed", "sealed", "reopened")},
 	{"log", "nodes", SignificanceRoutine, describeNodeMove},
 	{"log", "replication", SignificanceManual, describeTransition("replication")},
 	{"log", "segment", SignificanceRoutine, describeCounter("continued in a new segment", "reverted to an earlier segment")},

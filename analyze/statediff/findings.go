@@ -158,8 +158,8 @@ func (d *Difference) addExamples(after *State) {
 			parts = append(parts, c.Finding)
 		}
 	}
-	if len(parts) > 0 && after.status != nil {
-		analyze.NewLocator(after.status).AddExamples(parts)
+	if len(parts) > 0 && after.model != nil {
+		analyze.NewLocator(after.snapshot, after.model).AddExamples(parts)
 	}
 }
 

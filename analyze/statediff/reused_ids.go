@@ -5,12 +5,11 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -47,7 +46,7 @@ func (d *Difference) addReusedIDs(before, after *State) {
 			d.Findings = append(d.Findings, newChange(FindingNew, after.reusedIDFinding(node, orphaned)))
 			// the later capture alone counts the new server's copies
 			d.Events = slices.DeleteFunc(d.Events, func(e Event) bool {
-				return e.Fact == "data" && e.Entities[0].After.Text == string(health.Safe)
+				return e.Fact == "data" && e.Entities[0].After.Text == "safe"
 			})
 		}
 	}
@@ -104,7 +103,7 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 			open = append(open, r.Log)
 		}
 	}
-	trim := remediation.TrimAction(state.snapshot, slices.Compact(logs)...)
+	trim := retire.TrimAction(state.snapshot, slices.Compact(logs)...)
 	trim.Warning = message.New("Do not remove any log server until the logs are trimmed: it may have the last copy of some records.")
 	list := append(actions.MoveLogWrites.UnlessEmpty(message.Logs(open...)), trim)
 	f := &lint.Finding{
@@ -114,7 +113,7 @@ func (state *State) reusedIDFinding(node *snapshots.Node, segments lint.Set) *li
 		Observed: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation),
 		Expected: "an id that no segment references for a new server",
 		Why:      "Unless the server runs on the disk of its predecessor, it counts as a member without having the older records.",
-		Pos:      node.Pos, Steps: remediation.NewPlan(state.status, remediation.Goal{Actions: list}).Steps,
+		Pos:      node.Pos, Steps: state.model.Plan(list),
 	}
 	f.SetAffected(segments)
 	analyze.AssignFingerprints(f)

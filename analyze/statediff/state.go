@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/describe"
-	"restate-lint/analyze/health"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -38,8 +36,8 @@ type State struct {
 	outcomes map[string]analyze.Outcome
 	// snapshot is the capture, or nil for a State from a golden file.
 	snapshot *snapshots.Snapshot
-	// status is that of the snapshot, and nil without one.
-	status *health.Status
+	// model is that of the snapshot, and nil without one.
+	model analyze.Model
 	// storedNodes is the nodes configuration from the metadata store, or nil if it was not captured
 	// completely.
 	storedNodes *snapshots.NodesConfiguration
@@ -74,10 +72,11 @@ func StateOf(r *analyze.Result) *State {
 	if s := r.Snapshot; s.IsFullyCaptured(documents.NodesConfig) && !s.IsFromCache(documents.NodesConfig) {
 		state.storedNodes = s.Nodes
 	}
-	state.addStatus(r.Snapshot, r.Health)
+	state.model = r.Model
+	r.Model.AddFacts(state.factsFor)
 	state.addClusterFacts(r.Snapshot, &metadata)
 	if metadata.Nodes != nil {
-		state.addNodes(r.Snapshot, metadata.Nodes, r.Health)
+		state.addNodes(metadata.Nodes)
 		state.recentRestart = len(metadata.Nodes.Registered(func(n *snapshots.Node) bool {
 			uptime := r.Snapshot.Observations.Uptime(n.ID)
 			return uptime > 0 && uptime < restartSettleTime
@@ -107,31 +106,6 @@ const serviceFact = "service"
 // up. Its absence is not reported, because the observed availability replaces it.
 const configuredServiceFact = "service by configuration"
 
-// addStatus records availability, data safety and redundancy. Observed availability and
-// availability inferred from the configuration are separate facts.
-func (state *State) addStatus(s *snapshots.Snapshot, c *health.Status) {
-	state.status = c
-	facts, service := state.factsFor(healthEntity), serviceFact
-	if c.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // that no server responds is an observation
-		service = configuredServiceFact
-	}
-	if c.Service != health.ServiceUnknown {
-		facts.Add(service, c.Service)
-	}
-	if c.IsDataIntact() {
-		facts.Add("data", health.Safe)
-	} else if c.Data != health.DataUnknown {
-		facts.Add("data", c.Data)
-	}
-	if c.Basis == health.Observed && c.FaultTolerance != health.ToleranceUnknown {
-		redundancy := analyze.NoneText
-		if c.FaultTolerance == health.ToleratesAnyNode {
-			redundancy = "any one node"
-		}
-		facts.Add("fault tolerance", redundancy)
-	}
-}
-
 // addClusterFacts records the cluster-wide configuration, and the number of entities of each kind
 // that was captured completely.
 func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
@@ -141,9 +115,11 @@ func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.C
 		facts.Add("fingerprint", s.Nodes.Fingerprint)
 	}
 	if s.Logs != nil && s.Logs.DefaultProvider != nil {
-		provider := describe.DefaultProvider(s.Logs.DefaultProvider)
+		provider := s.Logs.DefaultProvider
 		facts.Add("log provider", provider.Kind)
-		facts.AddIfNotEmpty("log replication", provider.Replication)
+		if provider.Kind == snapshots.Replicated {
+			facts.AddIfNotEmpty("log replication", provider.Replication.String())
+		}
 		facts.Add("nodeset size", provider.TargetNodesetSize)
 	}
 	if s.Partitions != nil && s.Partitions.Replication != (cluster.Replication{}) {
@@ -178,7 +154,7 @@ func registeredNodes(nodes *snapshots.NodesConfiguration) []*snapshots.Node {
 	return nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *health.Status) {
+func (state *State) addNodes(nodes *snapshots.NodesConfiguration) {
 	for _, node := range registeredNodes(nodes) {
 		facts := state.factsFor(analyze.NumberedEntity("node", node.ID))
 		if node.Unreadable {
@@ -198,7 +174,6 @@ func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfig
 		if node.Generation.Generation > 0 {
 			facts.AddCounter("generation", uint64(node.Generation.Generation))
 		}
-		facts.AddIfNotEmpty("liveness", string(analyze.NodeLiveness(s, c, node.ID)))
 	}
 }
 
@@ -214,9 +189,9 @@ func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMet
 		} else if metadata.Logs.Document.Complete {
 			facts.AddCounter("head lsn", uint64(log.Head().BaseLSN))
 		}
-		facts.Add("state", describe.SealedSegment)
+		facts.Add("state", "sealed")
 		if tail.Kind != snapshots.SealMarker {
-			facts.Add("state", describe.OpenSegment)
+			facts.Add("state", "open")
 			facts.AddCounter("segment", uint64(tail.Index))
 		}
 		if tail.Placement != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -32,7 +33,7 @@ var ErrUnknownRelease = errors.New("the capture does not show which release the 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
 	*snapshots.Snapshot
-	checker *analyze.Checker
+	checker *diagnosis.Checker
 	status  *health.Status
 	request Request
 	report  *Report
@@ -61,7 +62,7 @@ type evaluator struct {
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
 // the request is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
-	checker := analyze.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
+	checker := diagnosis.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
 	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
 		request: request, report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
@@ -448,7 +449,7 @@ func (e *evaluator) addChange(stage remediation.Stage, list ...actions.Action) {
 
 // plan has the engine plan the change together with the findings, each in its stage.
 func (e *evaluator) plan() {
-	var list analyze.GoalList
+	var list diagnosis.GoalList
 	for _, goal := range e.changes {
 		list.Add(goal)
 	}

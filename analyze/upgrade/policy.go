@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -38,7 +38,7 @@ func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
 // checkClusterStatus applies the policy of this file. The obstacles StoreDefect and RestartForbidden
 // have findings of their own, which checkRules reports.
 func (e *evaluator) checkClusterStatus() {
-	now, verdict := e.status, analyze.StatusVerdict(e.status)
+	now, verdict := e.status, diagnosis.StatusVerdict(e.status)
 	item := newFinding(upgradeBlockedID, "health", verdict.Text())
 	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {

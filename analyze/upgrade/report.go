@@ -12,14 +12,13 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -102,7 +101,7 @@ type Report struct {
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
 
-	checked *analyze.Result // the result of the lint rules for the running releases
+	checked *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // A Node is a registered node and the release that it runs.
@@ -162,34 +161,6 @@ const (
 	noRollbackID     = "no-way-back"
 	featuresLostID   = "cluster-features-lost"
 )
-
-// LostFeaturesFinding returns the finding for the cluster features that before has and after lacks,
-// or nil if there are none. Both must be nodes configurations from the metadata store of one
-// cluster, before being the earlier one.
-func LostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Finding {
-	kept := slices.Sorted(slices.Values(after.Features))
-	lost := slices.DeleteFunc(slices.Clone(before.Features), func(name string) bool {
-		_, found := slices.BinarySearch(kept, name)
-		return found
-	})
-	if len(lost) == 0 {
-		return nil
-	}
-	f := &lint.Finding{
-		Rule: featuresLostID, Severity: lint.Error, Subject: lint.DocumentSubject(documents.NodesConfig, "features"),
-		Title:    "The cluster lost " + wording.JoinAnd(lost) + ": requests with an idempotency key can run twice",
-		Observed: wording.Count(len(after.Features), "feature"), Expected: "the features of the earlier capture",
-		Why: "A node with Restate 1.6 or older erases the features when it joins. Deduplication ends when the other nodes restart.",
-		Pos: after.FeaturesPos,
-		Steps: []actions.Step{{
-			Action: actions.NoKnownRepair,
-			Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
-				"No tested repair is known. Ask Restate's developers how to restore the features."),
-		}},
-	}
-	analyze.AssignFingerprints(f)
-	return f
-}
 
 // GateRules returns the rules that document the upgrade and rollback gates and LostFeaturesFinding,
 // sorted by id. They have no check function of their own.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -111,7 +112,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		}
 		reported[fault.ID()] = true
 	}
-	pass := &lint.Pass{Snapshot: e.Snapshot, Health: e.status}
+	pass := &diagnosis.Pass{Pass: &lint.Pass{Snapshot: e.Snapshot, Model: e.report.checked.Model}, Health: e.report.checked.Health}
 	for _, fault := range knownfaults.OfReleases() {
 		if !fault.Affects(target) {
 			continue

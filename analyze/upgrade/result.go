@@ -6,16 +6,17 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 )
 
 // AsResult returns a check result with the findings of r, for the formats that CI systems read. Each
 // title begins with the label of its class. Call Locate first.
-func (r *Report) AsResult() *analyze.Result {
-	result := &analyze.Result{
-		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Health: r.checked.Health,
-		Verdict: r.checked.Verdict, Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
-	}
+func (r *Report) AsResult() *diagnosis.Result {
+	result := &diagnosis.Result{Health: r.checked.Health, Verdict: r.checked.Verdict, Result: analyze.Result{
+		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Model: r.checked.Model,
+		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
+	}}
 	outcomes := map[string]analyze.Outcome{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
 	for _, f := range r.Findings {
 		f.Title = classes[f.Class].label + strings.TrimSuffix(f.Title, ".")

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
@@ -652,7 +653,7 @@ func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 	s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
 	for _, isIncomplete := range []bool{false, true} {
 		e := &evaluator{Snapshot: s, status: health.Assess(s), nodes: registeredNodes(s), report: new(Report)}
-		e.report.checked = &analyze.Result{Health: e.status}
+		e.report.checked = &diagnosis.Result{Health: e.status}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()
 		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool {

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
@@ -152,7 +153,7 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) 
 // layout forecasts an outage for a node failure that the status tolerates.
 func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
 	t.Helper()
-	result := &analyze.Result{Snapshot: s, Health: status}
+	result := &diagnosis.Result{Result: analyze.Result{Snapshot: s}, Health: status}
 	result.FillLayout()
 	for _, p := range result.Layout.Partitions {
 		if state := status.Partitions.State(p.Partition); status.Partitions.Total > 0 && p.State != state {

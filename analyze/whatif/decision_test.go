@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
@@ -48,7 +48,7 @@ func TestNewScaleDownReport_NeedsCompleteNodesConfiguration(t *testing.T) {
 	m.nodes[0].unreadable = true
 	withoutNodes, _ := load.Read("logs", m.files(), "bifrost_config.json")
 	for _, s := range []*snapshots.Snapshot{withoutNodes, m.snapshot(t)} {
-		if _, err := whatif.NewScaleDownReport("", s, s); !errors.Is(err, analyze.ErrNoNodes) {
+		if _, err := whatif.NewScaleDownReport("", s, s); !errors.Is(err, diagnosis.ErrNoNodes) {
 			t.Errorf("%s: %v", s.Name, err)
 		}
 	}

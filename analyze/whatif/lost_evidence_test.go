@@ -17,6 +17,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
@@ -180,11 +181,11 @@ func answersFor(s *snapshots.Snapshot) answers {
 
 // passesCheck reports whether check finds no reason to fail on s, and none to answer "unknown".
 func passesCheck(s *snapshots.Snapshot) bool {
-	r := analyze.Check(s, rules.All(), analyze.Options{})
+	r := diagnosis.Check(s, rules.All(), analyze.Options{})
 	return r.Coverage.Unchecked == nil && !r.Health.Inconclusive && r.Health.Service != health.Outage && !hasErrorFinding(r)
 }
 
-func hasErrorFinding(r *analyze.Result) bool {
+func hasErrorFinding(r *diagnosis.Result) bool {
 	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Severity == lint.Error })
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
@@ -78,14 +79,14 @@ const maxListedLoglets = 8
 // NewRemovalReport evaluates the removal of the selected nodes, or, if selectors is empty, of each
 // node that is configured or still needed. The parameters and errors are those of NewWhatIf.
 func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string) (*RemovalReport, error) {
-	ids, err := analyze.ResolveNodeSelectors(s, selectors)
+	ids, err := diagnosis.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
 	all := len(selectors) == 0
 	if all {
 		unknown := noderefs.Find(s, func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Unknown })
-		ids = slices.Concat(analyze.ConfiguredNodes(s), slices.DeleteFunc(unknown.ReferencedNodes(), func(id cluster.NodeID) bool {
+		ids = slices.Concat(diagnosis.ConfiguredNodes(s), slices.DeleteFunc(unknown.ReferencedNodes(), func(id cluster.NodeID) bool {
 			return !unknown.Lookup(id).IsNeeded()
 		}))
 		slices.Sort(ids)
@@ -130,7 +131,7 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, 
 				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), maxListedLoglets)]
 			}
 		} else {
-			removal.RemainingRisk = r.remainingRisk(analyze.NodeList{id})
+			removal.RemainingRisk = r.remainingRisk(diagnosis.NodeList{id})
 		}
 		answer.Nodes = append(answer.Nodes, removal)
 	}
@@ -150,7 +151,7 @@ func (r *removalChecker) recordMissingEvidence() {
 	unreadable, _ := s.Nodes.UnreadableIDs()
 	r.canSimulate = len(unreadable) == 0
 	if !r.canSimulate {
-		r.undecided.Add("nodes", "the remaining cluster cannot be simulated: "+analyze.UnreadableNodesMessage(unreadable),
+		r.undecided.Add("nodes", "the remaining cluster cannot be simulated: "+diagnosis.UnreadableNodesMessage(unreadable),
 			documents.NodesConfig)
 	}
 	for _, lost := range r.status.LostEvidenceFor(health.ClaimRemovable) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
@@ -97,7 +98,7 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 	var b blockerSummaries
 	if registered {
 		if r.status.Service == health.Outage {
-			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+analyze.StatusVerdict(r.status).Explanation)
+			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+diagnosis.StatusVerdict(r.status).Explanation)
 		} else if r.canSimulate {
 			loss := r.status.LossWithout(&r.budget, node.ID)
 			b.addIf(loss.IsCertain(), BlockedByOutage, "removing the node would cause an outage of "+loss.Describe())
@@ -134,7 +135,7 @@ func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.No
 			fmt.Sprintf("new segments use the %v provider, which stores them on a single node", r.snapshot.Logs.DefaultProvider.Kind))
 	}
 	b.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments, "the metadata does not show which node stores", "local segment")
-	return append(b, r.capacityBlockers(analyze.NodeList{node.ID})...)
+	return append(b, r.capacityBlockers(diagnosis.NodeList{node.ID})...)
 }
 
 // hasSingleNodeProvider reports whether the default loglet provider is local or in-memory, so that
@@ -147,7 +148,7 @@ func (r *removalChecker) hasSingleNodeProvider() bool {
 
 // capacityBlockers returns blockers for the roles and the replication capacity that the cluster
 // would lack without the leaving nodes.
-func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSummaries) {
+func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (b blockerSummaries) {
 	if !r.canSimulate {
 		return nil
 	}
@@ -181,15 +182,15 @@ func (r *removalChecker) isVoter(node *snapshots.Node) bool {
 }
 
 // remainingMetadataMembers returns the members of the metadata cluster that are not leaving.
-func (r *removalChecker) remainingMetadataMembers(leaving analyze.NodeList) analyze.NodeList {
-	return analyze.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+func (r *removalChecker) remainingMetadataMembers(leaving diagnosis.NodeList) diagnosis.NodeList {
+	return diagnosis.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 		return r.isVoter(node) && !leaving.Has(node.ID)
 	}))
 }
 
 // anyNodeMatches reports whether the predicate holds for any leaving node that the nodes
 // configuration lists.
-func (r *removalChecker) anyNodeMatches(leaving analyze.NodeList, holds func(*snapshots.Node) bool) bool {
+func (r *removalChecker) anyNodeMatches(leaving diagnosis.NodeList, holds func(*snapshots.Node) bool) bool {
 	return slices.ContainsFunc(leaving, func(id cluster.NodeID) bool {
 		node := r.snapshot.Nodes.Get(id)
 		return node != nil && holds(node)
@@ -197,7 +198,7 @@ func (r *removalChecker) anyNodeMatches(leaving analyze.NodeList, holds func(*sn
 }
 
 // describeShortage explains why the candidates other than leaving cannot satisfy the named property.
-func describeShortage(leaving analyze.NodeList, candidates, property string, s *remediation.Shortage) string {
+func describeShortage(leaving diagnosis.NodeList, candidates, property string, s *remediation.Shortage) string {
 	switch {
 	case s.MayBeRejected:
 		return fmt.Sprintf("for %s %v, Restate may select the remaining %s from too few zones", property, s.Replication, candidates)
@@ -236,7 +237,7 @@ type JointRemoval struct {
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It
 // returns nil if they hold neither logs nor metadata, or if the remaining cluster cannot be
 // simulated.
-func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk {
+func (r *removalChecker) remainingRisk(leaving diagnosis.NodeList) *RemainingRisk {
 	if !r.canSimulate || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
 		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) || node.HasRole(cluster.RoleMetadataServer)
 	}) {
@@ -251,7 +252,7 @@ func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *RemainingRisk 
 		if rest.Worst(holds) != sim.Yes {
 			return nil
 		}
-		return slices.DeleteFunc(analyze.OrEmpty(analyze.ResponsiveNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
+		return slices.DeleteFunc(analyze.OrEmpty(diagnosis.ResponsiveNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
 			return !ends(simulator.LossWithout(&budget, id))
 		})
 	}
@@ -298,7 +299,7 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	if len(removals) < 2 {
 		return nil
 	}
-	var all, registered analyze.NodeList
+	var all, registered diagnosis.NodeList
 	for _, removal := range removals {
 		if all = append(all, removal.Node); removal.Class == cluster.Registered {
 			registered = append(registered, removal.Node)

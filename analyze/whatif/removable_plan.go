@@ -4,11 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -21,11 +22,11 @@ import (
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
 func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []actions.Step {
-	var all, leaving analyze.NodeList
+	var all, leaving diagnosis.NodeList
 	var own []Blocker
 	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Goal, len(removals))
 	for i, removal := range removals {
-		list := remediation.RemovalActions(r.snapshot, r.references, r.references.Lookup(removal.Node))
+		list := retire.RemovalActions(r.snapshot, r.references, r.references.Lookup(removal.Node))
 		if all = append(all, removal.Node); removal.Class == cluster.Registered {
 			leaving, own = append(leaving, removal.Node), append(own, removal.Blockers...)
 			list = append(list, r.drainActions(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
@@ -66,7 +67,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 
 // hasOtherDamage reports whether the stored metadata or the logs have damage that the removal of the
 // nodes ids does not repair. Any node may then hold the last copy of something.
-func (r *removalChecker) hasOtherDamage(ids analyze.NodeList) bool {
+func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
 	return r.status.Has(health.RestartUnsafe) || r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
 }
 
@@ -116,7 +117,7 @@ func hasOutageBlocker(blockers []Blocker) bool {
 
 // needsOtherNodesBack reports whether a node that stays is down, and the cluster would have an
 // outage without it and the leaving nodes. Restate places new segments on such a node.
-func (r *removalChecker) needsOtherNodesBack(leaving analyze.NodeList) bool {
+func (r *removalChecker) needsOtherNodesBack(leaving diagnosis.NodeList) bool {
 	return slices.ContainsFunc(r.status.Unresponsive, func(id cluster.NodeID) bool { return !leaving.Has(id) }) &&
 		r.canSimulate && r.status.HasOutageIn(r.scenarios.AfterRemoval(leaving...))
 }
@@ -126,12 +127,12 @@ const recommendedMetadataMembers = 3
 
 // metadataReplacements returns the actions that let standby nodes join the metadata cluster, if fewer
 // than recommendedMetadataMembers would remain without the leaving nodes.
-func (r *removalChecker) metadataReplacements(leaving analyze.NodeList) actions.List {
+func (r *removalChecker) metadataReplacements(leaving diagnosis.NodeList) actions.List {
 	if !r.anyNodeMatches(leaving, r.isVoter) {
 		return nil
 	}
 	members, remaining := len(r.remainingMetadataMembers(nil)), len(r.remainingMetadataMembers(leaving))
-	standby := analyze.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+	standby := diagnosis.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 		return node.CanJoinMetadataStore() && !leaving.Has(node.ID) && !r.status.IsUnresponsive(node.ID)
 	}))
 	joining := standby[:max(0, min(len(standby), recommendedMetadataMembers-remaining, members-remaining))]

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -83,11 +84,11 @@ func (r *ReplicationReport) IsPossible() bool {
 func NewReplicationReport(
 	version string, s *snapshots.Snapshot, replication cluster.Replication, selectors []string,
 ) (*ReplicationReport, error) {
-	down, err := analyze.ResolveNodeSelectors(s, selectors)
+	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
-	if err := analyze.CheckNodesReadable(s); err != nil {
+	if err := diagnosis.CheckNodesReadable(s); err != nil {
 		return nil, err
 	}
 	undecided := analyze.UndecidedParts{}
@@ -105,7 +106,7 @@ func NewReplicationReport(
 	}, nil
 }
 
-func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) NodeSelection {
+func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {
 	provider := s.Logs.ReplicatedProvider()
 	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !down.Has(node.ID) })
 	target := int(provider.TargetNodesetSize)
@@ -119,7 +120,7 @@ func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down 
 	return answer
 }
 
-func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) *NodeSelection {
+func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, down diagnosis.NodeList) *NodeSelection {
 	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) })) == 0 {
 		return nil
 	}

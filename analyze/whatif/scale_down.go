@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -61,9 +62,9 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 // dropped, or if that is unknown. It returns analyze.ErrNoNodes if the nodes configuration is missing
 // or incomplete.
 func NewScaleDownReport(version string, s, manifest *snapshots.Snapshot) (*RemovalReport, error) {
-	if _, err := analyze.ResolveNodeSelectors(s, nil); err != nil {
+	if _, err := diagnosis.ResolveNodeSelectors(s, nil); err != nil {
 		return nil, err
-	} else if err := analyze.CheckNodesReadable(s); err != nil {
+	} else if err := diagnosis.CheckNodesReadable(s); err != nil {
 		return nil, err
 	}
 	match, err := matchManifest(s, manifest.Configs)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -52,7 +52,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 		if !now.IsAssessed() || now.Scenarios.HasNetworkPartition() || now.Partitions.Total > 24 {
 			continue // the plan makes no such claim during a network partition
 		}
-		up := analyze.ResponsiveNodes(s, now)
+		up := diagnosis.ResponsiveNodes(s, now)
 		predictions := make(map[cluster.NodeID]*whatif.WhatIf)
 		for i, first := range up {
 			for _, second := range up[i+1:] {
@@ -86,7 +86,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 		if !now.IsAssessed() || now.Partitions.Total == 0 || len(now.StoreDefects) > 0 || len(now.Evidence().NodeStates) == 1 {
 			continue
 		}
-		for _, id := range analyze.ResponsiveNodes(s, now) {
+		for _, id := range diagnosis.ResponsiveNodes(s, now) {
 			after := health.AssessEvidence(now.Evidence(), id)
 			steps := remediation.NewPlan(now, remediation.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}).Steps
 			if len(steps) > 1 {
@@ -111,7 +111,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
 	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
 	postponed := 0
-	for _, id := range analyze.ResponsiveNodes(s, health.Assess(s)) {
+	for _, id := range diagnosis.ResponsiveNodes(s, health.Assess(s)) {
 		var order []string
 		for _, step := range remediation.Steps(health.Assess(s, id)) {
 			if step.Action == actions.StartNodes || step.Action == actions.RestoreNodeName {

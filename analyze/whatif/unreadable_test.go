@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -34,7 +34,7 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 		},
 		func() error { _, err := whatif.NewWhatIf("", s, rules.All(), []string{"zone:eu.a"}); return err },
 	} {
-		if err := ask(); !errors.Is(err, analyze.ErrNoNodes) || !strings.Contains(err.Error(), "N3 cannot be read") {
+		if err := ask(); !errors.Is(err, diagnosis.ErrNoNodes) || !strings.Contains(err.Error(), "N3 cannot be read") {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -69,10 +69,10 @@ func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 		t.Errorf("behind the list: %v, %+v", err, w)
 	}
 	s := cutOff(40)
-	if _, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"}); !errors.Is(err, analyze.ErrNoNodes) {
+	if _, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"}); !errors.Is(err, diagnosis.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := whatif.NewRemovalReport("", s, nil); !errors.Is(err, analyze.ErrNoNodes) {
+	if _, err := whatif.NewRemovalReport("", s, nil); !errors.Is(err, diagnosis.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
@@ -28,7 +29,7 @@ type WhatIf struct {
 	// Steps and LaterSteps are the plan of check, which includes the repairs that must precede a restart.
 	Steps, LaterSteps []actions.Step `json:"-"`
 	// Current is the verdict of check on the capture, for human-readable output.
-	Current analyze.Verdict `json:"-"`
+	Current diagnosis.Verdict `json:"-"`
 	health.Decision
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
@@ -49,11 +50,11 @@ type WhatIf struct {
 // It returns analyze.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
 // that lists the selectors that match no node.
 func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
-	down, err := analyze.ResolveNodeSelectors(s, selectors)
+	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
-	result := analyze.Check(s, checks, analyze.Options{})
+	result := diagnosis.Check(s, checks, analyze.Options{})
 	w := &WhatIf{
 		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
 		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(s),
@@ -87,7 +88,7 @@ type FailureSurvey struct {
 	Before      *health.Status   `json:"-"`
 	// Current is the verdict on Before, for human-readable output. It includes the findings unless
 	// nodes are assumed to be down.
-	Current analyze.Verdict `json:"-"`
+	Current diagnosis.Verdict `json:"-"`
 	// Steps is the plan of check. It is nil if nodes are assumed to be down.
 	Steps []actions.Step `json:"-"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
@@ -123,7 +124,7 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 	if err != nil {
 		return nil, err
 	}
-	if err := analyze.CheckNodesReadable(s); err != nil {
+	if err := diagnosis.CheckNodesReadable(s); err != nil {
 		return nil, err
 	}
 	v := &FailureSurvey{
@@ -135,19 +136,19 @@ func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule
 		Gaps:        base.Gaps,
 	}
 	if v.Current, v.Steps = base.Current, base.Steps; len(v.AssumedDown) > 0 {
-		v.Current, v.Steps = analyze.StatusVerdict(v.Before), nil
+		v.Current, v.Steps = diagnosis.StatusVerdict(v.Before), nil
 	}
-	v.simulate(analyze.ResponsiveNodes(s, v.Before))
+	v.simulate(diagnosis.ResponsiveNodes(s, v.Before))
 	return v, nil
 }
 
 // simulate adds the failures of the nodes living. It begins with the sets of a size only if all of
 // them are likely to fit into the budget.
-func (v *FailureSurvey) simulate(living analyze.NodeList) {
+func (v *FailureSurvey) simulate(living diagnosis.NodeList) {
 	var budget, estimate sim.Budget
-	var fatal []analyze.NodeList
+	var fatal []diagnosis.NodeList
 	evidence := v.Before.Evidence()
-	try := func(domain string, nodes analyze.NodeList) {
+	try := func(domain string, nodes diagnosis.NodeList) {
 		loss := v.Before.LossWithout(&budget, nodes...)
 		failure := FailureCase{domain, nodes, serviceAfter(v.Before, nodes, loss), loss}
 		v.Failures, v.Incomplete = append(v.Failures, failure), v.Incomplete || loss.Incomplete
@@ -162,7 +163,7 @@ func (v *FailureSurvey) simulate(living analyze.NodeList) {
 			break
 		}
 		for set := range subsets(living, v.MaxSetSizeTried+1) {
-			if !slices.ContainsFunc(fatal, func(smaller analyze.NodeList) bool { return isSuperset(set, smaller) }) {
+			if !slices.ContainsFunc(fatal, func(smaller diagnosis.NodeList) bool { return isSuperset(set, smaller) }) {
 				try("", set)
 			}
 		}
@@ -186,7 +187,7 @@ func serviceAfter(before *health.Status, nodes []cluster.NodeID, loss sim.Loss) 
 	return before.Service
 }
 
-func isSuperset(set, smaller analyze.NodeList) bool {
+func isSuperset(set, smaller diagnosis.NodeList) bool {
 	return !slices.ContainsFunc(smaller, func(id cluster.NodeID) bool { return !set.Has(id) })
 }
 

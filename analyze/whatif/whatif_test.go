@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
@@ -85,7 +85,7 @@ func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 		}
 		return whatif.NewWhatIf("", s, rules.All(), []string{"N1"})
 	}
-	if _, err := without(t, "nodes_config.json"); !errors.Is(err, analyze.ErrNoNodes) {
+	if _, err := without(t, "nodes_config.json"); !errors.Is(err, diagnosis.ErrNoNodes) {
 		t.Errorf("without nodes: %v", err)
 	}
 	if w, err := without(t); err != nil || whatif.HasUndecidedParts(w.After) {

@@ -14,9 +14,9 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 
-	"restate-lint/analyze/format"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // Limits on a configuration file. The YAML parser takes time quadratic in the nesting depth and in
@@ -46,7 +46,7 @@ func (p *Problem) Error() string {
 	if p.Line > 0 {
 		position = fmt.Sprintf(":%d:%d", p.Line, p.Column)
 	}
-	return format.Sanitize(text.Untrusted(p.File).String() + position + ": " + p.Message)
+	return escape.Sanitize(text.Untrusted(p.File).String() + position + ": " + p.Message)
 }
 
 func newDecodeProblem(file string, err error) *Problem {

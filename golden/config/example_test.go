@@ -28,7 +28,7 @@ func Example() {
 		account := config.NewSuppressor(file, today)
 		result := account.Check(snapshot, rule, cluster.Release{})
 		var summary analyze.Summary
-		summary.Add(result)
+		summary.Add(&result.Result)
 		fmt.Println(today, summary.Suppressed, "suppressed")
 		for _, remark := range account.Remarks() {
 			fmt.Println(remark)

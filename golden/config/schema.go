@@ -7,8 +7,8 @@ import (
 	"encoding/json"
 	"text/template"
 
-	"restate-lint/analyze/format"
 	"restate-lint/rules"
+	"restate-lint/snapshots/text/escape"
 )
 
 // schemaTemplate is the text/template of the JSON Schema, which Schema fills in with the current
@@ -29,7 +29,7 @@ func Schema() []byte {
 	var filled, indented bytes.Buffer
 	var schema any
 	err := tmpl.Execute(&filled, map[string]any{"Rules": rules.All(), "Documents": requiredDocumentKinds()})
-	if err := cmp.Or(err, json.Unmarshal(filled.Bytes(), &schema), format.EncodeJSON(&indented, &schema)); err != nil {
+	if err := cmp.Or(err, json.Unmarshal(filled.Bytes(), &schema), escape.EncodeJSON(&indented, &schema)); err != nil {
 		panic(err) // only a bug in the embedded template gets here
 	}
 	return indented.Bytes()

@@ -10,9 +10,9 @@ import (
 	"text/template"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // An EffectiveConfig lists the settings and suppressions that apply to a group of captures, each
@@ -118,7 +118,7 @@ var showTemplate string
 // String formats the configuration as a table. An overridden value is followed by its default in
 // parentheses.
 func (e *EffectiveConfig) String() string {
-	functions := template.FuncMap{"clean": format.Sanitize, "name": func(name string) string { return text.Untrusted(name).String() }}
+	functions := template.FuncMap{"clean": escape.Sanitize, "name": func(name string) string { return text.Untrusted(name).String() }}
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	// writes to a strings.Builder cannot fail

@@ -12,6 +12,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
@@ -98,9 +99,9 @@ func NewSuppressor(file *File, today string) *Suppressor {
 // Check is analyze.Check with the rule settings and the unexpired suppressions of the file. An entry
 // that matches only some of the segments, logs or partitions of a finding suppresses only those.
 // target is as in analyze.Options.
-func (a *Suppressor) Check(s *snapshots.Snapshot, selected []*lint.Rule, target cluster.Release) *analyze.Result {
+func (a *Suppressor) Check(s *snapshots.Snapshot, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
 	options := analyze.Options{Target: target, Settings: a.file.RuleSettings(), Suppress: a.matcher(string(s.Name))}
-	result := analyze.Check(s, selected, options)
+	result := diagnosis.Check(s, selected, options)
 	a.recordOutcomes(result)
 	return result
 }
@@ -127,7 +128,7 @@ func (a *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppressi
 
 // recordOutcomes records which entries apply to the capture of result, and whether their rules were
 // decided.
-func (a *Suppressor) recordOutcomes(result *analyze.Result) {
+func (a *Suppressor) recordOutcomes(result *diagnosis.Result) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	rulesByPattern := make(map[string][]*lint.Rule)

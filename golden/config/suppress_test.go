@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
 	"restate-lint/internal/testing/invariant"
@@ -142,7 +143,7 @@ func newCapture(name string, state analyze.OutcomeState, findings ...lint.Findin
 	return fakeCapture{name, state, findings}
 }
 
-func (c fakeCapture) check(a *config.Suppressor) *analyze.Result {
+func (c fakeCapture) check(a *config.Suppressor) *diagnosis.Result {
 	var selected []*lint.Rule
 	for _, rule := range rules.All() {
 		selected = append(selected, &lint.Rule{ID: rule.ID, Severity: lint.Warning, Run: func(pass *lint.Pass) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/goldentest"
 	"restate-lint/rules"
@@ -45,7 +46,7 @@ func Example_customRule() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := analyze.Check(capture, append(rules.All(), requireLocation), analyze.Options{})
+	result := diagnosis.Check(capture, append(rules.All(), requireLocation), analyze.Options{})
 	for _, finding := range result.Findings {
 		if finding.Severity >= lint.Warning {
 			fmt.Printf("%s: %s\n", finding.Fingerprint, finding.Title)

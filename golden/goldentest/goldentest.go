@@ -25,6 +25,7 @@ import (
 	"restate-lint/golden/config"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 // Options configure a comparison. The zero value behaves like "restate-lint golden check" without
@@ -80,16 +81,16 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	}
 	for _, p := range c.plans {
 		for _, remark := range p.suppressor.Remarks() {
-			t.Log(format.Sanitize(remark.String()))
+			t.Log(escape.Sanitize(remark.String()))
 		}
 	}
 	for i, comparison := range comparisons {
 		t.Run(comparison.Capture, func(t *testing.T) {
 			switch current := c.reports[i]; {
 			case current == nil:
-				t.Fatal(format.Sanitize(comparison.Problem))
+				t.Fatal(escape.Sanitize(comparison.Problem))
 			case comparison.Unchecked != nil:
-				t.Fatal("not checked: " + format.Sanitize(comparison.Unchecked.Reason))
+				t.Fatal("not checked: " + escape.Sanitize(comparison.Unchecked.Reason))
 			case update:
 				if err := c.store.Write(current); err != nil {
 					t.Fatal(err)
@@ -224,7 +225,7 @@ func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
 			return nil, fmt.Errorf("the rule %s crashed: %s", outcome.Rule, outcome.Crash)
 		}
 	}
-	current := golden.FromResult(result)
+	current := golden.FromResult(&result.Result)
 	current.Source = golden.SourceOf(capture)
 	return current, nil
 }
@@ -235,7 +236,7 @@ const updateHint = "to accept the report, run: go test -update"
 func (c *comparer) assertMatches(t *testing.T, v *golden.Comparison) {
 	t.Helper()
 	if v.Problem != "" {
-		t.Fatalf("%s: %s; %s", c.store.Path(v.Capture), format.Sanitize(v.Problem), updateHint)
+		t.Fatalf("%s: %s; %s", c.store.Path(v.Capture), escape.Sanitize(v.Problem), updateHint)
 	}
 	for _, fact := range v.AddedFacts {
 		t.Logf("the golden file lacks the fact %q", fact)

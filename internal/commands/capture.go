@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/internal/redact"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
 )
 
 // captureScript is the shell script that captures a cluster. The capture command fills in the flag
@@ -61,7 +62,7 @@ func checkSnapshotLocation(location string) error {
 			" --pattern " + wording.ShellQuote(path.Join(prefix, "*")) + " --destination DIR"
 	}
 	return usageErrorf("--snapshots: the script lists only s3:// URLs and directories, not %s://.\n"+
-		"Copy the repository into an empty directory, and pass --snapshots DIR:\n  %s", displayName(scheme), format.Sanitize(copyCommand))
+		"Copy the repository into an empty directory, and pass --snapshots DIR:\n  %s", displayName(scheme), escape.Sanitize(copyCommand))
 }
 
 func captureCommand() commandSpec {
@@ -84,12 +85,12 @@ func captureCommand() commandSpec {
 		var calls strings.Builder
 		for _, files := range captureFileFlags {
 			for _, name := range c.StringSlice(files.name) {
-				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellQuote(format.Sanitize(name)) + "\n")
+				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellQuote(escape.Sanitize(name)) + "\n")
 			}
 		}
 		// a single pass, so a flag value is never mistaken for a placeholder
 		c.print(strings.NewReplacer(
-			"address=''\n", "address="+wording.ShellQuote(format.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
+			"address=''\n", "address="+wording.ShellQuote(escape.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
 			"ingress_reads=true\n", fmt.Sprintf("ingress_reads=%t\n", !c.Bool("no-ingress-reads")),
 			"ingress_port=8080\n", fmt.Sprintf("ingress_port=%d\n", port),
 			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",

@@ -13,13 +13,14 @@ import (
 	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // captureArguments returns the positional arguments of a command that takes captures. It returns a
@@ -148,7 +149,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*sn
 func analysisError(s *snapshots.Snapshot, flag string, err error) error {
 	text := formatMessage("%s: %v", s.Name, err)
 	switch {
-	case errors.Is(err, analyze.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease):
+	case errors.Is(err, diagnosis.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease):
 		return errors.New(text)
 	case flag != "":
 		return usageErrorf("%s: %s", flag, text)
@@ -217,7 +218,7 @@ func processCaptures[T any](
 			pending[i] = nil
 			if f := o.failure; f != nil && f.Crashed {
 				c.raiseExitCode(exitCrashed)
-				c.printError("%s: internal error, please report it: %s", f.Capture, format.Sanitize(f.Reason))
+				c.printError("%s: internal error, please report it: %s", f.Capture, escape.Sanitize(f.Reason))
 			} else if f != nil {
 				c.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
 			}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/format"
+	"restate-lint/snapshots/text/escape"
 )
 
 // Run runs the program and returns its exit code. arguments excludes the program name. A panic is
@@ -27,7 +27,7 @@ func Run(arguments []string, env Environment) (code int) {
 	defer func() { c.progress.stop() }()
 	defer func() {
 		if problem := recover(); problem != nil {
-			c.printError("internal error, please report it: %s", format.Sanitize(fmt.Sprint(problem)))
+			c.printError("internal error, please report it: %s", escape.Sanitize(fmt.Sprint(problem)))
 			code = int(exitCrashed)
 		}
 	}()

@@ -13,6 +13,7 @@ import (
 	"restate-lint/golden/config"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 func configCommand() commandSpec {
@@ -87,7 +88,7 @@ func runConfigShow(c *invocation) error {
 	}
 	for _, o := range c.outputs {
 		if o.format.Name == "json" {
-			c.reportIOError(format.EncodeJSON(o.writer, map[string]any{"configurations": all}))
+			c.reportIOError(escape.EncodeJSON(o.writer, map[string]any{"configurations": all}))
 		} else {
 			o.writer.print(wording.Join(all, "\n"))
 		}

@@ -7,8 +7,9 @@ import (
 	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/capturediff"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -29,7 +30,7 @@ func runDiff(c *invocation) error {
 	if err := multierror.Append(errBefore, errAfter).ErrorOrNil(); err != nil {
 		return err
 	}
-	d := statediff.NewDiff(Version, before, after)
+	d := capturediff.NewDiff(Version, before, after)
 	d.Dir = localDir(c.inputs[len(c.inputs)-1])
 	c.reportIOError(d.ResolvePositions())
 	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
@@ -39,7 +40,7 @@ func runDiff(c *invocation) error {
 
 // checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,
 // because the captures may have the same name.
-func checkDiffInput(c *invocation, argument string) (*analyze.Result, error) {
+func checkDiffInput(c *invocation, argument string) (*diagnosis.Result, error) {
 	s, err := c.loadCapture("two captures", argument)
 	if err != nil {
 		return nil, err

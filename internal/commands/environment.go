@@ -14,10 +14,10 @@ import (
 	"golang.org/x/term"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // Name is the program name used in messages and reports.
@@ -148,7 +148,7 @@ func formatMessage(text string, args ...any) string {
 	filled := slices.Clone(args)
 	for i, arg := range args {
 		if err, ok := arg.(error); ok {
-			filled[i] = format.Sanitize(err.Error())
+			filled[i] = escape.Sanitize(err.Error())
 		}
 	}
 	return fmt.Sprintf(text, filled...)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
@@ -60,9 +61,9 @@ func TestExitCodeFor_Findings(t *testing.T) {
 		{"crashed", severityNever, true, lint.Error, []analyze.OutcomeState{analyze.Undecided, analyze.Crashed}, exitCrashed},
 	}
 	for _, test := range tests {
-		result := &analyze.Result{
-			Health:   &health.Status{},
-			Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}},
+		result := &diagnosis.Result{
+			Health: &health.Status{},
+			Result: analyze.Result{Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}}},
 		}
 		if test.worst > 0 {
 			result.Findings = append(result.Findings, lint.Finding{Severity: test.worst})
@@ -91,7 +92,7 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		{health.ServiceUnknown, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
 		{health.Outage, health.DataUnknown, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
 	} {
-		result := &analyze.Result{Health: &health.Status{Service: test.service, Data: test.data}}
+		result := &diagnosis.Result{Health: &health.Status{Service: test.service, Data: test.data}}
 		if got := test.t.exitCodeFor(result); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}

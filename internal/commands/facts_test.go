@@ -8,6 +8,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
@@ -38,7 +39,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 }
 
 // defaultExitCode returns the code with which check exits on r, without flags or configuration.
-func defaultExitCode(r *analyze.Result) exitCode {
+func defaultExitCode(r *diagnosis.Result) exitCode {
 	if code := (thresholds{failOn: lint.Error}).exitCodeFor(r); code != exitUnknown {
 		return code
 	}

@@ -1,13 +1,17 @@
 package commands
 
 import (
+	"io"
 	"slices"
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/report"
 	"restate-lint/golden"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 func goldenCheckCommand() commandSpec {
@@ -51,7 +55,7 @@ func runGoldenCheck(run *goldenRun) error {
 		if write := format.GoldenResultFormats[o.format.Name]; write != nil {
 			run.reportIOError(write(o.options.Text, o.writer, listed))
 		} else if o.format.Name == "json" {
-			run.reportIOError(golden.WriteJSON(o.writer, run.comparisons, orphaned, run.remarks))
+			run.reportIOError(writeGoldenJSON(o.writer, run.comparisons, orphaned, run.remarks))
 		} else if len(differing) == 0 {
 			o.writer.print(summary + "\n")
 		} else {
@@ -116,7 +120,7 @@ func printNextSteps(run *goldenRun, differing []*golden.Comparison, orphaned []s
 	case len(incomplete) > 0:
 		run.printError("%s facts that are now reported, such as %q. To add the facts, run: %s",
 			wording.CountWithVerb(len(incomplete), "golden file", "lacks", "lack"),
-			format.Sanitize(incomplete[len(incomplete)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
+			escape.Sanitize(incomplete[len(incomplete)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
 	}
 }
 
@@ -149,4 +153,26 @@ func suggestedGoldenCommand(run *goldenRun, command string, flags ...string) str
 		words = append(words, load.QuoteArg(argument))
 	}
 	return strings.Join(words, " ")
+}
+
+// writeGoldenJSON writes the JSON output of "golden check" to w: the comparisons, the names of orphaned
+// goldens, the remarks about configuration files, and the counts by state.
+func writeGoldenJSON(w io.Writer, comparisons []*golden.Comparison, orphaned []string, remarks []analyze.ConfigNotice) error {
+	type capture struct {
+		*golden.Comparison
+		Findings []report.Change `json:"findings,omitzero"`
+	}
+	captures := make([]capture, len(comparisons))
+	for i, v := range comparisons {
+		if captures[i].Comparison = v; v.Difference != nil {
+			captures[i].Findings = format.ChangesJSON(v.Findings)
+		}
+	}
+	return escape.EncodeJSON(w, struct {
+		SchemaVersion int                     `json:"schema_version"`
+		Captures      []capture               `json:"captures"`
+		Orphaned      []string                `json:"orphaned"`
+		Remarks       []analyze.ConfigNotice  `json:"config_notices,omitempty"`
+		Summary       golden.ComparisonCounts `json:"summary"`
+	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, golden.CountComparisons(comparisons)})
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/rules"
+	"restate-lint/snapshots/text/escape"
 )
 
 func goldenReviewCommand() commandSpec {
@@ -149,7 +150,7 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		}
 		answer := strings.TrimSpace(a.input.Text())
 		if !isTerminal(a.Stdin) { // echo the answer, since no terminal did
-			a.print(format.Sanitize(answer) + "\n")
+			a.print(escape.Sanitize(answer) + "\n")
 		}
 		switch rule := rules.Find(q.rule); {
 		case (answer == "ar" || answer == "e") && q.rule == "":

@@ -18,6 +18,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // goldenFlags appends the flags shared by all golden subcommands to own. verb begins the usage text
@@ -160,7 +161,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return compared{crash: &result.Outcomes[i]}, nil
 		}
-		current := golden.FromResult(result)
+		current := golden.FromResult(&result.Result)
 		current.Source = golden.SourceOf(capture)
 		comparison := run.compareWithGolden(current)
 		if comparison.Difference == nil {
@@ -179,7 +180,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		case crash != nil:
 			comparison = golden.UnreadableComparison(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.raiseExitCode(exitCrashed)
-			run.printError("%s: %s; please report it: %s", capture.Name, comparison.Problem, format.Sanitize(crash.Crash))
+			run.printError("%s: %s; please report it: %s", capture.Name, comparison.Problem, escape.Sanitize(crash.Crash))
 		case comparison.State == golden.Matching && outputStore == nil:
 			// nothing to write; release the memory for large fleets
 			comparison.Accepted, comparison.Current = nil, nil

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
 )
 
 // A commandSpec declares a command of the program, or a group of subcommands.
@@ -94,7 +95,7 @@ func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 // reportUnchecked prints why the named capture was not checked. It does nothing if unchecked is nil.
 func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) {
 	if unchecked != nil {
-		c.printError("%s: not checked: %s", displayName(name), format.Sanitize(unchecked.Reason))
+		c.printError("%s: not checked: %s", displayName(name), escape.Sanitize(unchecked.Reason))
 	}
 }
 
@@ -104,7 +105,7 @@ func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) 
 func (c *invocation) printError(text string, args ...any) {
 	lines := strings.Split(formatMessage(text, args...), "\n")
 	for i := range lines {
-		lines[i] = format.Sanitize(lines[i])
+		lines[i] = escape.Sanitize(lines[i])
 	}
 	// A failure to write to standard error cannot be reported anywhere.
 	c.progress.interrupt(func() { _, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n")) })

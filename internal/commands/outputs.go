@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/internal/safefile"
 )
@@ -257,7 +258,7 @@ func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
 	return r, nil
 }
 
-func (r *reportWriter) writeResult(result *analyze.Result) {
+func (r *reportWriter) writeResult(result *diagnosis.Result) {
 	r.Add(result)
 	r.invocation.printSummaryIfRedirected(func() string { return format.StatusLine(result) })
 	for _, printer := range r.printers {

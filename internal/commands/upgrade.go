@@ -15,6 +15,7 @@ import (
 	"restate-lint/internal/spelling"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text/escape"
 )
 
 // featureNames caches the values of --uses, which are derived from the table of measurements.
@@ -79,7 +80,7 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
 	for _, crash := range report.CrashedRules {
 		c.raiseExitCode(exitCrashed)
-		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Sanitize(crash))
+		c.printError("%s: a rule crashed, please report it: %s", s.Name, escape.Sanitize(crash))
 	}
 	c.reportIOError(fileError(string(s.Name), report.Locate()))
 	return c.writeUpgradeReport(report, root)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
@@ -40,7 +41,7 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	// understand.
 	slices.SortStableFunc(m.files, func(a, b *fragment) int { return cmp.Compare(removalOrder(a), removalOrder(b)) })
 	s := m.parse()
-	m.baselineDefects, m.baseline = len(s.Gaps)+len(s.Anomalies), analyze.Check(s, rules.All(), analyze.Options{})
+	m.baselineDefects, m.baseline = len(s.Gaps)+len(s.Anomalies), diagnosis.Check(s, rules.All(), analyze.Options{})
 	i := slices.IndexFunc(m.baseline.Findings, func(f lint.Finding) bool { return f.Rule == keep || f.Fingerprint == keep })
 	if i >= 0 {
 		m.want = &m.baseline.Findings[i]
@@ -48,7 +49,7 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 		return nil, errors.New("no finding matches " + keep)
 	}
 	m.shrink(&m.files)
-	after := analyze.Check(m.parse(), rules.All(), analyze.Options{})
+	after := diagnosis.Check(m.parse(), rules.All(), analyze.Options{})
 	comment := after.Health.String()
 	if m.want != nil {
 		comment = m.want.Title + "."
@@ -134,7 +135,7 @@ func (p *fragment) appendTo(out []byte) []byte {
 // A minimizer removes fragments from a capture as long as the remainder gives the same result.
 type minimizer struct {
 	files           []*fragment
-	baseline        *analyze.Result
+	baseline        *diagnosis.Result
 	want            *lint.Finding // nil to preserve the verdict instead
 	baselineDefects int           // gaps and anomalies in the full capture
 	bytesParsed     int
@@ -167,7 +168,7 @@ func (m *minimizer) stillReproduces() bool {
 	if len(sourceGaps)+len(s.Anomalies) > m.baselineDefects {
 		return false
 	}
-	now, before := analyze.Check(s, rules.All(), analyze.Options{}), m.baseline
+	now, before := diagnosis.Check(s, rules.All(), analyze.Options{}), m.baseline
 	for _, f := range now.Findings {
 		if !slices.ContainsFunc(before.Findings, func(whole lint.Finding) bool { return isPartOf(&f, &whole) }) {
 			return false

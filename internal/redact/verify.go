@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -75,7 +76,7 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 // reportLines checks s and returns its report as sorted, normalized lines. originals maps
 // pseudonyms back to the original names.
 func reportLines(s *snapshots.Snapshot, originals *strings.Replacer) (lines []string) {
-	report := analyze.Check(s, rules.All(), analyze.Options{})
+	report := diagnosis.Check(s, rules.All(), analyze.Options{})
 	// input that was not read is not copied either
 	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
 	report.FillLayout()

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/lint"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,13 +21,13 @@ func textIfAny[T any](items []T, text string) string {
 	return text
 }
 
-func hasSeveralNodes(pass *lint.Pass) bool {
+func hasSeveralNodes(pass *diagnosis.Pass) bool {
 	return len(pass.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })) > 1
 }
 
 // describeProcessors returns prefix followed by the partition processors for which want is true. It
 // returns "" if none match or no processor status was captured.
-func describeProcessors(pass *lint.Pass, prefix string, want func(snapshots.ProcessorStatus) bool) string {
+func describeProcessors(pass *diagnosis.Pass, prefix string, want func(snapshots.ProcessorStatus) bool) string {
 	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return ""
 	}
@@ -41,7 +41,7 @@ func describeProcessors(pass *lint.Pass, prefix string, want func(snapshots.Proc
 }
 
 // describePendingMigration returns "" only if the capture shows that all replicas use vqueues.
-func describePendingMigration(pass *lint.Pass) string {
+func describePendingMigration(pass *diagnosis.Pass) string {
 	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return "the capture does not show whether the partitions have migrated"
 	}
@@ -50,7 +50,7 @@ func describePendingMigration(pass *lint.Pass) string {
 	})
 }
 
-func describeLogs(pass *lint.Pass, prefix string, want func(*snapshots.Log) bool) string {
+func describeLogs(pass *diagnosis.Pass, prefix string, want func(*snapshots.Log) bool) string {
 	if !pass.RequireDocuments(documents.BifrostConfig) {
 		return ""
 	}
@@ -65,20 +65,20 @@ func describeLogs(pass *lint.Pass, prefix string, want func(*snapshots.Log) bool
 
 // capturedDeployments returns the deployments in the schema registry, or nil if the registry is
 // absent or was not captured.
-func capturedDeployments(pass *lint.Pass) []schema.Deployment {
+func capturedDeployments(pass *diagnosis.Pass) []schema.Deployment {
 	if pass.Snapshot.HasNoSchema() || !pass.RequireDocuments(documents.SchemaRegistry) {
 		return nil
 	}
 	return pass.Snapshot.Registry.Deployments
 }
 
-func describeHasServices(pass *lint.Pass) string {
+func describeHasServices(pass *diagnosis.Pass) string {
 	return textIfAny(capturedDeployments(pass), "the cluster has services")
 }
 
 // describeAmbiguousRevisions lists the services whose latest revision is registered by several
 // deployments. It returns "" for a single-node cluster, in which nodes cannot disagree.
-func describeAmbiguousRevisions(pass *lint.Pass) string {
+func describeAmbiguousRevisions(pass *diagnosis.Pass) string {
 	if !hasSeveralNodes(pass) || len(capturedDeployments(pass)) == 0 {
 		return ""
 	}
@@ -97,7 +97,7 @@ func describeAmbiguousRevisions(pass *lint.Pass) string {
 
 // describeLazyStateServices lists the services that load their state lazily. It skips those that
 // use the Java SDK, which is not affected by the bug.
-func describeLazyStateServices(pass *lint.Pass) string {
+func describeLazyStateServices(pass *diagnosis.Pass) string {
 	var found []string
 	for _, deployment := range capturedDeployments(pass) {
 		for _, service := range deployment.Services {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
@@ -34,7 +35,7 @@ type Fault struct {
 	Workaround actions.List
 	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
 	// the cluster is not exposed. It may be nil if Beside is set.
-	Exposure func(*lint.Pass) string
+	Exposure func(*diagnosis.Pass) string
 
 	titleFormat string // %s stands for the affected release
 	observation string // the releases on which the fault was reproduced; may be empty

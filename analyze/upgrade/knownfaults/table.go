@@ -3,6 +3,7 @@ package knownfaults
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -21,7 +22,7 @@ var table = []*Fault{
 		Issue: "4371", Since: compat.Release(6, 0), Fixed: compat.Release(6, 1), Severity: lint.Warning,
 		titleFormat: "%s considers running nodes dead",
 		Why:         "Leadership changes repeatedly, and requests hang.",
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			if !hasSeveralNodes(pass) {
 				return ""
 			}
@@ -40,7 +41,7 @@ var table = []*Fault{
 		titleFormat: "%s can consider running nodes dead",
 		Why: "A node that starts slowly mistakes its own startup time for silence from its peers. " +
 			"Before you act, check whether the process is running.",
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			return textIfAny(pass.Health.Unresponsive, "reported dead: "+wording.JoinAnd(pass.Health.Unresponsive))
 		},
 	},
@@ -52,7 +53,7 @@ var table = []*Fault{
 			Kind: actions.RestartWithChange,
 			Do:   message.New("If the replica does not become ready, restart its node."),
 		}},
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			return describeProcessors(pass, "starting replicas: ", func(p snapshots.ProcessorStatus) bool {
 				return p.ReplayStatus == cluster.ReplayStarting
 			})
@@ -63,7 +64,7 @@ var table = []*Fault{
 		titleFormat: "%s can report a log as trimmed without trimming it",
 		Why:         "The trimming node does not know the log's tail yet, so old segments remain.",
 		Workaround:  actions.List{{Kind: actions.TrimLogs}},
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			const many = 10 // a log that is trimmed regularly has fewer segments
 			return describeLogs(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })
 		},
@@ -73,7 +74,7 @@ var table = []*Fault{
 		titleFormat: "On %s, replicas can miss manual changes to object state: do not edit state",
 		Why:         "A replica that missed the change applies it when it becomes the leader, over later acknowledged writes.",
 		Workaround:  advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			return describeProcessors(pass, "replicas with vqueues: ", func(p snapshots.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
 			})
@@ -83,7 +84,7 @@ var table = []*Fault{
 		Issue: "5589", Fixed: compat.Release(8, 1), Severity: lint.Warning,
 		titleFormat: "%s cannot trim logs beyond 4,294,967,296 records",
 		Why:         "Such a log keeps growing. An attempt to trim it can stop all partitions on a node.",
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			return describeLogs(pass, "above the limit: ", func(log *snapshots.Log) bool {
 				return log.Tail() != nil && log.Tail().BaseLSN > 1<<32
 			})
@@ -116,7 +117,7 @@ var table = []*Fault{
 			Do:      message.New("Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."),
 			Warning: message.New("This setting makes a rollback to an older release impossible."),
 		}},
-		Exposure: func(pass *lint.Pass) string {
+		Exposure: func(pass *diagnosis.Pass) string {
 			if describeHasServices(pass) == "" {
 				return ""
 			}

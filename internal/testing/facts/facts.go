@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
@@ -33,7 +33,7 @@ func KeepsProse(capture string) bool {
 type factSheet struct{ strings.Builder }
 
 // OfResult returns one line for each decision in r: the verdict, the states, the steps and the findings.
-func OfResult(r *analyze.Result) string {
+func OfResult(r *diagnosis.Result) string {
 	s := new(factSheet)
 	fmt.Fprintf(&s.Builder, "verdict %s\n", r.Verdict.Label)
 	s.addStatus(r.Health)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
@@ -20,9 +21,9 @@ type T interface {
 }
 
 // Check returns the result of analyze.Check, and fails the test if it violates an invariant.
-func Check(t T, s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *analyze.Result {
+func Check(t T, s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
 	t.Helper()
-	r := analyze.Check(s, selected, options)
+	r := diagnosis.Check(s, selected, options)
 	for _, violation := range slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r), checkFaultsAreFindings(r, selected), checkPlan(r)) {
 		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text())
 	}
@@ -34,7 +35,7 @@ func isWorking(st *health.Status) bool {
 }
 
 // checkStates compares the fields of the status with each other and with its conditions.
-func checkStates(r *analyze.Result) (violations []string) {
+func checkStates(r *diagnosis.Result) (violations []string) {
 	st := r.Health
 	require := func(holds bool, violation string) {
 		if !holds {
@@ -43,7 +44,7 @@ func checkStates(r *analyze.Result) (violations []string) {
 	}
 	unavailable := st.Metadata.State == health.Unavailable || len(st.Logs.Unavailable)+len(st.Partitions.Unavailable) > 0
 	unknown := st.Metadata.State == health.Unknown || len(st.Logs.Unknown)+len(st.Partitions.Unknown) > 0
-	hasOutage := slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.Kind.Topic() == health.TopicOutage && c.IsInHeadline() })
+	hasOutage := slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.Kind.Topic() == lint.TopicOutage && c.IsInHeadline() })
 	tolerant := st.FaultTolerance == health.ToleratesAnyNode
 	require(st.Service != "" && st.Data != "", "a state is not set")
 	require(slices.ContainsFunc(st.Conditions, func(c health.Condition) bool { return c.IsInHeadline() }), "no condition is stated")
@@ -54,7 +55,7 @@ func checkStates(r *analyze.Result) (violations []string) {
 	require(tolerant == st.Has(health.FaultTolerant), "the conditions and the field disagree about fault tolerance")
 	require(!tolerant || isWorking(st) && len(st.CriticalNodes()) == 0 && !st.LacksEvidence(health.ClaimFaultTolerant),
 		"fault tolerance is claimed without evidence")
-	require(r.Verdict.Severity >= analyze.StatusSeverity(st), "the verdict is less severe than the status")
+	require(r.Verdict.Severity >= diagnosis.StatusSeverity(st), "the verdict is less severe than the status")
 	return violations
 }
 
@@ -77,7 +78,7 @@ var Claims = []Claim{
 }
 
 // Statements returns the sentences of a result that describe the present state of the cluster.
-func Statements(r *analyze.Result) string {
+func Statements(r *diagnosis.Result) string {
 	texts := []string{r.Verdict.WithCaveats(), r.Verdict.Details}
 	for i := range r.Findings {
 		texts = append(texts, r.Findings[i].Title, r.Findings[i].Why)
@@ -85,7 +86,7 @@ func Statements(r *analyze.Result) string {
 	return strings.Join(texts, "\n")
 }
 
-func checkClaims(r *analyze.Result) (violations []string) {
+func checkClaims(r *diagnosis.Result) (violations []string) {
 	statements := Statements(r)
 	for _, claim := range Claims {
 		if strings.Contains(statements, claim.Phrase) && !claim.isSupported(r.Health) {
@@ -97,7 +98,7 @@ func checkClaims(r *analyze.Result) (violations []string) {
 
 // checkWorstIsNamed requires the verdict to name the cause of the worst error or warning: by the
 // condition that it details, as an absent member, or by its title.
-func checkWorstIsNamed(r *analyze.Result) []string {
+func checkWorstIsNamed(r *diagnosis.Result) []string {
 	problems := r.Problems
 	if len(problems) == 0 || problems[0].Severity < lint.Warning {
 		return nil
@@ -110,7 +111,7 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 	isNamed := func(f *lint.Finding) bool {
 		return states(f.Title) || states(problems[0].Title) || f.IsAboutMember() && states("nodesets reference") ||
 			f.Affected.Unit == lint.PartitionUnit && len(problems[0].Causes) > 1 && states("partitions") ||
-			f.Fault != nil && states(f.Fault.Text.String()) || r.Health.Find(health.PartitionsUnavailable).Cause != ""
+			f.Fault.Kind != "" && states(r.FaultOf(f).Text.String()) || r.Health.Find(health.PartitionsUnavailable).Cause != ""
 	}
 	if r.Verdict.Severity < problems[0].Severity || !slices.ContainsFunc(problems[0].Causes, isNamed) {
 		return []string{"the verdict does not name " + problems[0].Causes[0].Fingerprint}
@@ -119,12 +120,13 @@ func checkWorstIsNamed(r *analyze.Result) []string {
 }
 
 // checkFaultsAreFindings requires a finding for each fault whose rule is selected and decided.
-func checkFaultsAreFindings(r *analyze.Result, selected []*lint.Rule) (violations []string) {
+func checkFaultsAreFindings(r *diagnosis.Result, selected []*lint.Rule) (violations []string) {
 	for _, rule := range selected {
+		checks, _ := rule.WithModel.(diagnosis.Checks)
 		isUndecided := slices.ContainsFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.Rule == rule.ID && o.State == analyze.Undecided })
 		for i := range r.Health.Conditions {
-			if c := &r.Health.Conditions[i]; c.Kind.IsFault() && !isUndecided && rule.OnFault[c.Kind] != nil &&
-				!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.FaultKind() == c.Kind }) {
+			if c := &r.Health.Conditions[i]; c.Kind.IsFault() && !isUndecided && checks.OnFault[c.Kind] != nil &&
+				!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Fault.Kind == string(c.Kind) }) {
 				violations = append(violations, fmt.Sprintf("%s has no finding of %s", c.Kind, rule.ID))
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -18,7 +18,7 @@ import (
 
 // checkPlan requires that a result has one plan, of which each finding shows a part, and that every
 // error of a built-in rule has steps, unless it is suppressed.
-func checkPlan(r *analyze.Result) (violations []string) {
+func checkPlan(r *diagnosis.Result) (violations []string) {
 	plan := slices.Concat(r.Steps, r.LaterSteps)
 	violations = CheckSteps(r.Health, plan)
 	for i := range r.Findings {

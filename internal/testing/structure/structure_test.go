@@ -26,7 +26,7 @@ const (
 var layers = []string{".", "internal", "golden", "rules", "analyze", "snapshots"}
 
 // leaves are the general utilities. Every layer may import them, and they import no layer.
-var leaves = []string{"internal/safefile", "internal/spelling", "internal/wording"}
+var leaves = []string{"internal/lists", "internal/safefile", "internal/spelling", "internal/wording"}
 
 // layerOf returns the index in layers of a directory relative to the module root, or -1. The leaves
 // lie below all layers.

@@ -1,0 +1,42 @@
+// Package capturediff implements the diff command.
+package capturediff
+
+import (
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/describe"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots/text"
+)
+
+// A Diff is the result of the diff command: the status of a cluster in two captures and the changes
+// between them.
+type Diff struct {
+	analyze.Header
+	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
+	BeforeName text.Untrusted `json:"before_name"`
+	Before     *health.Status `json:"-"`
+	After      *health.Status `json:"-"`
+	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
+	BeforeVerdict diagnosis.Verdict `json:"-"`
+	AfterVerdict  diagnosis.Verdict `json:"-"`
+	// Services are the services registered in the later capture.
+	Services []describe.Service `json:"services,omitzero"`
+	*statediff.Difference
+}
+
+// NewDiff compares the check results of two captures. version is the version of restate-lint, for
+// the report header.
+func NewDiff(version string, before, after *diagnosis.Result) *Diff {
+	header := analyze.NewHeader(version, after.Snapshot)
+	// The report mentions the nodes of both captures, so it omits the name of a node whose id was reused.
+	header.NodeNames = slices.DeleteFunc(header.NodeNames, func(named analyze.NodeName) bool {
+		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
+		return earlier != nil && earlier.Name != named.Name
+	})
+	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
+		describe.Services(after.Snapshot), statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))}
+}

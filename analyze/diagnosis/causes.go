@@ -1,0 +1,225 @@
+package diagnosis
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// maxCauses is the largest number of causes that one explanation records for a finding.
+const maxCauses = 16
+
+// A sharedExplanation is an explanation with the ids of all rules that declare it.
+type sharedExplanation struct {
+	lint.Explanation
+	causes []string
+}
+
+// collectExplanations merges the equal explanations of rules. The causes of each are in descending
+// order of priority, then of id. That order decides which findings are recorded when there are more
+// than maxCauses.
+func collectExplanations(rules []*lint.Rule) (shared []sharedExplanation) {
+	rules = slices.SortedFunc(slices.Values(rules), func(a, b *lint.Rule) int {
+		return cmp.Or(cmp.Compare(b.Urgency.Priority, a.Urgency.Priority), cmp.Compare(b.ID, a.ID))
+	})
+	for _, rule := range rules {
+		for _, declared := range rule.Explains {
+			i := slices.IndexFunc(shared, func(e sharedExplanation) bool {
+				return e.Link == declared.Link && slices.Equal(e.Effects, declared.Effects)
+			})
+			if i < 0 {
+				i, shared = len(shared), append(shared, sharedExplanation{Explanation: declared})
+			}
+			shared[i].causes = append(shared[i].causes, rule.ID)
+		}
+	}
+	return shared
+}
+
+// A causeMap maps a finding to the findings that explain it. A cause can be listed twice.
+type causeMap map[*lint.Finding][]*lint.Finding
+
+// linkCauses returns the causes of findings, from the explanations that rules declare. Each finding
+// must come from one of the rules.
+func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []*lint.Finding) causeMap {
+	linked := make(causeMap)
+	if e.Snapshot.Nodes == nil || len(findings) < 2 {
+		return linked
+	}
+	scenarios := e.Scenarios()
+	byRule := make(map[string][]*lint.Finding)
+	for _, f := range findings {
+		byRule[f.Rule] = append(byRule[f.Rule], f)
+	}
+	findingsOf := func(ids []string) (causes []*lint.Finding) {
+		for _, id := range ids {
+			causes = append(causes, byRule[id]...)
+		}
+		return causes
+	}
+	withFindings := slices.DeleteFunc(slices.Clone(rules), func(rule *lint.Rule) bool { return byRule[rule.ID] == nil })
+	for _, explanation := range collectExplanations(withFindings) {
+		causes, effects := slices.DeleteFunc(findingsOf(explanation.causes), isHarmlessMember), findingsOf(explanation.Effects)
+		if len(causes) == 0 || len(effects) == 0 {
+			continue
+		}
+		if explanation.Link == lint.FixedByRepair {
+			linked.linkByRepair(scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
+			continue
+		}
+		causesByKey := make(map[any][]*lint.Finding)
+		for _, f := range causes {
+			for _, key := range linkKeys(scenarios, f, explanation.Link) {
+				if len(causesByKey[key]) < maxCauses {
+					causesByKey[key] = append(causesByKey[key], f)
+				}
+			}
+		}
+		for _, f := range effects {
+			for _, key := range linkKeys(scenarios, f, explanation.Link) {
+				linked[f] = append(linked[f], causesByKey[key]...)
+			}
+		}
+	}
+	return linked
+}
+
+// isHarmlessMember reports whether f is about a nodeset member of segments that are all below the trim
+// point. No node reads them, so f explains nothing.
+func isHarmlessMember(f *lint.Finding) bool { return f.IsAboutMember() && f.Severity == lint.Note }
+
+// linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
+// finding f. A cause explains an effect if the two share a key.
+func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []any) {
+	s, subject := scenarios[0].Evidence().Snapshot, &f.Subject
+	log := subject.Log
+	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
+		log = &s.Partitions.Get(*subject.Partition).Log
+	}
+	switch {
+	case link == lint.SameCluster:
+		return []any{lint.SameCluster}
+	case link == lint.SamePosition:
+		for _, related := range slices.Concat(f.Evidence, []lint.Evidence{{Pos: f.Pos}}) {
+			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
+		}
+	case link == lint.SameNode && subject.Node != nil:
+		return []any{*subject.Node}
+	case link == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
+		return []any{s.Nodes.Get(*subject.Node).Address}
+	case link == lint.SameNode && f.Affected.Unit == lint.SegmentUnit:
+		for _, id := range nodesetMembers(s.Logs, f.Affected) {
+			keys = append(keys, id)
+		}
+	case link == lint.SameLog && f.Affected.Unit == lint.SegmentUnit:
+		for log := range f.Affected.Logs().Elements {
+			keys = append(keys, cluster.LogID(log.First))
+		}
+	case link == lint.SameDocument && subject.Document != "":
+		return []any{documents.Kind(subject.Document)}
+	case link == lint.SameDocument && (subject.Log != nil || f.Affected.Unit == lint.SegmentUnit):
+		return []any{documents.BifrostConfig}
+	case link == lint.SameDocument && subject.Partition != nil:
+		return []any{documents.PartitionTable}
+	case link == lint.SameDocument && subject.Node != nil:
+		return []any{documents.NodesConfig}
+	case log != nil && (link == lint.SameLog || link == lint.SameUnwritableLog && !mayBeWritable(scenarios, *log) ||
+		link == lint.SameWritableLog && mayBeWritable(scenarios, *log)):
+		return []any{*log}
+	}
+	return keys
+}
+
+// nodesetMembers returns the distinct members of the nodesets of a set of segments, in ascending
+// order.
+func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
+	members := make(map[cluster.NodeID]bool)
+	for log := range logs.All() {
+		for i := range log.Segments {
+			if s := &log.Segments[i]; s.Placement != nil && segments.Find(&lint.Subject{Log: &log.ID, Segment: &s.Index}) != nil {
+				for _, id := range s.Placement.Nodeset {
+					members[id] = true
+				}
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(members))
+}
+
+// linkByRepair adds to each effect the causes whose simulated repair resolves that effect. A cause
+// is recorded if its repair alone is sufficient, or if the repair of all other causes is
+// insufficient. If no cause meets either test, all are recorded: for example, when any two of four
+// dead servers must return.
+func (linked causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
+	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
+	var onlyRepaired, othersRepaired []sim.Scenarios
+	for i := range causes {
+		onlyRepaired = append(onlyRepaired, scenarios.AfterRepair(combinedRepair(rules, causes[i])))
+		othersRepaired = append(othersRepaired, scenarios.AfterRepair(combinedRepair(rules, slices.Concat(causes[:i], causes[i+1:])...)))
+	}
+	for _, effect := range effects {
+		if mayBeAvailable(scenarios, effect) || !mayBeAvailable(allRepaired, effect) {
+			continue
+		}
+		var decisive []*lint.Finding
+		for i, f := range causes {
+			if mayBeAvailable(onlyRepaired[i], effect) || !mayBeAvailable(othersRepaired[i], effect) {
+				decisive = append(decisive, f)
+			}
+		}
+		if len(decisive) == 0 {
+			decisive = causes
+		}
+		linked[effect] = append(linked[effect], decisive...)
+	}
+}
+
+// combinedRepair returns the change to the simulated cluster that resolves all the given findings.
+func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *lint.Repair {
+	repair := new(lint.Repair)
+	for _, f := range findings {
+		if f.Subject.Node != nil {
+			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
+		}
+		if simulate := analyze.FindRule(rules, f.Rule).SimulateRepair; simulate != nil {
+			simulate(f, repair)
+		}
+	}
+	return repair
+}
+
+// mayBeAvailable reports whether the subject of the finding f can be available in at least one of
+// the scenarios. For a whole document, it tests whether new segments or replicas can be placed, and
+// for any other subject the metadata quorum.
+func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
+	return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate {
+		switch s := &f.Subject; {
+		case s.Log != nil:
+			return w.LogWritable(*s.Log)
+		case s.Partition != nil && s.Node != nil: // a replica
+			if w.Evidence().PartitionState(*s.Partition).StrandedOn(*s.Node) != nil {
+				return sim.No
+			}
+			return sim.Unknown
+		case s.Partition != nil:
+			return w.PartitionAvailable(*s.Partition)
+		case s.Document == string(documents.BifrostConfig):
+			return w.CanPlaceSegment()
+		case s.Document == string(documents.PartitionTable):
+			return w.CanPlaceReplicas()
+		}
+		return w.HasMetadataQuorum()
+	}) != sim.No
+}
+
+func mayBeWritable(scenarios sim.Scenarios, id cluster.LogID) bool {
+	return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(id) }) != sim.No
+}

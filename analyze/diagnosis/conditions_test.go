@@ -1,0 +1,140 @@
+package diagnosis_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/rules"
+)
+
+func hasFinding(r *diagnosis.Result, fingerprint string) bool {
+	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Fingerprint == fingerprint })
+}
+
+// The clock of N3 is ahead, and N3 lacks the log-server role.
+func TestCheck_NodeHasSeveralFaults(t *testing.T) {
+	s := testcapture.ReadFile(t, "../../rules/testdata/node-clock-skew/ahead.txtar")
+	r := invariant.Check(t, s, rules.All(), analyze.Options{})
+	want := []health.Kind{health.FaultClockSkew, health.FaultNoLogServerRole}
+	if !slices.Equal(r.Health.ImpairmentsOf(3), want) || !hasFinding(r, "node-clock-skew@node/N3") {
+		t.Errorf("the faults are %v: %s", r.Health.Impaired, r.Verdict.Text())
+	}
+}
+
+func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
+	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar")
+	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Untidy"}) }}
+	r := invariant.Check(t, s, []*lint.Rule{housekeeping, rules.Find("log-server-data-loss")}, analyze.Options{})
+	if !strings.Contains(r.Verdict.WithCaveats(), "may have lost records") || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
+		t.Errorf("the verdict is %+v", r.Verdict)
+	}
+	if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return health.Kind(f.Fault.Kind) == health.PossiblyWiped }) {
+		t.Error("a log server may have lost records, but there is no finding")
+	}
+}
+
+// The capture script reads the documents and the tables at different times, and the version of each
+// document again at its end.
+func TestCheck_ChangeDuringCaptureIsNoFault(t *testing.T) {
+	const capture = "../../internal/testing/testdata/health/progress/healthy.txtar"
+	changed := func(key string) edit { return edit{`("final_versions": ?\{[^}]*"` + key + `": ?)`, "${1}9"} }
+	for name, test := range map[string]struct {
+		document, rule string
+		edits          []edit
+	}{
+		"a node restarts": {"nodes_config", "node-id-reused", []edit{{`("sequencer\\?": ?\\?"N\d:)`, "${1}9"}}},
+		"a node joins": {"nodes_config", "nodeset-unknown-node", []edit{
+			{`(\\"nodeset\\":\[)`, "${1}4,"},
+			{`(sql-nodes.json --\n\[)`, `${1}{"plain_node_id":"N4","gen_node_id":"N4:1","state":"alive"},`},
+		}},
+		"the partition table changes": {"partition_table", "metadata-views-differ", []edit{
+			{`(?s)(partition_table.json --\n.*?"version": ?)\d+`, "${1}2"},
+			{`("partition_table":)1,`, "${1}2,"},
+		}},
+	} {
+		for isChanging, edits := range map[bool][]edit{false: test.edits, true: append(test.edits, changed(test.document))} {
+			r := invariant.Check(t, readEditedCapture(t, capture, edits...), []*lint.Rule{rules.Find(test.rule)}, analyze.Options{})
+			if (len(r.Findings) == 0) != isChanging {
+				t.Errorf("%s: %d findings of %s if the document changed during the capture: %t", name, len(r.Findings), test.rule, isChanging)
+			}
+		}
+	}
+}
+
+// Three log servers can hold new records, and the old segment depends on N1 alone.
+func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
+	replicated := func(copies int, nodeset string) string {
+		params := fmt.Sprintf(`{"loglet_id":0,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, copies, nodeset)
+		return fmt.Sprintf(`"kind":"replicated","params":%q`, params)
+	}
+	for name, test := range map[string]struct {
+		segment string
+		want    health.FaultTolerance
+	}{
+		"two copies":                {replicated(2, "[1,2]"), health.ToleratesAnyNode},
+		"one member":                {replicated(1, "[1]"), health.ToleratesNone},
+		"one copy on two members":   {replicated(1, "[1,2]"), health.ToleranceUnknown},
+		"a member without the role": {replicated(2, "[1,4]"), health.ToleratesNone},
+		"the local provider":        {`"kind":"local","params":"0"`, health.ToleranceUnknown},
+	} {
+		var nodes []string
+		for id := 1; id <= 3; id++ {
+			nodes = append(nodes, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/","current_generation":[%[1]d,1],`+
+				`"roles":["admin","worker","log-server","http-ingress"],"log_server_config":{"storage_state":"read-write"},`+
+				`"metadata_server_config":{"metadata_server_state":"provisioning"},"worker_config":{"worker_state":"active"}}}]`, id))
+		}
+		open := strings.Replace(replicated(2, "[1,2,3]"), `id\":0`, `id\":1`, 1)
+		s := testcapture.ReadArchive(t, name, txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":5,"cluster_name":"c","name_lookup":{},"nodes":[%s,[4,{"Node":{"name":"n4","address":"http://n4:5122/",
+"current_generation":[4,1],"roles":["http-ingress"],"log_server_config":{"storage_state":"read-only"}}}]]}
+-- bifrost_config.json --
+{"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},
+"logs":[[0,{"chain":[[1,{"index":0,%s}],[50,{"index":1,%s}]]}]]}
+`, strings.Join(nodes, ","), test.segment, open)))
+		if got := invariant.Check(t, s, nil, analyze.Options{}).Health; got.FaultTolerance != test.want {
+			t.Errorf("%s: the fault tolerance is %s, want %s: %s", name, got.FaultTolerance, test.want, got)
+		}
+	}
+}
+
+// The two documents alone show whether the absent members may have been a write quorum.
+func TestCheck_VerdictNamesRecordsWithoutCopy(t *testing.T) {
+	for _, test := range []struct {
+		copies  int
+		nodeset string
+		want    bool
+	}{
+		{1, "[1,3]", true}, {2, "[1,2,3]", false}, {2, "[1,3,4]", true}, {3, "[1,3,4]", false},
+		{1, "[1,9]", false}, // N9 may have joined after the export
+	} {
+		segment := func(index, copies int, nodeset string) string {
+			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, index, copies, nodeset)
+			return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+50*index, index, params)
+		}
+		node := func(id int) string {
+			return fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/","current_generation":[%[1]d,1],`+
+				`"roles":["admin","worker","log-server","http-ingress"],"log_server_config":{"storage_state":"read-write"}}}]`, id)
+		}
+		s := testcapture.ReadArchive(t, "capture", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+{"version":5,"cluster_name":"c","name_lookup":{"n1":1,"n2":2},"nodes":[%s,%s,[3,"Tombstone"],[4,"Tombstone"]]}
+-- bifrost_config.json --
+{"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[[0,{"chain":[%s,%s]}]]}
+`, node(1), node(2), segment(0, test.copies, test.nodeset), segment(1, 2, "[1,2]"))))
+		r := invariant.Check(t, s, rules.All(), analyze.Options{})
+		verdict := r.Verdict
+		if r.Health.Has(health.LastCopiesMissing) != test.want ||
+			test.want && !strings.Contains(verdict.Text(), r.Health.Find(health.LastCopiesMissing).Text.String()) {
+			t.Errorf("%d copies on %s: %s", test.copies, test.nodeset, verdict.Text())
+		}
+	}
+}

@@ -1,0 +1,56 @@
+// Package diagnosis adds to the findings of the engine the health of the cluster, their causes, a plan
+// and a verdict.
+package diagnosis
+
+import (
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Result is the result of the engine, with the diagnosis of the cluster.
+type Result struct {
+	analyze.Result
+	Health *health.Status
+	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
+	Steps, LaterSteps []actions.Step
+	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report that.
+	IsDataRiskSuppressed bool
+	// Verdict summarizes Health and Findings.
+	Verdict Verdict
+	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
+	Layout *Layout
+	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and
+	// without server logs.
+	Timeline *timeline.Timeline
+}
+
+// Check assesses the cluster's health, runs the selected rules, and plans the remediation.
+func Check(s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *Result {
+	return NewChecker(s, selected, options).Check(options.Target)
+}
+
+// A Checker checks one capture against several target releases, and assesses the cluster once.
+type Checker struct {
+	Health *health.Status
+	engine *analyze.Checker
+}
+
+// NewChecker assesses the captured cluster. It ignores options.Target.
+func NewChecker(s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *Checker {
+	status := health.Assess(s)
+	return &Checker{status, analyze.NewChecker(s, model{status}, selected, options)}
+}
+
+// Check is like the function Check, with target as Options.Target.
+func (c *Checker) Check(target cluster.Release) *Result {
+	r := &Result{Result: *c.engine.Check(target), Health: c.Health}
+	r.IsDataRiskSuppressed = r.suppressesDataRisk()
+	r.plan()
+	r.Verdict = r.conclude()
+	return r
+}

@@ -1,0 +1,111 @@
+package diagnosis_test
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// The layout's forecasts for one and two failed nodes must match a full health assessment without
+// those nodes.
+func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
+	paths, err := filepath.Glob("../../internal/testing/testdata/health/captures/*.txtar")
+	if err != nil || len(paths) == 0 {
+		t.Fatal("no captures", err)
+	}
+	for _, path := range paths {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			snapshot := readEditedCapture(t, path)
+			result := invariant.Check(t, snapshot, nil, analyze.Options{})
+			if result.FillLayout(); result.Layout == nil {
+				t.Fatal("no layout")
+			}
+			var alone []diagnosis.Forecast
+			for _, f := range result.Layout.Failures {
+				if f.Domain == "" && len(f.Nodes) == 1 {
+					alone = append(alone, f)
+				}
+			}
+			now := result.Health
+			for i, a := range alone {
+				for _, b := range alone[i:] {
+					// The HTML report combines the impact of each single failure with the
+					// additional impact of the pair.
+					stops := slices.Concat(now.Partitions.Unavailable, a.Partitions, b.Partitions)
+					majority := now.Metadata.State != health.Unavailable && !a.Metadata && !b.Metadata
+					for _, f := range result.Layout.Failures {
+						if f.Domain == "" && slices.Equal(f.Nodes, []cluster.NodeID{a.Nodes[0], b.Nodes[0]}) {
+							stops, majority = append(stops, f.Partitions...), majority && !f.Metadata
+						}
+					}
+					slices.Sort(stops)
+					stops = slices.Compact(stops)
+					after := health.Assess(snapshot, a.Nodes[0], b.Nodes[0])
+					// A partition that the first failure leaves unknown is shown as unknown for the pair.
+					unknown := health.Assess(snapshot, a.Nodes[0]).Partitions.Unknown
+					want := slices.DeleteFunc(slices.Clone(after.Partitions.Unavailable), func(id cluster.PartitionID) bool {
+						return a.Uncertain && slices.Contains(unknown, id) && !slices.Contains(stops, id)
+					})
+					if majority != (after.Metadata.State != health.Unavailable) {
+						t.Errorf("without %v and %v: majority %v, and the status is %+v", a.Nodes, b.Nodes, majority, after.Metadata)
+					}
+					if after.Partitions.Total > 0 && !slices.Equal(stops, want) {
+						t.Errorf("without %v and %v: %v stop, and the status is %v", a.Nodes, b.Nodes, stops, want)
+					}
+				}
+			}
+		})
+	}
+}
+
+// timeLayout returns how long FillLayout takes for the cluster c, and the number of forecasts.
+func timeLayout(t testing.TB, c testcluster.Cluster) (took time.Duration, forecasts int) {
+	t.Helper()
+	s, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := invariant.Check(t, s, nil, analyze.Options{})
+	start := time.Now()
+	if result.FillLayout(); len(result.Layout.Partitions) != c.Logs {
+		t.Errorf("the layout has %d of %d partitions", len(result.Layout.Partitions), c.Logs)
+	}
+	return time.Since(start), len(result.Layout.Failures)
+}
+
+func TestFillLayout_OmitsForecastsForVeryLargeClusters(t *testing.T) {
+	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 9, Logs: 64}); forecasts == 0 {
+		t.Error("a small cluster has no forecasts")
+	}
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
+	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 100, Segments: 1, Logs: 4000}); forecasts > 0 {
+		t.Errorf("a very large cluster has %d forecasts", forecasts)
+	}
+}
+
+// BenchmarkLayoutGrowth fails if eight times as many partitions take more than 32 times as long.
+func BenchmarkLayoutGrowth(b *testing.B) {
+	few, many := time.Hour, time.Hour
+	for b.Loop() {
+		for range 3 {
+			small, _ := timeLayout(b, testcluster.Cluster{Nodes: 9, Logs: 64})
+			large, _ := timeLayout(b, testcluster.Cluster{Nodes: 9, Logs: 512})
+			few, many = min(few, small), min(many, large)
+		}
+	}
+	b.ReportMetric(float64(many)/float64(few), "x-an-eighth")
+	if many > 32*few {
+		b.Errorf("64 partitions take %v, and 512 take %v", few, many)
+	}
+}

@@ -1,0 +1,189 @@
+package diagnosis
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// ErrNoNodes is returned when the nodes configuration, which every quorum calculation needs, is
+// missing or incomplete.
+var ErrNoNodes = errors.New("this command needs the complete nodes_config")
+
+// CheckNodesReadable returns an error that wraps ErrNoNodes if any entry of the nodes configuration
+// is unreadable.
+func CheckNodesReadable(s *snapshots.Snapshot) error {
+	if ids, _ := s.Nodes.UnreadableIDs(); len(ids) > 0 {
+		return fmt.Errorf("%w: %s", ErrNoNodes, UnreadableNodesMessage(ids))
+	}
+	return nil
+}
+
+// UnreadableNodesMessage returns the message that reports the nodes_config entries of ids as
+// unreadable.
+func UnreadableNodesMessage(ids []cluster.NodeID) string {
+	return "the nodes_config " + wording.Plural(len(ids), "entry", "entries") + " of " + wording.JoinAnd(ids) + " cannot be read"
+}
+
+// A NodeList is a list of node ids in ascending order.
+type NodeList []cluster.NodeID
+
+// Has reports whether the list contains id.
+func (list NodeList) Has(id cluster.NodeID) bool {
+	_, ok := slices.BinarySearch(list, id)
+	return ok
+}
+
+// NodeIDs returns the ids of nodes, which must be sorted by id.
+func NodeIDs(nodes []*snapshots.Node) (ids NodeList) {
+	for _, node := range nodes {
+		ids = append(ids, node.ID)
+	}
+	return ids
+}
+
+// ConfiguredNodes returns the ids of all entries in the nodes configuration, including removed
+// nodes.
+func ConfiguredNodes(s *snapshots.Snapshot) NodeList { return NodeIDs(slices.Collect(s.Nodes.All())) }
+
+// selectorScopes are the location scopes that a node selector can name.
+var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
+
+// ResolveNodeSelectors returns the sorted ids of the selected nodes. Each selector is a node id
+// ("N3"), a node name, "zone:eu.a" or "region:eu".
+//
+// The error wraps ErrNoNodes if the nodes configuration is missing, or if a zone or region is
+// selected and an entry is unreadable. Any other error lists the selectors that match no node.
+func ResolveNodeSelectors(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error) {
+	listed := false
+	if s.Nodes != nil {
+		_, listed = s.Nodes.UnreadableIDs()
+	}
+	if !listed {
+		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
+	}
+	var ids NodeList
+	var problems []string
+	knownNodesHint := ""
+	for _, selector := range selectors {
+		scope, name, isDomain := parseDomainSelector(s.Nodes, selector)
+		if !isDomain {
+			id, err := resolveNode(s.Nodes, selector)
+			if err != nil {
+				problems, knownNodesHint = append(problems, err.Error()), "; known nodes: "+wording.JoinAnd(ConfiguredNodes(s))
+			}
+			ids = append(ids, id)
+			continue
+		}
+		if err := CheckNodesReadable(s); err != nil {
+			return nil, err
+		}
+		domains := nodesByDomain(s.Nodes, scope)
+		if len(domains) == 0 {
+			problems = append(problems, fmt.Sprintf("%s: no node has a %v", selector, scope))
+		} else if len(domains[name]) == 0 {
+			problems = append(problems,
+				fmt.Sprintf("%s: no node is in that %v; known %[2]vs: %s", selector, scope,
+					wording.JoinAnd(slices.Sorted(maps.Keys(domains)))))
+		}
+		ids = append(ids, domains[name]...)
+	}
+	if len(problems) > 0 {
+		return nil, errors.New(strings.Join(problems, "; ") + knownNodesHint)
+	}
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	if unknown := unreferencedUnknownNodes(s, ids); len(unknown) > 0 {
+		return nil, fmt.Errorf("%s: not in the nodes configuration or in any nodeset; known nodes: %s",
+			wording.JoinAnd(unknown), wording.JoinAnd(ConfiguredNodes(s)))
+	}
+	return ids, nil
+}
+
+// parseDomainSelector returns the zone or region that selector names, either with a prefix, as in
+// "zone:eu.a", or as a bare name that matches no node. ok is false for any other selector.
+func parseDomainSelector(nodes *snapshots.NodesConfiguration, selector string) (scope cluster.Scope, name string, ok bool) {
+	_, nodeErr := resolveNode(nodes, selector)
+	for _, scope := range selectorScopes {
+		if name, hasPrefix := strings.CutPrefix(selector, scope.String()+":"); hasPrefix ||
+			nodeErr != nil && len(nodesByDomain(nodes, scope)[name]) > 0 {
+			return scope, name, true
+		}
+	}
+	return 0, "", false
+}
+
+// resolveNode returns the node that selector names: an id such as "N3", "3" or "N3:2", or the name
+// of exactly one registered node.
+func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.NodeID, error) {
+	if id, err := cluster.ParseNodeID(selector); err == nil {
+		return id, nil
+	}
+	if process, err := cluster.ParseGenerationalNodeID(selector); err == nil {
+		if node := nodes.Get(process.ID); node != nil && !node.Removed && process.Generation > node.Generation.Generation {
+			return 0, fmt.Errorf("%s does not exist: the latest generation of %v is %v", selector, process.ID, node.Generation)
+		}
+		return process.ID, nil
+	}
+	named := NodeIDs(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }))
+	switch len(named) {
+	case 0:
+		return 0, fmt.Errorf("%q is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE", selector)
+	case 1:
+		return named[0], nil
+	}
+	return 0, fmt.Errorf("%q is the name of %s: use a node id instead", selector, wording.JoinAnd(named))
+}
+
+// nodesByDomain groups the nodes by the name of their zone or region, depending on scope. Nodes
+// without a location at that scope are omitted.
+func nodesByDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map[string]NodeList {
+	domains := make(map[string]NodeList)
+	for node := range nodes.All() {
+		if domain, ok := node.Location.Domain(scope); ok {
+			domains[domain.String()] = append(domains[domain.String()], node.ID)
+		}
+	}
+	return domains
+}
+
+// ResponsiveNodes returns the registered nodes that status does not consider unresponsive.
+func ResponsiveNodes(s *snapshots.Snapshot, status *health.Status) NodeList {
+	return NodeIDs(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
+}
+
+// Domains yields the nodes of the list by zone and then by region, with keys such as "zone:eu.a".
+// It skips domains that contain none of the nodes.
+func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[string, NodeList] {
+	return func(yield func(string, NodeList) bool) {
+		for _, scope := range selectorScopes {
+			domains := nodesByDomain(nodes, scope)
+			for _, name := range slices.Sorted(maps.Keys(domains)) {
+				members := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.Has(id) })
+				if len(members) > 0 && !yield(scope.String()+":"+name, members) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// unreferencedUnknownNodes returns those of ids that have no entry in the nodes configuration and
+// that no other metadata uses.
+func unreferencedUnknownNodes(s *snapshots.Snapshot, ids NodeList) NodeList {
+	unregistered := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return s.Nodes.Get(id) != nil })
+	if len(unregistered) == 0 {
+		return nil
+	}
+	index := noderefs.ForNodes(s, unregistered...)
+	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Lookup(id).IsInUse() })
+}

@@ -1,0 +1,73 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+)
+
+// A Pass is one run of a rule that needs the diagnosis.
+type Pass struct {
+	*lint.Pass
+	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
+	// themselves.
+	Health *health.Status
+}
+
+// Checks is the value of lint.Rule.WithModel for a rule that needs the diagnosis. Each field may be
+// nil.
+type Checks struct {
+	// OnFault has a function for each kind of fault that the rule reports. The function is called
+	// for each such fault, even if a required document is missing, and adds the evidence.
+	OnFault Faults
+	// Run checks for problems that are not faults of the assessed status. See lint.Rule.Run.
+	Run func(*Pass)
+	// RunPartial has the meaning of lint.Rule.RunPartial.
+	RunPartial func(*Pass)
+}
+
+// Faults maps a kind of fault to the function that reports it.
+type Faults map[health.Kind]func(*Pass, *health.Condition)
+
+// Bind implements lint.ModelChecks. It accepts only the model with which this package runs the
+// engine.
+func (c Checks) Bind(m lint.Model) (lint.Checks, bool) {
+	assessed, ok := m.(model)
+	if !ok {
+		return lint.Checks{}, false
+	}
+	checks := lint.Checks{Run: assessed.bind(c.Run), RunPartial: assessed.bind(c.RunPartial)}
+	isReported := func(fault health.Condition) bool { return c.OnFault[fault.Kind] != nil }
+	if slices.ContainsFunc(assessed.Conditions, isReported) {
+		checks.ReportFaults = assessed.bind(c.OnFault.report)
+	}
+	return checks, true
+}
+
+// bind returns a function that calls run with the diagnosis in m, or nil if run is nil.
+func (m model) bind(run func(*Pass)) func(*lint.Pass) {
+	if run == nil {
+		return nil
+	}
+	return func(pass *lint.Pass) { run(&Pass{Pass: pass, Health: m.Status}) }
+}
+
+// report calls the function of each fault of the cluster, and links its findings to that fault.
+func (faults Faults) report(pass *Pass) {
+	for i := range pass.Health.Conditions {
+		fault := &pass.Health.Conditions[i]
+		if report := faults[fault.Kind]; report != nil {
+			pass.ForFault(lint.Fault{Kind: string(fault.Kind), Index: i}, func() { report(pass, fault) })
+		}
+	}
+}
+
+// FaultOf returns the condition of r.Health that f, a finding of r, reports. It returns nil if f
+// was not reported through Checks.OnFault.
+func (r *Result) FaultOf(f *lint.Finding) *health.Condition {
+	if f.Fault == (lint.Fault{}) {
+		return nil
+	}
+	return &r.Health.Conditions[f.Fault.Index]
+}

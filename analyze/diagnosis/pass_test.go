@@ -1,0 +1,41 @@
+package diagnosis_test
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+const twoNodesDown = "../../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead"
+
+func TestChecks_ReportFaultWithoutRequiredDocument(t *testing.T) {
+	report := func(pass *diagnosis.Pass, _ *health.Condition) { pass.Report(lint.Finding{Title: "Down"}) }
+	rule := &lint.Rule{
+		Requires:  []documents.Kind{documents.ServerConfigs},
+		WithModel: diagnosis.Checks{OnFault: diagnosis.Faults{health.NodesDown: report}},
+	}
+	r := diagnosis.Check(testcapture.FindAll(t, twoNodesDown)[0], []*lint.Rule{rule}, analyze.Options{})
+	if len(r.Findings) != 1 || !slices.Equal(r.FaultOf(&r.Findings[0]).Nodes, []cluster.NodeID{3, 5}) {
+		t.Errorf("got %+v", r.Findings)
+	}
+}
+
+func TestChecks_AreUndecidedWithoutDiagnosis(t *testing.T) {
+	r := analyze.Check(testcapture.FindAll(t, twoNodesDown)[0], rules.All(), analyze.Options{})
+	for _, outcome := range r.Outcomes {
+		if outcome.State == analyze.Crashed {
+			t.Errorf("%s crashed: %s", outcome.Rule, outcome.Crash)
+		}
+		if rules.Find(outcome.Rule).WithModel != nil && outcome.State != analyze.Undecided {
+			t.Errorf("%s needs the diagnosis, but its outcome is %q", outcome.Rule, outcome.State)
+		}
+	}
+}

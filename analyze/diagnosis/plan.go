@@ -1,0 +1,175 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+)
+
+// A GoalList collects the goals for one plan, and records which findings they resolve. The zero
+// value is an empty list.
+type GoalList struct {
+	goals     []remediation.Goal
+	byFinding map[*lint.Finding][]int // indexes of goals
+}
+
+// Add appends a goal that resolves the given findings, of which there may be none.
+func (list *GoalList) Add(goal remediation.Goal, resolved ...*lint.Finding) {
+	if list.byFinding == nil {
+		list.byFinding = make(map[*lint.Finding][]int)
+	}
+	for _, f := range resolved {
+		list.byFinding[f] = append(list.byFinding[f], len(list.goals))
+	}
+	list.goals = append(list.goals, goal)
+}
+
+// Plan plans the goals for the cluster, and sets the Steps of each finding to its part.
+func (list *GoalList) Plan(status *health.Status) *remediation.Plan {
+	plan := remediation.NewPlan(status, list.goals...)
+	for f, own := range list.byFinding {
+		f.Steps = plan.Part(own...)
+	}
+	return plan
+}
+
+// plan replaces the remediation plan of r with one for its conditions and findings, and gives each
+// finding its part.
+//
+// Errors are planned together with the conditions, and warnings after them. The steps for notes, and
+// those that can be done at any time, stay with their findings. A suppressed finding has no steps.
+func (r *Result) plan() {
+	index := newGoalIndex(r)
+	plan := index.Plan(r.Health)
+	if index.addUnrepaired(r) {
+		plan = index.Plan(r.Health)
+	}
+	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
+}
+
+// addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the
+// next plan says that the error remains. It reports whether it added one.
+func (index *goalIndex) addUnrepaired(r *Result) bool {
+	byRule := make(map[string]int)
+	for f := range r.Unsuppressed {
+		if f.Severity < lint.Error || len(f.Steps) > 0 || strings.HasPrefix(f.Rule, lint.CustomRulePrefix) {
+			continue
+		}
+		if _, known := byRule[f.Rule]; !known {
+			remains := actions.NoKnownRepair.Described("No step repairs the error {}.", f.Rule)
+			byRule[f.Rule], index.goals = len(index.goals), append(index.goals, remediation.Goal{Actions: actions.List{remains}})
+		}
+		index.byFinding[f] = []int{byRule[f.Rule]}
+	}
+	return len(byRule) > 0
+}
+
+// Goals returns what the planner is asked for on behalf of each of r.Problems.
+func (r *Result) Goals() [][]remediation.Goal {
+	index, goals := newGoalIndex(r), make([][]remediation.Goal, len(r.Problems))
+	for i, problem := range r.Problems {
+		var own []int
+		for _, f := range problem.Causes {
+			own = append(own, index.of(f)...)
+		}
+		slices.Sort(own)
+		for _, k := range slices.Compact(own) {
+			goals[i] = append(goals[i], index.goals[k])
+		}
+	}
+	return goals
+}
+
+// A goalIndex holds the goals of the conditions and the findings of one result.
+type goalIndex struct {
+	GoalList
+	result *Result
+	// unsuppressed maps fingerprints to findings.
+	unsuppressed map[string]*lint.Finding
+	// severities has the severity of the problem for each finding that is part of one.
+	severities map[*lint.Finding]lint.Severity
+	// mixesClusters is true if the capture has documents of two clusters.
+	mixesClusters bool
+}
+
+func newGoalIndex(r *Result) *goalIndex {
+	index := &goalIndex{
+		GoalList:     GoalList{remediation.Goals(r.Health), make(map[*lint.Finding][]int, len(r.Findings))},
+		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
+		result:        r,
+		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
+	}
+	for f := range r.Unsuppressed {
+		index.unsuppressed[f.Fingerprint] = f
+	}
+	for _, problem := range r.Problems {
+		for _, f := range problem.Findings() {
+			index.severities[f] = max(index.severities[f], problem.Severity)
+		}
+	}
+	for i := range index.goals {
+		if r.suppresses(index.goals[i].Fault) {
+			index.goals[i].Actions = nil
+		}
+	}
+	for f := range r.Unsuppressed {
+		index.of(f)
+	}
+	return index
+}
+
+// of returns the indexes of the goals that resolve f: those of its causes or, if they have none,
+// those of its condition and its own. Advice that is independent of the cluster yields to the
+// steps for the condition.
+func (index *goalIndex) of(f *lint.Finding) (own []int) {
+	if known, isKnown := index.byFinding[f]; isKnown {
+		return known
+	}
+	index.byFinding[f] = nil // ends the recursion if custom rules declare a cycle
+	for _, fingerprint := range f.CausedBy {
+		if cause := index.unsuppressed[fingerprint]; cause != nil {
+			own = append(own, index.of(cause)...)
+		}
+	}
+	if len(own) == 0 {
+		list := f.Actions
+		if index.mixesClusters { // a command could change the wrong one
+			list = actions.List{{Kind: actions.CaptureSeparately}}
+		}
+		if own = index.ofFault(index.result.FaultOf(f)); len(list) > 0 && (len(own) == 0 || !remediation.AreIndependent(list)) {
+			own = append(own, len(index.goals))
+			index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[f])})
+		}
+	}
+	slices.Sort(own)
+	index.byFinding[f] = slices.Compact(own)
+	return index.byFinding[f]
+}
+
+// ofFault returns the index of the goal for a fault, which may be nil, if that has actions. Any fault may
+// be the cause of an outage, so for an outage it returns those of all faults.
+func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
+	for i := 0; fault != nil && i < len(index.goals) && index.goals[i].Fault != nil; i++ {
+		if goal := &index.goals[i]; goal.Fault == fault && len(goal.Actions) > 0 || fault.Kind.Topic() == lint.TopicOutage {
+			own = append(own, i)
+		}
+	}
+	return own
+}
+
+// stageOf returns the stage for the actions of a finding that is part of a problem with the given
+// severity.
+func stageOf(list actions.List, severity lint.Severity) remediation.Stage {
+	switch {
+	case severity < lint.Warning || remediation.AreIndependent(list):
+		return remediation.Unnumbered
+	case severity == lint.Error || slices.ContainsFunc(list, remediation.ForbidsRestarts):
+		return remediation.Repair
+	}
+	return remediation.Later
+}

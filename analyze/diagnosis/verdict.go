@@ -1,0 +1,327 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/pasted"
+)
+
+// A Verdict is the conclusion about one capture, which every output format shows. It combines the
+// status of the cluster with the unsuppressed findings, and contradicts neither.
+type Verdict struct {
+	// Label is a few words in upper case, such as "OUTAGE", "2 ERRORS" or "AVAILABLE, 1 WARNING".
+	Label string
+	// Punctuation follows Label. It is ':' before whole sentences, and otherwise ',' or 0 for none.
+	Punctuation rune
+	// Explanation has at most two sentences: the state of the cluster, and its cause.
+	Explanation string
+	// Caveats are the other sentences that a reader must not miss: what would cause harm, what the
+	// capture does not show, and faults that no error or warning reports. It may be empty.
+	Caveats string
+	// Details are the sentences that only repeat a finding, or follow from one. It may be empty.
+	Details string
+	// Severity is that of the worst finding or of the status, whichever is higher. Findings that
+	// are notes do not count: lint.Note means that the status is unknown or that the check is
+	// incomplete. Severity is 0 only for an all-clear.
+	Severity lint.Severity
+}
+
+// WithCaveats returns Text followed by Caveats.
+func (v Verdict) WithCaveats() string { return strings.TrimSpace(v.Text() + " " + v.Caveats) }
+
+// Text returns the label and the explanation.
+func (v Verdict) Text() string { return v.Label + v.AfterLabel() }
+
+// AfterLabel returns the part of Text that follows Label.
+func (v Verdict) AfterLabel() string {
+	if v.Punctuation == 0 {
+		return " " + v.Explanation
+	}
+	return string(v.Punctuation) + " " + v.Explanation
+}
+
+// StatusVerdict returns the verdict on a status for which no rules were run, such as a simulated
+// one.
+func StatusVerdict(status *health.Status) Verdict {
+	conditions := headlineConditions(status)
+	v := composeVerdict(statusLabel(status), conditionSentences(conditions))
+	v.Severity = StatusSeverity(status)
+	switch {
+	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
+		conditions[0].Kind == health.FaultTolerant, conditions[0].Kind == health.AllAvailable, conditions[0].Kind == health.OnlyDataDirs:
+	case len(conditions) == 1 && conditions[0].Kind == health.SingleNode:
+		v.Punctuation, v.Explanation = 0, "on its only node."
+	default:
+		v.Punctuation, v.Explanation = ',', "but "+wording.Uncapitalize(v.Explanation)
+	}
+	return v
+}
+
+// headlineConditions returns the conditions that the headline of status states. There is at least
+// one.
+func headlineConditions(status *health.Status) []health.Condition {
+	return slices.DeleteFunc(slices.Clone(status.Conditions), func(c health.Condition) bool { return !c.IsInHeadline() })
+}
+
+// statusLabel returns the label for the availability and the data of a cluster.
+func statusLabel(status *health.Status) string {
+	switch data := dataLabels[status.Data]; {
+	case data == "":
+		return serviceLabel(status)
+	case isAssumedAvailable(status):
+		return data
+	default:
+		return serviceLabel(status) + ", " + data
+	}
+}
+
+// statusLabel is like the function statusLabel, with what only the findings and the plan show.
+func (r *Result) statusLabel() string {
+	givesUp := func(branch actions.Branch) bool {
+		return r.Health.Service == health.Outage &&
+			slices.ContainsFunc(r.Steps, func(s actions.Step) bool { return s.Action == actions.NoKnownRepair && s.Branch == branch })
+	}
+	switch {
+	case givesUp(""):
+		return statusLabel(r.Health) + ", NO FULL REPAIR KNOWN"
+	case givesUp(actions.DiskLost):
+		return statusLabel(r.Health) + ", NO FULL REPAIR KNOWN WITHOUT OLD DISKS"
+	case r.IsDataRiskSuppressed:
+		return statusLabel(r.Health) + " (SUPPRESSED)"
+	}
+	return statusLabel(r.Health)
+}
+
+// StatusSeverity ranks the status of a cluster: 0 if it is healthy, lint.Note if it is unknown,
+// lint.Warning if it is degraded or data is at risk, and lint.Error for an outage or data loss.
+func StatusSeverity(status *health.Status) lint.Severity {
+	service := map[health.Service]lint.Severity{
+		health.ServiceUnknown: lint.Note,
+		health.Degraded:       lint.Warning,
+		health.Outage:         lint.Error,
+	}
+	data := map[health.Data]lint.Severity{health.DataUnknown: lint.Note, health.AtRisk: lint.Warning, health.Lost: lint.Error}
+	switch {
+	case status.Basis == health.ConfigFilesOnly:
+		return 0 // only configuration files were checked, so there is no cluster to rank
+	case len(status.LostEvidence) > 0:
+		return max(service[status.Service], data[status.Data], lint.Note)
+	case status.IsDataIntact():
+		return service[status.Service]
+	}
+	return max(service[status.Service], data[status.Data])
+}
+
+var (
+	serviceLabels = map[health.Service]string{
+		health.ServiceAvailable: "AVAILABLE", health.Degraded: "DEGRADED", health.ServiceUnknown: "UNKNOWN", health.Outage: "OUTAGE",
+	}
+	dataLabels = map[health.Data]string{health.AtRisk: "DATA AT RISK", health.Lost: "DATA LOST"}
+)
+
+// serviceLabel returns the part of a label that describes the availability of the cluster.
+func serviceLabel(status *health.Status) string {
+	label := serviceLabels[status.Service]
+	switch {
+	case status.Service == health.ServiceAvailable && status.Has(health.OnlyDataDirs),
+		status.Service == health.ServiceUnknown && status.Has(health.DataDirsMissing):
+		label = "LIVE STATE UNKNOWN"
+	case isAssumedAvailable(status):
+		label = "ASSUMED AVAILABLE"
+	case status.Service == health.Outage && status.Partitions.Total > 0 &&
+		len(status.Logs.Unavailable)+len(status.Partitions.Unavailable)+len(status.Partitions.Unknown) == 0:
+		label = "METADATA OUTAGE"
+	}
+	if status.Observer != 0 {
+		label += " as seen by " + status.Observer.String()
+	}
+	return label
+}
+
+// isAssumedAvailable reports whether the capture has no liveness data, and shows nothing that
+// reduces the availability of a cluster whose nodes are all up. Data directories do not
+// count, because they usually come from a stopped cluster.
+func isAssumedAvailable(status *health.Status) bool {
+	return status.Basis == health.ConfigFilesOnly ||
+		status.Basis == health.MetadataOnly && status.Service == health.ServiceAvailable && !status.Has(health.OnlyDataDirs)
+}
+
+// noProblemsLabel is the all-clear on a capture without liveness data.
+const noProblemsLabel = "NO PROBLEMS FOUND"
+
+// NotCheckedLabel is the label for exported documents that show no problem, but lack one of the two
+// documents that the nodeset check compares.
+const NotCheckedLabel = "NOT CHECKED"
+
+// conclude returns the verdict on the status and the problems of r.
+func (r *Result) conclude() Verdict {
+	status := r.Health
+	problems := slices.DeleteFunc(slices.Clone(r.Problems), func(p *analyze.Problem) bool { return p.Severity < lint.Warning })
+	incomplete := slices.ContainsFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }) ||
+		slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable)
+	v := StatusVerdict(status)
+	v.Label = r.statusLabel()
+	switch {
+	case len(problems) > 0:
+		v = r.verdictWithProblems(problems)
+	case status.Service == health.ServiceUnknown && v.Severity == lint.Note && r.IsPartialExport() && !incomplete,
+		v.Severity == 0 && r.Coverage.Unchecked != nil && !incomplete:
+		v = coverageVerdict(r.Coverage)
+	case v.Severity > 0:
+	case incomplete:
+		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
+		v.Severity, v.Caveats = lint.Note, joinSentences(conditionSentences(headlineConditions(status)))
+	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
+		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
+		for _, c := range conditionsBesideProblems(status) {
+			v.Explanation += " " + c.Text.String()
+		}
+	case isAssumedAvailable(status):
+		v.Label = noProblemsLabel
+	}
+	return v
+}
+
+// verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
+// the order of Result.Problems, and must not be empty.
+func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
+	status, worst := r.Health, problems[0]
+	sentences := conditionSentences(conditionsBesideProblems(status))
+	for i := range sentences {
+		s := &sentences[i]
+		// The label says that data is at risk, and a finding why. Beside a problem, the critical nodes
+		// are all that matters about redundancy.
+		if s.kind == health.UnderReplicated || s.kind == health.SinglePointOfFailure || worst.Severity == lint.Error && s.kind == health.FaultTolerant {
+			s.rank, s.isDetail = rankConsequence, true
+		}
+		for f := range r.Unsuppressed {
+			s.isDetail = s.isDetail || s.topic != lint.TopicRedundancy && health.Kind(f.Fault.Kind) == s.kind && f.Severity >= lint.Warning
+		}
+	}
+	label, sentences := r.problemLabel(problems), r.withFindings(problems, sentences)
+	switch unchecked := r.Coverage.Unchecked; {
+	case unchecked == nil || worst.Severity == lint.Error:
+	case StatusSeverity(status) == 0:
+		label, sentences = NotCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
+	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == analyze.UnreadableInput:
+		label = NotCheckedLabel + ", " + countWorst(problems)
+	}
+	v := composeVerdict(label, sentences)
+	v.Severity = max(StatusSeverity(status), worst.Severity)
+	return v
+}
+
+// countWorst returns the number of the most severe of problems, such as "2 ERRORS".
+func countWorst(problems []*analyze.Problem) string {
+	worst := problems[0].Severity
+	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *analyze.Problem) bool { return p.Severity != worst })
+	return strings.ToUpper(wording.Count(len(equallySevere), worst.String()))
+}
+
+// problemLabel returns the label of the status, and the number of the worst problems if they are
+// more severe than the status. Without liveness data, that number replaces the availability.
+func (r *Result) problemLabel(problems []*analyze.Problem) string {
+	status, worst, count := r.Health, problems[0].Severity, countWorst(problems)
+	switch {
+	case isAssumedAvailable(status) && dataLabels[status.Data] == "",
+		status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst == lint.Error:
+		return count
+	case worst > StatusSeverity(status):
+		return r.statusLabel() + ", " + count
+	}
+	return r.statusLabel()
+}
+
+// conditionsBesideProblems returns the conditions that a verdict states together with errors or
+// warnings. Reassurance does not belong next to a problem, and without liveness data or a fault,
+// only an assumption about the metadata store adds to the findings.
+func conditionsBesideProblems(status *health.Status) []health.Condition {
+	return slices.DeleteFunc(headlineConditions(status), func(c health.Condition) bool {
+		reassures := c.Kind == health.FaultTolerant || c.Kind == health.SingleNode || c.Kind == health.AllAvailable
+		needsLiveState := c.Kind != health.ExternalStoreAssumed && c.Kind != health.LastCopiesMissing
+		return isAssumedAvailable(status) && needsLiveState || reassures && status.Service == health.ServiceAvailable
+	})
+}
+
+// withFindings adds the worst of problems to the sentences about conditions, unless one of them
+// stands for it, and one sentence with all absent nodeset members.
+func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence) []sentence {
+	// An error is often the cause of the faults, so only an outage precedes it.
+	topicOf := func(severity lint.Severity, f *lint.Finding) lint.Topic {
+		if severity == lint.Error {
+			return lint.TopicUnknown
+		}
+		return max(cmp.Or(r.UrgencyOf(f).Topic, lint.TopicHousekeeping), lint.TopicFault)
+	}
+	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Snapshot, f) != "" }
+	rank := rankCause // that of the next problem
+	for _, p := range problems {
+		own := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == health.Kind(p.Causes[0].Fault.Kind) })
+		switch {
+		case own >= 0 && sentences[own].rank == rankState:
+			continue // a state is not its own cause
+		case isAbsent(p.Causes[0]):
+		case own >= 0:
+			sentences[own].rank = min(sentences[own].rank, rank)
+		case p.Causes[0].Subject.Node == nil && slices.ContainsFunc(p.Findings(), func(f *lint.Finding) bool {
+			return health.Kind(f.Fault.Kind) == health.PartitionsUnavailable && r.FaultOf(f).Cause != "" // its sentence has the cause
+		}):
+		case p == problems[0], rank == rankCause && p.Severity == lint.Error,
+			r.Snapshot.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
+			sentences = append(sentences, sentence{topic: topicOf(p.Severity, p.Causes[0]), text: r.TitleOf(p.Causes), rank: rank, isDetail: true})
+		}
+		rank = rankOther
+	}
+	absent := slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool { return f.Severity < lint.Warning || !isAbsent(f) })
+	if len(absent) == 0 {
+		return sentences
+	}
+	topic := topicOf(absent[0].Severity, absent[0]) // the most severe one
+	slices.SortStableFunc(absent, func(a, b *lint.Finding) int { return cmp.Compare(*a.Subject.Node, *b.Subject.Node) })
+	members := make([]lint.Member, len(absent))
+	for i, f := range absent {
+		members[i] = lint.Member{Node: *f.Subject.Node, State: absenceOf(r.Snapshot, f)}
+	}
+	return append(sentences, sentence{topic: topic, text: "nodesets reference " + wording.JoinAnd(slices.Compact(members)), rank: rankAbsent})
+}
+
+// absenceOf returns how the nodeset member that f is about is absent, such as "removed". It returns
+// "" for any other finding.
+func absenceOf(s *snapshots.Snapshot, f *lint.Finding) string {
+	if !f.IsAboutMember() {
+		return ""
+	}
+	id := *f.Subject.Node
+	switch {
+	case s.Pasted != nil && s.Presence(id) == pasted.Unknown, s.Pasted == nil && s.Nodes.Class(id) == cluster.Unknown:
+		return "not in the nodes configuration"
+	case s.Pasted != nil && s.Presence(id).IsAbsent():
+		return string(s.Presence(id))
+	case s.Nodes == nil:
+		return ""
+	}
+	if member := s.Nodes.Member(id); member.Class == cluster.Removed || member.State.HoldsNoData() || member.WasNeverLogServer() {
+		return member.Label()
+	}
+	return ""
+}
+
+// coverageVerdict returns the verdict on a partial export or an unchecked capture that shows no problem. It
+// is never an all-clear.
+func coverageVerdict(c analyze.Coverage) Verdict {
+	v := newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
+	if c.Unchecked != nil {
+		v = newVerdict(NotCheckedLabel, c.Unchecked.Reason)
+	}
+	v.Severity = lint.Note
+	return v
+}

@@ -1,0 +1,35 @@
+package analyze
+
+import (
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Model is all that the engine and golden files ask about a cluster beyond its documents.
+type Model interface {
+	lint.Model
+	// Causes returns the findings that explain each of findings.
+	Causes(rules []*lint.Rule, findings []*lint.Finding) CauseMap
+	// AddFacts adds the facts that the model knows to those of each entity.
+	AddFacts(factsOf func(Entity) Facts)
+	// Plan returns the steps that carry out the actions.
+	Plan(actions.List) []actions.Step
+}
+
+// A CauseMap maps a finding to the findings that explain it. A cause can be listed twice.
+type CauseMap map[*lint.Finding][]*lint.Finding
+
+// MetadataModel is the Model that knows only the documents.
+type MetadataModel struct{ Snapshot *snapshots.Snapshot }
+
+// Members returns the members as the nodes configuration describes them.
+func (m MetadataModel) Members(segment *snapshots.Segment) []cluster.Member {
+	return m.Snapshot.Nodes.Members(segment.Placement.Nodeset)
+}
+
+func (MetadataModel) UntrimmableLogs() []cluster.LogID              { return nil }
+func (MetadataModel) Causes([]*lint.Rule, []*lint.Finding) CauseMap { return nil }
+func (MetadataModel) AddFacts(func(Entity) Facts)                   {}
+func (MetadataModel) Plan(actions.List) []actions.Step              { return nil }

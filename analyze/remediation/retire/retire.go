@@ -1,0 +1,61 @@
+// Package retire lists the actions that end the references to a node. It needs only metadata.
+package retire
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// TrimAction returns the action to trim logs, which must be in ascending order. All logs are trimmed if
+// logs is empty or the captured log metadata is incomplete.
+func TrimAction(s *snapshots.Snapshot, logs ...cluster.LogID) actions.Action {
+	if !s.IsFullyCaptured(documents.BifrostConfig) {
+		logs = nil
+	}
+	return actions.TrimLogs.For(message.Args{Logs: logs, Partitions: PartitionsOf(s, logs)})
+}
+
+// PartitionsOf returns the partitions that read logs, in ascending order.
+func PartitionsOf(s *snapshots.Snapshot, logs []cluster.LogID) (ids []cluster.PartitionID) {
+	for _, log := range logs {
+		ids = append(ids, s.Partitions.IDOfLog(log))
+	}
+	return sortedUnique(ids)
+}
+
+// RetireActions returns the actions that take segments out of their chains: the logs whose open
+// segment is among them get a new one, and all their logs are trimmed.
+func RetireActions(s *snapshots.Snapshot, segments noderefs.Segments) actions.List {
+	if len(segments) == 0 {
+		return nil
+	}
+	return append(actions.MoveLogWrites.UnlessEmpty(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimAction(s, segments.Logs()...))
+}
+
+// RemovalActions returns the actions that remove all references to a node, so that other nodes lead and
+// run its partitions and no log segment depends on it. refs is the node's entry in index.
+func RemovalActions(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.List {
+	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
+	list := slices.Concat(
+		actions.UnpinLeader.UnlessEmpty(message.Partitions(refs.PinnedLeaderOf...)),
+		actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(refs.FrozenLeaderOf...)),
+		actions.MoveLogWrites.UnlessEmpty(message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...)),
+	)
+	if len(replicas) > 0 {
+		list = append(list, actions.AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
+	}
+	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
+		list = append(list, TrimAction(s, logs...))
+	}
+	return list
+}
+
+func sortedUnique[ID ~uint32](ids []ID) []ID {
+	return slices.Compact(slices.Sorted(slices.Values(ids)))
+}

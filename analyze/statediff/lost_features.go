@@ -1,0 +1,41 @@
+package statediff
+
+import (
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+)
+
+// lostFeaturesFinding returns the finding for the cluster features that before has and after lacks,
+// or nil if there are none. Both must be nodes configurations from the metadata store of one
+// cluster, before being the earlier one.
+func lostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Finding {
+	kept := slices.Sorted(slices.Values(after.Features))
+	lost := slices.DeleteFunc(slices.Clone(before.Features), func(name string) bool {
+		_, found := slices.BinarySearch(kept, name)
+		return found
+	})
+	if len(lost) == 0 {
+		return nil
+	}
+	f := &lint.Finding{
+		Rule: "cluster-features-lost", Severity: lint.Error, Subject: lint.DocumentSubject(documents.NodesConfig, "features"),
+		Title:    "The cluster lost " + wording.JoinAnd(lost) + ": requests with an idempotency key can run twice",
+		Observed: wording.Count(len(after.Features), "feature"), Expected: "the features of the earlier capture",
+		Why: "A node with Restate 1.6 or older erases the features when it joins. Deduplication ends when the other nodes restart.",
+		Pos: after.FeaturesPos,
+		Steps: []actions.Step{{
+			Action: actions.NoKnownRepair,
+			Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
+				"No tested repair is known. Ask Restate's developers how to restore the features."),
+		}},
+	}
+	analyze.AssignFingerprints(f)
+	return f
+}

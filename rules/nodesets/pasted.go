@@ -1,0 +1,85 @@
+package nodesets
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/kit"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/pasted"
+)
+
+// reportPastedMembers returns a function for lint.Rule.RunPartial that reports each nodeset member
+// with one of the given presences, in a capture in which pasted restatectl output stands in for the
+// nodes configuration or the log metadata.
+//
+// Such output shows neither storage states nor trim points, so the findings make no statement about
+// quorums or data loss, and their steps only collect evidence.
+func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
+	return func(pass *lint.Pass) {
+		s := pass.Snapshot
+		byMember := make(map[cluster.NodeID][]*pasted.Loglet)
+		for _, loglet := range s.PastedLoglets() {
+			for _, id := range loglet.Nodeset {
+				if slices.Contains(presences, s.Presence(id)) {
+					byMember[id] = append(byMember[id], loglet)
+				}
+			}
+		}
+		for id, loglets := range kit.SortedEntries(byMember) {
+			reportPastedMember(pass, id, loglets)
+		}
+	}
+}
+
+// reportPastedMember reports the loglets whose nodesets contain the absent node id.
+func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Loglet) {
+	affected := lint.NewSet(lint.SegmentUnit, kit.MapSlice(loglets, func(l *pasted.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
+	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], affected.Len()), lint.Finding{
+		Subject:  lint.Subject{Node: &id},
+		Affected: affected,
+		Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[0].ID),
+		Expected: "a nodeset of registered nodes",
+		Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
+			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
+		Pos:     loglets[0].Pos,
+		Actions: ExportMetadata(pass.Snapshot),
+	})
+}
+
+var pastedAbsences = map[pasted.Presence]lint.Predicate{
+	pasted.Removed:          wasRemoved,
+	pasted.Unknown:          IsUnknown,
+	pasted.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
+}
+
+// ExportMetadata returns the actions that export the documents for which pasted output stands
+// in. The nodes configuration comes last, so that it includes every node that the log metadata
+// references.
+func ExportMetadata(s *snapshots.Snapshot) actions.List {
+	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
+	export := func(kind documents.Kind) message.Message {
+		return message.New("restatectl metadata get -k {}", kind).RedirectTo(string(kind) + ".json")
+	}
+	if s.Logs != nil {
+		return actions.List{{
+			Kind:    actions.Recapture,
+			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
+			Command: export(documents.NodesConfig),
+		}}
+	}
+	return actions.List{{
+		Kind:    actions.Recapture,
+		Do:      message.New("Export the log metadata. " + reason),
+		Command: export(documents.BifrostConfig),
+	}, {
+		Kind:    actions.Recapture,
+		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
+		Command: export(documents.NodesConfig),
+	}}
+}

@@ -1,0 +1,100 @@
+// Package nodesets has the rules that flag nodesets with nodes that are absent from the configuration.
+package nodesets
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/pasted"
+)
+
+// RemovedNode reports a nodeset member that was removed or disabled.
+var RemovedNode = &lint.Rule{
+	ID:         "nodeset-removed-node",
+	Severity:   lint.Error,
+	Category:   lint.Logs,
+	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	RunPartial: reportPastedMembers(pasted.Removed),
+	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
+	Explains:   []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets, kit.ExplainsDeadNode},
+	Run: func(pass *lint.Pass) {
+		index := kit.ReferencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.State.HoldsNoData() })
+		for _, id := range index.ReferencedNodes() {
+			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
+				reportRemovedMember(pass, index, refs)
+			}
+		}
+	},
+}
+
+// reportRemovedMember reports the segments whose nodesets contain a removed or disabled node. refs
+// is the node's entry in index.
+func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.NodeRefs) {
+	id, placement := refs.ID, kit.WorstSegment(refs.Nodesets).Metadata().Placement
+	f := lint.Finding{
+		Observed: fmt.Sprintf("%d of %s left for replication %v",
+			placement.MemberCounts.Effective(), wording.Count(placement.MemberCounts.Distinct, "member"), placement.Replication),
+		Expected: "no removed node in the nodeset of an untrimmed segment",
+		Why:      fmt.Sprintf("The copies of records on %v are out of reach. %s", id, idReuseWarning(id)),
+	}
+	absence, restore := wasRemoved, actions.List{}
+	if pass.Snapshot.Nodes.Class(id) == cluster.Registered {
+		absence, f.Why = wasDisabled, fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
+		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id)).In(actions.DiskKept)
+	}
+	if refs.Nodesets.Count(noderefs.Untrimmed) > 0 && pass.WantsDetails() {
+		f.Actions = append(retire.RemovalActions(pass.Snapshot, index, refs), restore...)
+	}
+	reportAbsentMember(pass, refs, absence, f)
+}
+
+// The ways in which a nodeset member can be absent.
+var (
+	wasRemoved  = lint.Predicate{One: "was removed", Many: "were removed"}
+	wasDisabled = lint.Predicate{One: "was disabled", Many: "were disabled"}
+	IsUnknown   = lint.Predicate{One: "is not in the nodes configuration", Many: "are not in the nodes configuration"}
+)
+
+// reportAbsentMember completes and reports f, which describes the worst segment that has the node of
+// refs in its nodeset. It is the only finding for that node, so it lists the node's other uses too.
+func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.Predicate, f lint.Finding) {
+	f.Subject, f.Pos = lint.Subject{Node: &refs.ID}, kit.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
+	if node := pass.Snapshot.Nodes.Get(refs.ID); node != nil {
+		f.Subject = kit.NodeSubject(node)
+	}
+	f.Evidence = kit.RelatedNode(pass, refs.ID)
+	if uses, at := kit.DescribeOtherUses(refs); uses != "" {
+		f.AddEvidence(at, "%v is also referenced by %s", refs.ID, uses)
+	}
+	says := lint.Predicate{
+		One:  absence.One + ", but " + wording.CountWithVerb(len(refs.Nodesets), "trimmed log segment", "still lists it", "still list it"),
+		Many: absence.Many + ", but trimmed log segments still list them",
+	}
+	if count := refs.Nodesets.Count(noderefs.Untrimmed); count > 0 {
+		says = stillNeeded(pass, absence, count)
+	}
+	pass.ReportAs(says, kit.WithSegments(pass, f, refs.Nodesets))
+}
+
+// stillNeeded returns "was removed, but 3 log segments still need it", for that absence and count.
+func stillNeeded(pass *lint.Pass, absence lint.Predicate, count int) lint.Predicate {
+	segments := wording.CountWithVerb(count, "log segment", "still needs it", "still need it")
+	if !pass.IsComplete(documents.BifrostConfig) {
+		segments = "at least " + segments
+	}
+	return lint.Predicate{One: absence.One + ", but " + segments, Many: absence.Many + ", but log segments still need them"}
+}
+
+// idReuseWarning returns the warning for an absent node that segments reference.
+func idReuseWarning(id cluster.NodeID) string {
+	return fmt.Sprintf("Until the segments are trimmed, give no new server force-node-id = %d, unless a step asks for a stand-in: "+
+		"it would count as a member without the records.", uint32(id))
+}

@@ -1,0 +1,75 @@
+package nodesets
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/kit"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/pasted"
+)
+
+// UnknownNode reports a nodeset member that is not in the nodes configuration, or whose id now belongs
+// to a node that was never a log server. Pasted output does not show tombstones, so there it also
+// reports members that may have been removed.
+var UnknownNode = &lint.Rule{
+	ID:         "nodeset-unknown-node",
+	Severity:   lint.Error,
+	Category:   lint.Logs,
+	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
+	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 30},
+	Explains:   []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets},
+	Run: func(pass *lint.Pass) {
+		index := kit.ReferencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() })
+		for _, id := range index.ReferencedNodes() {
+			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
+				reportUnknownMember(pass, refs)
+			}
+		}
+	},
+}
+
+// reportUnknownMember reports the segments whose nodesets mean a log server, with the id of refs,
+// that is not in the nodes configuration.
+func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
+	segment := kit.WorstSegment(refs.Nodesets)
+	placement := segment.Metadata().Placement
+	responsive := kit.Filter(kit.MembersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })
+	f := lint.Finding{
+		Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
+			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
+		Expected: "a nodeset of registered nodes",
+	}
+	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {
+		f.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."
+		says := lint.Predicate{One: "has a reused id and was never a log server", Many: "have reused ids and were never log servers"}
+		reportAbsentMember(pass, refs, says, f)
+		return
+	}
+	f.Why = "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
+	reportAbsentMember(pass, refs, IsUnknown, WithUnknownNodeActions(pass, refs, f))
+}
+
+// WithUnknownNodeActions returns f with the actions of the unknown node of refs.
+func WithUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
+	s := pass.Snapshot
+	view := s.Live.ReportedVersion(documents.NodesConfig)
+	if document := s.Document(documents.NodesConfig); document != nil &&
+		(view == nil || view.Version > document.Version) && refs.ID > s.Nodes.MaxID() {
+		f.Why += " The node may also have joined after the nodes configuration was captured."
+		f.Actions = actions.List{kit.RecaptureNodes}
+	}
+	if segments := slices.Concat(refs.Nodesets, refs.SequencerOf); len(segments) == 0 {
+		f.Actions = append(f.Actions, kit.ListPartitions)
+	} else if pass.WantsDetails() {
+		f.Actions = append(f.Actions, retire.RetireActions(s, segments)...)
+	}
+	return f
+}

@@ -1,0 +1,167 @@
+// Package escape makes untrusted text safe to print, as plain text or as JSON.
+package escape
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"restate-lint/snapshots/text"
+)
+
+// maxTextBytes is the length above which Sanitize truncates a string. Legitimate names and messages
+// are much shorter.
+const maxTextBytes = 8 << 10
+
+// Sanitize makes an untrusted string safe to print on one line of a terminal or web page.
+//
+// Control characters, bidirectional overrides, invisible characters and invalid UTF-8 become
+// escapes such as \n, \x1b or \u202e. Non-breaking spaces are kept. GitHub workflow commands
+// ("::name::" at the start of a line, "##[name]" anywhere) are disarmed by an escape. A string
+// longer than 8 KiB is truncated in the middle.
+func Sanitize(text string) string {
+	if len(text) <= maxTextBytes && isPlainASCII(text) {
+		return text
+	}
+	if len(text) > maxTextBytes {
+		text = text[:maxTextBytes/2] + "…" + text[len(text)-maxTextBytes/2:]
+	}
+	if HasWorkflowCommand(text) {
+		text = workflowCommandPattern().ReplaceAllString(text, `${1}\x3a:${2}`)
+		text = strings.ReplaceAll(text, legacyCommandPrefix, `#\x23[`)
+	}
+	if utf8.ValidString(text) && !strings.ContainsFunc(text, isUnsafeRune) {
+		return text
+	}
+	var b strings.Builder
+	for i, r := range text {
+		switch {
+		case r == utf8.RuneError && !strings.HasPrefix(text[i:], string(r)):
+			fmt.Fprintf(&b, `\x%02x`, text[i])
+		case isUnsafeRune(r):
+			escape := strconv.QuoteRuneToASCII(r)
+			b.WriteString(escape[1 : len(escape)-1])
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+// isPlainASCII reports whether text is printable ASCII without the "::" or "##" that a workflow
+// command needs. Almost all text is.
+func isPlainASCII(text string) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || (c == ':' || c == '#') && i > 0 && text[i-1] == c {
+			return false
+		}
+	}
+	return true
+}
+
+// legacyCommandPrefix starts a GitHub workflow command anywhere in a line of the workflow's log.
+const legacyCommandPrefix = "##["
+
+// workflowCommandPattern matches "::name" at the start of a string or after a space, because line
+// wrapping can turn any space into the start of a line.
+var workflowCommandPattern = text.LazyRegexp(`(^|\s)::([A-Za-z])`)
+
+func HasWorkflowCommand(text string) bool {
+	return strings.Count(text, "::") > 1 && workflowCommandPattern().MatchString(text) || strings.Contains(text, legacyCommandPrefix)
+}
+
+// isUnsafeRune reports whether r must be escaped before printing: control, invisible and
+// private-use characters, and all spaces except the ASCII and the non-breaking space.
+func isUnsafeRune(r rune) bool {
+	return r < ' ' || r > '~' && string(r) != text.NoBreakSpace && (!strconv.IsPrint(r) || text.IsInvisible(r))
+}
+
+// escapeJSON applies the protections of Sanitize to encoded JSON. It uses JSON escapes, so the
+// decoded values do not change.
+func escapeJSON(text []byte) []byte {
+	if bytes.Contains(text, []byte(legacyCommandPrefix)) {
+		text = bytes.ReplaceAll(text, []byte(legacyCommandPrefix), []byte(`\u0023#[`))
+	}
+	var escaped []byte
+	copied := 0 // the length of the start of text that escaped stands for
+	for i, c := range text {
+		if ' ' <= c && c <= '~' || c == '\n' || !utf8.RuneStart(c) {
+			continue
+		}
+		if r, size := utf8.DecodeRune(text[i:]); isUnsafeRune(r) {
+			escaped, copied = append(escaped, text[copied:i]...), i+size
+			for _, unit := range utf16.Encode([]rune{r}) {
+				escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+			}
+		}
+	}
+	if escaped == nil {
+		return text
+	}
+	return append(escaped, text[copied:]...)
+}
+
+// MarshalJSON is like json.MarshalIndent, but escapes characters that are unsafe on a terminal and
+// leaves <, > and & unescaped.
+func MarshalJSON(value any, prefix, indent string) ([]byte, error) {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(value)
+	text := escapeJSON(bytes.TrimSuffix(b.Bytes(), []byte("\n")))
+	if prefix+indent == "" {
+		return text, err
+	}
+	return indentJSON(text, prefix, indent), err
+}
+
+// indentJSON is like json.Indent for valid JSON without white space. It is several times faster,
+// because it does not validate its input.
+func indentJSON(compact []byte, prefix, indent string) []byte {
+	out, lineStart := make([]byte, 0, 2*len(compact)), []byte("\n"+prefix)
+	for i := 0; i < len(compact); i++ {
+		switch c := compact[i]; c {
+		case '"':
+			start := i
+			for i++; compact[i] != '"'; i++ {
+				if compact[i] == '\\' {
+					i++
+				}
+			}
+			out = append(out, compact[start:i+1]...)
+		case '{', '[':
+			if next := compact[i+1]; next == '}' || next == ']' {
+				out, i = append(out, c, next), i+1
+			} else {
+				lineStart = append(lineStart, indent...)
+				out = append(append(out, c), lineStart...)
+			}
+		case '}', ']':
+			lineStart = lineStart[:len(lineStart)-len(indent)]
+			out = append(append(out, lineStart...), c)
+		case ',':
+			out = append(append(out, c), lineStart...)
+		case ':':
+			out = append(out, ": "...)
+		default:
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// EncodeJSON writes value to w in the style of all JSON reports: escaped as by MarshalJSON,
+// indented by two spaces, and followed by a newline.
+func EncodeJSON(w io.Writer, value any) error {
+	text, err := MarshalJSON(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(append(text, '\n'))
+	return err
+}
