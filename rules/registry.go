@@ -1,14 +1,3 @@
-// Package rules contains the checks that restate-lint runs on a capture of a Restate cluster. They
-// are written against package lint, and callers pass them to analyze.Check.
-//
-// Each rule is a lint.Rule that registers itself, normally in its own file. The declaration
-// includes the findings of other rules that it explains, so adding a rule does not change the
-// engine. A rule's documentation is in docs/<rule id>.md, and its test cases are in testdata/<rule
-// id>.
-//
-// A finding states its Actions as actions of package remediation, and the planner turns them into
-// steps. Advice that only one rule gives is written in that rule's file, as a general action with a
-// constant template: advise(actions.EditConfiguration, "Set {} to 2.", setting).
 package rules
 
 import (
@@ -19,94 +8,106 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/spelling"
-	"restate-lint/rules/internal/kit"
+	"restate-lint/rules/logs"
+	"restate-lint/rules/metadata"
+	"restate-lint/rules/nodes"
 	"restate-lint/rules/nodesets"
+	"restate-lint/rules/partitions"
+	"restate-lint/rules/services"
+	"restate-lint/rules/settings"
 )
 
 // declared lists every rule, by subject.
 var declared = []*lint.Rule{
 	nodesets.RemovedNode,
 	nodesets.UnknownNode,
-	AbsentNodeReferenced,
-	AdvertisedAddressUnreachable,
-	CaptureDamaged,
-	ClusterNotFormed,
-	DataNotKept,
-	DeploymentAddressLocal,
-	DeploymentProtocolUnsupported,
-	DrainIncomplete,
-	DuplicateAddress,
-	EtcdMemberUnreachable,
-	FingerprintMismatch,
-	KeyRangesBroken,
-	LocationInconsistent,
-	LogNotTrimmed,
-	LogNotWritable,
-	LogRecordsLost,
-	LogServerDataLoss,
-	LogSingleCopy,
-	LogStoreForeign,
-	LogTrimBlocked,
-	MemoryAboveLimit,
-	MetadataAddressSingle,
-	MetadataCorrupt,
-	MetadataOversize,
-	MetadataQuorum,
-	MetadataStoreUnusable,
-	MetadataViewsDiffer,
-	NoPartitions,
-	NoSnapshotInterval,
-	NoSnapshotRepository,
-	NodeClockSkew,
-	NodeCrashLoop,
-	NodeDead,
-	NodeDiskFull,
-	NodeFindsNoCluster,
-	NodeFlaky,
-	NodeHanging,
-	NodeIDReused,
-	NodeMetadataStandby,
-	NodeMetadataUnreachable,
-	NodeNameConflict,
-	NodeNetworkPartition,
-	NodeQueryFailed,
-	NodeUnreachable,
-	PartitionNotWorking,
-	PartitionWithoutLog,
-	PlannedClusterBroken,
-	PodIPAdvertised,
-	PolicyFrozen,
-	ReleaseWithKnownFault,
-	ReplicaNotReady,
-	ReplicationDrift,
-	ReplicationUnsatisfiable,
-	RoleMissing,
-	RoleStateMismatch,
-	SchedulerDisabled,
-	SchemaUnreadable,
-	SecretsInSnapshot,
-	SegmentReplicationOutdated,
-	SegmentUnderReplicated,
-	SettingIgnored,
-	SettingNotApplied,
-	SettingUnusable,
-	SettingsContradictory,
-	SettingsDiffer,
-	SinglePointOfFailure,
-	SnapshotAheadOfLog,
-	SnapshotUnusable,
-	SubscriptionDangling,
-	TrimGap,
-	TrimmedWithoutSnapshot,
-	VersionSkew,
+	nodesets.AbsentNodeReferenced,
+
+	logs.LogNotTrimmed,
+	logs.LogNotWritable,
+	logs.LogSingleCopy,
+	logs.LogTrimBlocked,
+	logs.ReplicationDrift,
+	logs.ReplicationUnsatisfiable,
+	logs.SegmentReplicationOutdated,
+	logs.SegmentUnderReplicated,
+
+	metadata.CaptureDamaged,
+	metadata.EtcdMemberUnreachable,
+	metadata.FingerprintMismatch,
+	metadata.MetadataCorrupt,
+	metadata.MetadataOversize,
+	metadata.MetadataQuorum,
+	metadata.MetadataStoreUnusable,
+	metadata.MetadataViewsDiffer,
+	metadata.SecretsInSnapshot,
+
+	nodes.AdvertisedAddressUnreachable,
+	nodes.ClusterNotFormed,
+	nodes.DrainIncomplete,
+	nodes.DuplicateAddress,
+	nodes.LocationInconsistent,
+	nodes.LogServerDataLoss,
+	nodes.LogStoreForeign,
+	nodes.NodeClockSkew,
+	nodes.NodeCrashLoop,
+	nodes.NodeDead,
+	nodes.NodeDiskFull,
+	nodes.NodeFlaky,
+	nodes.NodeHanging,
+	nodes.NodeIDReused,
+	nodes.NodeMetadataStandby,
+	nodes.NodeMetadataUnreachable,
+	nodes.NodeNameConflict,
+	nodes.NodeNetworkPartition,
+	nodes.NodeQueryFailed,
+	nodes.NodeUnreachable,
+	nodes.ReleaseWithKnownFault,
+	nodes.RoleMissing,
+	nodes.RoleStateMismatch,
+	nodes.SinglePointOfFailure,
+	nodes.VersionSkew,
+
+	partitions.KeyRangesBroken,
+	partitions.LogRecordsLost,
+	partitions.NoPartitions,
+	partitions.PartitionNotWorking,
+	partitions.PartitionWithoutLog,
+	partitions.PolicyFrozen,
+	partitions.ReplicaNotReady,
+	partitions.SnapshotAheadOfLog,
+	partitions.SnapshotUnusable,
+	partitions.TrimGap,
+	partitions.TrimmedWithoutSnapshot,
+
+	services.DeploymentAddressLocal,
+	services.DeploymentProtocolUnsupported,
+	services.SchemaUnreadable,
+	services.SubscriptionDangling,
+
+	settings.DataNotKept,
+	settings.MemoryAboveLimit,
+	settings.MetadataAddressSingle,
+	settings.NoSnapshotInterval,
+	settings.NoSnapshotRepository,
+	settings.NodeFindsNoCluster,
+	settings.PlannedClusterBroken,
+	settings.PodIPAdvertised,
+	settings.SchedulerDisabled,
+	settings.SettingIgnored,
+	settings.SettingNotApplied,
+	settings.SettingUnusable,
+	settings.SettingsContradictory,
+	settings.SettingsDiffer,
 }
 
 //go:embed docs
 var docs embed.FS
 
 // documented has a copy of each declared rule, with the text of its page.
-var documented = kit.MapSlice(declared, func(rule *lint.Rule) *lint.Rule { return lint.WithDocs(docs, *rule) })
+var documented = lists.Map(declared, func(rule *lint.Rule) *lint.Rule { return lint.WithDocs(docs, *rule) })
 
 // All returns every rule, sorted by id.
 func All() []*lint.Rule {
@@ -115,7 +116,7 @@ func All() []*lint.Rule {
 
 // Find returns the rule with the given id, or nil.
 func Find(id string) *lint.Rule {
-	return kit.FindFirst(documented, func(r *lint.Rule) bool { return r.ID == id })
+	return lists.FindFirst(documented, func(r *lint.Rule) bool { return r.ID == id })
 }
 
 // Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.
@@ -125,9 +126,9 @@ func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err erro
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, fmt.Errorf("%q is not a valid pattern", pattern)
 	}
-	matching = kit.Filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
+	matching = lists.Filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
 	if len(matching) == 0 {
-		ids := kit.MapSlice(all, func(rule *lint.Rule) string { return rule.ID })
+		ids := lists.Map(all, func(rule *lint.Rule) string { return rule.ID })
 		return nil, fmt.Errorf("%q is not a rule%s", pattern, spelling.DidYouMean(pattern, ids))
 	}
 	return matching, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -227,3 +228,7 @@ func DocumentSubject(kind documents.Kind, part string) Subject {
 // SettingSubject returns the subject for a server setting, or for a server that is known only from
 // its configuration.
 func SettingSubject(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
+
+func NodeSubject(node *snapshots.Node) Subject {
+	return Subject{Node: new(node.ID), NodeName: node.Name}
+}

@@ -303,7 +303,7 @@ var takenIDsAreUnreferenced = &precondition{
 		return yesIf(len(m.segmentsOn(filter(args.Nodes, m.hasTakenID))) == 0)
 	},
 	establish: func(m *model, args message.Args) actions.List {
-		return retire.RetireActions(m.snapshot(), m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
+		return retire.Segments(m.snapshot(), m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
 	},
 	obstacle: says("{nodes} must not get the log-server role until the logs are trimmed."),
 }

@@ -22,7 +22,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
-	"restate-lint/golden/config"
+	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/golden/config"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/golden/config"
+	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
 )
 

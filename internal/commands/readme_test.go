@@ -196,7 +196,7 @@ func runInRepository(t *testing.T, line, scratch string) string {
 
 // The configuration file shown in the README must be the one that its console sessions use.
 func TestReadme_ShowsExampleConfig(t *testing.T) {
-	text, err := os.ReadFile("../../golden/config/testdata/example.yaml")
+	text, err := os.ReadFile("../../rules/config/testdata/example.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +205,7 @@ func TestReadme_ShowsExampleConfig(t *testing.T) {
 		shown = shown || b.language == "yaml" && strings.Join(b.lines, "\n")+"\n" == string(text)
 	}
 	if !shown {
-		t.Error("the README does not show golden/config/testdata/example.yaml")
+		t.Error("the README does not show rules/config/testdata/example.yaml")
 	}
 }
 

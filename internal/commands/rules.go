@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/upgrade"
-	"restate-lint/golden/config"
 	"restate-lint/rules"
+	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/golden/config"
 	"restate-lint/rules"
+	"restate-lint/rules/config"
 )
 
 // matchRules returns the rules in all that match any of the id patterns, without duplicates. A

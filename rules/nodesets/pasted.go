@@ -5,12 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
-	"restate-lint/rules/internal/kit"
-	"restate-lint/snapshots"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
 )
 
@@ -31,7 +28,7 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 				}
 			}
 		}
-		for id, loglets := range kit.SortedEntries(byMember) {
+		for id, loglets := range lists.SortedEntries(byMember) {
 			reportPastedMember(pass, id, loglets)
 		}
 	}
@@ -39,7 +36,7 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 
 // reportPastedMember reports the loglets whose nodesets contain the absent node id.
 func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Loglet) {
-	affected := lint.NewSet(lint.SegmentUnit, kit.MapSlice(loglets, func(l *pasted.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
+	affected := lint.NewSet(lint.SegmentUnit, lists.Map(loglets, func(l *pasted.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
 	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], affected.Len()), lint.Finding{
 		Subject:  lint.Subject{Node: &id},
 		Affected: affected,
@@ -48,38 +45,12 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Lo
 		Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
 			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
 		Pos:     loglets[0].Pos,
-		Actions: ExportMetadata(pass.Snapshot),
+		Actions: advice.ExportMetadata(pass.Snapshot),
 	})
 }
 
 var pastedAbsences = map[pasted.Presence]lint.Predicate{
 	pasted.Removed:          wasRemoved,
-	pasted.Unknown:          IsUnknown,
+	pasted.Unknown:          isUnknown,
 	pasted.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
-}
-
-// ExportMetadata returns the actions that export the documents for which pasted output stands
-// in. The nodes configuration comes last, so that it includes every node that the log metadata
-// references.
-func ExportMetadata(s *snapshots.Snapshot) actions.List {
-	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
-	export := func(kind documents.Kind) message.Message {
-		return message.New("restatectl metadata get -k {}", kind).RedirectTo(string(kind) + ".json")
-	}
-	if s.Logs != nil {
-		return actions.List{{
-			Kind:    actions.Recapture,
-			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
-			Command: export(documents.NodesConfig),
-		}}
-	}
-	return actions.List{{
-		Kind:    actions.Recapture,
-		Do:      message.New("Export the log metadata. " + reason),
-		Command: export(documents.BifrostConfig),
-	}, {
-		Kind:    actions.Recapture,
-		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
-		Command: export(documents.NodesConfig),
-	}}
 }

@@ -10,7 +10,8 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
-	"restate-lint/rules/internal/kit"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
@@ -24,9 +25,9 @@ var RemovedNode = &lint.Rule{
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(pasted.Removed),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
-	Explains:   []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets, kit.ExplainsDeadNode},
+	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
 	Run: func(pass *lint.Pass) {
-		index := kit.ReferencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.State.HoldsNoData() })
+		index := references.Where(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.State.HoldsNoData() })
 		for _, id := range index.ReferencedNodes() {
 			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
 				reportRemovedMember(pass, index, refs)
@@ -38,7 +39,7 @@ var RemovedNode = &lint.Rule{
 // reportRemovedMember reports the segments whose nodesets contain a removed or disabled node. refs
 // is the node's entry in index.
 func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.NodeRefs) {
-	id, placement := refs.ID, kit.WorstSegment(refs.Nodesets).Metadata().Placement
+	id, placement := refs.ID, references.WorstSegment(refs.Nodesets).Metadata().Placement
 	f := lint.Finding{
 		Observed: fmt.Sprintf("%d of %s left for replication %v",
 			placement.MemberCounts.Effective(), wording.Count(placement.MemberCounts.Distinct, "member"), placement.Replication),
@@ -51,7 +52,7 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id)).In(actions.DiskKept)
 	}
 	if refs.Nodesets.Count(noderefs.Untrimmed) > 0 && pass.WantsDetails() {
-		f.Actions = append(retire.RemovalActions(pass.Snapshot, index, refs), restore...)
+		f.Actions = append(retire.Node(pass.Snapshot, index, refs), restore...)
 	}
 	reportAbsentMember(pass, refs, absence, f)
 }
@@ -60,18 +61,18 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 var (
 	wasRemoved  = lint.Predicate{One: "was removed", Many: "were removed"}
 	wasDisabled = lint.Predicate{One: "was disabled", Many: "were disabled"}
-	IsUnknown   = lint.Predicate{One: "is not in the nodes configuration", Many: "are not in the nodes configuration"}
+	isUnknown   = lint.Predicate{One: "is not in the nodes configuration", Many: "are not in the nodes configuration"}
 )
 
 // reportAbsentMember completes and reports f, which describes the worst segment that has the node of
 // refs in its nodeset. It is the only finding for that node, so it lists the node's other uses too.
 func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.Predicate, f lint.Finding) {
-	f.Subject, f.Pos = lint.Subject{Node: &refs.ID}, kit.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
+	f.Subject, f.Pos = lint.Subject{Node: &refs.ID}, references.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
 	if node := pass.Snapshot.Nodes.Get(refs.ID); node != nil {
-		f.Subject = kit.NodeSubject(node)
+		f.Subject = lint.NodeSubject(node)
 	}
-	f.Evidence = kit.RelatedNode(pass, refs.ID)
-	if uses, at := kit.DescribeOtherUses(refs); uses != "" {
+	f.Evidence = references.RelatedNode(pass, refs.ID)
+	if uses, at := references.DescribeOtherUses(refs); uses != "" {
 		f.AddEvidence(at, "%v is also referenced by %s", refs.ID, uses)
 	}
 	says := lint.Predicate{
@@ -81,7 +82,7 @@ func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.P
 	if count := refs.Nodesets.Count(noderefs.Untrimmed); count > 0 {
 		says = stillNeeded(pass, absence, count)
 	}
-	pass.ReportAs(says, kit.WithSegments(pass, f, refs.Nodesets))
+	pass.ReportAs(says, references.WithSegments(pass, f, refs.Nodesets))
 }
 
 // stillNeeded returns "was removed, but 3 log segments still need it", for that absence and count.

@@ -8,8 +8,11 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/rules/internal/kit"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/pasted"
@@ -25,9 +28,9 @@ var UnknownNode = &lint.Rule{
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 30},
-	Explains:   []lint.Explanation{kit.NodeLossCausesOutage, kit.NodeLossAffectsNodesets},
+	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
-		index := kit.ReferencesWhere(pass, func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() })
+		index := references.Where(pass, func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() })
 		for _, id := range index.ReferencedNodes() {
 			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
 				reportUnknownMember(pass, refs)
@@ -39,9 +42,9 @@ var UnknownNode = &lint.Rule{
 // reportUnknownMember reports the segments whose nodesets mean a log server, with the id of refs,
 // that is not in the nodes configuration.
 func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
-	segment := kit.WorstSegment(refs.Nodesets)
+	segment := references.WorstSegment(refs.Nodesets)
 	placement := segment.Metadata().Placement
-	responsive := kit.Filter(kit.MembersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })
+	responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })
 	f := lint.Finding{
 		Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
 			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
@@ -54,22 +57,22 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 		return
 	}
 	f.Why = "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
-	reportAbsentMember(pass, refs, IsUnknown, WithUnknownNodeActions(pass, refs, f))
+	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, f))
 }
 
-// WithUnknownNodeActions returns f with the actions of the unknown node of refs.
-func WithUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
+// withUnknownNodeActions returns f with the actions of the unknown node of refs.
+func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
 	s := pass.Snapshot
 	view := s.Live.ReportedVersion(documents.NodesConfig)
 	if document := s.Document(documents.NodesConfig); document != nil &&
 		(view == nil || view.Version > document.Version) && refs.ID > s.Nodes.MaxID() {
 		f.Why += " The node may also have joined after the nodes configuration was captured."
-		f.Actions = actions.List{kit.RecaptureNodes}
+		f.Actions = actions.List{advice.RecaptureNodes}
 	}
 	if segments := slices.Concat(refs.Nodesets, refs.SequencerOf); len(segments) == 0 {
-		f.Actions = append(f.Actions, kit.ListPartitions)
+		f.Actions = append(f.Actions, advice.ListPartitions)
 	} else if pass.WantsDetails() {
-		f.Actions = append(f.Actions, retire.RetireActions(s, segments)...)
+		f.Actions = append(f.Actions, retire.Segments(s, segments)...)
 	}
 	return f
 }

@@ -29,18 +29,18 @@ func PartitionsOf(s *snapshots.Snapshot, logs []cluster.LogID) (ids []cluster.Pa
 	return sortedUnique(ids)
 }
 
-// RetireActions returns the actions that take segments out of their chains: the logs whose open
+// Segments returns the actions that take segments out of their chains: the logs whose open
 // segment is among them get a new one, and all their logs are trimmed.
-func RetireActions(s *snapshots.Snapshot, segments noderefs.Segments) actions.List {
+func Segments(s *snapshots.Snapshot, segments noderefs.Segments) actions.List {
 	if len(segments) == 0 {
 		return nil
 	}
 	return append(actions.MoveLogWrites.UnlessEmpty(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimAction(s, segments.Logs()...))
 }
 
-// RemovalActions returns the actions that remove all references to a node, so that other nodes lead and
+// Node returns the actions that remove all references to a node, so that other nodes lead and
 // run its partitions and no log segment depends on it. refs is the node's entry in index.
-func RemovalActions(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.List {
+func Node(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.List {
 	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
 	list := slices.Concat(
 		actions.UnpinLeader.UnlessEmpty(message.Partitions(refs.PinnedLeaderOf...)),

@@ -1,0 +1,2 @@
+// Package lists has the generic functions on slices that package slices lacks.
+package lists

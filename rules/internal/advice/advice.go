@@ -1,0 +1,86 @@
+package advice
+
+import (
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// New returns one action of a general kind, which consists of a sentence and has no command.
+func New(kind actions.Kind, sentence message.Template, values ...any) actions.List {
+	return actions.List{kind.Described(sentence, values...)}
+}
+
+// CreateSnapshot returns the action for a new snapshot of the partition.
+func CreateSnapshot(id cluster.PartitionID) actions.Action {
+	return actions.CreateMissingSnapshots.For(message.Partitions(id))
+}
+
+// Unrepairable returns the action for a defect that no tested step repairs. The sentence states what
+// remains.
+func Unrepairable(sentence message.Template) actions.Action {
+	return actions.NoKnownRepair.Described(sentence)
+}
+
+// ForbidRestarts returns action with a warning against restarting node, or any node if it is nil.
+func ForbidRestarts(action actions.Action, node *snapshots.Node) actions.Action {
+	action.Warning, action.Risk = message.New("Do not restart any node until the metadata is repaired."), actions.RiskRestart
+	if node != nil {
+		action.Warning, action.Args = message.New("Do not start or restart {} until the metadata is repaired.", node), message.Nodes(node.ID)
+	}
+	return action
+}
+
+// Restart returns the action to restart the given nodes, or any node if none are given. The planner
+// adds a warning if something becomes unavailable.
+func Restart(sentence message.Message, nodes ...*snapshots.Node) actions.Action {
+	return actions.Action{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(references.NodeIDs(nodes)...)}
+}
+
+// NewRestart is like advise, for a restart of the given nodes, or of any node if nodes is empty.
+func NewRestart(nodes []*snapshots.Node, sentence message.Template, values ...any) actions.List {
+	return actions.List{Restart(message.New(sentence, values...), nodes...)}
+}
+
+// RecaptureCommand returns the restatectl command that captures the document d again.
+func RecaptureCommand(d *documents.Document) message.Message {
+	if table, ok := d.Kind.Table(); ok {
+		return message.New("restatectl sql --json 'SELECT * FROM {}'", table).RedirectTo("sql-" + table + ".new")
+	}
+	return MetadataGetCommand(d.Key())
+}
+
+// MetadataGetCommand returns the restatectl command that saves a key of the metadata store to a
+// file. Its name does not match *.json, where a second export would conflict with the first.
+func MetadataGetCommand[Key ~string](key Key) message.Message {
+	return message.New("restatectl metadata get -k {}", key).RedirectTo(string(key) + ".new")
+}
+
+// ExportMetadata returns the actions that export the documents for which pasted output stands
+// in. The nodes configuration comes last, so that it includes every node that the log metadata
+// references.
+func ExportMetadata(s *snapshots.Snapshot) actions.List {
+	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
+	export := func(kind documents.Kind) message.Message {
+		return message.New("restatectl metadata get -k {}", kind).RedirectTo(string(kind) + ".json")
+	}
+	if s.Logs != nil {
+		return actions.List{{
+			Kind:    actions.Recapture,
+			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
+			Command: export(documents.NodesConfig),
+		}}
+	}
+	return actions.List{{
+		Kind:    actions.Recapture,
+		Do:      message.New("Export the log metadata. " + reason),
+		Command: export(documents.BifrostConfig),
+	}, {
+		Kind:    actions.Recapture,
+		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
+		Command: export(documents.NodesConfig),
+	}}
+}

@@ -1,0 +1,50 @@
+package inspect
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// RegisteredNodes returns all registered nodes, which excludes removed ones.
+func RegisteredNodes(p *diagnosis.Pass) []*snapshots.Node {
+	return p.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })
+}
+
+func IsWorker(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }
+
+// DefaultReplication returns the replication property for new segments. It is zero if the default
+// provider is unknown or is not the replicated one.
+func DefaultReplication(pass *diagnosis.Pass) cluster.Replication {
+	return pass.Snapshot.Logs.ReplicatedProvider().Replication
+}
+
+// NodesetCandidates returns the log servers that Restate can select for new nodesets.
+func NodesetCandidates(pass *diagnosis.Pass) []*snapshots.Node {
+	return pass.Snapshot.Nodes.Registered((*snapshots.Node).IsNodesetCandidate)
+}
+
+// SelectNodeset simulates Restate's nodeset selection for a new segment with the given replication
+// property.
+func SelectNodeset(pass *diagnosis.Pass, replication cluster.Replication) cluster.Selection {
+	return cluster.SelectNodeset(pass.Snapshot.Nodes.Candidates((*snapshots.Node).IsNodesetCandidate), replication, 0)
+}
+
+// EffectiveRelease returns the release that rules check against: the target of a planned upgrade,
+// or else the running release.
+func EffectiveRelease(pass *diagnosis.Pass) cluster.Release {
+	if !pass.Target().IsZero() {
+		return pass.Target()
+	}
+	return pass.Snapshot.Release()
+}
+
+// HasWorkerStates reports whether the cluster records worker states, which Restate does from 1.4
+// on.
+func HasWorkerStates(pass *diagnosis.Pass) bool {
+	return slices.ContainsFunc(RegisteredNodes(pass), func(node *snapshots.Node) bool {
+		return IsWorker(node) && !node.WorkerState.IsProvisioning()
+	})
+}

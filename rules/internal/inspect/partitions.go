@@ -1,0 +1,32 @@
+package inspect
+
+import (
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// NodesAppliedUpTo returns the nodes whose working replica of the partition has applied the log at
+// least up to lsn. captured is false if the capture has no processor status for the partition.
+func NodesAppliedUpTo(pass *diagnosis.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, captured bool) {
+	all := pass.Snapshot.Live.ProcessorsOf(id)
+	return ProcessorNodeIDs(lists.Filter(all, func(p snapshots.ProcessorStatus) bool {
+		return p.LastAppliedLSN >= lsn && p.BrokenReason == ""
+	})), len(all) > 0
+}
+
+func ProcessorNodeIDs(processors []snapshots.ProcessorStatus) []cluster.NodeID {
+	return lists.Map(processors, func(p snapshots.ProcessorStatus) cluster.NodeID { return p.Node.ID })
+}
+
+// IsAheadOfLog reports whether the partition processor has applied records that its log does not
+// contain.
+func IsAheadOfLog(p snapshots.ProcessorStatus) bool { return p.IsAheadOfLog() }
+
+// IsPartitionReplicationUnsatisfiable reports whether the active workers cannot satisfy the table's
+// partition replication.
+func IsPartitionReplicationUnsatisfiable(pass *diagnosis.Pass, table *snapshots.Partitions) bool {
+	return table.Replication.Copies() > 0 && HasWorkerStates(pass) &&
+		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.ReplicaCandidateFilter()), table.Replication).Possible()
+}

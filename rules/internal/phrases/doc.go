@@ -1,0 +1,2 @@
+// Package phrases words the lists and counts in findings.
+package phrases

@@ -1,0 +1,28 @@
+package references
+
+import (
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// RelatedNode returns the position of the node's entry in the nodes configuration. For an unknown
+// id, it returns the position of the entry with the highest id.
+func RelatedNode(pass *lint.Pass, id cluster.NodeID) []lint.Evidence {
+	nodes := pass.Snapshot.Nodes
+	node := nodes.Get(id)
+	switch {
+	case nodes == nil || nodes.Len() == 0:
+		return nil
+	case node == nil:
+		return lint.EvidenceAt(nodes.Get(nodes.MaxID()).Pos, "the highest id in the nodes configuration is %v", nodes.MaxID())
+	case node.Removed:
+		return lint.EvidenceAt(node.Pos, "%v was removed (its entry is a tombstone)", id)
+	}
+	return lint.EvidenceAt(node.StorageStatePos, "%v has storage state %s", id, node.StorageState)
+}
+
+func NodeIDs(nodes []*snapshots.Node) []cluster.NodeID {
+	return lists.Map(nodes, func(node *snapshots.Node) cluster.NodeID { return node.ID })
+}

@@ -1,0 +1,127 @@
+package references
+
+import (
+	"cmp"
+	"strings"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// To returns an index of the segments and partitions that reference the nodes. If a
+// segment cannot be decoded, it marks the log metadata as missing.
+func To(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
+	if len(nodes) == 0 {
+		return new(noderefs.Index)
+	}
+	index := noderefs.ForNodes(pass.Snapshot, NodeIDs(nodes)...)
+	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
+	return index
+}
+
+// Where is like ReferencesTo, for the nodes for which want is true, including those that
+// are not in the nodes configuration.
+func Where(pass *lint.Pass, want func(cluster.Member) bool) *noderefs.Index {
+	nodes := pass.Snapshot.Nodes
+	var unwanted cluster.IDMap[cluster.NodeID, bool] // asked for each member of each segment
+	for node := range nodes.All() {
+		unwanted.Set(node.ID, !want(nodes.Member(node.ID)))
+	}
+	index := noderefs.Find(pass.Snapshot, func(id cluster.NodeID) bool { return !unwanted.Get(id) && want(nodes.Member(id)) })
+	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
+	return index
+}
+
+// DescribeOtherUses is like DescribeReferences without the nodesets, and returns the position of one
+// reference. uses is "" if there is none.
+func DescribeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) {
+	others := *refs
+	others.Nodesets = nil
+	if uses, evidence := Describe(&others); len(evidence) > 0 {
+		return uses, evidence[0].Pos
+	}
+	return "", refs.Pos
+}
+
+// FormatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
+// object. The phrase begins with "at least" if the metadata is incomplete.
+func FormatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) string {
+	count, noun := n.Nodesets.Count(noderefs.Untrimmed), "log segment"
+	if count == 0 {
+		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.FrozenLeaderOf)),
+			n.SequencerOf.Count(noderefs.Open))
+		noun = "partition"
+	}
+	phrase := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
+	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
+		return "at least " + phrase
+	}
+	return phrase
+}
+
+// Describe summarizes the segments and partitions that reference a node, and returns the
+// position of the first reference of each kind.
+func Describe(n *noderefs.NodeRefs) (text string, related []lint.Evidence) {
+	var uses []string
+	if open := n.Nodesets.Filter(noderefs.Open); len(open) > 0 {
+		uses = append(uses, formatSegments(open, "open segment", ""))
+		related = append(related, lint.Evidence{Message: "an open segment with the node in its nodeset", Pos: open[0].MemberPos(n.ID)})
+	}
+	if sealed := n.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
+		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
+		related = append(related, lint.Evidence{Message: "a sealed segment with the node in its nodeset", Pos: sealed[0].MemberPos(n.ID)})
+	}
+	if open := n.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
+		uses = append(uses, formatSegments(open, "open segment", " as sequencer"))
+		related = append(related, lint.Evidence{
+			Message: "an open segment with the node as its sequencer",
+			Pos:     open[0].Log.SequencerPos(open[0].ChainIndex),
+		})
+	}
+	formatPartitions := func(what string, ids []cluster.PartitionID) string {
+		return phrases.IfAny(ids, what+" of "+wording.NounWithIDs("partition", ids))
+	}
+	uses = append(uses, phrases.NonEmpty(
+		formatPartitions("the replica set", n.CurrentReplicaOf), formatPartitions("the pending replica set", n.NextReplicaOf),
+		formatPartitions("the leadership pin", n.PinnedLeaderOf), formatPartitions("the frozen leadership", n.FrozenLeaderOf),
+	)...)
+	if n.PartitionPos.Source != nil {
+		related = append(related, lint.Evidence{Message: "a partition that references the node", Pos: n.PartitionPos})
+	}
+	return wording.JoinAnd(uses), related
+}
+
+// formatSegments returns a phrase such as "2 open segments (1_1 and 3_1)", with suffix after the
+// noun. It returns "" if there are no segments.
+func formatSegments(segments noderefs.Segments, noun, suffix string) string {
+	return phrases.IfAny(segments, phrases.Count(segments, noun)+suffix+" ("+wording.JoinAnd(segments)+")")
+}
+
+// SummarizeSegments returns a phrase such as "2 open segments (1_1 and 3_1) and 9 sealed segments
+// (0_0, 1_0 and 7 more)".
+func SummarizeSegments(segments noderefs.Segments) string {
+	open, sealed := segments.Filter(noderefs.Open), segments.Filter(noderefs.Sealed|noderefs.Trimmed)
+	parts := phrases.NonEmpty(formatSegments(open, "open segment", ""), formatSegments(sealed, "sealed segment", ""))
+	return cmp.Or(strings.Join(parts, " and "), "no segment")
+}
+
+// FormatNodesetMembership returns a clause that lists the segments whose nodesets contain a node,
+// and that mentions if the log metadata is missing or incomplete.
+func FormatNodesetMembership(pass *lint.Pass, segments noderefs.Segments) string {
+	const in = "the node is in the nodeset of "
+	switch {
+	case pass.IsComplete(documents.BifrostConfig):
+		return in + SummarizeSegments(segments)
+	case pass.Snapshot.Logs == nil:
+		return in + "unknown segments: the log metadata was not captured"
+	case len(segments) == 0:
+		return in + "unknown segments: part of the log metadata is unreadable"
+	}
+	return in + "at least " + SummarizeSegments(segments)
+}

@@ -1,0 +1,82 @@
+package references
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// MembersOf returns the members of the segment's nodeset, with what the capture shows about their
+// copies.
+func MembersOf(pass *lint.Pass, segment noderefs.Segment) []cluster.Member {
+	return pass.Model.Members(segment.Metadata())
+}
+
+// RelatedMembers returns the positions in the nodes configuration of the members for which want is
+// true.
+func RelatedMembers(pass *lint.Pass, members []cluster.Member, want func(cluster.Member) bool) (related []lint.Evidence) {
+	for _, member := range lists.Filter(members, want) {
+		related = append(related, RelatedNode(pass, member.Node)...)
+	}
+	return related
+}
+
+// SegmentSet returns segments as the value of lint.Finding.Affected. A segment that lies entirely
+// below the trim point is only a note, because its records are no longer needed.
+func SegmentSet(segments noderefs.Segments) lint.Set {
+	ranges := make([]lint.Range, len(segments))
+	for i, segment := range segments {
+		if ranges[i] = lint.SegmentRange(segment.ID(), 0); segment.State == noderefs.Trimmed {
+			ranges[i].Severity = lint.Note
+		}
+	}
+	return lint.NewSet(lint.SegmentUnit, ranges...)
+}
+
+// SegmentsTitle returns a title such as "6 segments of logs 0-3 are corrupt".
+func SegmentsTitle(segments lint.Set, singular, plural string) string {
+	return wording.Capitalize(segments.String()) + " " + wording.Plural(segments.Len(), singular, plural)
+}
+
+// WorstSegment returns the first of segments that is above the trim point, or else the first.
+func WorstSegment(segments noderefs.Segments) noderefs.Segment {
+	return segments[max(0, slices.IndexFunc(segments, func(s noderefs.Segment) bool { return s.State != noderefs.Trimmed }))]
+}
+
+// WithSegments completes f, a finding about the durability of segments whose details describe
+// WorstSegment. It adds the affected set, the trim point, and the action to retire the segments.
+func WithSegments(pass *lint.Pass, f lint.Finding, segments noderefs.Segments) lint.Finding {
+	worst := WorstSegment(segments)
+	if f.Affected = SegmentSet(segments); len(segments) > 1 {
+		f.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
+	}
+	if point := pass.Snapshot.Live.TrimPoint(worst.Log); worst.State == noderefs.Trimmed {
+		f.Why = "The whole segment is below the trim point. It is no longer read, and the next trim removes it."
+		if slices.Contains(pass.Model.UntrimmableLogs(), worst.Log.ID) {
+			f.Why = "The whole segment is below the trim point. It is no longer read, but its log cannot be trimmed."
+		}
+		f.Evidence = append(f.Evidence, RelatedTrimPoint(worst.Log, point, ""))
+	} else if point.Worker != nil && worst.State != noderefs.Open {
+		f.Evidence = append(f.Evidence, RelatedTrimPoint(worst.Log, point, " only"))
+	}
+	if pass.WantsDetails() && !f.Actions.Has(actions.TrimLogs) {
+		f.Actions = append(f.Actions, retire.Segments(pass.Snapshot, segments)...)
+	}
+	return f
+}
+
+// RelatedTrimPoint returns the position of the log server's status row that shows the log's trim
+// point. qualifier is inserted into the message after the LSN.
+func RelatedTrimPoint(log *snapshots.Log, point snapshots.TrimPoint, qualifier string) lint.Evidence {
+	text := fmt.Sprintf("log %d is trimmed up to LSN %d%s, according to %s (%v)", log.ID, point.LSN, qualifier,
+		point.Worker.SourceLabel(), point.Worker.Loglet)
+	return lint.Evidence{Message: text, Pos: point.Worker.Pos()}
+}

@@ -1,0 +1,122 @@
+package logs
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// LogNotWritable reports that a log is not writable.
+var LogNotWritable = &lint.Rule{
+	ID:       "log-not-writable",
+	Severity: lint.Error,
+	Category: lint.Logs,
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
+	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.LogsUnwritable: reportUnwritableLogs,
+			health.LogsSealed:     reportUnwritableLogs,
+		},
+		Run: checkLogNotWritable,
+	},
+}
+
+func checkLogNotWritable(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed() && len(pass.Health.Logs.Unknown) == 0, documents.BifrostConfig)
+}
+
+func reportUnwritableLogs(pass *diagnosis.Pass, fault *health.Condition) {
+	for _, id := range fault.Logs {
+		if log := pass.Snapshot.EffectiveMetadata().Logs.Get(id); log.Tail() != nil {
+			pass.ReportAs(unwritableLogFinding(pass, log, fault.Kind == health.LogsUnwritable))
+		}
+	}
+}
+
+// unwritableLogFinding returns the finding for a log that accepts no writes. stopped is false if
+// the log is merely sealed and the next write can extend it.
+func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool) (lint.Predicate, lint.Finding) {
+	i := len(log.Segments) - 1
+	tail := log.Tail()
+	status := pass.Health
+	says := lint.Predicate{One: "is not writable", Many: "are not writable"}
+	f := lint.Finding{
+		Subject:  lint.Subject{Log: &log.ID},
+		Expected: "a log that accepts writes",
+		Pos:      log.SegmentPos(i),
+	}
+	// restatectl panics on a chain with only a seal marker
+	if i == 0 && tail.Kind == snapshots.SealMarker {
+		f.Actions = advice.NewRestart(nil, "If the log stays sealed, restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))
+	}
+	if tail.Kind == snapshots.SealMarker {
+		f.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)
+	}
+	switch {
+	case tail.Kind != snapshots.SealMarker:
+		release := pass.Snapshot.Release()
+		isUnwritable := func(m cluster.Member) bool {
+			return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
+				slices.Contains(status.NodesWith(health.FaultWritesRejected, health.FaultNoLogServerRole), m.Node)
+		}
+		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
+		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
+		ids := cluster.IDs(writable)
+		missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
+		_, needed := phrases.Shortfalls(missing)
+		f.Evidence = []lint.Evidence{{Subject: f.Subject, Nodeset: lint.NodesetOf(members), Pos: f.Pos}}
+		f.Observed = "writable members: " + wording.JoinAnd(ids)
+		if len(writable) == 0 {
+			f.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
+		} else if len(missing) > 0 {
+			f.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.", needed, wording.ListWithVerb(ids, "is", "are"))
+		} else if slices.Contains(status.Find(health.SequencersBackingOff).Logs, log.ID) {
+			f.Why = "An append has failed, and the sequencer is waiting to retry it."
+		} else if status.Evidence().IsSequencerGone(log.ID) {
+			f.Why = fmt.Sprintf("The sequencer %v is gone, and the segment cannot be sealed and replaced.", tail.Sequencer)
+		} else {
+			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
+		}
+		f.Evidence = append(f.Evidence, references.RelatedMembers(pass.Pass, members, isUnwritable)...)
+	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
+		says.One, says.Many = "is permanently sealed", "are permanently sealed"
+		f.Why = "The log can never get another segment, so its partition stays unavailable."
+		f.Actions = actions.List{advice.Unrepairable("A log that is permanently sealed cannot be reopened.")}
+	case status.Logs.State(log.ID) == health.Unknown:
+		f.Severity, says = lint.Warning, lint.Predicate{One: "is sealed", Many: "are sealed"}
+		f.Why = "The capture does not show whether Restate can open a new segment."
+	case !stopped:
+		f.Severity = lint.Warning
+		says.One = "is sealed until the next write opens a new segment"
+		says.Many = "are sealed until the next write opens a new segment"
+		f.Why = "The next write opens a new segment."
+		if f.Actions == nil {
+			f.Actions = actions.ReopenLogs.UnlessEmpty(message.Logs(log.ID))
+		}
+	case status.Metadata.State == health.Unavailable:
+		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
+	default:
+		f.Why = "The log is sealed, and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
+	}
+	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), inspect.IsAheadOfLog) {
+		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
+		f.Actions = actions.List{{Kind: actions.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
+	}
+	return says, f
+}

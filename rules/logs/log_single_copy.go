@@ -1,0 +1,110 @@
+package logs
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// LogSingleCopy reports that records are stored on only one node, although the cluster has several.
+var LogSingleCopy = &lint.Rule{
+	ID:        "log-single-copy",
+	Severity:  lint.Error,
+	Category:  lint.Logs,
+	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{Run: checkLogSingleCopy},
+}
+
+func checkLogSingleCopy(pass *diagnosis.Pass) {
+	var single, local, inMemory noderefs.Segments
+	for log := range pass.Snapshot.Logs.All() {
+		for i := range log.Segments {
+			switch segment, at := &log.Segments[i], noderefs.NewSegment(log, i, snapshots.TrimPoint{}); {
+			case segment.Kind == snapshots.InMemory:
+				inMemory = append(inMemory, at)
+			case segment.Kind == snapshots.Local:
+				local = append(local, at)
+			case segment.IsUndecodable():
+				pass.MarkMissing(documents.BifrostConfig)
+			case log.IsOpen(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
+				single = append(single, at)
+			}
+		}
+	}
+	writers, provider := inspect.NodesetCandidates(pass), pass.Snapshot.Logs.DefaultProvider
+	report := func(part string, segments noderefs.Segments, byDefault bool, f lint.Finding) {
+		if len(segments) == 0 && !byDefault {
+			return
+		}
+		f.Subject = lint.DocumentSubject(documents.BifrostConfig, part)
+		f.Observed = references.SummarizeSegments(segments)
+		f.Expected = "two copies of each record"
+		f.IsRestartSafe = part != "in-memory" // a restart keeps the disk
+		open := segments.Filter(noderefs.Open)
+		if byDefault {
+			f.Pos, f.Observed = provider.Pos, "the default for new segments; "+f.Observed
+		} else if first := slices.Concat(open, segments)[0]; first.Metadata().Placement != nil {
+			f.Pos = first.Log.ReplicationPos(first.ChainIndex)
+		} else {
+			f.Pos = first.Log.SegmentPos(first.ChainIndex)
+		}
+		if logs := open.Logs(); len(logs) > 0 {
+			f.Actions = slices.Concat(f.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))
+		}
+		pass.Report(f)
+	}
+	kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
+	toReplicated := actions.List{remediation.ReplicateLogsAction(len(writers))}
+	report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
+		Title:   "Logs are stored only in the memory of one node",
+		Why:     "Every restart loses all records. The in-memory provider is only for tests.",
+		Actions: toReplicated,
+	})
+	switch open := local.Filter(noderefs.Open); {
+	case len(open) > 0 || kind(snapshots.Local):
+		if len(inspect.RegisteredNodes(pass)) < 2 {
+			return // a single node has nowhere to replicate to
+		}
+		report("local", open, kind(snapshots.Local), lint.Finding{
+			Title:   "New records are stored on the disk of only one node",
+			Why:     "If that disk fails, the records are lost. No other node can read them or take over.",
+			Actions: toReplicated,
+		})
+	// an unreadable log may still write to a local segment
+	case len(local) > 0 && pass.IsComplete(documents.BifrostConfig):
+		severity := lint.Warning
+		if len(inspect.RegisteredNodes(pass)) < 2 {
+			severity = lint.Note // no other node needs the segments yet
+		}
+		report("history", local, false, lint.Finding{
+			Severity: severity,
+			Title:    "Old log segments are stored on the disk of only one node",
+			Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
+			Actions:  actions.List{retire.TrimAction(pass.Snapshot, local.Logs()...)},
+		})
+	}
+	if len(writers) > 1 {
+		f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
+		byDefault := inspect.DefaultReplication(pass).Copies() == 1
+		if byDefault {
+			f.Actions = actions.List{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
+			if len(writers) == 2 {
+				f.Actions[0].Do = message.New("Add a third log server, then raise the replication to two copies.")
+				f.Actions[0].Warning = message.New("Do not raise the replication with only two log servers: every write would need both of them.")
+			}
+		}
+		report("", single, byDefault, f)
+	}
+}

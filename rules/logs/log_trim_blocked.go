@@ -1,0 +1,67 @@
+package logs
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// LogTrimBlocked reports that a log cannot be trimmed, because a segment has no write quorum.
+var LogTrimBlocked = &lint.Rule{
+	ID:        "log-trim-blocked",
+	Severity:  lint.Warning,
+	Category:  lint.Logs,
+	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	WithModel: diagnosis.Checks{Run: checkLogTrimBlocked},
+}
+
+func checkLogTrimBlocked(pass *diagnosis.Pass) {
+	logs := pass.Health.UntrimmableLogs()
+	// The rule does not apply during an outage, which an unreadable log could hide.
+	if len(logs) == 0 || pass.Health.Service == health.Outage || !pass.IsComplete(documents.BifrostConfig) {
+		return
+	}
+	var members []cluster.NodeID
+	for _, segment := range pass.Health.SegmentsWithoutWriteQuorum() {
+		if !segment.IsOpen {
+			members = append(members, segment.Placement.Nodeset...)
+		}
+	}
+	members = lists.SortedUnion(members)
+	missing := lists.Filter(pass.Snapshot.Nodes.Members(members), func(m cluster.Member) bool {
+		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) || pass.Health.IsImpaired(m.Node)
+	})
+	f := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, "trim"),
+		Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed",
+		Observed: "sealed segments without a write quorum",
+		Expected: "enough log servers to confirm a trim",
+		Why:      "A trim needs a write quorum of the oldest segment. Until then the logs keep growing.",
+		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
+		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
+	}
+	if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
+		f.Pos = first.Pos()
+	}
+	down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+		return slices.Contains(members, n.ID) && pass.Health.IsUnresponsive(n.ID)
+	})
+	if len(down) == len(missing) && len(down) > 0 {
+		isDown, areDown := pass.Health.DownPhrases(references.NodeIDs(down)...)
+		f.Title += " while " + wording.ListWithVerb(down, isDown, areDown)
+	} else if len(missing) > 0 {
+		f.Title += ": old segments have no write quorum without " + phrases.NodeIDs(cluster.IDs(missing))
+	}
+	pass.Report(f)
+}

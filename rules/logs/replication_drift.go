@@ -1,0 +1,155 @@
+package logs
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// ReplicationDrift reports that logs or partitions are below the configured replication.
+var ReplicationDrift = &lint.Rule{
+	ID:        "replication-drift",
+	Severity:  lint.Warning,
+	Category:  lint.Logs,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicRedundancy},
+	WithModel: diagnosis.Checks{Run: checkReplicationDrift},
+}
+
+func checkReplicationDrift(pass *diagnosis.Pass) {
+	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+	if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+		pass.RequireDocuments(documents.EpochMetadata)
+	}
+	checkLogDrift(pass)
+	checkPartitionDrift(pass)
+	checkDeclaredReplication(pass)
+}
+
+// checkDeclaredReplication reports a default-replication setting that is stronger than the
+// cluster's actual default. Restate reads that setting only when it provisions a cluster.
+func checkDeclaredReplication(pass *diagnosis.Pass) {
+	configured := inspect.DefaultReplication(pass)
+	if configured.Copies() < 2 {
+		return
+	}
+	report := func(value string, at text.Position) bool {
+		declared, err := cluster.ParseReplication(value)
+		if err != nil || !configured.IsWeakerThan(declared) || !inspect.SelectNodeset(pass, declared).Possible() {
+			return false
+		}
+		pass.Report(lint.Finding{
+			Subject:  lint.SettingSubject("default-replication"),
+			Title:    fmt.Sprintf("default-replication is set to %v, but the cluster uses %v", declared, configured),
+			Observed: "default-replication = " + declared.String(),
+			Expected: "the same replication in the settings and in the cluster",
+			Why: "Restate reads this setting only when it provisions a cluster. " +
+				"New records have fewer copies than the setting suggests.",
+			Pos:      at,
+			Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
+			Actions:  actions.List{actions.RaiseReplication.For(message.Args{Replication: declared})},
+		})
+		return true
+	}
+	for _, setting := range pass.Snapshot.Live.EnabledSettings("default-replication") {
+		if report(setting.Value, setting.Pos()) {
+			return
+		}
+	}
+	for _, config := range pass.Snapshot.Configs {
+		if report(config.FormatValue("default-replication"), config.Pos("default-replication")) {
+			return
+		}
+	}
+}
+
+func checkLogDrift(pass *diagnosis.Pass) {
+	configured := inspect.DefaultReplication(pass)
+	if !inspect.SelectNodeset(pass, configured).Possible() {
+		return
+	}
+	pass.RequireDocuments(documents.BifrostConfig)
+	several := len(inspect.NodesetCandidates(pass)) > 1
+	var behind []*snapshots.Log
+	var observed []string
+	for log := range pass.Snapshot.Logs.All() {
+		switch tail := log.Tail(); {
+		case tail == nil || tail.Placement == nil && !tail.IsUndecodable():
+		case tail.Placement == nil || tail.Placement.Replication.Copies() == 0:
+			pass.MarkMissing(documents.BifrostConfig)
+		case tail.Placement.Replication.IsWeakerThan(configured) && (!several || tail.Placement.Replication.Copies() > 1):
+			behind = append(behind, log)
+			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, tail.Placement.Replication))
+		}
+	}
+	if len(observed) == 0 {
+		return
+	}
+	pass.Report(lint.Finding{
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
+		Title:    weakerThanConfiguredTitle("log", inspect.LogIDs(behind)),
+		Observed: wording.JoinAnd(observed),
+		Expected: "the default replication " + configured.String(),
+		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
+		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
+		Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
+		Actions:  actions.MoveLogWrites.UnlessEmpty(message.Logs(inspect.LogIDs(behind)...)),
+	})
+}
+
+func checkPartitionDrift(pass *diagnosis.Pass) {
+	table := pass.Snapshot.Partitions
+	if table == nil || table.Replication.Copies() == 0 || inspect.IsPartitionReplicationUnsatisfiable(pass, table) {
+		return // not captured, "everywhere", unset or unsatisfiable
+	}
+	behind := lists.Filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
+		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(table.Replication)
+		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 &&
+			current.Replication.IsWeakerThan(table.Replication) && !pending
+	})
+	for _, epochs := range lists.GroupBy(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
+		first, ids := epochs[0], lists.Map(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
+		f := lint.Finding{
+			Subject: lint.DocumentSubject(documents.PartitionTable, ""),
+			Title:   weakerThanConfiguredTitle("partition", ids),
+			Observed: wording.JoinAnd(lists.Map(epochs, func(epoch *snapshots.Epoch) string {
+				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
+			})),
+			Expected: "the partition replication " + table.Replication.String(),
+			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
+			Pos:      first.Current.ReplicationPos,
+			Evidence: lint.EvidenceAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
+			Actions:  actions.List{actions.ReconfigurePartitions.For(message.Partitions(ids...))},
+		}
+		if pass.Snapshot.Release().Has(cluster.PlacementCommand) {
+			f.Actions = advice.New(actions.CaptureAgain, "Capture again in a minute: Restate adds the missing replicas automatically.")
+		}
+		if first.PlacementFreeze != nil {
+			f.Subject.Part = "frozen"
+			f.Why = "The replication does not change until the placement is unfrozen."
+			for _, epoch := range phrases.TruncateList(epochs) {
+				f.AddEvidence(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
+			}
+			f.Actions = actions.List{actions.UnfreezePlacement.For(message.Partitions(ids...))}
+		}
+		pass.Report(f)
+	}
+}
+
+// weakerThanConfiguredTitle returns the title for the logs or partitions ids, which noun names.
+func weakerThanConfiguredTitle[ID ~uint32](noun string, ids []ID) string {
+	return wording.Capitalize(wording.NounWithIDs(noun, ids)) + wording.Plural(len(ids), " has", " have") +
+		" less replication than configured"
+}

@@ -1,0 +1,208 @@
+package logs
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// ReplicationUnsatisfiable reports that the configured replication needs more nodes or zones than
+// the cluster has.
+var ReplicationUnsatisfiable = &lint.Rule{
+	ID:       "replication-unsatisfiable",
+	Severity: lint.Error,
+	Category: lint.Logs,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicFault},
+	Explains: []lint.Explanation{explains.BlocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
+	SimulateRepair: func(f *lint.Finding, repair *lint.Repair) {
+		if f.Subject.Document == string(documents.BifrostConfig) {
+			repair.LogReplication = true
+		} else {
+			repair.PartitionReplication = true
+		}
+	},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.TooFewLogServers:   checkLogReplication,
+			health.ReplicationTooHigh: checkLogReplication,
+		},
+		Run: checkReplicationUnsatisfiable,
+	},
+}
+
+func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
+	if pass.Health.Has(health.SelfProvisioned) {
+		return // the real problem is that the other nodes never joined
+	}
+	if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
+		checkNodesetRejection(pass)
+	}
+	if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+		checkPartitionReplication(pass)
+	}
+}
+
+// isLogReplicationUnsatisfiable reports whether the writable log servers cannot satisfy the default
+// log replication. The log metadata must be present.
+func isLogReplicationUnsatisfiable(pass *diagnosis.Pass) bool {
+	replication := inspect.DefaultReplication(pass)
+	return replication.Copies() > 0 && !inspect.SelectNodeset(pass, replication).Possible()
+}
+
+// checkLogReplication reports a lack of log servers that remains when all nodes are up.
+func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
+	if !isLogReplicationUnsatisfiable(pass) || pass.Health.Has(health.SelfProvisioned) {
+		return
+	}
+	logs, replication := pass.Snapshot.Logs, inspect.DefaultReplication(pass)
+	selection := inspect.SelectNodeset(pass, replication)
+	candidates := inspect.NodesetCandidates(pass)
+	list := actions.List{{Kind: actions.AddLogServer}}
+	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
+		list = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
+	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(references.NodeIDs(candidates))); ok {
+		list = actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
+	}
+	f := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
+		Title:    "No log can get a new segment: ",
+		Observed: "log servers in state read-write: " + wording.JoinAnd(candidates),
+		Expected: "log servers that can satisfy the default replication " + replication.String(),
+		Why:      "Restate accepted this replication, but will eventually seal every log and be unable to open a new segment.",
+		Pos:      logs.DefaultProvider.Pos,
+		Actions:  list,
+	}
+	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
+		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
+	})
+	if cluster.SelectNodeset(withProvisioning, replication, 0).Possible() {
+		f.Severity = lint.Warning
+		f.Observed += "; enough once the provisioning nodes are ready"
+	}
+	// Use the effective metadata, because the stored logs may not show the seals yet.
+	closed := inspect.FilterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
+		return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
+	})
+	if n := len(closed); n > 0 {
+		f.Title = "No log is writable: "
+		if n < logs.Len() || !pass.IsComplete(documents.BifrostConfig) {
+			f.Title = fmt.Sprintf("%d of %s %s not writable: ", n, wording.Count(logs.Len(), "log"), wording.Plural(n, "is", "are"))
+		}
+		f.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
+		f.AddEvidence(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
+	}
+	if len(selection.Shortfalls) > 0 {
+		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls, "is eligible", "are eligible")
+	} else {
+		f.Title += "the default replication needs zones, but there is no zone for " + phrases.NodeIDs(selection.Unlocated)
+		unlocated := lists.Filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
+		located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(unlocated, n) })
+		if cluster.SelectNodeset(located, replication, 0).Possible() {
+			f.Actions = actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selection.Unlocated...))
+		} else {
+			f.Actions = advice.NewRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", phrases.NodeIDs(selection.Unlocated))
+		}
+	}
+	pass.Report(f)
+}
+
+// checkNodesetRejection reports a default replication for which Restate can select a nodeset that
+// it then rejects.
+func checkNodesetRejection(pass *diagnosis.Pass) {
+	provider, servers := pass.Snapshot.Logs.ReplicatedProvider(), pass.Snapshot.Nodes.Candidates((*snapshots.Node).IsNodesetCandidate)
+	if !cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected {
+		return
+	}
+	reliable, isPossible := cluster.LowerForLogs(provider.Replication, servers)
+	if !isPossible { // a log server has no zone
+		reliable = cluster.Replication{Node: uint8(provider.Replication.Copies()), Region: provider.Replication.Region}
+	}
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
+		Title: fmt.Sprintf("With the log replication %v, Restate can select a nodeset in too few zones, and reject it",
+			provider.Replication),
+		Observed: "log servers in " + formatDomains(inspect.NodesetCandidates(pass), cluster.ZoneScope),
+		Expected: "a replication that every selected nodeset satisfies",
+		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
+		Pos:      provider.Pos,
+		Actions:  actions.List{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
+	}
+	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
+		f.Severity = lint.Error
+	}
+	pass.Report(f)
+}
+
+// formatShortage returns a phrase such as "needs 5 nodes, but only 3 are eligible", which ends with
+// singular or plural. missing must not be empty.
+func formatShortage(missing []cluster.Shortfall, singular, plural string) string {
+	have, want := phrases.Shortfalls(missing)
+	if len(missing) == 1 {
+		have = strconv.Itoa(missing[0].Have)
+	}
+	return "needs " + want + ", but only " + have + " " + wording.Plural(missing[0].Have, singular, plural)
+}
+
+func checkPartitionReplication(pass *diagnosis.Pass) {
+	table := pass.Snapshot.Partitions
+	if !inspect.IsPartitionReplicationUnsatisfiable(pass, table) {
+		return
+	}
+	takes := pass.Snapshot.Nodes.ReplicaCandidateFilter()
+	candidates := pass.Snapshot.Nodes.Registered(takes)
+	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
+		return takes(node) || inspect.IsWorker(node) && node.WorkerState.IsProvisioning()
+	})
+	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
+	shortage := formatShortage(selection.Shortfalls, "has an active worker", "have an active worker")
+	f := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
+		Title:    "No partition can get new replicas: the configured partition replication " + shortage,
+		Observed: "workers in state active: " + wording.JoinAnd(candidates),
+		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
+		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
+		Pos:      table.ReplicationPos,
+		Actions:  remediation.WorkerShortageActions(pass.Snapshot.Nodes, table.Replication),
+	}
+	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
+		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)
+	}
+	f.Observed += phrases.IfAny(selection.Unlocated, "; without the zone that the replication needs: "+phrases.NodeIDs(selection.Unlocated))
+	if cluster.SelectReplicas(withProvisioning, table.Replication).Possible() {
+		f.Severity = lint.Warning
+		f.Observed += "; enough once the provisioning nodes are ready"
+	}
+	pass.Report(f)
+}
+
+// formatDomains counts and names the zones or regions of the nodes, as in "2 zones (eu.a and
+// eu.b)". At least one node must have a location at that scope.
+func formatDomains(nodes []*snapshots.Node, scope cluster.Scope) string {
+	var names []string
+	for _, node := range nodes {
+		if domain, ok := node.Location.Domain(scope); ok {
+			names = append(names, domain.String())
+		}
+	}
+	names = lists.SortedUnion(names)
+	return wording.Count(len(names), scope.String()) + " (" + wording.JoinAnd(names) + ")"
+}

@@ -1,0 +1,84 @@
+package logs
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// SegmentReplicationOutdated reports that old log segments have less replication than the cluster
+// now asks for.
+var SegmentReplicationOutdated = &lint.Rule{
+	ID:        "segment-replication-outdated",
+	Severity:  lint.Warning,
+	Category:  lint.Logs,
+	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{Run: checkSegmentReplicationOutdated},
+}
+
+func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
+	wanted := inspect.DefaultReplication(pass)
+	if !inspect.SelectNodeset(pass, wanted).Possible() {
+		return
+	}
+	pass.RequireDocuments(documents.BifrostConfig)
+	registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
+	var weaker, tooFew noderefs.Segments
+	byOnlyMember := make(map[cluster.NodeID]noderefs.Segments)
+	for _, partition := range pass.Health.Evidence().Durability.Partitions() {
+		// a node's cached copy of a log has no position in the stored document
+		if partition.Log == nil || partition.Log != pass.Snapshot.Logs.Get(partition.Log.ID) {
+			continue
+		}
+		for i := range partition.NeededSegments() {
+			segment := noderefs.NewSegment(partition.Log, i, snapshots.TrimPoint{})
+			placement := segment.Metadata().Placement
+			// Other rules report open and local segments, and members that lost their copies.
+			if segment.State == noderefs.Open || placement == nil ||
+				placement.MemberCounts.Lost+placement.MemberCounts.Undetermined > 0 ||
+				placement.Replication.Copies() == 0 || placement.MemberCounts.Distinct < placement.Replication.Copies() {
+				continue
+			}
+			switch isWeaker := placement.Replication.IsWeakerThan(wanted); {
+			case !isWeaker && wanted.Zone+wanted.Region == 0:
+			case placement.MemberCounts.Distinct == 1 && wanted.Copies() > 1:
+				byOnlyMember[placement.Nodeset[0]] = append(byOnlyMember[placement.Nodeset[0]], segment)
+			case registered.ToleratedFailures(placement.Nodeset, wanted) < 0:
+				tooFew = append(tooFew, segment)
+			case isWeaker:
+				weaker = append(weaker, segment)
+			}
+		}
+	}
+	report := func(segments noderefs.Segments, f lint.Finding, singular, plural, why string) {
+		if len(segments) == 0 {
+			return
+		}
+		first := segments[0]
+		f.Title = references.SegmentsTitle(references.SegmentSet(segments), singular, plural)
+		f.Observed, f.Expected = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication), "the default replication "+wanted.String()
+		f.Pos, f.Why = first.Log.ReplicationPos(first.ChainIndex), "Restate never copies old records to other nodes. "+why
+		f.AddEvidence(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted)
+		pass.Report(references.WithSegments(pass.Pass, f, segments))
+	}
+	for id, segments := range lists.SortedEntries(byOnlyMember) {
+		report(segments, lint.Finding{Subject: lint.Subject{Node: &id}},
+			"has its only copy on "+id.String(), "have their only copy on "+id.String(),
+			fmt.Sprintf("While %v is down, no new replica can start. If its disk fails, the records are lost.", id))
+	}
+	const narrow = " on fewer nodes or in fewer zones than the replication now requires"
+	report(tooFew, lint.Finding{}, "is"+narrow, "are"+narrow,
+		"A failure that new records survive can leave these unreadable.")
+	const weak = " written with less replication than the cluster now requires"
+	report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}}, "was"+weak, "were"+weak,
+		"The nodeset has enough members, but a record that was written while one of them was down has fewer copies.")
+}

@@ -1,0 +1,97 @@
+package logs
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// SegmentUnderReplicated reports that a log segment has fewer usable copies than its replication
+// requires.
+var SegmentUnderReplicated = &lint.Rule{
+	ID:        "segment-under-replicated",
+	Severity:  lint.Warning,
+	Category:  lint.Logs,
+	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicData},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
+	WithModel: diagnosis.Checks{Run: checkSegmentUnderReplicated},
+}
+
+func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
+	model := pass.Health.Evidence().Durability
+	registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
+	var weakened, lost noderefs.Segments
+	var members []cluster.Member
+	for segment, placement := range replicatedSegments(pass.Pass) {
+		counts := placement.MemberCounts
+		switch copies := placement.Replication.Copies(); {
+		case !pass.Require(copies > 0, documents.BifrostConfig):
+		case counts.Distinct < copies: // the nodeset was always too small, which metadata-corrupt reports
+		case model.MayLackCopies(segment.Metadata()):
+			members = model.MembersInto(members, segment.Metadata())
+			left := cluster.IDs(slices.DeleteFunc(members, cluster.Member.IsLost))
+			if len(left) == 0 {
+				lost = append(lost, segment)
+			} else if len(left) < len(members) && registered.ToleratedFailures(left, placement.Replication) < 0 {
+				weakened = append(weakened, segment)
+			}
+		}
+	}
+	for _, segments := range []noderefs.Segments{lost, weakened} {
+		if len(segments) > 0 {
+			pass.Report(underReplicatedFinding(pass, segments))
+		}
+	}
+}
+
+// underReplicatedFinding returns the finding for segments whose intact members cannot satisfy their
+// replication. Either all or none of them must have an intact member.
+func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) lint.Finding {
+	segment, set := references.WorstSegment(segments), references.SegmentSet(segments)
+	placement := segment.Metadata().Placement
+	members := references.MembersOf(pass.Pass, segment)
+	left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
+	have, want := phrases.Shortfalls(cluster.NewChecker(left, placement.Replication).Shortfalls())
+	f := lint.Finding{
+		Title:    references.SegmentsTitle(set, "is under-replicated", "are under-replicated"),
+		Observed: have + " with the segment's records",
+		Expected: "at least " + want,
+		Why: fmt.Sprintf("The segment needs replication %v. Losing another disk may destroy the last copy of a record.",
+			placement.Replication),
+		Pos:      segment.Log.ReplicationPos(segment.ChainIndex),
+		Evidence: references.RelatedMembers(pass.Pass, members, cluster.Member.IsLost),
+	}
+	if len(left) == 0 {
+		f.Severity, f.Title = lint.Error, references.SegmentsTitle(set, "has no usable copy left", "have no usable copy left")
+		f.Why = "The segment's records are lost, unless its partition has already applied all of them."
+	}
+	return references.WithSegments(pass.Pass, f, segments)
+}
+
+// replicatedSegments yields every segment that has a nodeset. If a segment cannot be decoded, it
+// marks the log metadata as missing.
+func replicatedSegments(pass *lint.Pass) iter.Seq2[noderefs.Segment, *snapshots.Placement] {
+	return func(yield func(noderefs.Segment, *snapshots.Placement) bool) {
+		for log := range pass.Snapshot.Logs.All() {
+			trimPoint := pass.Snapshot.Live.TrimPoint(log)
+			for i := range log.Segments {
+				switch segment := &log.Segments[i]; {
+				case segment.IsUndecodable():
+					pass.MarkMissing(documents.BifrostConfig)
+				case segment.Placement != nil && !yield(noderefs.NewSegment(log, i, trimPoint), segment.Placement):
+					return
+				}
+			}
+		}
+	}
+}

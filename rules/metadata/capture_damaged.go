@@ -1,0 +1,207 @@
+package metadata
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
+)
+
+// CaptureDamaged reports that part of the capture is damaged or inconsistent.
+var CaptureDamaged = &lint.Rule{
+	ID:        "capture-damaged",
+	Severity:  lint.Warning,
+	Category:  lint.Capture,
+	WithModel: diagnosis.Checks{Run: checkCaptureDamaged},
+}
+
+func checkCaptureDamaged(pass *diagnosis.Pass) {
+	reportDuplicateDocuments(pass)
+	reportClusterMismatch(pass)
+	reportUnreadableStores(pass)
+	reportOrphanedEpochs(pass)
+	titles := map[text.AnomalyKind]string{
+		text.DuplicateKey:     "duplicate key",
+		text.ControlCharacter: "unescaped control character in a string",
+		text.InvalidUTF8:      "invalid UTF-8",
+	}
+	var rounded []snapshots.Anomaly
+	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
+		if anomaly.Kind == text.RoundedNumber {
+			rounded = append(rounded, anomaly)
+		}
+		title, ok := titles[anomaly.Kind]
+		if !ok {
+			return
+		}
+		f := lint.Finding{
+			Subject:  subject,
+			Title:    subject.Document + ": " + title,
+			Observed: anomaly.Value,
+			Expected: anomaly.Expected,
+			Why:      "restatectl does not print such text. The file was edited or is damaged.",
+			Pos:      anomaly.Pos,
+			Actions:  actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)}},
+		}
+		if anomaly.Kind == text.DuplicateKey {
+			f.Title += ": " + anomaly.Value
+			f.Expected = "unique keys"
+			f.Why += " restate-lint uses the first value; other tools may use the last."
+		}
+		pass.Report(f)
+	})
+	for _, list := range lists.GroupBy(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
+		document := list[0].Document
+		// independent of the order in the file
+		first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
+		pass.Report(lint.Finding{
+			Subject:  lint.Subject{Document: document.Key()},
+			Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
+			Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
+			Expected: "exact 64-bit integers",
+			Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
+				"Findings about key ranges and fingerprints may be wrong.",
+			Pos:     first.Pos,
+			Actions: actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(document)}},
+		})
+	}
+}
+
+// reportOrphanedEpochs reports epoch metadata of partitions that are not in the partition table.
+func reportOrphanedEpochs(pass *diagnosis.Pass) {
+	table := pass.Snapshot.Partitions
+	if !pass.Snapshot.IsFullyCaptured(documents.PartitionTable) || table.Len() == 0 {
+		return
+	}
+	for _, epoch := range pass.Snapshot.Epochs {
+		if table.Get(epoch.Partition) == nil {
+			pass.Report(lint.Finding{
+				Subject:  lint.Subject{Document: epoch.Document.Key()},
+				Title:    fmt.Sprintf("%s belongs to a partition that is not in the partition table", epoch.Document.Key()),
+				Observed: "epoch metadata of an unknown partition",
+				Expected: "a partition that is in the partition table",
+				Why:      "The document comes from another cluster, or the partition table is older or was edited.",
+				Pos:      lint.DocumentPos(epoch.Document),
+				Actions:  advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
+			})
+		}
+	}
+}
+
+// reportDuplicateDocuments reports every document that was captured more than once with different
+// content.
+func reportDuplicateDocuments(pass *diagnosis.Pass) {
+	names := make(map[*documents.Document]text.Untrusted) // the cluster name in each document
+	duplicates := make(map[string][]*documents.Document)
+	for _, duplicate := range pass.Snapshot.Duplicates {
+		for i, document := range []*documents.Document{duplicate.Kept, duplicate.Discarded} {
+			if _, known := names[document]; !known {
+				duplicates[document.Key()] = append(duplicates[document.Key()], document)
+			}
+			names[document] = duplicate.ClusterNames[i]
+		}
+	}
+	for _, kept := range pass.Snapshot.Documents {
+		if len(duplicates[kept.Key()]) == 0 {
+			continue
+		}
+		others := kept.FindDifferent(slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
+		if len(others) == 0 {
+			continue
+		}
+		f := lint.Finding{
+			Subject:  lint.Subject{Document: kept.Key(), Part: "twice"},
+			Title:    fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
+			Observed: fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
+			Expected: "one document per key",
+			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
+			Pos:      lint.DocumentPos(kept),
+			Actions:  advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
+		}
+		for i, other := range others {
+			if i < phrases.MaxListed {
+				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
+				f.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
+			}
+			if names[other] != names[kept] {
+				f.Severity = lint.Error // the nodesets of one cluster may have been compared with the nodes of the other
+				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
+			}
+		}
+		pass.Report(f)
+	}
+}
+
+// reportClusterMismatch reports a capture whose stored metadata and live query results come from
+// different clusters.
+func reportClusterMismatch(pass *diagnosis.Pass) {
+	if mixed := integrity.ClusterMismatch(pass.Snapshot); mixed != nil {
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
+			Title:    "nodes_config and the live state come from different clusters",
+			Observed: mixed.Description,
+			Expected: "documents from one cluster",
+			Why:      "Findings that combine the two sources may be wrong.",
+			Pos:      mixed.StoredPos,
+			Evidence: lint.EvidenceAt(mixed.ReportedPos, "the value that a node reported"),
+			Actions:  actions.List{{Kind: actions.CaptureSeparately}},
+		})
+	}
+}
+
+// reportUnreadableStores reports the damaged parts of stores, with one finding per metadata key.
+// Problems without a key are grouped by the kind of store.
+func reportUnreadableStores(pass *diagnosis.Pass) {
+	var all []lint.Finding
+	for _, store := range pass.Snapshot.Stores {
+		for _, problem := range store.Problems {
+			if isTornTail(store, problem) || problem.Cause.PreventsReading() {
+				continue
+			}
+			what, subject := string(store.Kind), lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
+			if stores.IsMetadataKey(problem.Key) {
+				what, subject = problem.Key, lint.Subject{Document: problem.Key, Part: "store"}
+			}
+			reason := formatStorePosition(pass.Snapshot, store, problem) + ": " + problem.Reason
+			all = append(all, lint.Finding{
+				Subject:  subject,
+				Title:    what + ": " + reason,
+				Observed: reason,
+				Expected: "a complete, readable store",
+				Why:      "The values read from the store may be outdated or incomplete.",
+				Pos:      pass.Snapshot.ProblemPos(store, problem),
+				Actions:  advice.New(actions.Recapture, "Copy the whole store again while no process writes to it."),
+			})
+		}
+	}
+	for _, same := range lists.GroupBy(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
+		f := same[0]
+		if len(same) > 1 {
+			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
+		}
+		f.Observed = strings.Join(lists.Map(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
+		pass.Report(f)
+	}
+}
+
+// formatStorePosition returns the file and, if known, the byte offset of a problem in a store.
+func formatStorePosition(s *snapshots.Snapshot, store *stores.Store, problem stores.Problem) string {
+	place := s.ProblemFile(store, problem).String()
+	if problem.Offset > 0 {
+		place += fmt.Sprintf(", byte %d", problem.Offset)
+	}
+	return place
+}

@@ -1,0 +1,55 @@
+package metadata
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
+)
+
+// EtcdMemberUnreachable reports that some requests to etcd fail, because a node cannot connect to
+// one of its members.
+var EtcdMemberUnreachable = &lint.Rule{
+	ID:        "etcd-member-unreachable",
+	Severity:  lint.Warning,
+	Category:  lint.Metadata,
+	WithModel: diagnosis.Checks{Run: checkEtcdMemberUnreachable},
+}
+
+func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
+	manifest := pass.Snapshot.Manifest
+	// if no read succeeded, the whole store is unavailable, which the verdict reports
+	if !manifest.MetadataStoreResponded() || len(manifest.EtcdConnectFailures) == 0 {
+		return
+	}
+	failures := manifest.EtcdConnectFailures
+	var addresses []text.Untrusted
+	for _, failure := range failures {
+		if failure.Address != "" {
+			addresses = append(addresses, failure.Address)
+		}
+	}
+	slices.Sort(addresses)
+	observed := wording.Count(len(failures), "read") + " of the capture failed with a connection error"
+	if addresses = slices.Compact(addresses); len(addresses) > 0 {
+		observed += " for " + wording.JoinAnd(addresses)
+	}
+	pass.Report(lint.Finding{
+		Title:    "Some requests to the metadata store fail: a member of etcd is unreachable",
+		Observed: observed,
+		Expected: "a connection to every address in metadata-client.addresses",
+		Why: "Restate keeps sending a share of its requests to that member, and does not retry them on another. " +
+			"Registering a service then fails intermittently.",
+		Pos: failures[0].Pos,
+		Actions: actions.List{{
+			Kind: actions.Inspect,
+			Do: message.New("Find the member of etcd that is down or unreachable, and bring it back. " +
+				"If it is permanently lost, remove it from metadata-client.addresses on all nodes."),
+			Command: message.New("etcdctl endpoint health --cluster"),
+		}},
+	})
+}

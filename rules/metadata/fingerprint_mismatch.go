@@ -1,0 +1,82 @@
+package metadata
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/documents"
+)
+
+// FingerprintMismatch reports that a data directory belongs to another cluster.
+var FingerprintMismatch = &lint.Rule{
+	ID:        "fingerprint-mismatch",
+	Severity:  lint.Error,
+	Category:  lint.Metadata,
+	Requires:  []documents.Kind{documents.ClusterMarker},
+	WithModel: diagnosis.Checks{Run: checkFingerprintMismatch},
+}
+
+func checkFingerprintMismatch(pass *diagnosis.Pass) {
+	if len(pass.Snapshot.Markers) == 0 {
+		return
+	}
+	own := pass.Snapshot.Markers[0]
+	if nodes := pass.Snapshot.Nodes; nodes == nil {
+		// the markers can only be compared with each other
+		pass.MarkMissing(documents.NodesConfig)
+	} else {
+		own = &disks.Marker{
+			Document:       nodes.Document,
+			ClusterName:    nodes.ClusterName,
+			Fingerprint:    nodes.Fingerprint,
+			FingerprintPos: nodes.FingerprintPos,
+		}
+		if pass.Snapshot.HasInexactNumbers(nodes.Document) {
+			pass.MarkMissing(documents.NodesConfig)
+			own.Fingerprint = 0
+		}
+	}
+	// key 0: only the cluster name differs
+	foreign := make(map[cluster.Fingerprint][]*disks.Marker)
+	for _, marker := range pass.Snapshot.Markers {
+		switch {
+		case marker.Fingerprint != 0 && own.Fingerprint != 0 && marker.Fingerprint != own.Fingerprint:
+			foreign[marker.Fingerprint] = append(foreign[marker.Fingerprint], marker)
+		case marker.ClusterName != "" && own.ClusterName != "" && marker.ClusterName != own.ClusterName:
+			foreign[0] = append(foreign[0], marker)
+		case marker.Fingerprint == 0:
+			pass.MarkMissing(documents.ClusterMarker)
+		}
+	}
+	for fingerprint, markers := range foreign {
+		first := markers[0]
+		sources := lists.Map(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
+		f := lint.Finding{
+			Subject:  lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
+			Title:    wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
+			Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
+			Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
+				own.Document.Source.Name),
+			Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",
+			Pos:      first.FingerprintPos,
+			Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
+			Actions: actions.List{
+				{Kind: actions.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
+				{Kind: actions.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
+					"Do not delete it: it may be the only copy of that cluster's data.")},
+			},
+		}
+		if fingerprint == 0 {
+			f.Subject.Part = "cluster-name"
+			f.Why, f.Pos = "A server refuses to start with this data directory.", first.ClusterNamePos
+		}
+		pass.Report(f)
+	}
+}

@@ -1,0 +1,233 @@
+package metadata
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// MetadataCorrupt reports that a metadata document contains a value that Restate would never write.
+var MetadataCorrupt = &lint.Rule{
+	ID:        "metadata-corrupt",
+	Severity:  lint.Error,
+	Category:  lint.Metadata,
+	Explains:  []lint.Explanation{explains.SplitsMetadataViews},
+	WithModel: diagnosis.Checks{Run: checkMetadataCorrupt},
+}
+
+func checkMetadataCorrupt(pass *diagnosis.Pass) {
+	reportNodeIDZero(pass)
+	reportInvalidValues(pass)
+	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+	reportCorruptChains(pass)
+}
+
+func reportInvalidValues(pass *diagnosis.Pass) {
+	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
+		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
+			return // reportCorruptChains covers this log
+		}
+		f := lint.Finding{
+			Subject:  subject,
+			Observed: anomaly.Value,
+			Expected: anomaly.Expected,
+			Pos:      anomaly.Pos,
+		}
+		what := subject.Document + ": " + anomaly.Subject
+		switch anomaly.Kind {
+		case text.InvalidValue:
+			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
+			f.Why = "No server can decode this document. Running servers keep using their cached older version."
+			f.Actions = actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)},
+				advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)}
+		case text.UnknownValue:
+			f.Severity = lint.Warning
+			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
+			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
+			f.Actions = actions.List{
+				{Kind: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
+				{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)},
+			}
+		default:
+			return
+		}
+		pass.Report(f)
+	})
+}
+
+// reportNodeIDZero reports a registered node with the id 0. The finding is only a note if the
+// cluster may run Restate 1.0 or 1.1, which numbered nodes from 0. Those releases record neither a
+// node's release nor a default log provider.
+func reportNodeIDZero(pass *diagnosis.Pass) {
+	nodes, logs := pass.Snapshot.Nodes, pass.Snapshot.Logs
+	if nodes.Class(0) != cluster.Registered {
+		return
+	}
+	f := lint.Finding{
+		Subject:  lint.Subject{Node: new(cluster.NodeID)},
+		Title:    "N0 is registered with the reserved node id 0",
+		Observed: "node id 0",
+		Expected: "node ids of 1 or higher",
+		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
+		Pos:      nodes.Get(0).Pos,
+		Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)},
+	}
+	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
+		f.Severity = lint.Note
+		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
+		f.Actions = advice.New(actions.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
+	}
+	pass.Report(f)
+}
+
+func reportCorruptChains(pass *diagnosis.Pass) {
+	var corrupt noderefs.Segments
+	for log := range pass.Snapshot.Logs.All() {
+		if log != pass.Snapshot.Logs.Get(log.ID) {
+			pass.Report(corruptLogFinding(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
+		}
+		if len(log.Segments) == 0 {
+			pass.Report(corruptLogFinding(pass, log, "empty", "its chain has no segment", "at least one segment"))
+		}
+		for i := range log.Segments {
+			if _, problems := validateSegment(log, i); len(problems) > 0 {
+				corrupt = append(corrupt, noderefs.Segment{Log: log, ChainIndex: i})
+			}
+		}
+	}
+	if len(corrupt) > 0 {
+		pass.Report(corruptSegmentsFinding(pass.Snapshot, corrupt))
+	}
+}
+
+// corruptSegmentsFinding returns the finding for segments that violate invariants of their chains.
+func corruptSegmentsFinding(s *snapshots.Snapshot, corrupt noderefs.Segments) lint.Finding {
+	first := corrupt[0].Metadata()
+	f := lint.Finding{
+		Affected: references.SegmentSet(corrupt),
+		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", first.BaseLSN, first.Index, first.Kind),
+		Expected: "a valid log chain",
+		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
+		Actions:  chainRepairActions(s),
+	}
+	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
+		at, problems := validateSegment(segment.Log, segment.ChainIndex)
+		f.Evidence = append(f.Evidence, lint.Evidence{
+			Subject: lint.Subject{Log: &segment.Log.ID, Segment: &segment.Metadata().Index},
+			Message: strings.Join(problems, ", and "),
+			Pos:     at(segment.ChainIndex),
+		})
+	}
+	f.Pos, f.Title = f.Evidence[0].Pos, references.SegmentsTitle(f.Affected, "is corrupt: "+f.Evidence[0].Message, "are corrupt")
+	return f
+}
+
+func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
+	return lint.Finding{
+		Subject:  lint.Subject{Log: &log.ID, Part: part},
+		Title:    fmt.Sprintf("The metadata of log %d is corrupt: %s", log.ID, observed),
+		Observed: observed,
+		Expected: expected,
+		Why:      "Restate and restatectl panic when they read this log.",
+		Pos:      log.Pos(),
+		Actions:  chainRepairActions(pass.Snapshot),
+	}
+}
+
+// chainRepairActions returns the remediation for a corrupt log chain. It depends on whether the
+// servers have already loaded the corrupt version.
+func chainRepairActions(s *snapshots.Snapshot) actions.List {
+	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
+		return actions.List{advice.Unrepairable("The log metadata is corrupt.")}
+	}
+	return remediation.RepairDocumentActions(documents.BifrostConfig)
+}
+
+// corruptSegmentImpact returns a sentence that describes how Restate reacts to the corrupt segment
+// i of the log.
+func corruptSegmentImpact(log *snapshots.Log, i int) string {
+	segment := &log.Segments[i]
+	switch {
+	case log.DefectReason(i) != "":
+		return "No server can decode the log metadata. Running servers keep using their cached older version."
+	case segment.Placement != nil && errors.Is(segment.Placement.ReplicationErr, cluster.ErrNoScope):
+		return "A server that uses this segment panics."
+	case segment.Placement != nil && segment.Placement.Replication.Copies() == 0:
+		return "The effect on a server is unknown."
+	case segment.Placement != nil && segment.Loglet != cluster.NewLogletID(log.ID, segment.Index):
+		return "The servers accept the segment, but `restatectl nodes remove` panics on it."
+	}
+	return "The servers do not detect the corruption, and keep running with wrong metadata."
+}
+
+// validateSegment returns a description of each invariant that segment i of the log violates, and a
+// function that returns the position of the first violation.
+func validateSegment(log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
+	report := func(where func(int) text.Position, format string, args ...any) {
+		if len(problems) == 0 {
+			at = where
+		}
+		problems = append(problems, fmt.Sprintf(format, args...))
+	}
+	segment := &log.Segments[i]
+	if segment.BaseLSN == 0 {
+		report(log.SegmentPos, "base LSN is 0")
+	}
+	if i > 0 && log.Segments[i-1].Kind == snapshots.SealMarker {
+		report(log.SegmentPos, "it follows a seal marker")
+	} else if i > 0 {
+		before := &log.Segments[i-1]
+		switch {
+		case segment.BaseLSN <= before.BaseLSN:
+			report(log.SegmentPos, "base LSN %d is not above the previous base LSN %d", segment.BaseLSN, before.BaseLSN)
+		case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
+			report(log.SegmentPos, "the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
+		}
+		switch marker := segment.Kind == snapshots.SealMarker; {
+		// a marker that replaced an empty segment has a higher index
+		case marker && segment.Index < before.Index:
+			report(log.SegmentPos, "the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
+		case !marker && segment.Index <= before.Index:
+			report(log.SegmentPos, "it is listed after segment %d", before.Index)
+		}
+	}
+	if defect := log.DefectReason(i); defect != "" {
+		report(log.ParamsPos, "its parameters cannot be decoded (%s)", defect)
+	}
+	placement := segment.Placement
+	if placement == nil {
+		return at, problems
+	}
+	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
+		report(log.LogletPos, "its loglet id is %v instead of %v", segment.Loglet, want)
+	}
+	if placement.ReplicationErr != nil {
+		report(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)
+	}
+	switch wanted := placement.Replication.Copies(); {
+	case len(placement.Nodeset) == 0:
+		report(log.ReplicationPos, "its nodeset is empty")
+	case placement.MemberCounts.Distinct < len(placement.Nodeset):
+		report(log.ReplicationPos, "its nodeset contains a node twice")
+	case placement.ReplicationErr == nil && wanted > placement.MemberCounts.Distinct:
+		report(log.ReplicationPos, "replication %v needs %d copies, but the nodeset has %s", placement.Replication, wanted,
+			wording.Count(placement.MemberCounts.Distinct, "node"))
+	}
+	return at, problems
+}

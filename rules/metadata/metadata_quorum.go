@@ -1,0 +1,82 @@
+package metadata
+
+import (
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// MetadataQuorum reports that the metadata store has no quorum, so no cluster metadata can be
+// changed.
+var MetadataQuorum = &lint.Rule{
+	ID:       "metadata-quorum",
+	Severity: lint.Error,
+	Category: lint.Metadata,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
+	Explains: []lint.Explanation{explains.BlocksReconfiguration},
+	SimulateRepair: func(_ *lint.Finding, repair *lint.Repair) {
+		repair.MetadataQuorum = true
+	},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.MetadataUnavailable: reportLostQuorum,
+			health.RemovedVoters:       inspect.ForEachNode(reportRemovedVoter),
+		},
+	},
+}
+
+func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
+	store := pass.Health.Metadata
+	nodes := inspect.RegisteredNodes(pass)
+	members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
+	f := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "metadata-servers"),
+		Title:    "The metadata store did not respond",
+		Observed: "members: " + wording.JoinAnd(members),
+		Expected: "a quorum of members that respond",
+		Why:      "No cluster metadata can be changed. If a partition leader fails now, it is not replaced.",
+		Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
+		Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
+	}
+	if len(members) > 0 {
+		f.Pos = members[0].MetadataServerStatePos
+	}
+	switch {
+	case pass.Health.HasStoreDefect(integrity.StoreLostEncoding):
+		f.Title = "The nodes cannot read their metadata"
+	case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
+	case store.Members > 0 && store.Alive == 0:
+		f.Title = "The metadata store has no quorum: no member is up"
+	case store.Members > 0:
+		f.Title = "The metadata store has no quorum: " + pass.Health.DescribeQuorum()
+	case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
+		f.Title = "No metadata server is a member of the metadata store"
+		f.Pos = nodes[0].MetadataServerStatePos
+		if server := lists.FindFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
+			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(server.ID))}
+		}
+	}
+	pass.Report(f)
+}
+
+func reportRemovedVoter(pass *diagnosis.Pass, node *snapshots.Node) {
+	pass.ReportAs(lint.Predicate{One: "was removed, but still counts toward the metadata quorum"}, lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.NodeSubject(node),
+		Observed: "a tombstone for a member of the metadata store",
+		Expected: "only registered nodes as members",
+		Why:      "The node never votes, so the metadata store tolerates one failure fewer.",
+		Pos:      node.Pos,
+	})
+}

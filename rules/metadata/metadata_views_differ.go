@@ -1,0 +1,297 @@
+package metadata
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/stores"
+)
+
+// MetadataViewsDiffer reports that nodes use an older document than the metadata store holds, or
+// the store's members disagree.
+var MetadataViewsDiffer = &lint.Rule{
+	ID:        "metadata-views-differ",
+	Severity:  lint.Error,
+	Category:  lint.Metadata,
+	Since:     cluster.Release{Major: 1, Minor: 3},
+	WithModel: diagnosis.Checks{Run: checkMetadataViewsDiffer},
+}
+
+func checkMetadataViewsDiffer(pass *diagnosis.Pass) {
+	reportOutdatedViews(pass)
+	for _, store := range pass.Snapshot.Stores {
+		if store.Raft != nil {
+			reportRaftInconsistencies(pass, store)
+		}
+	}
+}
+
+// reportOutdatedViews reports each document of which the nodes have cached an older version than
+// the metadata store holds.
+func reportOutdatedViews(pass *diagnosis.Pass) {
+	s := pass.Snapshot
+	for _, pair := range []struct{ stored, asked documents.Kind }{
+		{documents.NodesConfig, documents.LiveNodes},
+		{documents.BifrostConfig, documents.LiveLogs},
+		{documents.PartitionTable, documents.LivePartitions},
+	} {
+		document, view := s.Document(pair.stored), s.Live.ReportedVersion(pair.stored)
+		stored := pass.Require(document != nil && document.Version > 0, pair.stored)
+		if pass.Require(view != nil, pair.asked) && stored && document.Version > view.Version &&
+			pass.Require(!mayHaveChangedDuringCapture(s, pair.stored), pair.asked) {
+			pass.Report(outdatedViewFinding(document, view, s.IsUndecodable(pair.stored)))
+		}
+	}
+}
+
+// maxRacingVersions is how often Restate is assumed to change a document between two manual reads.
+// Captures of healthy clusters show differences of up to 3 versions.
+const maxRacingVersions = 3
+
+// maxRecordsOfNewSegment is the number of records up to which a segment may have been opened while
+// the capture was taken.
+const maxRecordsOfNewSegment = 100
+
+// mayHaveChangedDuringCapture reports whether a document may have changed while the capture was
+// taken. A table that was queried at the same time then has an older version. The log metadata
+// has no timestamp, so its change is older than the capture only if a segment that the cached copy
+// lacks has many records.
+func mayHaveChangedDuringCapture(s *snapshots.Snapshot, kind documents.Kind) bool {
+	switch {
+	case s.IsUndecodable(kind):
+		return false
+	case s.Manifest == nil || s.Manifest.CapturedAt.IsZero(): // the times of the reads are unknown
+		return kind != documents.PartitionTable && s.Document(kind).Version-s.Live.ReportedVersion(kind).Version <= maxRacingVersions
+	case s.ChangedDuringCapture(kind):
+		return true
+	case kind == documents.NodesConfig && s.Nodes != nil:
+		modified, known := s.Nodes.ModifiedAt.Time()
+		return !known || !modified.Before(s.Manifest.CapturedAt)
+	case kind != documents.BifrostConfig:
+		return false
+	}
+	for log := range s.Logs.All() {
+		cached, tail := s.Live.CachedMetadata.Logs.Get(log.ID), log.Tail()
+		if cached != nil && cached.Tail() != nil && tail != nil && tail.Index > cached.Tail().Index &&
+			slices.ContainsFunc(s.Live.LogletWorkers(tail), func(w *snapshots.LogletWorker) bool { return w.LocalTail > maxRecordsOfNewSegment }) {
+			return false
+		}
+	}
+	return true
+}
+
+func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedVersion, unreadable bool) lint.Finding {
+	key := document.Key()
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.Subject{Document: key},
+		Title:    fmt.Sprintf("The nodes still use %s %v, but the metadata store holds %v", key, view.Version, document.Version),
+		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
+		Expected: "the same version when no change is in progress",
+		Why:      "The metadata changed during the capture, or the nodes cannot decode the newer version.",
+		Pos:      lint.DocumentPos(document),
+		Evidence: lint.EvidenceAt(view.Pos(), "the node's cached version, %v", view.Version),
+		Actions: actions.List{{
+			Kind:    actions.Recapture,
+			Do:      message.New("Capture the document again, and then the SQL tables."),
+			Command: advice.RecaptureCommand(document),
+		}},
+	}
+	if unreadable {
+		f.Severity = lint.Error
+		f.Why = "No server can decode the stored version. Running servers keep using their cached older version."
+		f.Actions = actions.List{advice.ForbidRestarts(advice.Unrepairable("The stored document is not the one that the nodes use."), nil)}
+	}
+	return f
+}
+
+// reportRaftInconsistencies reports conflicting, uncommitted and torn Raft logs in the data
+// directories of the metadata servers.
+func reportRaftInconsistencies(pass *diagnosis.Pass, store *stores.Store) {
+	raft := store.Raft
+	used := &raft.Members[raft.SourceMember]
+	for _, conflict := range raft.Conflicts {
+		// otherwise Raft truncates the member's log when it starts
+		if conflict.OtherCluster || conflict.SafetyViolation {
+			pass.Report(raftConflictFinding(pass, store, conflict))
+		}
+	}
+	if raft.CommitIndex < used.LastEntry.Index {
+		pass.Report(uncommittedEntriesFinding(pass, store))
+	}
+	for i := range raft.Members {
+		member := &raft.Members[i]
+		if member.TornWrite == nil {
+			continue
+		}
+		pass.Report(lint.Finding{
+			Severity: lint.Warning,
+			Subject:  metadataServerSubject(member, "torn"),
+			Title:    fmt.Sprintf("The Raft log of metadata server %s ends with an incomplete record", uniqueMemberName(raft, member)),
+			Observed: fmt.Sprintf("%s is valid up to byte %d; the last complete entry is %d",
+				path.Base(member.TornWrite.Source), member.TornWrite.Offset, member.LastEntry.Index),
+			Expected: "a Raft log that ends with a complete record",
+			Why:      "This is normal after a server is killed. If the copied file was truncated instead, later writes are missing too.",
+			Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.TornWrite.Source}),
+			Actions: advice.New(actions.Recapture, "Compare the size of the copied file with the original on the node. "+
+				"If the sizes differ, copy the file again."),
+		})
+	}
+}
+
+// raftConflictFinding returns the finding for a metadata server whose Raft log contradicts that of
+// the server whose values are used, or that belongs to another cluster.
+func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
+	raft := store.Raft
+	used, member := &raft.Members[raft.SourceMember], &raft.Members[conflict.Member]
+	f := lint.Finding{
+		Subject: metadataServerSubject(member, "conflict"),
+		Title:   fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs", memberDisplayName(member), memberDisplayName(used)),
+		Observed: fmt.Sprintf("entry %d has term %d on %s and term %d on %s, which this report uses",
+			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
+		Expected: "the same entries on all members",
+		Why:      "Raft does not produce such a conflict. One directory belongs to another cluster, is an old copy, or is damaged.",
+		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: member.Directory}),
+		Evidence: lint.EvidenceAt(pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
+			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
+		Actions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
+			{Kind: actions.Inspect, Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
+				"and run the check again without that directory.")}},
+	}
+	if memberDisplayName(member) == memberDisplayName(used) {
+		f.Title = "Two directories of metadata server " + memberDisplayName(used) + " have conflicting Raft logs"
+	}
+	if conflict.Terms[0] == conflict.Terms[1] {
+		f.Observed = fmt.Sprintf("entry %d has term %d but different contents on %s and on %s, which this report uses",
+			conflict.Index, conflict.Terms[0], uniqueMemberName(raft, member), uniqueMemberName(raft, used))
+	}
+	if conflict.OtherCluster {
+		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
+		f.Title = "The input contains data directories from two different clusters"
+		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
+			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
+		f.Expected = "directories from one cluster"
+		f.Why = "The directories come from two clusters. This report ignores the other cluster."
+		f.Actions = actions.List{{Kind: actions.EditConfiguration, Do: message.New("When you start nodes, do not mix the data directories of the two clusters.")},
+			{Kind: actions.Inspect, Do: message.New("Check the directories of each cluster separately.")}}
+	}
+	return f
+}
+
+// uncommittedEntriesFinding returns the finding for Raft log entries that are not known to be
+// committed and may still be discarded.
+func uncommittedEntriesFinding(pass *diagnosis.Pass, store *stores.Store) lint.Finding {
+	raft := store.Raft
+	used := &raft.Members[raft.SourceMember]
+	first, last := raft.CommitIndex+1, used.LastEntry.Index
+	entries := fmt.Sprintf("entries %d to %d", first, last)
+	if first == last {
+		entries = fmt.Sprintf("entry %d", first)
+	}
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.Subject{Part: "uncommitted"},
+		Title:    fmt.Sprintf("A quorum of metadata servers did not commit %s of the Raft log", entries),
+		Observed: fmt.Sprintf("committed up to entry %d; the Raft log of %s ends at entry %d", raft.CommitIndex,
+			uniqueMemberName(raft, used), last),
+		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
+		Why:      "These writes were never acknowledged, and may be discarded when the servers restart.",
+		Pos:      pass.Snapshot.ProblemPos(store, stores.Problem{Source: used.Directory}),
+		Actions: actions.List{
+			{Kind: actions.Recapture, Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
+			{Kind: actions.EditConfiguration, Do: message.New("Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",
+				cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
+		},
+	}
+	if keys := keysChangedAfter(store, raft.CommitIndex); len(keys) > 0 {
+		f.Observed += "; uncommitted: " + strings.Join(keys, ", ")
+	}
+	if !raft.CommitIndexExact {
+		f.Severity = lint.Note
+		f.Title = fmt.Sprintf("Too few disks were captured to determine whether the metadata servers committed %s", entries)
+		f.Expected = "the directories of a majority of the metadata servers"
+		f.Why = "The cluster may discard the most recent writes."
+		f.Actions = advice.New(actions.Recapture, "Also copy the replicated-metadata-server directories of the other nodes, and check all copies together.")
+	}
+	return f
+}
+
+// formatVoters lists the node ids of the Raft voters in ascending order.
+func formatVoters(voters []uint64) string {
+	return wording.JoinAnd(lists.Map(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
+}
+
+// keysChangedAfter describes up to maxListed keys that were written or deleted by Raft log entries
+// after index.
+func keysChangedAfter(store *stores.Store, index uint64) (keys []string) {
+	for _, v := range store.Values {
+		if v.Revision > index {
+			keys = append(keys, fmt.Sprintf("%s v%d", v.Key, v.Version))
+		}
+	}
+	for _, v := range store.Deleted {
+		if v.Revision > index {
+			keys = append(keys, v.Key+" deleted")
+		}
+	}
+	slices.Sort(keys)
+	return phrases.TruncateList(keys)
+}
+
+// isTornTail reports whether problem is an incomplete last record in the write-ahead log of a
+// metadata server.
+func isTornTail(store *stores.Store, problem stores.Problem) bool {
+	return store.Raft != nil && slices.ContainsFunc(store.Raft.Members, func(m stores.Member) bool {
+		return m.TornWrite != nil && *m.TornWrite == problem
+	})
+}
+
+func metadataServerSubject(member *stores.Member, part string) lint.Subject {
+	if member.NodeID == 0 {
+		return lint.Subject{Part: part + "-" + strings.ReplaceAll(member.Directory, "/", "-")}
+	}
+	return lint.Subject{Node: new(cluster.NodeID(member.NodeID)), Part: part}
+}
+
+// formatMemberCluster returns the name and, if known, the fingerprint of the cluster that a
+// metadata server belongs to.
+func formatMemberCluster(member *stores.Member) string {
+	name := cmp.Or(member.ClusterName, "an unnamed cluster")
+	if member.Fingerprint != 0 {
+		name += fmt.Sprintf(" (fingerprint %d)", member.Fingerprint)
+	}
+	return name
+}
+
+// uniqueMemberName returns the display name of a metadata server, such as "N1 (n1)". It adds the
+// data directory if another member has the same name.
+func uniqueMemberName(raft *stores.RaftState, member *stores.Member) string {
+	name := memberDisplayName(member)
+	for i := range raft.Members {
+		if other := &raft.Members[i]; other != member && name != member.Directory && memberDisplayName(other) == name {
+			return name + " in " + member.Directory
+		}
+	}
+	return name
+}
+
+func memberDisplayName(member *stores.Member) string {
+	if member.NodeID == 0 {
+		return cmp.Or(member.NodeName, member.Directory)
+	}
+	return cluster.NodeID(member.NodeID).String()
+}

@@ -1,0 +1,93 @@
+package nodes
+
+import (
+	"fmt"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverconfig"
+)
+
+// AdvertisedAddressUnreachable reports that other nodes cannot reach a node at its advertised
+// address.
+var AdvertisedAddressUnreachable = &lint.Rule{
+	ID:       "advertised-address-unreachable",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{
+		explains.DeadNode,
+		lint.Explain(lint.SameNode, "node-unreachable", "node-network-partition", "node-query-failed"),
+	},
+	WithModel: diagnosis.Checks{Run: checkAdvertisedAddressUnreachable},
+}
+
+func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
+	nodes := inspect.RegisteredNodes(pass)
+	if len(nodes) < 2 {
+		return
+	}
+	var local []*snapshots.Node
+	readable := 0
+	for _, node := range nodes {
+		address, ok := cluster.ParseEndpoint(node.Address)
+		if strings.ContainsAny(string(node.Address), "$<>{}%") {
+			f := addressFinding(node, 0, "The address contains an unexpanded placeholder.")
+			if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
+				f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
+					serverconfig.FormatPlaceholder(found) + " in its address was not expanded"
+				f.Actions = actions.List{actions.FixAddressPlaceholder.For(message.Args{Nodes: []cluster.NodeID{node.ID}, Text: serverconfig.FormatPlaceholder(found)})}
+			}
+			pass.Report(f)
+			continue
+		} else if !ok {
+			continue
+		}
+		readable++
+		switch {
+		case address.IsLoopback():
+			local = append(local, node)
+		case address.IP.IsUnspecified():
+			pass.Report(addressFinding(node, 0, "With this address, each peer connects to itself and considers the node dead."))
+		case address.IP.IsLinkLocalUnicast():
+			pass.Report(addressFinding(node, lint.Warning, "Only machines on the same link can reach a link-local address."))
+		case address.Scheme == "http" && address.Port == "80":
+			pass.Report(addressFinding(node, lint.Warning,
+				"The address uses port 80, the default for http. Nodes listen on port 5122 by default."))
+		}
+	}
+	if len(local) == readable {
+		return // all nodes run on one machine
+	}
+	for _, node := range local {
+		pass.Report(addressFinding(node, 0,
+			"With this address, peers on other machines connect to themselves and consider the node dead."))
+	}
+}
+
+func addressFinding(node *snapshots.Node, severity lint.Severity, why string) lint.Finding {
+	verb := "cannot"
+	if severity == lint.Warning {
+		verb = "may be unable to"
+	}
+	return lint.Finding{
+		Severity: severity,
+		Subject:  lint.NodeSubject(node),
+		Title:    fmt.Sprintf("Other nodes %s reach %v at %v", verb, node, node.Address),
+		Observed: "address " + node.Address.String(),
+		Expected: "an address that the other nodes can reach, such as http://host:5122/",
+		Why:      why,
+		Pos:      node.AddressPos,
+		Actions: actions.List{advice.Restart(
+			message.New("Set advertised-address of {} to an address that its peers can reach, and restart the node.", node), node)},
+	}
+}

@@ -1,0 +1,83 @@
+package nodes
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+)
+
+// DrainIncomplete reports that a node is being drained, but logs or partitions still need it.
+var DrainIncomplete = &lint.Rule{
+	ID:        "drain-incomplete",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Urgency:   lint.Urgency{Topic: lint.TopicRedundancy, Priority: 20},
+	Explains:  []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
+	WithModel: diagnosis.Checks{Run: checkDrainIncomplete},
+}
+
+func checkDrainIncomplete(pass *diagnosis.Pass) {
+	leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+		return node.StorageState.IsDraining() || node.IsWorkerLeaving()
+	})
+	index := references.To(pass.Pass, leaving)
+	for _, node := range leaving {
+		references, uses := index.Lookup(node.ID), &noderefs.NodeRefs{ID: node.ID}
+		if node.IsWorkerLeaving() {
+			uses.CurrentReplicaOf, uses.NextReplicaOf = references.CurrentReplicaOf, references.NextReplicaOf
+			uses.PartitionPos = references.PartitionPos
+			// the table lists the expected epochs
+			pass.RequireDocuments(documents.EpochMetadata, documents.PartitionTable)
+		}
+		if node.StorageState.IsDraining() {
+			uses.Nodesets = references.Nodesets.Filter(noderefs.Untrimmed)
+			pass.RequireDocuments(documents.BifrostConfig)
+		}
+		if uses.IsNeeded() {
+			pass.Report(drainIncompleteFinding(pass, node, index, uses))
+		}
+	}
+}
+
+// drainIncompleteFinding returns the finding for a draining node that the segments or partitions in
+// uses still depend on.
+func drainIncompleteFinding(pass *diagnosis.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.NodeRefs) lint.Finding {
+	listed, related := references.Describe(uses)
+	f := lint.Finding{
+		Subject:  lint.NodeSubject(node),
+		Title:    node.String() + " is being drained, but cannot be removed yet: " + references.FormatDependents(pass.Pass, uses, "it"),
+		Observed: fmt.Sprintf("log server %s, worker %s; referenced by %s", node.StorageState, node.WorkerState, listed),
+		Expected: "no references to a node that is being drained",
+		Why:      "Removing the node would lose the data that it holds.",
+		Pos:      node.StorageStatePos,
+		Evidence: related,
+	}
+	f.Actions = append(retire.Node(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
+		f.Pos = node.WorkerStatePos
+		if table := pass.Snapshot.Partitions; table != nil && inspect.IsPartitionReplicationUnsatisfiable(pass, table) {
+			f.Why += fmt.Sprintf(" Its replicas cannot move: the other workers cannot satisfy the partition replication %v.",
+				table.Replication)
+			f.Actions = actions.ReactivateWorker.UnlessEmpty(message.Nodes(node.ID))
+		}
+	} else if uses.Nodesets.Count(noderefs.Open) == 0 {
+		f.Severity = lint.Note
+	}
+	// no log can leave the node
+	if servers := remediation.ReadOnlyServersNeeded(pass.Health); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
+		f.Actions = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
+	}
+	return f
+}

@@ -1,0 +1,73 @@
+package nodes
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// DuplicateAddress reports that several nodes have the same address, so only one is reachable.
+var DuplicateAddress = &lint.Rule{
+	ID:        "duplicate-address",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameAddress, "node-dead")},
+	WithModel: diagnosis.Checks{Run: checkDuplicateAddress},
+}
+
+func checkDuplicateAddress(pass *diagnosis.Pass) {
+	endpointOf := func(node *snapshots.Node) cluster.Endpoint {
+		address, _ := cluster.ParseEndpoint(node.Address)
+		address.Scheme = ""
+		return address
+	}
+	for _, same := range lists.GroupBy(inspect.RegisteredNodes(pass), endpointOf) {
+		// Unix sockets are local to each machine
+		if len(same) < 2 || endpointOf(same[0]).Host == "" {
+			continue
+		}
+		f := lint.Finding{
+			Subject:  lint.NodeSubject(same[0]),
+			Title:    fmt.Sprintf("%s have the same address, %s", wording.JoinAnd(same), same[0].Address),
+			Observed: wording.Count(len(same), "node") + " at one address",
+			Expected: "a unique address for every node",
+			Why:      "Only one node can respond at this address.",
+			Pos:      same[0].AddressPos,
+			Actions: actions.List{
+				{Kind: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+				advice.Restart(message.New("Give each of these nodes its own advertised-address, and restart those that you changed."), same...),
+			},
+		}
+		down := lists.Filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
+		if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(newest.ID) &&
+			down[0].Name != newest.Name {
+			f.Title = fmt.Sprintf("%s registered as a new node at the address of %s", newest.String(), down[0].String())
+			f.Why = "The server's node-name changed, or a new server took its place. The capture does not show whether the data of " +
+				down[0].ID.String() + " still exists."
+			f.Actions = remediation.RenameActions(down[0], newest)
+		} else if oldest := same[0]; len(down) == len(same)-1 && !pass.Health.IsUnresponsive(oldest.ID) &&
+			down[0].Name != oldest.Name {
+			f.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",
+				down[0].String(), oldest.String())
+			f.Why = "No server will start under that name again."
+			f.Actions = actions.List{actions.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
+		}
+		for _, other := range phrases.TruncateList(same)[1:] {
+			f.AddEvidence(other.AddressPos, "%s has the same address", other.String())
+		}
+		pass.Report(f)
+	}
+}

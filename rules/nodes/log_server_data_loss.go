@@ -1,0 +1,97 @@
+package nodes
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// LogServerDataLoss reports that a log server lost its data, whether or not Restate detected the
+// loss.
+var LogServerDataLoss = &lint.Rule{
+	ID:       "log-server-data-loss",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 50},
+	Explains: []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.NodesLostData: reportStoppedByDataLoss,
+			health.PossiblyWiped: inspect.ForEachNode(reportPossiblyWiped),
+		},
+		Run:        checkLogServerDataLoss,
+		RunPartial: reportPastedDataLoss,
+	},
+}
+
+func checkLogServerDataLoss(pass *diagnosis.Pass) {
+	// The cluster does not miss these nodes: they are retired, or still run.
+	reportDataLoss(pass, pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+		isEmptied := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID] != nil
+		return (node.StorageState.HasLostData() || isEmptied) && !hasFault(pass, node, health.NodesLostData)
+	}))
+}
+
+func reportStoppedByDataLoss(pass *diagnosis.Pass, fault *health.Condition) {
+	reportDataLoss(pass, lists.Map(fault.Nodes, pass.Health.Evidence().EffectiveNodes.Get))
+}
+
+func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
+	index := references.To(pass.Pass, lost)
+	for _, node := range lost {
+		named := index.Lookup(node.ID).Nodesets
+		says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
+		f := lint.Finding{
+			Subject:  lint.NodeSubject(node),
+			Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, references.FormatNodesetMembership(pass.Pass, named)),
+			Expected: "a log server with its data",
+			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
+			Pos:      node.StorageStatePos,
+		}
+		switch state := node.StorageState; {
+		case state.HasLostData() && state.IsRetired():
+			if !hasFault(pass, node, health.UnderReplicated) {
+				f.Severity = lint.Warning // no untrimmed record had a copy on the node
+			}
+			f.Why = "Every segment with the node in its nodeset has lost a copy."
+			f.Actions = append(retire.Segments(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+		case state.AwaitsRepair():
+			f.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, named), node.ID)
+		default:
+			segments := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID]
+			says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
+			f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
+			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
+				"If another node fails now, records can be lost.",
+				wording.Count(len(segments), "log segment"))
+			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, lists.SortedUnion(lists.Map(segments, cluster.LogletID.Log))...)}
+		}
+		pass.ReportAs(says, f)
+	}
+}
+
+func reportPossiblyWiped(pass *diagnosis.Pass, node *snapshots.Node) {
+	pass.ReportAs(lint.Predicate{One: "may have lost records"}, lint.Finding{
+		Severity: lint.Note,
+		Subject:  lint.NodeSubject(node),
+		Observed: "no records of " + wording.JoinAnd(pass.Health.Evidence().Durability.LogStores.PossiblyEmptied[node.ID]),
+		Expected: "a log server with its data",
+		Why:      "Either the node lost its disk, or it was down while these segments were written.",
+		Pos:      node.Pos,
+	})
+}

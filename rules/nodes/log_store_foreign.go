@@ -1,0 +1,45 @@
+package nodes
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/snapshots/documents"
+)
+
+// LogStoreForeign reports that a log server runs on the data of another cluster.
+var LogStoreForeign = &lint.Rule{
+	ID:       "log-store-foreign",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveLoglets},
+	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 60},
+	Explains: []lint.Explanation{
+		explains.NodeLossAffectsNodesets,
+		lint.Explain(lint.SameCluster, "fingerprint-mismatch", "log-records-lost", "partition-not-working", "replica-not-ready"),
+	},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.ForeignDisks: reportForeignDisks},
+		Run:     checkLogStoreForeign,
+	},
+}
+
+func checkLogStoreForeign(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+}
+
+func reportForeignDisks(pass *diagnosis.Pass, fault *health.Condition) {
+	for _, id := range fault.Nodes {
+		row := pass.Health.Evidence().Durability.LogStores.Foreign[id]
+		pass.ReportAs(lint.Predicate{One: "has the log store of another cluster, or of another history of this one"}, lint.Finding{
+			Subject:  lint.Subject{Node: &id},
+			Observed: fmt.Sprintf("its sequencer of segment %v is %v", row.Loglet, row.Sequencer),
+			Expected: "the sequencer that the log metadata names, which never changes",
+			Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
+			Pos:      row.Pos(),
+		})
+	}
+}

@@ -1,0 +1,132 @@
+package nodes
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// NodeDead reports that a node is down.
+var NodeDead = &lint.Rule{
+	ID:       "node-dead",
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Since:    cluster.Release{Major: 1, Minor: 3},
+	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+	Urgency:  lint.Urgency{Topic: lint.TopicFault, Priority: 60},
+	Explains: []lint.Explanation{
+		explains.NodeLossCausesOutage,
+		explains.NodeLossAffectsNodesets,
+		lint.Explain(lint.SameCluster, "log-trim-blocked"),
+	},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.NodesDown:     reportDownNodes,
+			health.NodesLostData: reportDownNodes,
+		},
+		Run:        checkNodeDead,
+		RunPartial: reportPastedDownNodes,
+	},
+}
+
+func checkNodeDead(pass *diagnosis.Pass) {
+	live := pass.Snapshot.Live
+	if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
+		pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
+		return
+	}
+	var drained []*snapshots.Node // no fault of the cluster, which does not depend on them
+	for _, node := range inspect.RegisteredNodes(pass) {
+		switch reported := live.Node(node.ID); {
+		case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
+			pass.MarkMissing(documents.LiveNodes)
+		case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
+			node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData):
+			drained = append(drained, node)
+		case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
+			pass.MarkMissing(documents.LiveNodes)
+		}
+	}
+	reportDeadNodes(pass, drained, "")
+}
+
+func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {
+	if fault.Kind == health.NodesLostData && pass.Health.Basis == health.MetadataOnly {
+		return // only inferred from the storage state
+	}
+	reportDeadNodes(pass, lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
+		return cmp.Or(inspect.NodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Snapshot)}) // an outage can hide the nodes configuration
+	}), fault.Name)
+}
+
+// reportDeadNodes reports the nodes dead. zone is the name of the zone that they form, or empty.
+func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) {
+	index, severity := references.To(pass.Pass, dead), lint.Warning
+	// the observer itself may be the isolated node
+	if pass.Health.Basis == health.SingleObserver {
+		severity = lint.Error
+	}
+	for _, node := range dead {
+		phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
+		says := lint.Predicate{One: phrase, Many: pluralPhrase}
+		f := lint.Finding{
+			Subject:  lint.NodeSubject(node),
+			Severity: severity,
+			Observed: references.FormatNodesetMembership(pass.Pass, index.Lookup(node.ID).Nodesets),
+			Expected: "a node that is up",
+			Why:      nodeLossImpact(pass),
+			Pos:      livenessPos(pass, node),
+			Evidence: references.RelatedNode(pass.Pass, node.ID),
+		}
+		if zone != "" {
+			f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
+		}
+		if node.StorageState.AwaitsRepair() {
+			f.Why = "The node's log server lost its data and refuses to start."
+		}
+		if !hasFault(pass, node, health.NodesDown) && !node.StorageState.AwaitsRepair() { // no fault has its actions
+			f.Actions, _ = remediation.ExitErrorActions(pass.Snapshot, []cluster.NodeID{node.ID})
+		}
+		inspect.AddLogEvidence(pass, &f, node.ID, nil)
+		pass.ReportAs(says, f)
+	}
+}
+
+// livenessPos returns the position of the live state of a node, or else that of its entry.
+func livenessPos(pass *diagnosis.Pass, node *snapshots.Node) text.Position {
+	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
+		return live.Pos()
+	}
+	return node.Pos
+}
+
+// nodeLossImpact returns what the status says about the cluster without its failed nodes, and
+// about a further failure.
+func nodeLossImpact(pass *diagnosis.Pass) string {
+	switch pass.Health.Service {
+	case health.Outage:
+		return "Part of the cluster is unavailable."
+	case health.ServiceUnknown:
+		return "The capture does not show whether the rest of the cluster is available."
+	}
+	impact := message.New("The cluster is still available.")
+	for _, c := range pass.Health.Conditions {
+		if c.Kind == health.CriticalNodes {
+			impact = impact.Append(c.Text)
+		}
+	}
+	return impact.String()
+}

@@ -1,0 +1,97 @@
+package nodes
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+)
+
+// These rules report the running nodes that the health assessment considers impaired. Each cause
+// has its own rule, so that suppressing one cause does not hide the others. role-state-mismatch
+// covers health.FaultNoLogServerRole.
+var (
+	NodeClockSkew = impairmentRule("node-clock-skew", "a clock that agrees with those of the other nodes",
+		health.FaultClockSkew)
+	NodeCrashLoop = impairmentRule("node-crash-loop", "a process that keeps running",
+		health.FaultCrashLoop)
+	NodeDiskFull = impairmentRule("node-disk-full", "a log server that accepts writes",
+		health.FaultWritesRejected)
+	NodeFlaky = impairmentRule("node-flaky", "a node that responds to every request",
+		health.FaultFlaky)
+	NodeHanging = impairmentRule("node-hanging", "a node that responds in time",
+		health.FaultHanging, health.IngressHangs)
+	NodeMetadataStandby = impairmentRule("node-metadata-standby", "a metadata server that votes",
+		health.FaultMetadataStandby)
+	NodeMetadataUnreachable = impairmentRule("node-metadata-unreachable", "a node that reaches the metadata store",
+		health.FaultStoreUnreachable)
+	NodeNetworkPartition = impairmentRule("node-network-partition", "a node that reaches all other nodes",
+		health.FaultPartitioned, health.SequencersIsolated)
+	NodeQueryFailed = impairmentRule("node-query-failed", "a node that responds to restatectl",
+		health.FaultUnreachableFromClient, health.FaultUnexplained)
+	NodeUnreachable = impairmentRule("node-unreachable", "a node that all other nodes can connect to",
+		health.FaultUnreachable, health.FaultGenerationReused, health.FaultConsideredDead)
+)
+
+// impairmentRule returns the rule with the given id, which reports each node that has a fault of
+// one of the kinds. expected describes a healthy node, for Finding.Expected.
+func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
+	onFault := make(diagnosis.Faults)
+	for _, kind := range kinds {
+		onFault[kind] = func(pass *diagnosis.Pass, fault *health.Condition) {
+			for _, id := range fault.Nodes {
+				reportImpairment(pass, fault, inspect.NodeEntry(pass, id), expected)
+			}
+		}
+	}
+	return &lint.Rule{
+		ID:        id,
+		Severity:  lint.Warning,
+		Category:  lint.Nodes,
+		Requires:  []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+		Urgency:   lint.Urgency{Topic: lint.TopicFault, Priority: 10},
+		Explains:  []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
+		WithModel: diagnosis.Checks{OnFault: onFault},
+	}
+}
+
+func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snapshots.Node, expected string) {
+	says := lint.Predicate{One: fault.Kind.Describe(1), Many: fault.Kind.Describe(2)}
+	f := lint.Finding{
+		Subject:  lint.NodeSubject(node),
+		Observed: "fault: " + fault.Kind.Label(),
+		Expected: expected,
+		Why:      nodeLossImpact(pass),
+		Pos:      livenessPos(pass, node),
+	}
+	switch fault.Kind {
+	case health.IngressHangs:
+		says.One = "is running, but requests through its ingress time out"
+		says.Many = "are running, but requests through their ingresses time out"
+		i := slices.IndexFunc(pass.Health.Ingresses, func(ingress health.Ingress) bool { return ingress.Node == node.ID })
+		f.Observed = "no response from " + wording.NounWithIDs("partition", pass.Health.Ingresses[i].TimedOut)
+		f.Why = "Client requests take the same route as the test requests of the capture."
+	case health.SequencersIsolated:
+		says.One, says.Many = "cannot reach enough log servers", "cannot reach enough log servers"
+		f.Observed = "sequencers that back off although their log servers are healthy"
+	case health.FaultUnreachable:
+		f.Observed = "address " + node.Address.String()
+		f.AddEvidence(node.AddressPos, "the advertised address of %v", node.ID)
+		if ends := fault.BrokenLink(); len(ends) > 0 {
+			peer := ends[0]
+			if peer == node.ID {
+				peer = ends[1]
+			}
+			says.One = "is running, but unreachable from " + peer.String()
+			says.Many = "are running, but cannot connect to each other"
+		}
+	}
+	inspect.AddLogEvidence(pass, &f, node.ID, nil)
+	pass.ReportAs(says, f)
+}

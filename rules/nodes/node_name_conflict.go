@@ -1,0 +1,124 @@
+package nodes
+
+import (
+	"fmt"
+	"net/url"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// nameConflict states what no step of this rule repairs.
+const nameConflict = "The nodes configuration contradicts itself about node names."
+
+// NodeNameConflict reports that a node name maps to the wrong node, or to several nodes.
+var NodeNameConflict = &lint.Rule{
+	ID:        "node-name-conflict",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Explains:  []lint.Explanation{explains.DeadNode},
+	WithModel: diagnosis.Checks{Run: checkNodeNameConflict},
+}
+
+func checkNodeNameConflict(pass *diagnosis.Pass) {
+	nodes := pass.Snapshot.Nodes
+	owners := make(map[text.Untrusted][]*snapshots.Node)
+	for _, node := range inspect.RegisteredNodes(pass) {
+		owners[node.Name] = append(owners[node.Name], node)
+	}
+	if len(nodes.NameLookup) == 0 && len(owners) > 0 {
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "name_lookup"),
+			Title:    "The nodes configuration maps no name to a node",
+			Observed: "name_lookup is empty, and lacks " + wording.Count(len(owners), "name"),
+			Expected: "the names of all registered nodes",
+			Why:      "Every node will register as a new node when it restarts.",
+			Pos:      lint.DocumentPos(nodes.Document),
+			Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable(nameConflict), nil)},
+		})
+	}
+	lookupByName := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
+	for i := range nodes.NameLookup {
+		entry := &nodes.NameLookup[i]
+		lookupByName[entry.Name] = entry
+		if len(owners[entry.Name]) > 0 {
+			continue
+		}
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
+			Title:    fmt.Sprintf("The name %q maps to %v, but no node has this name", entry.Name, entry.Node),
+			Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
+			Expected: "names of registered nodes only",
+			Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
+			Pos:      entry.Pos,
+			Evidence: references.RelatedNode(pass.Pass, entry.Node),
+			Actions: actions.List{advice.RecaptureNodes, {
+				Kind: actions.NoKnownRepair, Do: message.New(nameConflict),
+				Warning: message.New("Do not start a node named {} until the metadata is repaired.", entry.Name.Quoted()),
+			}},
+		})
+	}
+	for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }) {
+		switch entry := lookupByName[node.Name]; {
+		case len(owners[node.Name]) > 1:
+			pass.Report(duplicateNameFinding(owners[node.Name]))
+		case len(lookupByName) > 0 && (entry == nil || entry.Node != node.ID):
+			pass.Report(wrongNameLookupFinding(pass, node, entry))
+		}
+	}
+}
+
+func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
+	f := lint.Finding{
+		Subject:  lint.NodeSubject(nodes[0]),
+		Title:    fmt.Sprintf("%s have the same name, %q", wording.JoinAnd(references.NodeIDs(nodes)), nodes[0].Name),
+		Observed: wording.Count(len(nodes), "node") + " with the same name",
+		Expected: "a unique name for every node",
+		Why:      "A node looks up its entry by name, so only one of these nodes can run.",
+		Pos:      nodes[0].NamePos,
+		Actions: actions.List{{Kind: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
+			{Kind: actions.EditConfiguration, Do: message.New("Give every server a unique node-name.")}},
+	}
+	for _, other := range phrases.TruncateList(nodes)[1:] {
+		f.AddEvidence(other.NamePos, "%v has the same name", other.ID)
+	}
+	return f
+}
+
+// wrongNameLookupFinding returns the finding for a node whose name resolves to another node in
+// name_lookup. entry is nil if the name is not in name_lookup at all.
+func wrongNameLookupFinding(pass *diagnosis.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
+	f := lint.Finding{
+		Subject:  lint.NodeSubject(node),
+		Title:    fmt.Sprintf("The name %q does not map to %v", node.Name, node.ID),
+		Observed: "no entry in name_lookup",
+		Expected: fmt.Sprintf("%q maps to %v", node.Name, node.ID),
+		Why:      fmt.Sprintf("%v will register as a new node when it restarts, and leave this entry behind.", node.ID),
+		Pos:      node.NamePos,
+		Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable(nameConflict), node)},
+	}
+	if entry != nil {
+		f.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v", node.Name, entry.Node, node.ID)
+		f.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
+		f.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
+		f.Pos = entry.Pos
+		f.AddEvidence(node.NamePos, "%v has this name", node.ID)
+		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Registered {
+			f.Evidence = append(f.Evidence, references.RelatedNode(pass.Pass, entry.Node)...)
+		}
+	}
+	return f
+}

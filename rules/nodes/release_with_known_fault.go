@@ -1,0 +1,55 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/upgrade/knownfaults"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+)
+
+// ReleaseWithKnownFault reports that the running release has a known bug that can affect this
+// cluster.
+var ReleaseWithKnownFault = &lint.Rule{
+	ID:        "release-with-known-fault",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	Doc:       lint.Doc{Evidence: lists.Map(knownfaults.OfReleases(), (*knownfaults.Fault).Source)},
+	WithModel: diagnosis.Checks{Run: checkReleaseWithKnownFault},
+}
+
+func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
+	for _, bug := range knownfaults.OfReleases() {
+		affected := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return bug.Affects(node.Release) })
+		if len(affected) == 0 {
+			continue
+		}
+		f := lint.Finding{
+			Severity: bug.Severity,
+			Subject:  lint.DocumentSubject(documents.NodesConfig, bug.ID()),
+			Title:    bug.Title(affected[0].Release),
+			Observed: bug.Exposure(pass),
+			Expected: "a release with a fix, when one is available",
+			Why:      bug.Why,
+			Pos:      affected[0].ReleasePos,
+			Actions:  bug.Workaround,
+		}
+		if !bug.Fixed.IsZero() {
+			f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
+			f.Actions = append(slices.Clip(f.Actions),
+				advice.Restart(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
+					bug.Fixed, rollingRestartSuffix(affected)), affected...))
+		}
+		if f.Observed != "" {
+			pass.Report(f)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// RoleMissing reports that no node has a role that the cluster needs.
+var RoleMissing = &lint.Rule{
+	ID:       "role-missing",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working")},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.MigratingMetadata: reportMigration},
+		Run:     checkRoleMissing,
+	},
+}
+
+func checkRoleMissing(pass *diagnosis.Pass) {
+	nodes := inspect.RegisteredNodes(pass)
+	if len(nodes) == 0 || pass.Health.Has(health.MigratingMetadata) {
+		return
+	}
+	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+	newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
+	for _, duty := range []struct {
+		role   cluster.Role
+		needed bool
+		why    string
+	}{
+		{cluster.RoleAdmin, true, "No cluster controller runs, so failed leaders and replicas are not replaced."},
+		{cluster.RoleHTTPIngress, newest.Has(cluster.IngressNeedsRole), "The cluster cannot accept requests."},
+		{cluster.RoleWorker, true, "No requests are processed."},
+		{cluster.RoleLogServer, inspect.DefaultReplication(pass).Copies() > 0, "No log can get a new segment."},
+	} {
+		if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(duty.role) }) {
+			continue
+		}
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.NodesConfig, string(duty.role)),
+			Title:    fmt.Sprintf("No node has the %s role", duty.role),
+			Observed: wording.Count(len(nodes), "node") + " without the role",
+			Expected: fmt.Sprintf("nodes with the %s role", duty.role),
+			Why:      duty.why,
+			Pos:      nodes[0].RolesPos,
+			Actions:  advice.NewRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
+		})
+	}
+}
+
+func reportMigration(pass *diagnosis.Pass, _ *health.Condition) {
+	nodes := inspect.RegisteredNodes(pass)
+	pass.Report(lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
+		Title:    "The metadata store is being migrated: no requests are processed",
+		Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
+		Expected: "workers and log servers",
+		Why:      "All nodes run with --metadata-migration-mode.",
+		Pos:      nodes[0].RolesPos,
+	})
+}

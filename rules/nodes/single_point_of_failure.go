@@ -1,0 +1,226 @@
+package nodes
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// SinglePointOfFailure reports that the failure of one node would take down logs, partitions or the
+// metadata store.
+var SinglePointOfFailure = &lint.Rule{
+	ID:       "single-point-of-failure",
+	Severity: lint.Note,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.CriticalNodes:  reportCriticalNodes,
+			health.CriticalDomain: reportCriticalDomains,
+		},
+		Run: checkSinglePointOfFailure,
+	},
+}
+
+func checkSinglePointOfFailure(pass *diagnosis.Pass) {
+	if !pass.Require(pass.Snapshot.Logs == nil || pass.IsComplete(documents.BifrostConfig), documents.BifrostConfig) {
+		return
+	}
+	status, nodes := pass.Health, inspect.RegisteredNodes(pass)
+	if len(nodes) < 2 || !isSettled(status) {
+		return
+	}
+	if !status.Has(health.CriticalNodes) && status.RedundancyIncomplete {
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.NodesConfig, "incomplete"),
+			Title:    "The cluster is too large to simulate the failure of every node",
+			Observed: wording.Count(len(nodes), "node"),
+			Expected: "a simulation of every node failure",
+			Why:      "The simulated failures cause no outage, but others may.",
+			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
+			Actions:  advice.New(actions.Inspect, "Before you stop a node, simulate that with `restate-lint whatif --without NODE`."),
+		})
+	}
+	workers := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+		return inspect.IsWorker(n) && n.WorkerState.IsActive()
+	})
+	if table := pass.Snapshot.Partitions; table != nil && table.Replication.Copies() == 1 && len(workers) > 1 {
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.PartitionTable, "replication"),
+			Title:    fmt.Sprintf("Partitions have only one replica, although there are %d workers", len(workers)),
+			Observed: fmt.Sprintf("partition replication %v", table.Replication),
+			Expected: "two replicas",
+			Why:      "If a worker fails, its partitions are unavailable until another worker has caught up from a snapshot.",
+			Pos:      table.ReplicationPos,
+			Actions:  actions.List{actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})},
+		})
+	}
+	ingress := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleHTTPIngress) })
+	if len(ingress) == 1 && len(nodes) > 2 {
+		pass.Report(lint.Finding{
+			Subject:  lint.Subject{Node: new(ingress[0].ID), Part: string(cluster.RoleHTTPIngress)},
+			Title:    "Only " + ingress[0].String() + " accepts requests",
+			Observed: fmt.Sprintf("1 of %d nodes has the http-ingress role", len(nodes)),
+			Expected: "two nodes with the role",
+			Why:      "While this node is down, the cluster accepts no requests.",
+			Pos:      ingress[0].RolesPos,
+			Actions:  advice.NewRestart(nil, "Add http-ingress to the roles of one more node and restart it."),
+		})
+	}
+}
+
+// isSettled reports whether the layout of the cluster decides which nodes are critical, and not a fault.
+func isSettled(status *health.Status) bool {
+	return status.Service == health.ServiceAvailable && !status.MustWait() && status.Data != health.AtRisk && status.Data != health.Lost
+}
+
+func reportCriticalNodes(pass *diagnosis.Pass, fault *health.Condition) {
+	if isSettled(pass.Health) && (pass.Snapshot.Logs == nil || pass.IsComplete(documents.BifrostConfig)) {
+		pass.Report(criticalNodesFinding(pass, fault))
+	}
+}
+
+// criticalNodesFinding returns the finding for the nodes whose individual failure would cause an
+// outage.
+func criticalNodesFinding(pass *diagnosis.Pass, fault *health.Condition) lint.Finding {
+	status, critical := pass.Health, lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node { return inspect.NodeEntry(pass, id) })
+	f := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "nodes"),
+		Title:    wording.JoinAnd(critical) + " must " + [...]string{"keep", "both keep", "all keep"}[min(len(critical), 3)-1] + " running",
+		Expected: "a cluster that tolerates the loss of any one node",
+		Pos:      critical[0].Pos,
+	}
+	var stops []string
+	if status.Metadata.State == health.NoRedundancy {
+		stops = append(stops, "the metadata store")
+		f.Pos = critical[0].MetadataServerStatePos
+		if len(pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)) == 2 {
+			f.Title = "The metadata store has only two members, and needs both for a quorum"
+		}
+		if others := pass.Snapshot.Nodes.Registered((*snapshots.Node).CanJoinMetadataStore); len(others) > 0 {
+			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(others[0].ID))}
+		} else if others := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+			return !n.HasRole(cluster.RoleMetadataServer)
+		}); len(others) > 0 {
+			f.Actions = append(advice.NewRestart(others[:1], "Add the metadata-server role to {}, and restart that node.", others[0]),
+				actions.AddMetadataMember.For(message.Nodes(others[0].ID)))
+		} else {
+			f.Actions = advice.New(actions.EditConfiguration, "Start another node with the metadata-server role.")
+		}
+	}
+	cause := ""
+	if logs := logsWithoutSpareMembers(status); len(logs) > 0 {
+		servers := len(inspect.NodesetCandidates(pass))
+		readOnly := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+			return n.HasRole(cluster.RoleLogServer) && n.StorageState.IsDraining()
+		})
+		switch {
+		case len(readOnly) > 0 && servers <= inspect.DefaultReplication(pass).Copies():
+			cause = ", because " + wording.ListWithVerb(readOnly, "is", "are") + " read-only"
+			f.Actions = append(f.Actions, advice.New(actions.EditConfiguration, "Add a log server, or make {} read-write again.", wording.JoinOr(readOnly))...)
+		case servers < 3:
+			f.Actions = append(f.Actions, actions.Action{Kind: actions.EditConfiguration, Do: message.New("Add a log server. " +
+				"With two copies on three log servers, the logs tolerate the loss of one.")})
+		case inspect.DefaultReplication(pass).Copies() == 1: // sealing needs every member of any nodeset
+		// the default suffices, but the logs do not use it yet
+		case inspect.DefaultReplication(pass).Copies() <= cluster.MaxRecommendedCopies(servers):
+			f.Actions = append(f.Actions, actions.MoveLogWrites.For(message.Logs(logs...)))
+		default:
+			lower := cluster.Replication{Node: uint8(min(cluster.MaxRecommendedCopies(servers), math.MaxUint8))}
+			f.Actions = append(f.Actions, actions.LowerLogReplication.For(message.Args{Replication: lower}))
+		}
+	}
+	stops = append(stops, phrases.NonEmpty(phrases.Count(status.Logs.NoRedundancy, "log"),
+		phrases.Count(status.Partitions.NoRedundancy, "partition"))...)
+	one := wording.Plural(len(critical), "this node", "one of these nodes")
+	f.Observed = "at risk without " + one + ": " + strings.Join(stops, ", ")
+	f.Why = status.Describe(*fault).String() + " At risk: " + strings.Join(stops, ", ") + "."
+	if !pass.Target().IsZero() { // an upgrade restarts every node
+		f.Severity, f.IsRestartSafe = lint.Warning, true
+		f.Title, f.Observed = describeRollingRestart(status, critical)
+	}
+	f.Title += cause
+	return f
+}
+
+// describeRollingRestart returns a title that states the worst effect of restarting the critical
+// nodes in turn, and a list of what becomes unavailable without each of them.
+func describeRollingRestart(status *health.Status, critical []*snapshots.Node) (title, observed string) {
+	var budget sim.Budget
+	var certain, total []*snapshots.Node
+	lost := make(map[*snapshots.Node]string)
+	for _, node := range critical {
+		loss := status.LossWithout(&budget, node.ID).InRollingRestart()
+		lost[node] = cmp.Or(loss.Describe(), "unknown")
+		if loss.IsCertain() {
+			certain = append(certain, node)
+		}
+		if len(loss.Partitions) >= cmp.Or(status.Partitions.Total, status.Logs.Total) {
+			total = append(total, node)
+		}
+	}
+	switch {
+	case len(total) > 0:
+		title = "Restarting " + wording.JoinOr(total) + " stops all partitions"
+	case len(certain) > 0:
+		title = "Restarting " + wording.JoinOr(certain) + " causes a partial outage"
+	default:
+		title = "Restarting " + wording.JoinOr(critical) + " may cause an outage"
+	}
+	stops := lists.Map(lists.GroupBy(critical, func(n *snapshots.Node) string { return lost[n] }), func(nodes []*snapshots.Node) string {
+		return "unavailable without " + wording.JoinOr(nodes) + ": " + lost[nodes[0]]
+	})
+	if more := len(stops) - phrases.MaxListed; more > 0 {
+		stops = append(stops[:phrases.MaxListed], fmt.Sprintf("and %d more", more))
+	}
+	return title, strings.Join(stops, "; ")
+}
+
+// reportCriticalDomains reports the zones or regions that the cluster is certain not to survive. That
+// is a note even with enough of them, because healthy clusters often keep their voters in fewer.
+func reportCriticalDomains(pass *diagnosis.Pass, c *health.Condition) {
+	critical := c.Domains
+	if critical == nil || !isSettled(pass.Health) {
+		return
+	}
+	scope := critical.Scope.String()
+	f := lint.Finding{
+		Subject:       lint.DocumentSubject(documents.NodesConfig, scope+"s"),
+		Title:         "The cluster does not survive the loss of " + scope + " " + wording.JoinOr(critical.Locations),
+		Observed:      "nodes in " + wording.Count(critical.Total, scope),
+		Expected:      "a cluster that tolerates the loss of any one " + scope,
+		Why:           fmt.Sprintf("The replication spreads copies over %ss, but staying available without one takes %d of them.", scope, critical.Needed),
+		Pos:           lint.DocumentPos(pass.Snapshot.Nodes.Document),
+		Actions:       advice.New(actions.EditConfiguration, "Add nodes in another {}.", scope),
+		IsRestartSafe: true,
+	}
+	if critical.Total >= critical.Needed {
+		f.Why = fmt.Sprintf("The replication spreads copies over %ss, but a quorum or a role depends on one of them.", scope)
+		f.Actions = advice.New(actions.Inspect, "Find out what stops with `restate-lint whatif --survey`, and spread that over all {}s.", scope)
+	}
+	pass.Report(f)
+}
+
+// logsWithoutSpareMembers returns the logs without redundancy, except those that would have it with
+// more metadata servers.
+func logsWithoutSpareMembers(status *health.Status) []cluster.LogID {
+	withQuorum := status.Evidence().Scenarios().AfterRepair(&lint.Repair{MetadataQuorum: true})
+	return lists.Filter(status.Logs.NoRedundancy, func(id cluster.LogID) bool { return withQuorum.ToleratedFailures(id) < 1 })
+}

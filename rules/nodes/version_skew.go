@@ -1,0 +1,105 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// VersionSkew reports that nodes run different releases, and an older node can delete cluster
+// settings.
+var VersionSkew = &lint.Rule{
+	ID:        "version-skew",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig},
+	WithModel: diagnosis.Checks{Run: checkVersionSkew},
+}
+
+func checkVersionSkew(pass *diagnosis.Pass) {
+	nodes := pass.Snapshot.Nodes
+	running := lists.Filter(inspect.RegisteredNodes(pass), func(n *snapshots.Node) bool { return !pass.Health.IsUnresponsive(n.ID) })
+	unversioned := lists.Filter(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
+	running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
+	if len(running) == 0 {
+		return
+	}
+	slices.SortStableFunc(running, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) })
+	releases := lists.GroupBy(running, func(n *snapshots.Node) cluster.Release { return n.Release })
+	first, last := running[0], releases[len(releases)-1][0]
+	oldest, newest := first.Release, last.Release
+	runs := lists.Map(phrases.TruncateList(releases), func(of []*snapshots.Node) string {
+		return fmt.Sprint(wording.ListWithVerb(of, "runs ", "run "), of[0].Release)
+	})
+	f := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "releases"),
+		Title:    "The nodes run different releases: " + strings.Join(runs, "; "),
+		Observed: wording.Count(len(releases), "release"),
+		Expected: "one release on all nodes",
+		Pos:      first.ReleasePos,
+		Evidence: lint.EvidenceAt(last.ReleasePos, "%v runs %v", last.ID, newest),
+		Actions:  skewActions(pass, running),
+	}
+	switch apart := newest.Minor - oldest.Minor; {
+	case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
+		f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
+			oldest, strings.Join(nodes.Features, ", "))
+		f.AddEvidence(nodes.FeaturesPos, "the features of the cluster")
+	case newest.Major != oldest.Major || apart > 1:
+		f.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
+	case apart == 1:
+		f.Severity = lint.Warning
+		f.Why = "Mixed releases are expected during a rolling upgrade, but should not last."
+	case len(unversioned) > 0:
+		f.Severity = lint.Note
+		f.Title = fmt.Sprintf("%s no release; other nodes run %v", wording.ListWithVerb(unversioned, "reports", "report"), newest)
+		f.Why = "A node without a release runs Restate 1.5 or older, " +
+			"or a node with Restate 1.5 was the last to write the nodes configuration."
+		f.Pos = unversioned[0].ReleasePos
+		f.Actions = actions.List{{
+			Kind:    actions.Inspect,
+			Do:      message.New("Check the release on each of these nodes."),
+			Command: message.New("restate-server --version"),
+		}}
+	default:
+		return
+	}
+	pass.Report(f)
+}
+
+// skewActions returns the actions that bring the oldest of the running nodes one release closer to the
+// newest. running must be sorted by release.
+func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
+	oldest, newest := running[0].Release, running[len(running)-1].Release
+	next := compat.NextRelease(oldest, newest)
+	behind := lists.Filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
+	caution := ""
+	if len(pass.Snapshot.Nodes.Features) == 0 && !oldest.Has(cluster.FeatureFlags) && newest.Has(cluster.FeatureFlags) {
+		caution = fmt.Sprintf(" If Restate 1.7 or newer provisioned the cluster, %v has erased its features: "+
+			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
+	}
+	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
+	upgrade := advice.Restart(sentence, behind...)
+	if next == newest {
+		return actions.List{upgrade}
+	}
+	return actions.List{upgrade, {
+		Kind:    actions.CaptureAgain,
+		Do:      message.New("Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
+		Command: message.New("restate-lint upgrade --to {} CAPTURE", newest),
+	}}
+}

@@ -1,0 +1,72 @@
+package nodesets
+
+import (
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// AbsentNodeReferenced reports the absent nodes that no needed segment has in its nodeset. The
+// nodeset rules report all others.
+var AbsentNodeReferenced = &lint.Rule{
+	ID:       "absent-node-referenced",
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 30},
+	Explains: []lint.Explanation{explains.NodeLossCausesOutage, lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node")},
+	Run:      checkAbsentNodeReferenced,
+}
+
+func checkAbsentNodeReferenced(pass *lint.Pass) {
+	pass.RequireDocuments(documents.BifrostConfig, documents.EpochMetadata)
+	index := references.Where(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.Class == cluster.Unknown })
+	for _, id := range index.ReferencedNodes() {
+		switch refs := index.Lookup(id); {
+		case refs.Nodesets.Count(noderefs.Untrimmed) > 0:
+		case pass.Snapshot.Nodes.Class(id) == cluster.Unknown:
+			reportUnknownNode(pass, refs)
+		case refs.IsNeeded():
+			uses, at := references.DescribeOtherUses(refs)
+			pass.ReportAs(lint.Predicate{One: "was removed too early: " + references.FormatDependents(pass, refs, "it")}, lint.Finding{
+				Subject:  lint.Subject{Node: &id},
+				Observed: "still referenced by " + uses,
+				Expected: "no references to a node when it is removed",
+				Why:      "The partitions have fewer replicas than configured, or no leader.",
+				Pos:      at,
+				Evidence: references.RelatedNode(pass, id),
+				Actions:  retire.Node(pass.Snapshot, index, refs),
+			})
+		}
+	}
+}
+
+// reportUnknownNode reports a sequencer, a leader or a replica that is not in the nodes
+// configuration. A leadership pin is harmless, and no node reads a trimmed segment.
+func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
+	segments, partitions := refs.SequencerOf.Filter(noderefs.Untrimmed), lists.SortedUnion(refs.LeaderOf, refs.CurrentReplicaOf, refs.NextReplicaOf)
+	count := len(segments.Logs()) + len(partitions)
+	if count == 0 {
+		return
+	}
+	users := wording.JoinAnd(phrases.NonEmpty(phrases.Count(segments.Logs(), "log"), wording.NounWithIDs("partition", partitions)))
+	says := lint.Predicate{One: isUnknown.One + ", but " + users + wording.Plural(count, " references it", " reference it")}
+	pass.ReportAs(says, withUnknownNodeActions(pass, refs, lint.Finding{
+		Subject: lint.Subject{Node: &refs.ID},
+		Observed: wording.Join(phrases.NonEmpty(
+			phrases.IfAny(segments, "sequencer of "+references.SummarizeSegments(segments)),
+			phrases.IfAny(partitions, "leader or replica of "+wording.NounWithIDs("partition", partitions)),
+		), "; "),
+		Expected: "a registered node",
+		Why:      "Restate waits for responses that never arrive. The metadata was edited, or comes from two clusters.",
+		Pos:      refs.Pos,
+		Evidence: references.RelatedNode(pass, refs.ID),
+	}))
+}

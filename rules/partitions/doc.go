@@ -1,0 +1,3 @@
+// Package partitions has the rules about partitions: their key ranges, leaders, replicas and
+// snapshots.
+package partitions

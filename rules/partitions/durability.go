@@ -1,0 +1,38 @@
+package partitions
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/text"
+)
+
+// describeHolders returns one or two sentences that name the records of gap and the disks that have
+// them.
+func describeHolders(gap *durability.Gap) string {
+	switch {
+	case len(gap.Unflushed) > 0:
+		return fmt.Sprintf("Only the %s on %s %s known to have %v. %s not flushed them, and would lose them in a crash.",
+			wording.Plural(len(gap.Holders), "replica", "replicas"), wording.JoinAnd(gap.Holders),
+			wording.Plural(len(gap.Holders), "is", "are"), gap.Range, wording.ListWithVerb(gap.Unflushed, "has", "have"))
+	case len(gap.Holders) > 0:
+		return fmt.Sprintf("Keep the %s of %s, the only known %s of %v.", wording.Plural(len(gap.Holders), "disk", "disks"),
+			wording.JoinAnd(gap.Holders), wording.Plural(len(gap.Holders), "copy", "copies"), gap.Range)
+	case len(gap.PossibleHolders) > 0:
+		return fmt.Sprintf("No replica reports %v, but a partition store on %s may have them.", gap.Range,
+			wording.JoinOr(gap.PossibleHolders))
+	}
+	return fmt.Sprintf("No replica is known to have %v.", gap.Range)
+}
+
+// snapshotPos returns the position of the evidence for the newest snapshot: latest.json if it was
+// captured, and otherwise the row of the processor that reports the archived LSN.
+func snapshotPos(latest *repository.LatestSnapshot, archived *snapshots.ProcessorStatus) text.Position {
+	if latest != nil {
+		return latest.Pos
+	}
+	return archived.Pos()
+}

@@ -1,0 +1,73 @@
+package partitions
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+)
+
+// LogRecordsLost reports that a log has lost records that a new replica needs.
+var LogRecordsLost = &lint.Rule{
+	ID:       "log-records-lost",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.BifrostConfig},
+	Explains: []lint.Explanation{explains.DelaysReplica},
+	Urgency:  lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{
+			health.RecordsLost:   forEachPartition(reportLostRecords),
+			health.LocalLogsLeft: forEachPartition(reportLeftLocalLog),
+		},
+		Run: checkLogRecordsLost,
+	},
+}
+
+func checkLogRecordsLost(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+}
+
+func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
+	says := lint.Predicate{One: "has lost records from its log", Many: "have lost records from their logs"}
+	f := lint.Finding{
+		Subject:  lint.Subject{Partition: &p.ID},
+		Expected: "every record in the log or in the latest snapshot",
+	}
+	if gap := p.Missing; gap != nil && gap.Covered != sim.Yes {
+		f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
+		f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
+		next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
+		if next < 0 {
+			next = len(p.Log.Segments)
+		}
+		f.Pos = p.Log.SegmentPos(max(next-1, 0))
+	} else {
+		f.Observed = "parked as ahead_of_log on " + phrases.NodeIDs(p.AheadOfLog)
+		f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
+			wording.ListWithVerb(p.AheadOfLog, "has", "have"))
+		processors := pass.Snapshot.Live.ProcessorsOf(p.ID)
+		f.Pos = processors[slices.IndexFunc(processors, inspect.IsAheadOfLog)].Pos()
+	}
+	pass.ReportAs(says, f)
+}
+
+func reportLeftLocalLog(pass *diagnosis.Pass, p *durability.Partition) {
+	set := pass.Snapshot.Epoch(p.ID).Current
+	pass.ReportAs(lint.Predicate{One: "moved away from its local log", Many: "moved away from their local logs"}, lint.Finding{
+		Subject: lint.Subject{Partition: &p.ID}, Pos: set.Pos,
+		Observed: fmt.Sprintf("version %d of the replica set: %s", set.Version, phrases.NodeIDs(set.ReplicaSet)),
+		Expected: "a partition that stays on the node of its local log",
+		Why:      "The new leader starts on an empty log. Requests succeed, but the earlier state is only on the former node.",
+	})
+}

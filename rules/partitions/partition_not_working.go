@@ -1,0 +1,151 @@
+package partitions
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// PartitionNotWorking reports that a partition has no working leader, several leaders, or a stalled
+// leader.
+var PartitionNotWorking = &lint.Rule{
+	ID:       "partition-not-working",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
+	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.PartitionsUnavailable: reportPartitionsUnavailable},
+		Run:     checkPartitionNotWorking,
+	},
+}
+
+func checkPartitionNotWorking(pass *diagnosis.Pass) {
+	pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
+	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
+		if !isPartitionDown(pass, partition.ID) {
+			checkLeader(pass, partition)
+		}
+	}
+}
+
+func reportPartitionsUnavailable(pass *diagnosis.Pass, fault *health.Condition) {
+	for _, id := range fault.Partitions {
+		checkLeader(pass, pass.Snapshot.EffectiveMetadata().Partitions.Get(id))
+	}
+}
+
+// checkLeader reports a partition unless it has exactly one working leader.
+func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
+	processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
+	leaders := lists.Filter(processors, func(p snapshots.ProcessorStatus) bool {
+		return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
+	})
+	var says lint.Predicate
+	f := lint.Finding{
+		Subject:  lint.Subject{Partition: &partition.ID},
+		Expected: "exactly one working leader",
+		Pos:      partition.Pos,
+		Actions:  actions.List{advice.ListPartitions},
+	}
+	if len(processors) > 0 {
+		f.Pos = processors[0].Pos()
+	}
+	sampled := pass.Health.Evidence().LeaderProgress(partition)
+	leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
+	if leader != nil && sampled.Trend == snapshots.NotCompared {
+		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
+		f.Pos = leader.Pos()
+	} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
+		says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
+		f.Pos = sampled.Pos()
+	} else if isPartitionDown(pass, partition.ID) {
+		says = explainUnavailable(pass, partition, processors, &f)
+		inspect.AddLogEvidence(pass, &f, 0, &partition.ID)
+	} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
+		says.One, says.Many = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
+		f.Observed = "leaders: " + phrases.NodeIDs(inspect.ProcessorNodeIDs(leaders))
+		f.Why = "Only the newest leader can write. Requests that reach another leader hang."
+	} else {
+		return
+	}
+	pass.ReportAs(says, f)
+}
+
+// isHandover reports whether a second leader of the partition is only a cached status from before a
+// change of leader, as it is after a rolling restart: the capture also sampled the leaders, and
+// shows the partition as available.
+func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
+	state := pass.Health.Partitions.State(id)
+	return pass.Snapshot.Progress != nil && (state == health.Available || state == health.NoRedundancy)
+}
+
+// explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
+// backlog records after it.
+func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) (says lint.Predicate) {
+	says.One, says.Many = "has a stalled leader", "have stalled leaders"
+	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
+	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
+	return says
+}
+
+// explainUnavailable fills in f with the reason why the partition is unavailable, and with the
+// remediation. processors are the captured statuses of the partition's replicas.
+func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
+	var reasons []string
+	for _, p := range processors {
+		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
+			reasons = append(reasons, p.BrokenReason)
+		}
+	}
+	says.One, says.Many = "is unavailable: it has no working leader", "are unavailable: they have no working leader"
+	f.Observed, f.Why = "replicas: "+phrases.NodeIDs(inspect.ProcessorNodeIDs(processors)), "All requests to the partition hang."
+	epoch := pass.Snapshot.Epoch(partition.ID)
+	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
+		f.Observed = "replicas: " + phrases.NodeIDs(epoch.Current.ReplicaSet)
+	}
+	switch state := pass.Health.Evidence().PartitionState(partition.ID); {
+	case slices.ContainsFunc(processors, inspect.IsAheadOfLog):
+		says.One = "is unavailable: some records of its log can no longer be read"
+		says.Many = "are unavailable: some records of their logs can no longer be read"
+		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
+			partition.Log)
+		f.Actions = actions.List{
+			actions.PreservePartitionStores.For(message.Args{Nodes: inspect.ProcessorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
+			{Kind: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
+		}
+	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
+		rejected := pass.Snapshot.RejectedWrite(partition.Log)
+		says.One = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
+		says.Many = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
+		f.AddEvidence(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
+	case len(reasons) > 0:
+		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
+	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
+		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
+		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
+	case state.IsStranded():
+		says.One = "is unavailable: its replica " + explainStranded(state.Stranded[0], f)
+		says.Many = "are unavailable: their replicas cannot read their logs"
+	case pass.Health.MayLackTail(partition.Log):
+		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
+	case len(processors) > 0 && lists.All(processors, isStarting):
+		f.Why += " All its replicas are still starting."
+	}
+	return says
+}

@@ -1,0 +1,112 @@
+package partitions
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// PartitionWithoutLog reports that a partition references a log that does not exist.
+var PartitionWithoutLog = &lint.Rule{
+	ID:        "partition-without-log",
+	Severity:  lint.Error,
+	Category:  lint.Partitions,
+	Requires:  []documents.Kind{documents.PartitionTable, documents.BifrostConfig},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameLog, "partition-not-working")},
+	WithModel: diagnosis.Checks{Run: checkPartitionWithoutLog},
+}
+
+func checkPartitionWithoutLog(pass *diagnosis.Pass) {
+	logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
+	if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || noProcessorStarted(pass.Snapshot.Live)) {
+		return // no partition has started yet
+	}
+	for partition := range table.All() {
+		// an unreadable log may be the missing one
+		if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !hasLoggedStartFailure(pass, partition) {
+			pass.ReportAs(lint.Predicate{One: "has no log", Many: "have no log"}, lint.Finding{
+				Subject:  lint.Subject{Partition: &partition.ID},
+				Observed: fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
+				Expected: "a log for every partition",
+				Why:      "All requests to the partition hang.",
+				Pos:      partition.Pos,
+				Actions:  actions.List{{Kind: actions.Recapture, Command: advice.MetadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), advice.Unrepairable("The log metadata lacks the log of a partition.")},
+			})
+		}
+	}
+	for _, same := range lists.GroupBy(slices.Collect(table.All()), func(p *snapshots.Partition) cluster.LogID { return p.Log }) {
+		if log := same[0].Log; len(same) > 1 {
+			ids := lists.Map(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
+			pass.Report(lint.Finding{
+				Subject:  lint.Subject{Partition: &ids[0], Part: "shared"},
+				Title:    fmt.Sprintf("Log %d is shared by %s", log, wording.NounWithIDs("partition", ids)),
+				Observed: fmt.Sprintf("log %d in %d entries", log, len(ids)),
+				Expected: "a log for every partition",
+				Why:      "Each of these partitions would apply the records of the others.",
+				Pos:      table.Get(ids[0]).Pos,
+				Actions:  actions.List{advice.Unrepairable("The partition table gives several partitions the same log.")},
+			})
+		}
+	}
+	reportOrphanedLogs(pass)
+}
+
+// stopWorkers returns the action that keeps the workers from creating a missing log anew.
+func stopWorkers(pass *diagnosis.Pass) actions.Action {
+	workers := pass.Health.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
+	action := actions.Action{
+		Kind: actions.StopWorkers,
+		Do:   message.New("Stop the workers before they write to an empty log."),
+	}
+	if !pass.Health.IsAssessed() || len(workers) == 0 { // nothing can be simulated
+		action.Warning = message.New("No partition is available while the workers are stopped. " +
+			"If they are metadata servers, the metadata store stops too.")
+	}
+	return action
+}
+
+// noProcessorStarted reports whether the workers have partition processors, and all of them are
+// still starting.
+func noProcessorStarted(live *snapshots.LiveState) bool {
+	return live != nil && len(live.Processors) > 0 &&
+		lists.All(live.Processors, func(p snapshots.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" })
+}
+
+// reportOrphanedLogs reports the logs that belong to no partition.
+func reportOrphanedLogs(pass *diagnosis.Pass) {
+	table := pass.Snapshot.Partitions
+	orphans := inspect.LogIDs(inspect.FilterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
+		return table.OfLog(log.ID) == nil && (table.Len() > 0 || uint64(log.ID) >= table.Count)
+	}))
+	if len(orphans) == 0 {
+		return
+	}
+	pass.Report(lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
+		Title: fmt.Sprintf("%s to no partition: %s",
+			wording.CountWithVerb(len(orphans), "log", "belongs", "belong"), wording.JoinAnd(orphans)),
+		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
+		Expected: "a partition for every log",
+		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
+		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
+		Actions:  actions.List{{Kind: actions.Recapture, Command: advice.MetadataGetCommand(documents.PartitionTable)}},
+	})
+}
+
+// hasLoggedStartFailure reports whether a server log has an unresolved error that explains why the
+// partition's processor fails.
+func hasLoggedStartFailure(p *diagnosis.Pass, partition *snapshots.Partition) bool {
+	return p.Snapshot.ProcessorError(partition.ID, 0) != nil
+}

@@ -1,0 +1,149 @@
+package partitions
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// leaderPinPart is the part of the subject that tells a finding about a pin from one about a freeze.
+const leaderPinPart = "affinity"
+
+// PolicyFrozen reports that a partition's leader election or placement is frozen, or its leader is
+// pinned to a node without a replica.
+var PolicyFrozen = &lint.Rule{
+	ID:       "policy-frozen",
+	Severity: lint.Note,
+	Category: lint.Partitions,
+	Since:    cluster.LeadershipPolicy.Since(),
+	Requires: []documents.Kind{documents.EpochMetadata, documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
+	Explains: []lint.Explanation{
+		lint.Explain(lint.FixedByRepair, "partition-not-working"),
+		lint.Explain(lint.SamePosition, "replication-drift"),
+	},
+	SimulateRepair: func(f *lint.Finding, repair *lint.Repair) {
+		if f.Subject.Partition != nil && f.Subject.Part != leaderPinPart { // a pin stops no partition
+			repair.Unfrozen = append(repair.Unfrozen, *f.Subject.Partition)
+		}
+	},
+	WithModel: diagnosis.Checks{Run: checkPolicyFrozen},
+}
+
+func checkPolicyFrozen(pass *diagnosis.Pass) {
+	for _, epoch := range pass.Snapshot.Epochs {
+		id, is, are := epoch.Partition, "may be unavailable", "may be unavailable"
+		if isPartitionDown(pass, id) {
+			is, are = "is unavailable", "are unavailable"
+		}
+		var says lint.Predicate
+		if freeze := epoch.PlacementFreeze; freeze != nil {
+			f := freezeFinding(id, freeze, "placement-freeze", actions.UnfreezePlacement)
+			says.One = "is pinned to its current nodes, because its placement is frozen"
+			says.Many = "are pinned to their current nodes, because their placement is frozen"
+			f.Why = "Lost replicas are not replaced."
+			if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
+				says.One, says.Many = "was stopped on purpose", "were stopped on purpose"
+				f.Why = "The placement is frozen with an empty replica set."
+			} else if epoch.Current != nil && lists.All(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
+				on := epoch.Current.ReplicaSet
+				f.Severity = lint.Warning
+				one, several := pass.Health.DownPhrases(on...)
+				where := phrases.NodeIDs(on) + ", and " + wording.Plural(len(on), phrases.NodeIDs(on)+" "+one, "they "+several)
+				says.One = is + ": its placement is frozen on " + where
+				says.Many = are + ": their placement is frozen on " + where
+				f.Why = "The freeze keeps other nodes from taking over."
+			}
+			pass.ReportAs(says, f)
+		}
+		if freeze := epoch.LeadershipFreeze; freeze != nil {
+			f := freezeFinding(id, freeze, "leadership-freeze", actions.UnfreezeLeadership)
+			says.One, says.Many = "has a frozen leader election", "have a frozen leader election"
+			f.Why = "If the leader fails, no other node can take over."
+			if why := leaderLossReason(pass, epoch); why != "" {
+				f.Severity = lint.Warning
+				says.One, says.Many = is+": leader election is frozen, and "+why, are+": leader election is frozen, and "+why
+				f.Why = "The freeze keeps other nodes from taking over."
+			}
+			pass.ReportAs(says, f)
+		}
+		var replicas []cluster.NodeID
+		for _, configuration := range partitionConfigurations(epoch) {
+			replicas = append(replicas, configuration.ReplicaSet...)
+		}
+		if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
+			pass.ReportAs(lint.Predicate{One: fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin)}, lint.Finding{
+				Subject:  lint.Subject{Partition: &id, Part: leaderPinPart},
+				Observed: "replicas on " + phrases.NodeIDs(replicas),
+				Expected: "a pin that matches a replica",
+				Why:      "The pin has no effect: any replica can become the leader.",
+				Pos:      pin.Pos,
+				Actions:  actions.List{actions.UnpinLeader.For(message.Partitions(id))},
+			})
+		}
+	}
+}
+
+// freezeFinding returns the fields that findings about placement and leadership freezes share.
+// unfreeze is the action that lifts the freeze.
+func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze actions.Kind) lint.Finding {
+	return lint.Finding{
+		Subject:  lint.Subject{Partition: &id, Part: part},
+		Observed: fmt.Sprintf("frozen with the reason %q", freeze.Reason),
+		Expected: "no freeze outside of maintenance",
+		Pos:      freeze.Pos,
+		Actions:  actions.List{unfreeze.For(message.Partitions(id))},
+	}
+}
+
+// canSatisfyAffinity reports whether any of the replicas matches the node or the location to which
+// leadership is pinned.
+func canSatisfyAffinity(nodes *snapshots.NodesConfiguration, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
+	if pin.Location == "" {
+		return slices.Contains(replicas, pin.Node) && nodes.Class(pin.Node) == cluster.Registered
+	}
+	wanted, err := cluster.ParseLocation(string(pin.Location))
+	return err == nil && slices.ContainsFunc(replicas, func(id cluster.NodeID) bool {
+		node := nodes.Get(id)
+		return node != nil && !node.Removed && node.Location.Region == wanted.Region &&
+			(wanted.Zone == "" || node.Location.Zone == wanted.Zone)
+	})
+}
+
+// leaderLossReason returns a phrase that explains why the partition's last leader can no longer
+// lead, or "" if the capture shows no such reason.
+func leaderLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
+	processors := pass.Snapshot.Live.ProcessorsOf(epoch.Partition)
+	if len(processors) > 0 && !isPartitionDown(pass, epoch.Partition) {
+		return ""
+	}
+	if epoch.Leader == nil {
+		return "there is no leader"
+	}
+	leader := epoch.Leader.Node
+	node := pass.Snapshot.Nodes.Get(leader.ID)
+	switch {
+	case node == nil || node.Removed:
+		return leader.ID.String() + " is no longer in the cluster"
+	case node.Generation.Generation > leader.Generation:
+		return leader.ID.String() + " was restarted"
+	case pass.Health.IsUnresponsive(leader.ID):
+		down, _ := pass.Health.DownPhrases(leader.ID)
+		return leader.ID.String() + " " + down
+	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+		return p.EffectiveMode == cluster.Leader
+	}):
+		return "there is no leader"
+	}
+	return ""
+}

@@ -1,0 +1,55 @@
+package partitions
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/rules/internal/explains"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// SnapshotAheadOfLog reports that a snapshot is newer than its log, so the cluster was restored
+// from an older backup.
+var SnapshotAheadOfLog = &lint.Rule{
+	ID:       "snapshot-ahead-of-log",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},
+	Explains: []lint.Explanation{explains.DelaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
+	Urgency:  lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.SnapshotsAhead: forEachPartition(reportSnapshotAhead)},
+		Run:     checkSnapshotAheadOfLog,
+	},
+}
+
+func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	s := pass.Snapshot
+	for _, p := range pass.Health.Evidence().Durability.Partitions() {
+		if archived := s.Live.LatestArchived(p.ID); !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
+			// only a later status tells a new snapshot from one that predates a restore
+			pass.Require(archived.SampledLSN > 0 || archived.ReplayStatus != cluster.ReplayActive, documents.ProgressSample)
+		}
+	}
+}
+
+func reportSnapshotAhead(pass *diagnosis.Pass, p *durability.Partition) {
+	s := pass.Snapshot
+	says := lint.Predicate{
+		One:  "has a snapshot that is newer than its log",
+		Many: "have snapshots that are newer than their logs",
+	}
+	pass.ReportAs(says, lint.Finding{
+		Subject:  lint.Subject{Partition: &p.ID},
+		Observed: fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d", p.SnapshotLSN, p.Log.ID, p.Tail),
+		Expected: fmt.Sprintf("a snapshot up to LSN %d or less", p.Tail),
+		Why: "The cluster was restored from an older backup. Restate discards new snapshots, and a replica that starts " +
+			"from this snapshot mixes two histories and loses acknowledged writes.",
+		Pos: snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),
+	})
+}

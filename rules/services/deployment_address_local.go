@@ -1,0 +1,63 @@
+package services
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/text"
+)
+
+// DeploymentAddressLocal reports that a deployment has a local address, which is a different
+// machine for each node.
+var DeploymentAddressLocal = &lint.Rule{
+	ID:        "deployment-address-local",
+	Severity:  lint.Warning,
+	Category:  lint.Services,
+	Requires:  []documents.Kind{documents.SchemaRegistry, documents.NodesConfig},
+	WithModel: diagnosis.Checks{Run: checkDeploymentAddressLocal},
+}
+
+func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
+	workers := pass.Snapshot.Nodes.Registered(inspect.IsWorker)
+	isRemote := func(node *snapshots.Node) bool {
+		e, ok := cluster.ParseEndpoint(node.Address)
+		return ok && !e.IsLoopback()
+	}
+	local := lists.Filter(pass.Snapshot.Registry.Deployments, hasHostLocalEndpoint)
+	if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, isRemote) {
+		return
+	}
+	ids := lists.Map(local, func(d schema.Deployment) text.Untrusted { return d.ID })
+	pass.Report(lint.Finding{
+		Subject: lint.Subject{Deployment: local[0].ID.String()},
+		Title: fmt.Sprintf("Deployment %s has the local address %s, which is a different machine for each node",
+			local[0].ID, local[0].Endpoint),
+		Observed: fmt.Sprintf("%s a local address: %s",
+			wording.CountWithVerb(len(local), "deployment", "has", "have"), wording.JoinAnd(ids)),
+		Expected: "an address that reaches the same service from every node",
+		Why:      "Whether a request succeeds depends on which node leads its partition.",
+		Pos:      local[0].EndpointPos,
+		Actions: actions.List{{
+			Kind:    actions.ManageServices,
+			Do:      message.New("Register the services of {} again, at an address that all nodes can reach.", wording.JoinAnd(ids)),
+			Command: message.New("restate deployments register URI"),
+		}},
+	})
+}
+
+func hasHostLocalEndpoint(d schema.Deployment) bool {
+	e, ok := cluster.ParseEndpoint(d.Endpoint)
+	return ok && (e.IsHostLocal() || strings.HasSuffix(e.Host, ".docker.internal"))
+}

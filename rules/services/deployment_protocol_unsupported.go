@@ -1,0 +1,121 @@
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/text"
+)
+
+// minServiceProtocol is the lowest service protocol version with which Restate 1.6 and later start
+// new invocations.
+const minServiceProtocol = 5
+
+// maxServiceProtocolByMinor holds the highest service protocol version of Restate 1.0, 1.1 and so
+// on. Source: service_protocol.rs of each release.
+var maxServiceProtocolByMinor = []uint64{1, 2, 4, 5, 5, 6, 6, 7}
+
+// DeploymentProtocolUnsupported reports that a deployment's SDK uses a service protocol that the
+// Restate release does not support.
+var DeploymentProtocolUnsupported = &lint.Rule{
+	ID:        "deployment-protocol-unsupported",
+	Severity:  lint.Error,
+	Category:  lint.Services,
+	Requires:  []documents.Kind{documents.SchemaRegistry},
+	WithModel: diagnosis.Checks{Run: checkDeploymentProtocolUnsupported},
+}
+
+func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
+	registry := pass.Snapshot.Registry
+	release := inspect.EffectiveRelease(pass)
+	highest := uint64(0)
+	if release.Major == 1 && release.Minor < len(maxServiceProtocolByMinor) {
+		highest = maxServiceProtocolByMinor[release.Minor]
+	}
+	name := "Restate " + release.String()
+	if release.IsZero() {
+		name = "Restate 1.6"
+	}
+	latest := registry.ServicesByDeployment()
+	for i := range registry.Deployments {
+		deployment := &registry.Deployments[i]
+		services, id := latest[deployment.ID], "ID"
+		if shellSafeIDPattern.MatchString(string(deployment.ID)) {
+			id = string(deployment.ID)
+		}
+		f := lint.Finding{
+			Subject:       lint.Subject{Deployment: deployment.ID.String()},
+			Observed:      fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
+			Pos:           deployment.ProtocolPos,
+			IsRestartSafe: true,
+			Actions: actions.List{{
+				Kind:    actions.ManageServices,
+				Do:      message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.", deployment.ID),
+				Command: message.New("restate deployments register URI"),
+			}, {
+				Kind:    actions.ManageServices,
+				Do:      message.New("Remove the old deployment after it has drained."),
+				Command: message.New("restate deployments remove {}", id),
+			}},
+		}
+		switch {
+		case !pass.Require(deployment.MaxProtocol > 0, documents.SchemaRegistry):
+			continue
+		case highest > 0 && deployment.MinProtocol > highest:
+			f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
+			f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
+			f.Why = "All requests to the deployment fail."
+			f.Actions = actions.List{{
+				Kind: actions.ManageServices,
+				Do: message.New("Rebuild the services of deployment {} with an older SDK, and register them again.",
+					deployment.ID),
+				Command: message.New("restate deployments register URI"),
+			}}
+		case deployment.MaxProtocol >= minServiceProtocol || !release.MayHave(cluster.DiscoveryNeedsProtocolV5):
+			continue
+		default:
+			f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
+			f.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
+			public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
+			switch {
+			case !release.Has(cluster.RejectsOldProtocols):
+				f.Severity = lint.Warning
+				f.Title = fmt.Sprintf("The SDK of deployment %s is too old for Restate 1.6", deployment.ID)
+				f.Why = "The deployment still works, but cannot be registered again."
+			case !public:
+				f.Severity = lint.Warning
+				f.Why = "The deployment receives no new external requests, and completes its running invocations."
+			default:
+				f.Why = "New requests to " +
+					wording.JoinAnd(lists.Map(services, func(s *schema.ServiceRevision) text.Untrusted {
+						return s.Name
+					})) + " fail with RT0020."
+			}
+		}
+		pass.Report(f)
+	}
+}
+
+// formatProtocolRange returns the service protocol versions that a deployment supports, as in "V1
+// to V4".
+func formatProtocolRange(d *schema.Deployment) string {
+	if d.MinProtocol == d.MaxProtocol {
+		return fmt.Sprintf("V%d", d.MaxProtocol)
+	}
+	return fmt.Sprintf("V%d to V%d", d.MinProtocol, d.MaxProtocol)
+}
+
+// shellSafeIDPattern matches an id that can be inserted into a shell command without quoting.
+var shellSafeIDPattern = regexp.MustCompile(`^\w*$`)

@@ -1,0 +1,110 @@
+package services
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/text"
+)
+
+// SubscriptionDangling reports that the Kafka cluster, service or handler of a subscription does
+// not exist.
+var SubscriptionDangling = &lint.Rule{
+	ID:        "subscription-dangling",
+	Severity:  lint.Warning,
+	Category:  lint.Services,
+	Requires:  []documents.Kind{documents.SchemaRegistry},
+	WithModel: diagnosis.Checks{Run: checkSubscriptionDangling},
+}
+
+func checkSubscriptionDangling(pass *diagnosis.Pass) {
+	registry := pass.Snapshot.Registry
+	services := make(map[text.Untrusted]*schema.ServiceRevision)
+	for _, list := range registry.ServicesByDeployment() {
+		for _, service := range list {
+			services[service.Name] = service
+		}
+	}
+	kafkaClusters, isComplete := knownKafkaClusters(pass)
+	for i := range registry.Subscriptions {
+		subscription := &registry.Subscriptions[i]
+		if name := subscription.KafkaCluster; isComplete && name != "" && !kafkaClusters[name] {
+			reportMissingKafkaCluster(pass, subscription)
+		}
+		service, missing := services[subscription.Service], "service "+subscription.Service.String()
+		switch {
+		case !pass.Require(subscription.Service != "", documents.SchemaRegistry):
+			continue
+		case service == nil:
+		case subscription.Handler != "" && len(service.Handlers) > 0 && !service.HasHandler(subscription.Handler):
+			missing = fmt.Sprintf("handler %s of service %s", subscription.Handler, subscription.Service)
+		default:
+			continue
+		}
+		pass.Report(lint.Finding{
+			Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
+			Title:    fmt.Sprintf("Kafka subscription %s delivers to %s, which does not exist", subscription.ID, missing),
+			Observed: "no " + missing,
+			Expected: "a registered service and handler",
+			Why:      "The topic's records are not delivered.",
+			Pos:      subscription.Pos,
+			Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restate subscriptions list")}},
+		})
+	}
+}
+
+func reportMissingKafkaCluster(pass *diagnosis.Pass, subscription *schema.Subscription) {
+	name := subscription.KafkaCluster
+	pass.Report(lint.Finding{
+		Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()+"/source"),
+		Title:    fmt.Sprintf("Kafka subscription %s reads from Kafka cluster %s, which does not exist", subscription.ID, name),
+		Observed: "no Kafka cluster " + name.String(),
+		Expected: "a Kafka cluster in the schema registry or in restate.toml",
+		Why:      "The topic's records are not delivered. A rollback to Restate 1.6 erases Kafka clusters that the admin API created.",
+		Pos:      subscription.Pos,
+		Actions: advice.New(actions.ManageServices, "Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
+			"If the subscription is obsolete, delete it instead.", name),
+	})
+}
+
+// knownKafkaClusters returns the names of the Kafka clusters in the schema registry and in the
+// server configurations. isComplete is false if a node may have further ones.
+func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, isComplete bool) {
+	const setting = "ingress.kafka-clusters"
+	s, names := pass.Snapshot, make(map[text.Untrusted]bool)
+	for _, kafka := range s.Registry.KafkaClusters {
+		names[kafka.Name] = true
+	}
+	nodes, running := inspect.RegisteredNodes(pass), s.Live.SettingsOf(setting)
+	if len(nodes) == 0 || !s.Registry.Document.Complete {
+		return names, false
+	}
+	// Running nodes report either an empty list or a redacted one.
+	runsWithClusters := slices.ContainsFunc(running, func(row *snapshots.Setting) bool { return !row.HasValue("[]") })
+	if len(running) >= len(nodes) && !runsWithClusters {
+		return names, true
+	}
+	isComplete = len(s.Configs) >= len(nodes) && !slices.Contains(s.EnvOverrides, setting)
+	listed := 0
+	for _, config := range s.Configs {
+		tables, _ := config.Get(setting).([]any)
+		for _, table := range tables {
+			fields, _ := table.(map[string]any)
+			name, _ := fields["name"].(string)
+			names[text.Untrusted(name)], listed = true, listed+1
+			// redacted, or a placeholder
+			isComplete = isComplete && name != "" && !strings.ContainsAny(name, "<$")
+		}
+	}
+	return names, isComplete && (listed > 0 || !runsWithClusters)
+}

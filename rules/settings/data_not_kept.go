@@ -1,0 +1,84 @@
+package settings
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// DataNotKept reports that a server will lose its data, or not find it after its container is
+// recreated.
+var DataNotKept = &lint.Rule{
+	ID:        "data-not-kept",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Urgency:   lint.Urgency{Topic: lint.TopicData},
+	WithModel: diagnosis.Checks{Run: checkDataNotKept},
+}
+
+func checkDataNotKept(pass *diagnosis.Pass) {
+	for _, configs := range plannedClusters(pass) {
+		for _, config := range configs {
+			checkDataVolume(pass, config)
+		}
+		nodes := countContainerNodes(configs)
+		if config := lists.FindFirst(configs, provisionsSingleCopy); config != nil && nodes >= 3 {
+			pass.Report(lint.Finding{
+				Subject:  serverSubject(config, "default-replication"),
+				Title:    fmt.Sprintf("default-replication stores each record on only one of %d nodes", nodes),
+				Expected: "two copies of each record",
+				Why:      "If a node loses its disk, its records are lost. While a node is down, its partitions are unavailable.",
+				Pos:      config.Pos("default-replication"),
+				Actions:  advice.New(actions.EditConfiguration, "Set {} to 2 on all nodes.", config.Spelling("default-replication")),
+			})
+		}
+	}
+}
+
+// checkDataVolume reports a container whose data directory is not on a persistent volume, or whose
+// node name changes when the container is recreated.
+func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
+	c := config.Container
+	f := lint.Finding{Subject: serverSubject(config, "base-dir"), Expected: "a persistent volume at the data directory"}
+	switch {
+	case c == nil:
+		return
+	case c.EphemeralStorage != "":
+		f.Title, f.Why = serverName(config)+" keeps its data in "+c.EphemeralStorage, "The data is deleted with the container."
+		f.Pos = config.Pos("base-dir")
+		directory, _ := config.Get("base-dir").(string)
+		f.Actions = advice.New(actions.EditConfiguration, "Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
+	case c.DataVolume != "" && c.UnstableHostname && !c.HasExternalSettings && !config.Has("node-name"):
+		f.Title = serverName(config) + " will not find its data after the container is recreated"
+		f.Why = "The node name defaults to the hostname, which changes with each container. " +
+			"The new node starts an empty cluster next to the old data."
+		f.Expected, f.Pos = "a stable node name", config.Pos("node-name")
+		f.Actions = advice.New(actions.EditConfiguration, "Set {}. If the volume already has data, use the name of the node's directory on the volume.",
+			config.Spelling("node-name"))
+		if c.Replicas > 1 {
+			f.Actions = advice.New(actions.EditConfiguration, "Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
+		}
+	default:
+		return
+	}
+	pass.Report(f)
+}
+
+// provisionsSingleCopy reports whether a cluster provisioned from config would store only one copy
+// of each record. The default does not count if the cluster is provisioned manually, because the
+// operator then chooses the replication.
+func provisionsSingleCopy(config *serverconfig.Server) bool {
+	if !config.Has("default-replication") {
+		c := config.Container
+		return c != nil && !c.HasExternalSettings && (config.AutoProvisions() || c.OperatorProvisions)
+	}
+	return configuredCopies(config) == 1
+}

@@ -1,0 +1,70 @@
+package settings
+
+import (
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots/serverconfig"
+)
+
+// MemoryAboveLimit reports that a server may use more memory than its container's limit.
+var MemoryAboveLimit = &lint.Rule{
+	ID:        "memory-above-limit",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkMemoryAboveLimit},
+}
+
+func checkMemoryAboveLimit(pass *diagnosis.Pass) {
+	for _, config := range pass.Snapshot.Configs {
+		if config.Container == nil || config.Container.MemoryLimit == 0 {
+			continue
+		}
+		limit := config.Container.MemoryLimit
+		rocksdb, given := serverconfig.ParseSize(config.FormatValue(rocksdbMemorySetting))
+		if !given && (config.Container.HasExternalSettings || config.Has(rocksdbMemorySetting)) {
+			continue
+		} else if !given {
+			rocksdb = 2 << 30
+		}
+		sum, parts := rocksdb, []string{serverconfig.FormatSize(rocksdb) + " for RocksDB"}
+		names := []string{config.Spelling(rocksdbMemorySetting)}
+		for _, setting := range otherMemorySettings {
+			if bytes, given := serverconfig.ParseSize(config.FormatValue(setting)); given {
+				sum += min(bytes, 1<<50)
+				parts = append(parts, serverconfig.FormatSize(bytes)+" for "+setting)
+				names = append(names, config.Spelling(setting))
+			}
+		}
+		if rocksdb <= limit/10*9 && sum <= limit {
+			continue
+		}
+		f := lint.Finding{
+			Subject: serverSubject(config, rocksdbMemorySetting),
+			Title: fmt.Sprintf("%s may use %s of memory, but its container is limited to %s", serverName(config),
+				serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
+			Observed: wording.JoinAnd(parts),
+			Expected: "at most three quarters of the limit for RocksDB",
+			Why:      "The server is killed when it reaches the limit.",
+			Pos:      config.Pos(rocksdbMemorySetting),
+			Actions:  advice.New(actions.EditConfiguration, "Lower {}, or raise the container's memory limit.", wording.JoinAnd(names)),
+		}
+		// round down to whole MiB
+		rocksdbBudget := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20
+		if rocksdb > limit/10*9 && rocksdbBudget > limit/4 {
+			f.Actions = advice.New(actions.EditConfiguration, "Set {} to {} or less, or raise the container's memory limit.", names[0],
+				serverconfig.FormatSize(rocksdbBudget))
+		}
+		pass.Report(f)
+	}
+}
+
+const rocksdbMemorySetting = "rocksdb-total-memory-size"
+
+// otherMemorySettings are the memory budgets that a server uses in addition to RocksDB's.
+var otherMemorySettings = []string{"admin.query-engine.memory-size", "worker.invoker.memory-limit",
+	"worker.data-service-memory-limit", "bifrost.record-cache-memory-size"}

@@ -1,0 +1,76 @@
+package settings
+
+import (
+	"cmp"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// MetadataAddressSingle reports that a node can join the cluster through only one metadata server.
+var MetadataAddressSingle = &lint.Rule{
+	ID:        "metadata-address-single",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	Requires:  []documents.Kind{documents.NodesConfig, documents.LiveConfig},
+	WithModel: diagnosis.Checks{Run: checkMetadataAddressSingle},
+}
+
+func checkMetadataAddressSingle(pass *diagnosis.Pass) {
+	nodes := pass.Snapshot.Nodes
+	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
+	reported := pass.Snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses)
+	if len(members) < 2 || len(reported) == 0 {
+		return
+	}
+	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
+		setting := liveSetting(pass, node.ID, snapshots.SettingMetadataAddresses)
+		if setting == nil && !lists.All(reported, func(s *snapshots.Setting) bool { return s.Hash == reported[0].Hash }) {
+			continue
+		}
+		setting = cmp.Or(setting, reported[0])
+		addresses := setting.StringList()
+		if len(addresses) != 1 {
+			continue
+		}
+		only := lists.FindFirst(members, func(n *snapshots.Node) bool { return isSameEndpoint(n.Address, text.Untrusted(addresses[0])) })
+		if only == nil {
+			continue // the address may resolve to several servers
+		}
+		others := lists.Filter(members, func(n *snapshots.Node) bool { return n != only })
+		says := lint.Predicate{
+			One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+			Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+		}
+		f := lint.Finding{
+			Subject:  lint.NodeSubject(node),
+			Observed: "metadata-client.addresses lists only one metadata server",
+			Expected: "the addresses of all metadata servers",
+			Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
+			Pos:      setting.Pos(),
+			Actions: actions.List{advice.Restart(
+				message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
+					wording.JoinAnd(others), node), node)},
+		}
+		if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
+			f.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " + only.ID.String() + "."
+		}
+		pass.ReportAs(says, f)
+	}
+}
+
+// isSameEndpoint reports whether two addresses are valid and have the same host and port.
+func isSameEndpoint(a, b text.Untrusted) bool {
+	first, ok := cluster.ParseEndpoint(a)
+	second, both := cluster.ParseEndpoint(b)
+	return ok && both && first.Host == second.Host && first.Port == second.Port
+}

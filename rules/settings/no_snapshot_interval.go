@@ -1,0 +1,75 @@
+package settings
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// NoSnapshotInterval reports that a snapshot destination has no interval, so no snapshots are
+// created automatically.
+var NoSnapshotInterval = &lint.Rule{
+	ID:        "no-snapshot-interval",
+	Severity:  lint.Warning,
+	Category:  lint.Partitions,
+	Urgency:   lint.Urgency{Priority: -10},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
+	WithModel: diagnosis.Checks{Run: checkNoSnapshotInterval},
+}
+
+func checkNoSnapshotInterval(pass *diagnosis.Pass) {
+	s := pass.Snapshot
+	if s.Release().Has(cluster.DefaultSnapshotInterval) {
+		return
+	}
+	f := lint.Finding{
+		Title:    "No snapshots are created automatically, because no snapshot-interval is set",
+		Expected: "snapshot-interval or snapshot-interval-num-records",
+		Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() + ", a destination alone creates no snapshots. " +
+			"Logs that are trimmed only up to a snapshot grow until the disks are full.",
+		Actions: advice.New(actions.EditConfiguration, "Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime,
+			snapshots.SettingSnapshotIntervalRecords),
+	}
+	if s.HasOnlySettings() {
+		for _, config := range s.Configs {
+			if !config.Mounted && settingMatches(config, snapshots.SettingSnapshotDestination, bucketURLPattern) &&
+				settingMatches(config, snapshots.SettingSnapshotIntervalTime, unsetPattern) &&
+				settingMatches(config, snapshots.SettingSnapshotIntervalRecords, unsetPattern) {
+				reportSetting(pass, config, snapshots.SettingSnapshotDestination, f)
+			}
+		}
+		return
+	}
+	if destinations := destinationsWithoutInterval(pass); len(destinations) > 0 {
+		nodes := lists.Map(destinations, func(s *snapshots.Setting) cluster.NodeID { return s.Node })
+		f.Subject, f.Pos = lint.DocumentSubject(documents.NodesConfig, "snapshots"), destinations[0].Pos()
+		f.Observed = "a destination without an interval on " + phrases.NodeIDs(nodes)
+		pass.Report(f)
+	}
+}
+
+// destinationsWithoutInterval returns the snapshot destinations of the running workers that have
+// neither a time interval nor a record interval. The table config omits an unset time interval, but
+// has a row for an unset record interval.
+func destinationsWithoutInterval(pass *diagnosis.Pass) []*snapshots.Setting {
+	workers := pass.Health.Evidence().Durability.Workers
+	return lists.Filter(pass.Snapshot.Live.EnabledSettings(snapshots.SettingSnapshotDestination), func(destination *snapshots.Setting) bool {
+		_, isWorker := slices.BinarySearch(workers, destination.Node)
+		records := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalRecords)
+		time := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalTime)
+		if !isWorker || records == nil || !records.IsDisabled() {
+			return false
+		} else if time == nil {
+			return pass.Require(!pass.Snapshot.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)
+		}
+		return time.IsDisabled()
+	})
+}

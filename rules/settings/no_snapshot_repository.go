@@ -1,0 +1,83 @@
+package settings
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// NoSnapshotRepository reports that no snapshot repository is configured, so logs grow until the
+// disks are full.
+var NoSnapshotRepository = &lint.Rule{
+	ID:        "no-snapshot-repository",
+	Severity:  lint.Note,
+	Category:  lint.Partitions,
+	Since:     cluster.NodeTables.Since(),
+	Requires:  []documents.Kind{documents.LiveConfig, documents.NodesConfig},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
+	WithModel: diagnosis.Checks{Run: checkNoSnapshotRepository},
+}
+
+func checkNoSnapshotRepository(pass *diagnosis.Pass) {
+	workers := pass.Snapshot.Nodes.Registered(inspect.IsWorker)
+	var with, without []*snapshots.Setting
+	for _, node := range workers {
+		switch setting := liveSetting(pass, node.ID, snapshots.SettingSnapshotDestination); {
+		case setting == nil:
+			pass.MarkMissing(documents.LiveConfig)
+		case setting.IsDisabled():
+			without = append(without, setting)
+		default:
+			with = append(with, setting)
+		}
+	}
+	related := len(lists.GroupBy(with, func(s *snapshots.Setting) uint64 { return s.Hash }))
+	if len(workers) < 2 || len(without) == 0 && related < 2 {
+		return
+	}
+	formatNodes := func(settings []*snapshots.Setting) string {
+		return phrases.NodeIDs(lists.Map(settings, func(s *snapshots.Setting) cluster.NodeID { return s.Node }))
+	}
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
+		Expected: "the same snapshot destination on all workers",
+		Pos:      slices.Concat(without, with)[0].Pos(),
+		Actions: actions.List{
+			{Kind: actions.ConfigureSnapshots},
+			{Kind: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
+		},
+	}
+	switch {
+	case len(without) > 0 && len(with) > 0:
+		f.Title = "No snapshot repository is configured on " + formatNodes(without)
+		f.Observed = fmt.Sprintf("a destination on %s, none on %s", formatNodes(with), formatNodes(without))
+		f.Why = "A worker without a repository can neither create a snapshot nor start from one."
+	case len(without) > 0 && len(without) < len(workers):
+		f.Severity = lint.Note
+		f.Title = "No snapshot repository is configured on " + formatNodes(without)
+		f.Observed = "no destination on " + formatNodes(without) + "; the settings of the other workers are unknown"
+		f.Why = "A worker without a repository can neither create a snapshot nor start from one."
+	case len(without) > 0:
+		f.Severity = lint.Note
+		f.Title = "No snapshot repository is configured"
+		f.Observed = "no destination on " + formatNodes(without)
+		f.Why = "Logs are never trimmed, and grow until the disks are full."
+	default:
+		f.Title = "The workers use different snapshot repositories"
+		f.Observed = wording.Count(related, "destination")
+		f.Why = "A worker cannot find the snapshots that another worker created."
+	}
+	pass.Report(f)
+}

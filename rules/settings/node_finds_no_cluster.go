@@ -1,0 +1,102 @@
+package settings
+
+import (
+	"slices"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverconfig"
+)
+
+// NodeFindsNoCluster reports that a node that should join a cluster has no address of a metadata
+// server.
+var NodeFindsNoCluster = &lint.Rule{
+	ID:        "node-finds-no-cluster",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkNodeFindsNoCluster},
+}
+
+func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
+	for _, configs := range plannedClusters(pass) {
+		first := slices.IndexFunc(configs, func(c *serverconfig.Server) bool {
+			_, shared := describeServers(c)
+			return c.AutoProvisions() && !shared
+		})
+		owners := make(map[cluster.Endpoint]int)
+		for _, config := range configs {
+			for _, at := range settingEndpoints(config, "advertised-address") {
+				owners[at]++
+			}
+		}
+		for i, config := range configs {
+			name, shared := describeServers(config)
+			onlyItself := i != first && (len(configs) > 1 || shared || configuredCopies(config) > 1) &&
+				listsOnlyOwnAddress(config, shared, owners)
+			noSource := lacksMetadataSource(config)
+			if !onlyItself && !noSource || usesExternalMetadataStore(config) {
+				continue
+			}
+			written := config.Spelling(snapshots.SettingMetadataAddresses)
+			f := lint.Finding{
+				Subject:  serverSubject(config, snapshots.SettingMetadataAddresses),
+				Title:    name + " would not find the other nodes",
+				Observed: snapshots.SettingMetadataAddresses + " lists no other node",
+				Expected: "the addresses of all metadata servers",
+				Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
+				Pos:      config.Pos(snapshots.SettingMetadataAddresses),
+				Actions:  advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
+			}
+			if noSource {
+				f.Why = "Without the metadata-server role, the node has no source of metadata and crashes on startup."
+			}
+			if config.Container != nil {
+				// the container definition is the complete configuration
+				f.Severity = lint.Error
+			}
+			if shared {
+				f.Title = name + " would not find each other"
+				f.Actions = advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers, or to a DNS name that resolves to all of them.",
+					written)
+			}
+			pass.Report(f)
+		}
+	}
+}
+
+// lacksMetadataSource reports whether a containerized node has neither the metadata-server role nor
+// the address of a metadata server.
+func lacksMetadataSource(config *serverconfig.Server) bool {
+	return config.Container != nil && settingMatches(config, "roles", "!none|metadata-") && !config.Has("metadata-client.address") &&
+		settingMatches(config, snapshots.SettingMetadataAddresses, "^none$")
+}
+
+func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cluster.Endpoint]int) bool {
+	if !config.Has(snapshots.SettingMetadataAddresses) {
+		return config.Container != nil && !config.Container.HasExternalSettings
+	}
+	addresses := config.Strings(snapshots.SettingMetadataAddresses)
+	return len(addresses) > 0 && lists.All(addresses, func(address string) bool { return isOwnAddress(config, address, shared, owners) })
+}
+
+// isOwnAddress reports whether address refers to the server that config describes. shared is true
+// if several nodes use config, in which case a host name can resolve to any of them. owners counts
+// the servers that advertise each endpoint; an endpoint with several owners identifies none.
+func isOwnAddress(config *serverconfig.Server, address string, shared bool, owners map[cluster.Endpoint]int) bool {
+	at, ok := cluster.ParseEndpoint(address)
+	port := "5122"
+	for _, own := range slices.Concat(config.Strings("bind-address"), config.Strings("advertised-address")) {
+		if own, ok := cluster.ParseEndpoint(own); ok {
+			port = own.Port
+			if own.Host == at.Host && own.Port == at.Port && !shared && owners[own] < 2 {
+				return true
+			}
+		}
+	}
+	return ok && at.Port == port && (at.IsLoopback() || !shared && config.Container != nil && at.Host == string(config.Container.Name))
+}

@@ -1,0 +1,62 @@
+package settings
+
+import (
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// SchedulerDisabled reports that the maintenance option worker.disable-scheduler is on, so no
+// invocation runs.
+var SchedulerDisabled = &lint.Rule{
+	ID:       "scheduler-disabled",
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Since:    cluster.DisableSchedulerOption.Since(),
+	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "partition-not-working")},
+	WithModel: diagnosis.Checks{
+		OnFault: diagnosis.Faults{health.SchedulerDisabled: reportSchedulerDisabled},
+		Run:     checkSchedulerDisabled,
+	},
+}
+
+func checkSchedulerDisabled(pass *diagnosis.Pass) {
+	const setting = snapshots.SettingDisableScheduler
+	s := pass.Snapshot
+	if pass.Health.Has(health.SchedulerDisabled) {
+		return
+	}
+	pass.Require(s.Document(documents.LiveConfig) != nil || len(s.Configs) > 0, documents.LiveConfig)
+	for _, config := range s.Configs {
+		if config.Get(setting) == true {
+			f := disabledSchedulerFinding()
+			f.Severity, f.Title = lint.Warning, config.Spelling(setting)+" is a maintenance option that stops all invocations"
+			f.Actions = advice.New(actions.EditConfiguration, "Remove {} before you start a node with this configuration.", config.Spelling(setting))
+			reportSetting(pass, config, setting, f)
+		}
+	}
+}
+
+func reportSchedulerDisabled(pass *diagnosis.Pass, fault *health.Condition) {
+	f := disabledSchedulerFinding()
+	f.Title, f.Pos = inspect.TitleOf(pass, fault), liveSetting(pass, fault.Nodes[0], snapshots.SettingDisableScheduler).Pos()
+	pass.Report(f)
+}
+
+func disabledSchedulerFinding() lint.Finding {
+	const setting = snapshots.SettingDisableScheduler
+	return lint.Finding{
+		Subject:  lint.SettingSubject(phrases.SubjectPart(setting)),
+		Observed: setting + " = true",
+		Expected: "false, except during maintenance",
+		Why:      "The partitions that such a node leads run no invocations, so requests to them hang.",
+	}
+}

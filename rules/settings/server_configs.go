@@ -1,0 +1,185 @@
+package settings
+
+import (
+	"cmp"
+	"fmt"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/phrases"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// describeServers returns a display name for the servers that use the configuration, and whether
+// there are several. A file without a node name counts as shared if it asks for more than one copy
+// of each record.
+func describeServers(c *serverconfig.Server) (name string, several bool) {
+	switch {
+	case c.Container != nil && c.Container.Replicas > 1:
+		return fmt.Sprintf("%s (%d nodes)", c.Container.Name, c.Container.Replicas), true
+	case c.Container != nil && c.Container.Name != "":
+		return c.Container.Name.String(), false
+	case c.NodeName != "":
+		return c.NodeName.String(), false
+	}
+	return "All nodes with this file", configuredCopies(c) > 1
+}
+
+func serverName(c *serverconfig.Server) string {
+	name, _ := describeServers(c)
+	return name
+}
+
+// countContainerNodes returns the number of nodes that the container definitions among the
+// configurations start.
+func countContainerNodes(all []*serverconfig.Server) (nodes int) {
+	for _, config := range all {
+		if config.Container != nil {
+			nodes += config.Container.Replicas
+		}
+	}
+	return nodes
+}
+
+// serverSubject returns the subject for the server that c configures. If the server has no name,
+// the subject is named after setting.
+func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
+	name := c.NodeName
+	if c.Container != nil {
+		name = cmp.Or(c.Container.Name, name)
+	}
+	return lint.SettingSubject(phrases.SubjectPart(cmp.Or(string(name), setting)))
+}
+
+// reportSetting reports the finding f about a setting of a server. Servers can share files and
+// variables, so each position is reported only once. It sets the subject, and fills in defaults for
+// an empty position, explanation or list of actions.
+func reportSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
+	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
+	if pass.ReportedPositions[f.Pos] {
+		return
+	}
+	pass.ReportedPositions[f.Pos] = true
+	written := config.Spelling(setting)
+	f.Subject = lint.SettingSubject(phrases.SubjectPart(setting))
+	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
+	if f.Actions == nil {
+		f.Actions = advice.New(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
+	}
+	pass.Report(f)
+}
+
+// configuredCopies returns the number of copies that default-replication asks for, or 0 if that
+// setting is absent or invalid.
+func configuredCopies(c *serverconfig.Server) int {
+	replication, _ := cluster.ParseReplication(c.FormatValue("default-replication"))
+	return replication.Copies()
+}
+
+// plannedClusters groups server configurations by the cluster that they would form. Two servers
+// belong together if they have the same cluster name, or if one file deploys both and they share a
+// metadata server address. The result is nil if the capture contains a real cluster, whose nodes
+// are the better source.
+func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
+	if !pass.Snapshot.HasOnlySettings() {
+		return nil
+	}
+	related := make(map[any]int)
+	for _, config := range pass.Snapshot.Configs {
+		if config.Mounted || config.Container != nil && config.Container.Replicas == 0 {
+			continue
+		}
+		var keys []any
+		if config.ClusterName != "" {
+			keys = append(keys, config.ClusterName)
+		}
+		for _, at := range metadataServerEndpoints(config) {
+			if config.Container != nil && !at.IsHostLocal() {
+				keys = append(keys, discoveryAddress{deploymentUnitOf(config), at})
+			}
+		}
+		i := len(clusters)
+		for _, key := range keys {
+			if place, known := related[key]; known {
+				i = place
+				break
+			}
+		}
+		if i == len(clusters) {
+			clusters = append(clusters, nil)
+		}
+		clusters[i] = append(clusters[i], config)
+		for _, key := range keys {
+			related[key] = i
+		}
+	}
+	return clusters
+}
+
+// A deploymentUnit identifies servers that are deployed together: those of one file and one
+// namespace or profile. Other units may target other environments.
+type deploymentUnit struct {
+	source *text.Source
+	scope  string
+}
+
+func deploymentUnitOf(c *serverconfig.Server) deploymentUnit {
+	if c.Container == nil {
+		return deploymentUnit{source: c.Source}
+	}
+	return deploymentUnit{c.Source, c.Container.Scope}
+}
+
+// A discoveryAddress is a metadata server address through which the servers of one deployment unit
+// find their cluster.
+type discoveryAddress struct {
+	deploymentUnit
+	address cluster.Endpoint
+}
+
+// usesExternalMetadataStore reports whether the configuration selects a metadata store other than
+// the built-in one.
+func usesExternalMetadataStore(c *serverconfig.Server) bool {
+	return c.Has(snapshots.SettingMetadataClientType) && !isBuiltinMetadataStore(c.FormatValue(snapshots.SettingMetadataClientType))
+}
+
+// isBuiltinMetadataStore reports whether kind selects Restate's built-in metadata store, which is
+// the default.
+func isBuiltinMetadataStore(kind string) bool {
+	return kind == "" || kind == "replicated" || kind == "embedded"
+}
+
+// metadataServerEndpoints returns the configured addresses of the metadata servers, or nil if the
+// server uses an external metadata store.
+func metadataServerEndpoints(c *serverconfig.Server) []cluster.Endpoint {
+	if usesExternalMetadataStore(c) {
+		return nil
+	}
+	return settingEndpoints(c, snapshots.SettingMetadataAddresses)
+}
+
+// maxAddresses limits the addresses that are parsed per setting, because many servers can share one
+// long list.
+const maxAddresses = 100
+
+func settingEndpoints(c *serverconfig.Server, setting string) (list []cluster.Endpoint) {
+	texts := c.Strings(setting)
+	for _, address := range texts[:min(len(texts), maxAddresses)] {
+		if at, ok := cluster.ParseEndpoint(address); ok {
+			list = append(list, at)
+		}
+	}
+	return list
+}
+
+// liveSetting returns the value of the setting key that the running node id reported, or nil if it
+// reported none.
+func liveSetting(pass *diagnosis.Pass, id cluster.NodeID, key string) *snapshots.Setting {
+	return lists.FindFirst(pass.Snapshot.Live.SettingsOf(key), func(s *snapshots.Setting) bool { return s.Node == id })
+}

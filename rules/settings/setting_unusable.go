@@ -1,0 +1,129 @@
+package settings
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/serverconfig"
+)
+
+// SettingUnusable reports that a setting has an invalid value.
+var SettingUnusable = &lint.Rule{
+	ID:        "setting-unusable",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkSettingUnusable},
+}
+
+func checkSettingUnusable(pass *diagnosis.Pass) {
+	for _, config := range pass.Snapshot.Configs {
+		if !config.Mounted { // a mounted file is checked with its container
+			checkSettingValues(pass, config)
+		}
+	}
+}
+
+func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
+	release := releaseForConfig(pass, config)
+	if config.SyntaxErrorPos.Source != nil {
+		reportSetting(pass, config, "syntax", lint.Finding{
+			Title:    "The configuration is not valid TOML",
+			Expected: "TOML",
+			Pos:      config.SyntaxErrorPos,
+			Actions:  advice.New(actions.EditConfiguration, "Correct this line. Strings need quotes, and each key may appear only once."),
+		})
+	}
+	for setting, value := range config.All() {
+		if slices.Contains(placeholderProneSettings, setting) && reportPlaceholder(pass, config, setting) {
+			continue
+		}
+		if known := serverconfig.LookupSetting(setting); config.HasInvalidValue(setting) && known.IsReadBy(release) {
+			expected := cmp.Or(known.SuggestValue(value, !config.IsSetInFile(setting)), known.ExpectedValues())
+			reportSetting(pass, config, setting,
+				addStoreFallbackWarning(config, setting, lint.Finding{Title: config.Spelling(setting) + " must be " + expected, Expected: expected}))
+		}
+	}
+	if config.Container != nil && config.Container.HasExternalSettings {
+		return
+	}
+	missing := config.MissingRequired()
+	for _, setting := range slices.Sorted(maps.Keys(missing)) {
+		if serverconfig.IgnoredPrefix(setting, release) == "" {
+			names := wording.JoinAnd(lists.Map(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
+			f := lint.Finding{
+				Title:    config.Spelling(setting) + " needs " + names,
+				Expected: names + " as well",
+				Actions:  advice.New(actions.EditConfiguration, "Set {} as well.", names),
+			}
+			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
+		}
+	}
+}
+
+// externalStoreSettingPattern matches the settings of a metadata store in an object store or in
+// DynamoDB.
+var externalStoreSettingPattern = regexp.MustCompile(`^metadata-client\.(?:type|path|table|key-prefix|aws-|object-store-retry-policy)`)
+
+// addStoreFallbackWarning extends the finding f if the invalid setting configures an external
+// metadata store other than etcd. After such an error, the server silently falls back to its
+// built-in store.
+func addStoreFallbackWarning(config *serverconfig.Server, setting string, f lint.Finding) lint.Finding {
+	if externalStoreSettingPattern.MatchString(setting) && usesExternalMetadataStore(config) &&
+		config.Get(snapshots.SettingMetadataClientType) != "etcd" {
+		f.Title += ", or the server stores metadata on its own disk"
+		f.Why = "The server silently ignores " + snapshots.SettingMetadataClientType + " if a related setting is invalid."
+	}
+	return f
+}
+
+const placeholderImpact = "The server does not start with this value, or is unreachable."
+
+// reportPlaceholder reports an unexpanded placeholder or an example domain in a setting, and
+// returns whether it found one.
+func reportPlaceholder(pass *diagnosis.Pass, config *serverconfig.Server, setting string) bool {
+	for _, text := range config.Strings(setting) {
+		if found := serverconfig.PlaceholderPattern.FindString(text); found != "" {
+			f := lint.Finding{
+				Title:    config.Spelling(setting) + " contains an unexpanded placeholder: " + serverconfig.FormatPlaceholder(found),
+				Expected: "the real value",
+				Why:      placeholderImpact,
+			}
+			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.IsSetInFile(setting) &&
+				serverconfig.ShellSafePlaceholderPattern.MatchString(found) {
+				f.Actions = advice.New(actions.EditConfiguration, "In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
+					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
+			}
+			reportSetting(pass, config, setting, f)
+			return true
+		}
+		// Contains is a fast pre-check
+		if strings.Contains(text, "example.") && exampleDomainPattern.MatchString(text) {
+			found := exampleDomainPattern.FindString(text)
+			reportSetting(pass, config, setting, lint.Finding{
+				Severity: lint.Warning,
+				Title:    config.Spelling(setting) + " uses " + found + ", a domain that is reserved for examples",
+				Expected: "the real value",
+				Why:      placeholderImpact,
+			})
+			return true
+		}
+	}
+	return false
+}
+
+// placeholderProneSettings are the settings that documentation shows with placeholder values.
+var placeholderProneSettings = []string{"node-name", "cluster-name", "advertised-address", "advertised-host",
+	snapshots.SettingMetadataAddresses, "metadata-client.path", snapshots.SettingSnapshotDestination,
+	"admin.advertised-admin-endpoint", "ingress.advertised-ingress-endpoint"}
+
+var exampleDomainPattern = regexp.MustCompile(`\bexample\.(?:com|org|net)\b`)

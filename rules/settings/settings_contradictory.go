@@ -1,0 +1,352 @@
+package settings
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// SettingsContradictory reports that settings are valid individually, but do not work together.
+var SettingsContradictory = &lint.Rule{
+	ID:        "settings-contradictory",
+	Severity:  lint.Error,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkSettingsContradictory},
+}
+
+func checkSettingsContradictory(pass *diagnosis.Pass) {
+	if !pass.Snapshot.HasOnlySettings() {
+		return // the nodes of a real cluster are the better source
+	}
+	for _, config := range pass.Snapshot.Configs {
+		checkProbes(pass, config)
+		if !config.Mounted {
+			checkContradictions(pass, config)
+		}
+	}
+}
+
+func checkContradictions(pass *diagnosis.Pass, config *serverconfig.Server) {
+	special := []contradiction{{
+		setting: findPortConflict(config), phrase: "uses a port that the server already listens on", expected: "three different ports",
+		fix: message.New("Choose a different port. By default, 5122 is for nodes, 9070 for the admin API, and 8080 for the ingress."),
+	}, {
+		setting:  findRaftTickConflict(config),
+		phrase:   "is invalid: raft-heartbeat-tick must be less than raft-election-tick",
+		expected: "fewer heartbeat ticks than election ticks, such as 2 and 10",
+		fix:      message.New("Raise raft-election-tick, or lower raft-heartbeat-tick."),
+	}}
+	for _, c := range slices.Concat(special, contradictions) {
+		if c.setting != "" && config.Has(c.setting) && c.appliesTo(config) {
+			reportSetting(pass, config, c.setting, lint.Finding{
+				Severity: c.severity,
+				Title:    config.Spelling(c.setting) + " " + c.phrase,
+				Expected: c.expected,
+				Why:      cmp.Or(c.why, exitsOnStartup),
+				Actions:  actions.List{{Kind: actions.EditConfiguration, Do: c.fix}},
+			})
+		}
+	}
+}
+
+// A contradiction is a setting that is invalid in combination with other settings. It applies if
+// the value of setting matches valuePattern and all patterns in conditions match. An empty why
+// means that the server exits on startup.
+type contradiction struct {
+	setting, valuePattern string
+	conditions            settingPatterns
+	severity              lint.Severity
+	phrase, expected, why string
+	fix                   message.Message
+}
+
+// settingPatterns maps settings and environment variables to patterns for settingMatches. An unset
+// value is matched as "none".
+type settingPatterns map[string]string
+
+func (c contradiction) appliesTo(config *serverconfig.Server) bool {
+	for other, pattern := range c.conditions {
+		if !settingMatches(config, other, pattern) {
+			return false
+		}
+	}
+	return settingMatches(config, c.setting, c.valuePattern)
+}
+
+// settingMatches reports whether the value of a setting is known and matches the regular expression
+// pattern. A leading "!" negates the pattern, and an unset value is matched as "none".
+func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
+	value, wanted := "none", true
+	switch {
+	case config.HasInvalidValue(setting):
+		return false // an invalid value allows no conclusion
+	case config.Get(setting) != nil:
+		value = config.FormatValue(setting)
+	case strings.HasSuffix(setting, "aws-allow-http") && config.HasVariable("AWS_ALLOW_HTTP"):
+		value = "true"
+	case config.Has(setting) || config.HasVariable(setting) || config.Container != nil && config.Container.HasExternalSettings:
+		return false // the value comes from a source that was not captured
+	case config.Container == nil && serverconfig.LookupSetting(setting) == nil:
+		return false // a TOML file does not show environment variables
+	}
+	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
+		pattern, wanted = rest, false
+	}
+	return !serverconfig.PlaceholderPattern.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
+}
+
+const (
+	snapshotSettingsPrefix = "worker.snapshots."
+	metadataClientPrefix   = "metadata-client."
+	// azureAccountVariable is the environment variable for the Azure storage account, which has no
+	// equivalent setting.
+	azureAccountVariable = "AZURE_STORAGE_ACCOUNT_NAME"
+	unsetPattern         = "^none$"
+	s3URLPattern         = "^(?i:s3a?)://"
+	exitsOnStartup       = "The server exits on startup."
+	bucketURLPattern     = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
+	logFilterPattern     = `\[|^(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)(?:,(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*))*$`
+)
+
+// s3Contradictions returns the contradictions among the S3 settings with the prefix table. They
+// apply only if the patterns in usesS3 match.
+func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
+	withS3 := func(more settingPatterns) settingPatterns {
+		maps.Copy(more, usesS3)
+		return more
+	}
+	return []contradiction{{
+		setting: table + "aws-endpoint-url", valuePattern: "^(?i:http):", conditions: withS3(settingPatterns{table +
+			"aws-allow-http": "^(none|false)$"}),
+		phrase: "begins with http://, which requires aws-allow-http", expected: table + "aws-allow-http = true",
+		fix: message.New("Set {}aws-allow-http to true.", table),
+	}, {
+		setting: table + "aws-access-key-id", conditions: withS3(settingPatterns{table + "aws-secret-access-key": unsetPattern}),
+		phrase: "is set without aws-secret-access-key", expected: "both settings, or neither",
+		fix: message.New("Set {}aws-secret-access-key as well.", table),
+	}, {
+		setting: table + "aws-endpoint-url", severity: lint.Warning,
+		conditions: withS3(settingPatterns{
+			table + "aws-region":  unsetPattern,
+			table + "aws-profile": unsetPattern,
+			"AWS_REGION":          unsetPattern,
+			"AWS_DEFAULT_REGION":  unsetPattern,
+			"AWS_PROFILE":         unsetPattern,
+		}),
+		phrase: "is set without aws-region", expected: "a region",
+		why: "The server exits on startup, unless it runs in AWS.", fix: message.New("Set {}aws-region as well.", table),
+	}}
+}
+
+// needsDestination returns the contradiction of a snapshot interval without a snapshot destination.
+// interval is the name of the setting within worker.snapshots.
+func needsDestination(interval string) contradiction {
+	return contradiction{
+		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{snapshots.SettingSnapshotDestination: unsetPattern},
+		phrase: "is set without a snapshot destination", expected: "worker.snapshots.destination as well",
+		fix: message.New("Set worker.snapshots.destination, or remove the snapshot interval."),
+	}
+}
+
+var contradictions = slices.Concat(
+	s3Contradictions(snapshotSettingsPrefix, settingPatterns{snapshots.SettingSnapshotDestination: s3URLPattern}),
+	s3Contradictions(metadataClientPrefix, settingPatterns{
+		snapshots.SettingMetadataClientType: "^object-store$",
+		metadataClientPrefix + "path":       s3URLPattern,
+	}),
+	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
+		setting: snapshots.SettingSnapshotDestination, valuePattern: "!" + bucketURLPattern,
+		phrase: "is not a bucket URL", expected: "a URL that begins with s3://, gs:// or az://",
+		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
+	}, {
+		setting: snapshots.SettingSnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
+		conditions: settingPatterns{azureAccountVariable: unsetPattern},
+		phrase:     "needs " + azureAccountVariable,
+		expected:   "the name of the storage account in " + azureAccountVariable,
+		fix:        message.New("Set {} in the environment of the container.", azureAccountVariable),
+	}, {
+		setting: metadataClientPrefix + "path", valuePattern: "!^(s3|gs)://.",
+		conditions: settingPatterns{snapshots.SettingMetadataClientType: "^object-store$"},
+		phrase:     "is not a bucket URL", expected: "a URL that begins with s3:// or gs://",
+		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
+	}, {
+		setting: metadataClientPrefix + "path", conditions: settingPatterns{snapshots.SettingMetadataClientType: unsetPattern},
+		phrase:   "is ignored without metadata-client.type: the server stores metadata on its own disk",
+		expected: `metadata-client.type = "object-store"`,
+		why:      "Without a type, the server silently uses its built-in metadata store.",
+		fix:      message.New(`Set metadata-client.type to "object-store", or remove metadata-client.path.`),
+	}, {
+		setting: snapshots.SettingMetadataClientType, valuePattern: "^(object-store|etcd|dynamo-db)$",
+		conditions: settingPatterns{"roles": "none|metadata-server"},
+		phrase:     "conflicts with the metadata-server role, which nodes have by default", expected: "roles without metadata-server",
+		fix: message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
+	}, {
+		setting: metadataClientPrefix + "address", conditions: settingPatterns{snapshots.SettingMetadataAddresses: "!" + unsetPattern},
+		phrase: "conflicts with metadata-client.addresses", expected: "only one of the two settings",
+		fix: message.New("Remove metadata-client.address."),
+	}, {
+		setting: "tls.require-client-auth", valuePattern: "true", conditions: settingPatterns{"tls.allowed-subject-names": unsetPattern},
+		phrase: "needs tls.allowed-subject-names", expected: "the names of the clients", fix: message.New("Set tls.allowed-subject-names."),
+	}, {
+		setting: "advertised-address", valuePattern: `^:?\d+$`,
+		phrase: "has a port but no host", expected: "an address such as http://host:5122",
+		why: "No peer can reach the node at this address.",
+		fix: message.New("Set advertised-address to a full address, such as http://host:5122."),
+	}, {
+		setting: "advertised-address", valuePattern: "^(?i:http):", conditions: settingPatterns{"tls.mode": "^require$"},
+		phrase: "begins with http://, but tls.mode is require", expected: "an address that begins with https://",
+		fix: message.New("Use https:// in advertised-address."),
+	}, {
+		setting: "advertised-address", valuePattern: "^(?i:https):", conditions: settingPatterns{"tls.mode": "^(off|none)$"},
+		phrase:   "begins with https://, but TLS is off",
+		expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files",
+		why:      "The server runs, but does not respond on any port.",
+		fix: message.New("Use http:// in advertised-address, " +
+			"or set tls.mode to require and configure the certificate files in [tls]."),
+	}, {
+		setting: "tls.ca-files", valuePattern: `^\[\]$`, conditions: settingPatterns{"tls.mode": "!^(off|none)$"},
+		phrase: "is empty", expected: "the certificate of the CA that signed the node certificates",
+		fix: message.New("Add the file with the CA certificate to tls.ca-files."),
+	}, {
+		setting: "bifrost.default-provider", valuePattern: "in-memory",
+		phrase: "is in-memory, which does not persist records", expected: "replicated", why: "No partition can start.",
+		fix: message.New("Set bifrost.default-provider to replicated."),
+	}, {
+		setting: "log-filter", valuePattern: "!" + logFilterPattern,
+		phrase: "contains an invalid log level", expected: "error, warn, info, debug, trace or off",
+		fix: message.New("Use valid levels in log-filter, as in warn,restate=info."),
+	}, {
+		setting: "tracing-endpoint", valuePattern: `!^[\w+.-]+://`,
+		phrase: "is not a URL", expected: "an address such as http://host:4317",
+		fix: message.New("Begin tracing-endpoint with http:// or https://."),
+	}, {
+		setting: "default-thread-stack-size", valuePattern: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
+		phrase: "is too small", expected: "a stack size such as 2MB", why: "The server crashes on startup.",
+		fix: message.New("Set default-thread-stack-size to 2MB, or remove the setting."),
+	}},
+)
+
+// A listener is a network endpoint of a Restate server with its own port.
+type listener struct {
+	settingPrefix, defaultPort string
+	// role is the node role that enables the listener, or empty if every node has the listener.
+	role string
+	// healthPath is the URL path of the listener's health check.
+	healthPath string
+}
+
+var listeners = []listener{{"", "5122", "", "/health"}, {"admin.", "9070", "admin", "/health"},
+	{"ingress.", "8080", "http-ingress", "/restate/health"}}
+
+// bindAddress returns the host and the port that the listener binds to, and the setting that
+// specifies them. setting is empty for the default, and host is empty for all interfaces.
+func (l listener) bindAddress(config *serverconfig.Server) (setting, host, port string) {
+	for _, own := range []string{"bind-address", "bind-port"} {
+		setting = l.settingPrefix + own
+		if !config.Has(setting) {
+			continue
+		}
+		address, err := netip.ParseAddrPort(config.FormatValue(setting))
+		if err != nil {
+			return setting, "", config.FormatValue(setting)
+		}
+		if !address.Addr().IsUnspecified() {
+			host = address.Addr().String()
+		}
+		return setting, host, strconv.Itoa(int(address.Port()))
+	}
+	return "", "", l.defaultPort
+}
+
+// findPortConflict returns a setting that binds a listener to the port of another listener, or ""
+// if there is no conflict.
+func findPortConflict(config *serverconfig.Server) string {
+	if config.Has("use-random-ports") || config.Has("listen-mode") {
+		return ""
+	}
+	used := make(map[string]string) // maps each port to its setting
+	for _, l := range listeners {
+		setting, host, port := l.bindAddress(config)
+		other, taken := used[port]
+		switch {
+		case settingMatches(config, "roles", "!none|"+l.role):
+		// listeners on different addresses can share a port
+		case host != "" || port == "0" || setting != "" && config.Get(setting) == nil:
+		case taken:
+			return cmp.Or(setting, other)
+		default:
+			used[port] = setting
+		}
+	}
+	return ""
+}
+
+// healthPathPattern matches URL paths that look like health checks. Any other path may belong to a
+// service.
+var healthPathPattern = regexp.MustCompile(`^/(?:restate/)?(?:[\w-]*(?:health|ready|live|ping|status)\w*)?$`)
+
+// servesProbePath reports whether the listener can serve a health probe for path in the given
+// release. The admin API serves /cluster-health only before Restate 1.8. A path that does not look
+// like a health check is assumed to work.
+func (l listener) servesProbePath(path string, release cluster.Release) bool {
+	path, _, _ = strings.Cut(path, "?")
+	more := l.settingPrefix == "admin." && (path == "/" || path == "/cluster-health" && !release.Has(cluster.NoClusterHealthPath))
+	return path == l.healthPath || more || !healthPathPattern.MatchString(path)
+}
+
+// checkProbes reports container health probes for paths that the server does not serve.
+func checkProbes(pass *diagnosis.Pass, config *serverconfig.Server) {
+	if config.Container == nil {
+		return
+	}
+	release := releaseForConfig(pass, config)
+	for _, probe := range config.Container.Probes {
+		for _, l := range listeners {
+			if _, _, port := l.bindAddress(config); port != probe.Port || l.servesProbePath(probe.Path, release) {
+				continue
+			}
+			pass.Report(lint.Finding{
+				Subject: serverSubject(config, "health"),
+				Title: fmt.Sprintf("%s does not serve the health probe path %s on port %s", serverName(config),
+					text.Untrusted(probe.Path), probe.Port),
+				Observed: fmt.Sprintf("Restate %v has no such path on this port", release),
+				Expected: l.healthPath + " on port " + probe.Port,
+				Why:      "The container never becomes healthy, so it is restarted repeatedly or receives no traffic.",
+				Pos:      config.Source.Pos(probe.Offset, ""),
+				Actions:  advice.New(actions.EditConfiguration, "Point the health probe at {} on port {}.", l.healthPath, probe.Port),
+			})
+		}
+	}
+}
+
+// findRaftTickConflict returns the setting that makes the Raft election timeout no longer than the
+// heartbeat interval, or "" if the two are consistent.
+func findRaftTickConflict(config *serverconfig.Server) string {
+	const election, heartbeat = "metadata-server.raft-election-tick", "metadata-server.raft-heartbeat-tick"
+	ticks := map[string]int64{election: 10, heartbeat: 2}
+	setting := ""
+	for name := range ticks {
+		if given, ok := config.Get(name).(int64); ok {
+			ticks[name], setting = given, max(setting, name)
+		}
+	}
+	if ticks[election] > ticks[heartbeat] {
+		return ""
+	}
+	return setting
+}

@@ -1,0 +1,207 @@
+package settings
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// SettingsDiffer reports that nodes have different values for a setting that must match.
+var SettingsDiffer = &lint.Rule{
+	ID:        "settings-differ",
+	Severity:  lint.Warning,
+	Category:  lint.Nodes,
+	WithModel: diagnosis.Checks{Run: checkSettingsDiffer},
+}
+
+func checkSettingsDiffer(pass *diagnosis.Pass) {
+	if pass.Snapshot.HasOnlySettings() {
+		for _, configs := range plannedClusters(pass) {
+			compareSettings(pass, collectConfigSettings(configs))
+		}
+		return
+	}
+	if !pass.RequireDocuments(documents.NodesConfig) {
+		return
+	}
+	nodes := collectNodeSettings(pass)
+	pass.Require(len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial }), documents.LiveConfig)
+	compareSettings(pass, nodes)
+}
+
+func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
+	var keys []string
+	for _, node := range nodes {
+		keys = slices.AppendSeq(keys, maps.Keys(node.values))
+	}
+	minors := lists.GroupBy(inspect.RegisteredNodes(pass), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
+	for _, key := range lists.SortedUnion(keys) {
+		groups := groupBySettingValue(nodes, key)
+		if key == autoProvisionSetting {
+			checkAutoProvision(pass, nodes)
+		} else if len(groups) > 1 && len(minors) < 2 {
+			pass.Report(lint.Finding{
+				Subject:  lint.SettingSubject(key),
+				Title:    "The nodes have different values for " + key,
+				Observed: strings.Join(lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
+				Expected: "the same value on all nodes",
+				Why:      "Nodes behave differently where they must agree.",
+				// the last group has a non-empty value
+				Pos: groups[len(groups)-1][0].position(key),
+				Actions: actions.List{advice.Restart(
+					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
+			})
+		}
+	}
+}
+
+// hiddenValuePrefix begins the hash that stands for a value that may be a secret.
+const hiddenValuePrefix = "\x00"
+
+// describeValue returns the value of the setting key that a group of nodes shares, without any
+// secret: "true on N1 and N2".
+func describeValue(group []nodeSettings, key string) string {
+	switch value := group[0].values[key]; {
+	case value == "":
+		return "not set on " + nodeNames(group)
+		// an experimental setting may be anything
+	case strings.HasPrefix(value, hiddenValuePrefix), !slices.Contains(clusterWideSettings, key) && value != "true" && value != "false":
+		return "a hidden value on " + nodeNames(group)
+	default:
+		return text.Untrusted(snapshots.StripURLCredentials(value)).String() + " on " + nodeNames(group)
+	}
+}
+
+// groupBySettingValue groups the nodes by their value of the setting key, sorted by value. Nodes
+// that lack the setting form the first group, unless their settings are partial.
+func groupBySettingValue(nodes []nodeSettings, key string) [][]nodeSettings {
+	nodes = lists.Filter(nodes, func(n nodeSettings) bool { return n.values[key] != "" || !n.isPartial })
+	groups := lists.GroupBy(nodes, func(n nodeSettings) string { return n.values[key] })
+	slices.SortFunc(groups, func(a, b []nodeSettings) int { return cmp.Compare(a[0].values[key], b[0].values[key]) })
+	return groups
+}
+
+// checkAutoProvision reports if more than one node may provision a new cluster automatically.
+func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
+	provisioners := lists.Filter(nodes, func(n nodeSettings) bool { return n.values[autoProvisionSetting] == "true" })
+	if len(provisioners) == 0 || len(provisioners) == 1 && !provisioners[0].shared {
+		return
+	}
+	if len(groupBySettingValue(nodes, "metadata-client.path")) < 2 &&
+		(pass.Snapshot.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[snapshots.SettingMetadataClientType])) {
+		return // nodes that share an etcd or a bucket form one cluster in any start order
+	}
+	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
+	f := lint.Finding{
+		Subject:  lint.SettingSubject(autoProvisionSetting),
+		Title:    nodeNames(provisioners) + " may each provision a separate cluster",
+		Observed: "auto-provision = true on each node",
+		Expected: "auto-provision on at most one node",
+		Why:      "A node that starts with an empty disk creates a new cluster instead of joining the other nodes.",
+		Pos:      provisioners[0].position(autoProvisionSetting),
+		Actions:  advice.New(actions.EditConfiguration, "Set {} = false on all nodes but one.", written),
+	}
+	// provisioning would damage such a store further
+	if provisioners[0].shared && len(pass.Health.StoreDefects) == 0 {
+		f.Actions = actions.List{{Kind: actions.EditConfiguration, Do: message.New("Set {} = false.", written)},
+			{
+				Kind: actions.EditConfiguration, Do: message.New("When all nodes are running, provision the cluster, unless it exists."),
+				Command: message.New("restatectl provision"),
+			}}
+	}
+	if pass.Snapshot.HasOnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
+		f.Severity = lint.Error
+	}
+	pass.Report(f)
+}
+
+// clusterWideSettings must be equal on all nodes, as must the experimental settings.
+var clusterWideSettings = []string{
+	"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit", snapshots.SettingSnapshotEndpoint,
+}
+
+const autoProvisionSetting = "auto-provision"
+
+// nodeSettings holds the values of the compared settings for one node or one shared configuration.
+type nodeSettings struct {
+	name     string
+	values   map[string]string
+	position func(key string) text.Position // computed on demand, because the lookup is slow
+	// isPartial is true if the query lost rows of the node, so that an absent setting may be set.
+	isPartial bool
+	// shared is true if several nodes use this configuration.
+	shared bool
+	// autoProvisionName is the spelling of auto-provision in the configuration. It is empty if the
+	// settings come from a running node.
+	autoProvisionName string
+}
+
+func nodeNames(nodes []nodeSettings) string {
+	return wording.JoinAnd(lists.Map(nodes, func(n nodeSettings) string { return n.name }))
+}
+
+// isComparedSetting reports whether the rule compares the setting key across nodes.
+func isComparedSetting(key string) bool {
+	return key == autoProvisionSetting || strings.HasPrefix(key, "experimental-") || slices.Contains(clusterWideSettings, key)
+}
+
+// collectNodeSettings returns the settings that the running nodes reported. If those were not
+// captured, it falls back to the configuration files that name a node.
+func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
+	s := pass.Snapshot
+	if !s.IsFullyCaptured(documents.LiveConfig) {
+		return collectConfigSettings(lists.Filter(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
+	}
+	indexByNode := make(map[cluster.NodeID]int)
+	for i := range s.Live.Settings {
+		setting := &s.Live.Settings[i]
+		place, known := indexByNode[setting.Node]
+		if !known {
+			place = len(nodes)
+			indexByNode[setting.Node] = place
+			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).Pos() }
+			nodes = append(nodes, nodeSettings{
+				name: setting.Node.String(), values: make(map[string]string), position: at,
+				isPartial: s.LacksRows(documents.LiveConfig, setting.Node),
+			})
+		}
+		if isComparedSetting(setting.Key) {
+			nodes[place].values[setting.Key] = cmp.Or(setting.Value, hiddenValuePrefix+strconv.FormatUint(setting.Hash, 16))
+		}
+	}
+	return nodes
+}
+
+// collectConfigSettings returns the compared settings of each server configuration.
+func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings) {
+	for _, config := range configs {
+		name, several := describeServers(config)
+		node := nodeSettings{name, make(map[string]string), config.Pos, false, several, config.Spelling(autoProvisionSetting)}
+		for key := range config.All() {
+			if isComparedSetting(key) {
+				node.values[key] = config.FormatValue(key)
+			}
+		}
+		if config.AutoProvisions() && (config.Container == nil || !config.Container.OperatorProvisions) {
+			node.values[autoProvisionSetting] = "true"
+		}
+		nodes = append(nodes, node)
+	}
+	return nodes
+}
