@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"restate-lint/analyze"
@@ -125,53 +124,6 @@ func (stored findingJSON) toRecord() (statediff.Record, error) {
 		return r, fmt.Errorf("the finding %q has no severity", r.Fingerprint)
 	}
 	return r, nil
-}
-
-// parseSet is the inverse of lint.Set.Lines. The ranges may be in any order.
-func parseSet(lines []string) (lint.Set, error) {
-	var unit lint.Unit
-	var all []lint.Range
-	for _, line := range lines {
-		lineUnit, ranges, ok := parseRanges(line)
-		if unit = cmp.Or(unit, lineUnit); !ok || lineUnit != unit {
-			return lint.Set{}, fmt.Errorf(`%q is not a list of ranges such as "log 3 error: 0-4 7"`, line)
-		}
-		all = append(all, ranges...)
-	}
-	return lint.NewSet(unit, all...), nil
-}
-
-// lineUnits maps the first word of a line of a set to the unit of its ranges.
-var lineUnits = map[string]lint.Unit{"log": lint.SegmentUnit, "logs": lint.LogUnit, "partitions": lint.PartitionUnit}
-
-// parseRanges parses one line of a set, such as "log 3 note suppressed: 0-4 7".
-func parseRanges(line string) (unit lint.Unit, ranges []lint.Range, ok bool) {
-	parseID := func(text string) uint32 {
-		id, err := strconv.ParseUint(text, 10, 32)
-		ok = ok && err == nil
-		return uint32(id)
-	}
-	var r lint.Range
-	head, ids, _ := strings.Cut(line, ": ")
-	head, isSuppressed := strings.CutSuffix(head, " suppressed")
-	if isSuppressed {
-		r.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: "see the configuration file for the reason"}
-	}
-	noun, severity, _ := strings.Cut(head, " ")
-	if unit, ok = lineUnits[noun]; unit == lint.SegmentUnit {
-		log, rest, _ := strings.Cut(severity, " ")
-		r.Log, severity = cluster.LogID(parseID(log)), rest
-	}
-	r.Severity, _ = lint.ParseSeverity(severity) // 0 if it is invalid
-	for word := range strings.SplitSeq(ids, " ") {
-		first, last, isRange := strings.Cut(word, "-")
-		if !isRange {
-			last = first
-		}
-		r.First, r.Last = parseID(first), parseID(last)
-		ranges, ok = append(ranges, r), ok && r.First <= r.Last
-	}
-	return unit, ranges, ok && r.Severity != 0
 }
 
 // parseOutermostEntity returns the subject for the first entity of a path such as

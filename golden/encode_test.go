@@ -41,9 +41,9 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"an unknown severity", with(`"warning"`, `"fatal"`), golden.ErrMalformed, `"fatal" is not a severity`},
 		{"no severity", with(`, "severity": "warning"`, ``), golden.ErrMalformed, "has no severity"},
 		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), golden.ErrMalformed, `"log/2" is not the fingerprint of a finding`},
-		{"a reversed range", with(`"severity"`, `"affected": ["log 1 error: 4-2"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
+		{"a reversed range", with(`"severity"`, `"affected": ["error: log 1, segments 4-2"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
 		{"a malformed range", with(`"severity"`, `"affected": ["log 1: 4"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
-		{"two units", with(`"severity"`, `"affected": ["logs note: 1", "partitions note: 1"], "severity"`), golden.ErrMalformed, "is not a list"},
+		{"two units", with(`"severity"`, `"affected": ["note: log 1", "note: partition 1"], "severity"`), golden.ErrMalformed, "is not a list"},
 		{"too many partitions", with(`"node N2"`, `"partitions 0-65535 7"`), nil, "is not a list of distinct partitions"},
 		{"a finding twice", with(`finds@log/10`, `finds@log/2`), golden.ErrMalformed, `the finding "finds@log/2" is there twice`},
 	} {
@@ -93,7 +93,7 @@ func TestDecode_IgnoresWhitespace(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	good := exampleGolden().Encode()
 	f.Add(good)
-	f.Add(withAffected(`["log 3 error: 0-4 7", "log 3 note suppressed: 2-9"]`))
+	f.Add(withAffected(`["error: log 3, segments 0-4, 7", "suppressed note: log 3, segments 2-9"]`))
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
 	f.Add([]byte(`{"schema_version":4,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
@@ -120,11 +120,11 @@ func withAffected(lines string) []byte {
 
 func TestDecode_FindingIsDescribedByItsSet(t *testing.T) {
 	for lines, want := range map[string]string{
-		`["log 3 error: 7"]`:                                "log 3, segment 7",
-		`["log 3 error: 0-4 7", "log 4 note: 1"]`:           "7 segments of logs 3-4",
-		`["partitions error: 0-1 7", "partitions note: 2"]`: "partitions 0-2 and 7",
-		`["logs error: 0-4294967295"]`:                      "logs 0-4294967295",
-		`["logs error: 0 2 4 6 8 10 12 14 16 18 20 22 24"]`: "13 logs",
+		`["error: log 3, segment 7"]`:                                   "log 3, segment 7",
+		`["error: log 3, segments 0-4, 7", "note: log 4, segment 1"]`:   "7 segments of logs 3-4",
+		`["error: partitions 0-1, 7", "note: partition 2"]`:             "partitions 0-2 and 7",
+		`["error: logs 0-4294967295"]`:                                  "logs 0-4294967295",
+		`["error: logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24"]`: "13 logs",
 	} {
 		g, err := golden.Decode(withAffected(lines))
 		if err != nil {

@@ -174,7 +174,7 @@ func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
 	for _, f := range problems[0].Findings()[1:] {
 		effects = append(append(effects, f.Fingerprint), f.Affected.Lines()...)
 	}
-	want := "partition-not-working@partitions partitions error: 0-1 policy-frozen@part/placement-freeze partitions error: 0-1 " +
+	want := "partition-not-working@partitions error: partitions 0-1 policy-frozen@part/placement-freeze error: partitions 0-1 " +
 		"replication-drift@document/partition_table/part/frozen"
 	if got := strings.Join(effects, " "); got != want {
 		t.Errorf("got %s", got)

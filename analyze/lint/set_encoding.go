@@ -2,12 +2,10 @@ package lint
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 )
-
-// suppressedMark follows the severity in a line of suppressed ranges.
-const suppressedMark = " suppressed"
 
 // unexplainedSuppression stands for the suppression of a range in a line, which has no reason.
 var unexplainedSuppression = &Suppression{}
@@ -15,9 +13,9 @@ var unexplainedSuppression = &Suppression{}
 // Lines returns the set as text, with one line for each log and severity. The lines omit the
 // reasons of suppressions.
 //
-//	log 3 error: 0-4 7
-//	log 3 note suppressed: 5
-//	partitions warning: 0-2
+//	error: log 3, segments 0-4, 7
+//	suppressed note: log 3, segment 5
+//	warning: partitions 0-2
 func (s Set) Lines() (lines []string) {
 	ranges := s.Map(func(r *Range) {
 		if r.Suppressed != nil {
@@ -26,29 +24,44 @@ func (s Set) Lines() (lines []string) {
 	}).Ranges
 	compareLines := func(a, b Range) int { return cmp.Or(cmp.Compare(a.Log, b.Log), compareWeight(b, a)) }
 	slices.SortStableFunc(ranges, compareLines)
-	var line []byte
-	for i, r := range ranges {
-		if len(line) == 0 {
-			if s.Unit == SegmentUnit {
-				line = strconv.AppendUint(append(line, "log "...), uint64(r.Log), 10)
-			} else {
-				line = append(line, s.Unit.plural()...)
-			}
-			if line = append(append(line, ' '), r.Severity.String()...); r.Suppressed != nil {
-				line = append(line, suppressedMark...)
-			}
-			line = append(line, ':')
+	for len(ranges) > 0 {
+		count := 1
+		for count < len(ranges) && compareLines(ranges[0], ranges[count]) == 0 {
+			count++
 		}
-		if line = r.appendIDs(append(line, ' ')); i == len(ranges)-1 || compareLines(r, ranges[i+1]) != 0 {
-			lines, line = append(lines, string(line)), line[:0]
-		}
+		lines = append(lines, formatLine(s.Unit, ranges[:count]))
+		ranges = ranges[count:]
 	}
 	return lines
 }
 
+// formatLine returns the line for ranges, which have the same log, severity and suppression.
+func formatLine(unit Unit, ranges []Range) string {
+	first := ranges[0]
+	var line []byte
+	if first.Suppressed != nil {
+		line = append(line, "suppressed "...)
+	}
+	line = append(line, first.Severity.String()+": "...)
+	if unit == SegmentUnit {
+		line = fmt.Appendf(line, "log %d, ", first.Log)
+	}
+	line = append(line, unit...)
+	if len(ranges) > 1 || first.First != first.Last {
+		line = append(line, 's')
+	}
+	separator := " "
+	for _, r := range ranges {
+		line = r.appendIDs(append(line, separator...))
+		separator = ", "
+	}
+	return string(line)
+}
+
 // appendIDs appends "7" or "0-4" to text.
 func (r Range) appendIDs(text []byte) []byte {
-	if text = strconv.AppendUint(text, uint64(r.First), 10); r.Last != r.First {
+	text = strconv.AppendUint(text, uint64(r.First), 10)
+	if r.Last != r.First {
 		text = strconv.AppendUint(append(text, '-'), uint64(r.Last), 10)
 	}
 	return text

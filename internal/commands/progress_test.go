@@ -76,7 +76,7 @@ func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
 		return regexp.MustCompile(`("sampled_by".*"log_id":0,.*"local_tail":)`).ReplaceAll(data, []byte("${1}9"))
 	})
 	assertPrints(t, []string{"minimize", "--finding", "partition-not-working", stalled}, `"sampled_by"`,
-		"error partition-not-working@partitions (partitions error: 0)")
+		"error partition-not-working@partitions (error: partition 0)")
 }
 
 // Which states are observed depends on the traffic during the capture, and on whether curl exists.

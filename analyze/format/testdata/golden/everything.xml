@@ -13,10 +13,10 @@
       <failure type="error" message="N4 was removed, but 6 log segments still need it"><![CDATA[
 error: N4 was removed, but 6 log segments still need it
   at         metadata/bifrost_config.json:90:110
-  affects    log 0 error: 0 8
-  affects    log 1 error: 0
-  affects    log 2 error: 0
-  affects    log 3 error suppressed: 0 5
+  affects    error: log 0, segments 0, 8
+  affects    error: log 1, segment 0
+  affects    error: log 2, segment 0
+  affects    suppressed error: log 3, segments 0, 5
   observed   2 of 3 members left for replication {node: 2} in log 0, segment 0
   expected   no removed node in the nodeset of an untrimmed segment
   evidence   metadata/bifrost_config.json:90:110: log 0, segment 0: nodeset [N3, N4 (removed), N1]
