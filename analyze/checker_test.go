@@ -6,13 +6,13 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 	independentRuns := 0
-	checker := diagnosis.NewChecker(snapshots.NewReader("empty").Snapshot(), []*lint.Rule{
+	checker := diagnosis.NewChecker(evidence.NewReader("empty").Capture(), []*lint.Rule{
 		{ID: "dependent", Severity: lint.Note, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: pass.Target().String()}) }},
 		{ID: "independent", Severity: lint.Note, Run: func(pass *lint.Pass) {
 			independentRuns++

@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/pasted"
 	"restate-lint/snapshots/text"
 )
 
@@ -57,7 +56,7 @@ func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
 		return &Unchecked{UnreadableInput, reason}
 	}
 	switch verified, unverified := verifyPastedMembers(s); {
-	case s.HasOnlySettings():
+	case s.Origin.HasOnlySettings:
 	case s.Nodes != nil && s.Logs != nil:
 		if !s.IsFullyCaptured(documents.NodesConfig) || !s.IsFullyCaptured(documents.BifrostConfig) {
 			return &Unchecked{FailedExport, "the list of nodes or of logs is incomplete"}
@@ -70,7 +69,7 @@ func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
 		return &Unchecked{FailedExport, "the export of nodes_config or bifrost_config returned no document"}
 	case !verified:
 		return &Unchecked{PartialExport, "nodesets need both nodes_config and bifrost_config"}
-	case unverified || s.Logs == nil && s.Pasted.LacksNodesets || len(s.ReportedDown()) > 0:
+	case unverified || s.Logs == nil && s.Partial.LacksNodesets || s.Origin.ShowsNodesDown:
 		return &Unchecked{PartialExport, "the pasted output is incomplete, or shows nodes that are down"}
 	}
 	return nil
@@ -110,7 +109,7 @@ func whyUnreadable(s *snapshots.Snapshot) string {
 // hasFailedExport reports whether the capture s, which lacks the nodes configuration or the log
 // metadata, shows an attempt to get it.
 func hasFailedExport(s *snapshots.Snapshot) bool {
-	return s.Manifest != nil || s.NoResponseReason() != "" || slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
+	return s.Origin.HasCaptureRecord || s.Origin.NoNodeResponded || slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
 		return gap.Source != "" && (gap.Kind == "" && gap.KeyNotFound || gap.Kind == documents.NodesConfig || gap.Kind == documents.BifrostConfig)
 	})
 }
@@ -120,7 +119,7 @@ func hasFailedExport(s *snapshots.Snapshot) bool {
 func verifyPastedMembers(s *snapshots.Snapshot) (verified, unverified bool) {
 	for _, loglet := range s.PastedLoglets() {
 		for _, id := range loglet.Nodeset {
-			isKnown := s.Presence(id) != pasted.Unverified
+			isKnown := s.Presence(id) != snapshots.Unverified
 			verified, unverified = verified || isKnown, unverified || !isKnown
 		}
 	}
@@ -173,7 +172,7 @@ func newCoverage(s *snapshots.Snapshot) Coverage {
 	if s.Logs == nil && (verified || len(s.PastedLoglets()) == 0) {
 		addMissing(documents.BifrostConfig)
 	}
-	if s.Nodes == nil && (verified || !s.Pasted.HasAllNodes()) || len(c.Missing) == 0 {
+	if s.Nodes == nil && (verified || s.Partial == nil || !s.Partial.HasAllNodes) || len(c.Missing) == 0 {
 		addMissing(documents.NodesConfig)
 	}
 	return c
@@ -183,11 +182,11 @@ func newCoverage(s *snapshots.Snapshot) Coverage {
 // directory with documents or pasted output.
 func isManualExport(s *snapshots.Snapshot) bool {
 	switch {
-	case s.Manifest != nil || len(s.Stores) > 0 || s.HasOnlySettings() || s.NoResponseReason() != "":
+	case s.Origin.HasCaptureRecord || s.Origin.HasStore || !s.Origin.ExpectsMetadata():
 		return false
 	case len(s.Inputs) > 0:
 		return true
 	}
 	hasDocument := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.IsStored() })
-	return s.Live == nil && (s.Pasted != nil || hasDocument)
+	return !s.Origin.HasLiveState && (s.Partial != nil || hasDocument)
 }

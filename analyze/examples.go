@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/pasted"
 )
 
 // maxFindingsWithExamples limits the findings of one rule that get more than one example, because
@@ -31,12 +30,12 @@ func (r *Result) addExamples() {
 type Locator struct {
 	snapshot *snapshots.Snapshot
 	model    lint.Model
-	pasted   map[cluster.LogletID]*pasted.Loglet
+	pasted   map[cluster.LogletID]*snapshots.Loglet
 }
 
 // NewLocator returns a locator for the capture s.
 func NewLocator(s *snapshots.Snapshot, model lint.Model) *Locator {
-	l := &Locator{s, model, make(map[cluster.LogletID]*pasted.Loglet)}
+	l := &Locator{s, model, make(map[cluster.LogletID]*snapshots.Loglet)}
 	for _, loglet := range l.snapshot.PastedLoglets() {
 		l.pasted[loglet.ID] = loglet
 	}

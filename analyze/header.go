@@ -44,10 +44,7 @@ func NewHeader(version string, s *snapshots.Snapshot) Header {
 
 // captureTime returns the value of Result.CapturedAt.
 func captureTime(s *snapshots.Snapshot) time.Time {
-	if s.Manifest == nil {
-		return time.Time{}
-	}
-	return s.Manifest.CapturedAt.UTC().Truncate(time.Second)
+	return s.Origin.CapturedAt.UTC().Truncate(time.Second)
 }
 
 // An UndecidedPart is a section of a command's output that could not be computed, because the

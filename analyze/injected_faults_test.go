@@ -10,7 +10,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // The nodeset rules find every bad node reference that was injected into a generated cluster, and
@@ -27,7 +27,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 					t.Skip("checks thousands of segments")
 				}
 			}
-			snapshot, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
+			snapshot, err := gather.ReadFS("made up", c.FS(), c.MetadataFiles()...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -56,7 +56,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 						continue
 					}
 					before := len(got)
-					for o := range analyze.NewLocator(result.Snapshot, result.Model).Examples(&f, f.Affected) {
+					for o := range analyze.NewLocator(result.Snapshot.Snapshot, result.Model).Examples(&f, f.Affected) {
 						var place int
 						if _, err := fmt.Sscanf(o.Pos.Pointer[len("/logs/"):], "%d/1/chain/%d/1/params", new(int), &place); err != nil {
 							t.Fatal(err)

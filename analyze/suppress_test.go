@@ -11,7 +11,8 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
@@ -26,7 +27,7 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 		}}
 	}
 	selected := []*lint.Rule{rule("all", 2), rule("crashed", 1), rule("none", 0), rule("some", 2)}
-	result := diagnosis.Check(new(snapshots.Snapshot), selected, analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+	result := diagnosis.Check(evidence.FromMetadata(new(snapshots.Snapshot)), selected, analyze.Options{Suppress: func(f *lint.Finding) *lint.Suppression {
 		if f.Fingerprint == "some@cluster#2" {
 			return nil
 		}
@@ -53,7 +54,7 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 }
 
 func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
-	s, err := load.Open("../snapshots/examples")
+	s, err := gather.Open("../snapshots/examples")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,13 +8,13 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/golden"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // This example compares the reports of a cluster before and after a node was removed.
 func ExampleCompare() {
 	report := func(step string) *golden.Golden {
-		snapshot, err := load.Open("../internal/testing/testdata/exports/removed-node-1.7.12/" + step)
+		snapshot, err := gather.Open("../internal/testing/testdata/exports/removed-node-1.7.12/" + step)
 		if err != nil {
 			log.Fatal(err)
 		}

@@ -16,6 +16,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -24,7 +25,7 @@ import (
 // findTestCaptures returns all test captures of the repository.
 func findTestCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := load.Find("../internal/testing/testdata/exports/...")
+	found, err := gather.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +40,7 @@ func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
 
 func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 	t.Helper()
-	snapshot, err := capture.Read()
+	snapshot, err := gather.Read(capture)
 	if err != nil {
 		t.Fatal(err)
 	}

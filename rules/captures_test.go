@@ -8,20 +8,20 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 const capturesDir = "../internal/testing/testdata/exports"
 
 // The exact findings for these captures are asserted by the golden files of package golden.
 func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
-	found, err := load.Find(capturesDir + "/...")
+	found, err := gather.Find(capturesDir + "/...")
 	if err != nil || len(found) == 0 {
 		t.Fatal("no captures", err)
 	}
 	for _, capture := range found {
 		t.Run(capture.Name, func(t *testing.T) {
-			snapshot, err := capture.Read()
+			snapshot, err := gather.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,7 +44,7 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 // The size of a trim gap is exact if the log servers' trim points were captured. With only the log
 // chain, it is a lower bound.
 func TestTrimGap_CountsMissingRecordsExactly(t *testing.T) {
-	snapshot, err := load.Open(capturesDir + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
+	snapshot, err := gather.Open(capturesDir + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}

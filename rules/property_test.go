@@ -18,7 +18,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -272,7 +272,7 @@ func (s modelSegment) params(log uint32, indent string) string {
 }
 
 func runRules(t rapid.TB, files fstest.MapFS, selected []*lint.Rule) *diagnosis.Result {
-	snapshot, _ := load.Read("case", files, fileNames(files)...)
+	snapshot, _ := gather.ReadFS("case", files, fileNames(files)...)
 	result := invariant.Check(t, snapshot, selected, analyze.Options{})
 	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
@@ -307,7 +307,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 			if f.Subject.Node == nil {
 				continue
 			}
-			for o := range analyze.NewLocator(result.Snapshot, result.Model).Examples(&f, f.Affected) {
+			for o := range analyze.NewLocator(result.Snapshot.Snapshot, result.Model).Examples(&f, f.Affected) {
 				if _, err := analyze.ResolvePositions([]*text.Position{&o.Pos}); err != nil {
 					t.Fatal(err)
 				}

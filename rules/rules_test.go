@@ -28,7 +28,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // A testCase is a small capture with the expected result of one rule. It is stored as a txtar
@@ -208,7 +208,7 @@ func paddingOf(t *testing.T, size string) []byte {
 // format of a test case's want file.
 func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*diagnosis.Result, []string) {
 	t.Helper()
-	snapshot, _ := load.Read("case", files, fileNames(files)...)
+	snapshot, _ := gather.ReadFS("case", files, fileNames(files)...)
 	result := invariant.Check(t, snapshot, []*lint.Rule{rule},
 		analyze.Options{Target: target, Settings: map[string]lint.Settings{rule.ID: {Options: set}}})
 	if err := result.ResolvePositions(); err != nil {
@@ -421,7 +421,7 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 
 func containsDocument(t *testing.T, name string, file *fstest.MapFile, kind documents.Kind) bool {
 	t.Helper()
-	s, _ := load.Read("", fstest.MapFS{name: file}, name)
+	s, _ := gather.ReadFS("", fstest.MapFS{name: file}, name)
 	return s.Document(kind) != nil || s.IsFromCache(kind) || kind == documents.ServerConfigs && s.IsFullyCaptured(kind)
 }
 

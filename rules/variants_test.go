@@ -18,9 +18,10 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/disks"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // findCase returns the test case "rule/name".
@@ -85,10 +86,10 @@ func TestLogRecordsLost_PointsAtSegmentWithFirstLostRecord(t *testing.T) {
 
 // changedFindings returns the findings of a rule for the capture of the test case "rule/name",
 // after change has edited the capture.
-func changedFindings(t *testing.T, rule, name string, change func(*snapshots.Snapshot)) []lint.Finding {
+func changedFindings(t *testing.T, rule, name string, change func(*evidence.Capture)) []lint.Finding {
 	t.Helper()
 	files := findCase(t, name).files
-	s, err := load.Read("case", files, fileNames(files)...)
+	s, err := gather.ReadFS("case", files, fileNames(files)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,9 +117,9 @@ func TestRules_NameCauseOfVariant(t *testing.T) {
 		{"trim-gap/different-destinations", "newer than the log", []string{
 			"bucket/b", "bucket/a", `"archived_log_lsn":100`, `"archived_log_lsn":9000`,
 		}},
-		{"trim-gap/different-destinations", snapshots.SettingSnapshotEndpoint, []string{
+		{"trim-gap/different-destinations", evidence.SettingSnapshotEndpoint, []string{
 			`bucket/b"}`, `bucket/a"},{"plain_node_id":"N2","gen_node_id":"N2:1","key":"` +
-				snapshots.SettingSnapshotEndpoint + `","value":"http://b"}`,
+				evidence.SettingSnapshotEndpoint + `","value":"http://b"}`,
 			`"durable_log_lsn":100,"archived_log_lsn":100`, `"durable_log_lsn":50,"archived_log_lsn":50`,
 		}},
 	} {
@@ -131,7 +132,7 @@ func TestRules_NameCauseOfVariant(t *testing.T) {
 
 func TestLogNotWritable_PermanentSealIsErrorWithoutRepair(t *testing.T) {
 	for permanent, want := range map[bool]lint.Severity{false: lint.Warning, true: lint.Error} {
-		got := changedFindings(t, "log-not-writable", "snapshot-unusable/ahead", func(s *snapshots.Snapshot) {
+		got := changedFindings(t, "log-not-writable", "snapshot-unusable/ahead", func(s *evidence.Capture) {
 			s.Logs.Get(1).Seal.Permanent = permanent
 		})
 		if len(got) != 1 || got[0].Severity != want || needs(got[0], actions.NoKnownRepair) != permanent {
@@ -173,8 +174,8 @@ func TestAbsentNodeReferenced_IgnoresLeadershipPin(t *testing.T) {
 }
 
 // logged returns a change that adds an unresolved error of N1 about partition 2.
-func logged(m serverlog.Message) func(*snapshots.Snapshot) {
-	return func(s *snapshots.Snapshot) {
+func logged(m serverlog.Message) func(*evidence.Capture) {
+	return func(s *evidence.Capture) {
 		m.ID, m.Count, m.Source, m.Process = 2, 1, s.Nodes.Document.Source, new(serverlog.Process)
 		m.Process.Node.ID = 1
 		s.UnresolvedErrors = append(s.UnresolvedErrors, m)
@@ -327,7 +328,7 @@ func TestReplicationUnsatisfiable_IgnoresSelfProvisionedNode(t *testing.T) {
 			"nodes_config.json": nodesConfig("active"), "bifrost_config.json": logsConfig("{node: 1}"),
 			"sql-config.json": fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
 				{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"http://n2:5122/\"]"}]`,
-				autoProvision, snapshots.SettingMetadataAddresses),
+				autoProvision, evidence.SettingMetadataAddresses),
 		})
 		if len(got) != want {
 			t.Errorf("auto-provision = %s: %+v", autoProvision, got)
@@ -349,7 +350,7 @@ func TestLogRecordsLost_ReportsNothingFromTwoClusters(t *testing.T) {
 // N3 is down, and N1 is running.
 func TestRoleStateMismatch_RestartCannotBringBackDisabledLogServer(t *testing.T) {
 	for id, want := range map[cluster.NodeID]string{1: "cannot restart", 3: "cannot be brought back"} {
-		got := changedFindings(t, "role-state-mismatch", "node-dead/one-of-three-down", func(s *snapshots.Snapshot) {
+		got := changedFindings(t, "role-state-mismatch", "node-dead/one-of-three-down", func(s *evidence.Capture) {
 			s.Nodes.Get(id).StorageState = cluster.StorageDisabled
 		})
 		if len(got) != 1 || !hasText(got, want) {
@@ -386,7 +387,7 @@ func TestLogRecordsLost_LooksForOldDiskIfNoReplicaHasRecords(t *testing.T) {
 // The simulation reaches its limit only with thousands of nodes, so the test sets the flag itself.
 func TestSinglePointOfFailure_ReportsIncompleteSimulation(t *testing.T) {
 	files, original := findCase(t, "single-point-of-failure/two-of-three").files, rules.Find("single-point-of-failure")
-	s, err := load.Read("case", files, fileNames(files)...)
+	s, err := gather.ReadFS("case", files, fileNames(files)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -446,15 +447,15 @@ func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
 // No partition starts. All nodes record Restate 1.7.12, and the capture has no cluster marker.
 func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 	newer := cluster.Release{Major: 1, Minor: 8, Patch: 1}
-	for name, addEvidence := range map[string]func(*snapshots.Snapshot){
+	for name, addEvidence := range map[string]func(*evidence.Capture){
 		"none": nil,
-		"node": func(s *snapshots.Snapshot) { s.Nodes.Get(1).Release = newer },
-		"marker": func(s *snapshots.Snapshot) {
+		"node": func(s *evidence.Capture) { s.Nodes.Get(1).Release = newer },
+		"marker": func(s *evidence.Capture) {
 			s.Markers = []*disks.Marker{{Document: s.Nodes.Document, CurrentRelease: s.Release(), MaxRelease: newer}}
 		},
 	} {
 		series := testcapture.FindAll(t, "../internal/testing/testdata/series/faults-1.8.1.txtar")
-		s := series[slices.IndexFunc(series, func(s *snapshots.Snapshot) bool { return strings.HasSuffix(string(s.Name), "rollback-outage") })]
+		s := series[slices.IndexFunc(series, func(s *evidence.Capture) bool { return strings.HasSuffix(string(s.Name), "rollback-outage") })]
 		if addEvidence != nil {
 			addEvidence(s)
 		}

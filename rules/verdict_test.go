@@ -19,9 +19,9 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -31,16 +31,16 @@ func TestReport(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	var captures []*snapshots.Snapshot
+	var captures []*evidence.Capture
 	for _, set := range testcapture.RealSets(t, "..") {
 		for _, capture := range set.Find(t) {
-			if s, err := capture.Read(); err == nil {
+			if s, err := gather.Read(capture); err == nil {
 				captures = append(captures, s)
 			}
 		}
 	}
 	for _, c := range loadCases(t) {
-		if s, _ := load.Read(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
+		if s, _ := gather.ReadFS(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
 			captures = append(captures, s)
 		}
 	}
@@ -147,13 +147,13 @@ func checkNoAllClearWithError(t *testing.T, r *diagnosis.Result) bool {
 }
 
 // absentMembers returns the removed, disabled and unknown members of the untrimmed segments of s.
-func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
-	if _, canRun := lint.CheckRequirements(s, rules.Find("nodeset-unknown-node").Requires...); !canRun {
+func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
+	if _, canRun := lint.CheckRequirements(s.Snapshot, rules.Find("nodeset-unknown-node").Requires...); !canRun {
 		return nil
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
-			if segment.Placement == nil || noderefs.NewSegment(log, i, s.Live.TrimPoint(log)).State == noderefs.Trimmed {
+			if segment.Placement == nil || noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed {
 				continue
 			}
 			for _, m := range s.Nodes.Members(segment.Placement.Nodeset) {

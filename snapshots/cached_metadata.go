@@ -1,39 +1,12 @@
 package snapshots
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
-
-// cachedRows accumulates the rows of one query result that reflect the queried node's cached copy
-// of a metadata document.
-type cachedRows struct {
-	table      *documents.Document
-	version    cluster.Version
-	nodes      []*Node
-	segments   []logSegment
-	partitions []*Partition
-	epochs     []*Epoch
-}
-
-type logSegment struct {
-	log cluster.LogID
-	Segment
-}
-
-func (m *cachedRows) rowCount() int { return len(m.nodes) + len(m.segments) + len(m.partitions) }
-
-// document returns a synthetic document with the given version for the cached metadata. It keeps
-// the kind of the table, which shows that the data came from a node and not from the store.
-func (m *cachedRows) document(version cluster.Version) *documents.Document {
-	d := *m.table
-	d.Version = version
-	return &d
-}
 
 // CachedMetadata is the queried node's in-memory copy of the metadata, reconstructed from SQL
 // tables. A field is nil if its table was not captured. Data that no table exposes, such as the
@@ -43,52 +16,6 @@ type CachedMetadata struct {
 	Logs       *Logs
 	Partitions *Partitions
 	Epochs     []*Epoch
-}
-
-// buildCachedMetadata reconstructs the queried node's metadata from query results. If a table was
-// captured more than once, the result with the most rows wins, because the view logs_tail_segments
-// has only the last segments. The higher version breaks ties.
-func buildCachedMetadata(results map[*documents.Document]*cachedRows) (cached CachedMetadata) {
-	for _, m := range slices.SortedFunc(maps.Values(results), func(a, b *cachedRows) int {
-		return cmp.Or(cmp.Compare(a.rowCount(), b.rowCount()), cmp.Compare(a.version, b.version),
-			cmp.Compare(b.table.Source.Name, a.table.Source.Name))
-	}) {
-		d := m.document(m.version)
-		at := d.Pos(d.Offset, "")
-		switch d.Kind {
-		case documents.LiveNodes:
-			cached.Nodes = &NodesConfiguration{Document: d, FingerprintPos: at, FeaturesPos: at, allListed: d.Complete}
-			cached.Nodes.setNodes(m.nodes)
-			for _, node := range cached.Nodes.nodes {
-				cached.Nodes.NameLookup = append(cached.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
-			}
-		case documents.LiveLogs:
-			cached.Logs = &Logs{Document: d}
-			segments := sortUnique(m.segments, func(a, b logSegment) int {
-				return cmp.Or(cmp.Compare(a.log, b.log), cmp.Compare(a.BaseLSN, b.BaseLSN),
-					cmp.Compare(a.Index, b.Index), cmp.Compare(a.Kind, b.Kind))
-			})
-			for i, s := range segments {
-				if i == 0 || segments[i-1].log != s.log {
-					cached.Logs.logs = append(cached.Logs.logs,
-						&Log{ID: s.log, document: d, fromTable: true, offset: s.offset, index: int(s.row)})
-				}
-				log := cached.Logs.logs[cached.Logs.Len()-1]
-				log.Segments = append(log.Segments, s.Segment)
-			}
-			// A result with only tail segments does not describe the whole chains.
-			d.Complete = d.Complete && (cached.Logs.Len() < len(segments) || segments[0].BaseLSN == cluster.OldestLSN)
-		case documents.LivePartitions:
-			cached.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationPos: at}
-			cached.Partitions.partitions = sortUnique(m.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
-			cached.Partitions.buildIndex()
-			cached.Epochs = sortUnique(m.epochs, func(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) })
-			for _, epoch := range cached.Epochs {
-				epoch.Document = m.document(0) // no table reports the version of epoch metadata
-			}
-		}
-	}
-	return cached
 }
 
 // addTombstones adds a removed node for each id that appears in a nodeset but not in n, because the
@@ -123,3 +50,53 @@ func (n *NodesConfiguration) addJoinedNodes(newer *NodesConfiguration) {
 	}
 	n.setNodes(n.nodes)
 }
+
+// fillFromCachedMetadata substitutes the queried node's cached metadata for documents that were not
+// captured. It also adds nodes that joined after the nodes configuration was captured.
+func (s *Snapshot) fillFromCachedMetadata() {
+	cached := &s.Cached
+	s.cachedDocuments = make(map[documents.Kind]*documents.Document)
+	if s.Logs == nil && cached.Logs != nil {
+		s.Logs, s.cachedDocuments[documents.BifrostConfig] = cached.Logs, cached.Logs.Document
+	}
+	if s.Partitions == nil && cached.Partitions != nil {
+		s.Partitions, s.cachedDocuments[documents.PartitionTable] = cached.Partitions, cached.Partitions.Document
+	}
+	if len(s.Epochs) == 0 && len(cached.Epochs) > 0 {
+		s.Epochs, s.cachedDocuments[documents.EpochMetadata] = cached.Epochs, cached.Epochs[0].Document
+	}
+	if cached.Nodes == nil {
+		return
+	}
+	cached.Nodes.addTombstones(cached.Logs, s.Logs)
+	if s.Nodes == nil {
+		s.Nodes, s.cachedDocuments[documents.NodesConfig] = cached.Nodes, cached.Nodes.Document
+	} else if cached.Nodes.Document.Version > s.Nodes.Document.Version {
+		s.Nodes.addJoinedNodes(cached.Nodes)
+	}
+}
+
+// EffectiveMetadata returns the metadata that the nodes were using. For each document this is the
+// cached copy if its version differs from the stored one, and otherwise the stored document.
+// Versions differ if the store was read at another time, or if no node can decode the stored
+// document.
+func (s *Snapshot) EffectiveMetadata() CachedMetadata {
+	used := s.Cached
+	outdated := func(stored, cached *documents.Document) bool {
+		return cached.Complete && cached.Version > 0 && cached.Version != stored.Version
+	}
+	if used.Nodes == nil || !outdated(s.Nodes.Document, used.Nodes.Document) {
+		used.Nodes = s.Nodes
+	}
+	if used.Logs == nil || !outdated(s.Logs.Document, used.Logs.Document) {
+		used.Logs = s.Logs
+	}
+	if used.Partitions == nil || !outdated(s.Partitions.Document, used.Partitions.Document) {
+		used.Partitions = s.Partitions
+	}
+	return used
+}
+
+// IsFromCache reports whether the document of the given kind was not captured, and was
+// reconstructed from a node's cached metadata instead.
+func (s *Snapshot) IsFromCache(kind documents.Kind) bool { return s.cachedDocuments[kind] != nil }

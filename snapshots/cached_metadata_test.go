@@ -6,20 +6,20 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
 // removed nodes and fields that no table has.
 func TestRead_CachedMetadataMatchesStore(t *testing.T) {
-	captures, err := load.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	compared := 0
 	for _, c := range captures {
-		stored, err := c.Read()
+		stored, err := gather.Read(c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -30,7 +30,7 @@ func TestRead_CachedMetadataMatchesStore(t *testing.T) {
 			}
 			return nil
 		})
-		cached, err := c.Read()
+		cached, err := gather.Read(c)
 		if err != nil || cached.Live == nil {
 			continue
 		}
@@ -61,7 +61,7 @@ func checkCachedMatchesStored(t *testing.T, name string, stored, cached map[stri
 	}
 }
 
-func summarizeNodes(s *snapshots.Snapshot) map[string]string {
+func summarizeNodes(s *evidence.Capture) map[string]string {
 	summary := make(map[string]string)
 	for n := range s.Nodes.All() {
 		if !n.Removed {
@@ -72,7 +72,7 @@ func summarizeNodes(s *snapshots.Snapshot) map[string]string {
 	return summary
 }
 
-func summarizeLogs(s *snapshots.Snapshot) map[string]string {
+func summarizeLogs(s *evidence.Capture) map[string]string {
 	summary := make(map[string]string)
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
@@ -86,7 +86,7 @@ func summarizeLogs(s *snapshots.Snapshot) map[string]string {
 	return summary
 }
 
-func summarizePartitions(s *snapshots.Snapshot) map[string]string {
+func summarizePartitions(s *evidence.Capture) map[string]string {
 	summary := make(map[string]string)
 	for partition := range s.Partitions.All() {
 		summary[fmt.Sprint("partition ", partition.ID)] = fmt.Sprint(partition.Start, partition.End, partition.Log)

@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // The model of each real capture matches the counts in its capture.json, which were derived
 // independently when the capture was taken.
 func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
-	captures, err := load.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 			if note.Derived == nil {
 				t.Skip("the metadata store did not respond")
 			}
-			s, err := c.Read()
+			s, err := gather.Read(c)
 			if err != nil {
 				t.Fatal(err)
 			}

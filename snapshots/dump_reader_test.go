@@ -9,9 +9,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/testing/testdump"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 const capturedOutage = "../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead"
@@ -31,11 +31,11 @@ func TestStatusDump_OpensCompressedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, given := range []string{path, dir} {
-		s, err := load.Open(given)
+		s, err := gather.Open(given)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Live.Node(3).State != snapshots.Dead || len(s.Live.Processors) == 0 || s.Manifest.CapturedAt.IsZero() ||
+		if s.Live.Node(3).State != evidence.Dead || len(s.Live.Processors) == 0 || s.Manifest.CapturedAt.IsZero() ||
 			s.Observations.Uptime(1) == 0 {
 			t.Errorf("%s: %+v", given, s)
 		}
@@ -64,7 +64,7 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := dumpSnapshot(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) ||
-				s.Live.Node(3).State != snapshots.Dead {
+				s.Live.Node(3).State != evidence.Dead {
 				t.Error(got)
 			}
 		})
@@ -85,7 +85,7 @@ func TestStatusDump_OnlyConnectWarningsMarkNodeOffline(t *testing.T) {
 		}
 		unreached := 0
 		for i := range s.Observations {
-			if observation := &s.Observations[i]; observation.Target.ID == 1 && observation.State == snapshots.Offline {
+			if observation := &s.Observations[i]; observation.Target.ID == 1 && observation.State == evidence.Offline {
 				unreached++
 			}
 		}
@@ -102,7 +102,7 @@ func TestStatusDump_FallsBackToSamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Live.Node(3).State != snapshots.Dead || s.Live.Node(1).State != snapshots.Alive ||
+	if s.Live.Node(3).State != evidence.Dead || s.Live.Node(1).State != evidence.Alive ||
 		len(s.Live.Processors) == 0 || s.Live.ReportedVersion(documents.NodesConfig) != nil {
 		t.Error(dumpLive(t, s, true))
 	}

@@ -1,10 +1,10 @@
 package snapshots
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"restate-lint/snapshots/cluster"
@@ -35,6 +35,8 @@ type Epoch struct {
 	// Affinity is the preferred leader, or nil if there is no preference (since Restate 1.7).
 	Affinity *Affinity
 }
+
+func compareEpochs(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) }
 
 // An Affinity names the preferred leader of a partition: one node, or any node at a location.
 type Affinity struct {
@@ -112,10 +114,10 @@ func decodeEpoch(d *documents.RawDocument) *Epoch {
 // decode fills e from an epoch metadata document or from a row of the table partitions.
 func (e *Epoch) decode(fields *text.Object) {
 	if epoch := fields.Get("epoch", "leader epoch"); !epoch.IsNull() {
-		e.Epoch = decodeLeaderEpoch(epoch)
+		e.Epoch = documents.DecodeLeaderEpoch(epoch)
 	}
 	node := fields.Optional("leader_metadata", "leader", nil).Object().Get("node_id", "leader")
-	if id, ok := decodeGenerationalNodeID(node); ok {
+	if id, ok := documents.DecodeGenerationalNodeID(node); ok {
 		e.Leader = &Leader{Node: id, Pos: node.Pos()}
 	}
 	e.Current = decodeConfiguration(fields.Optional("current", "current configuration", nil).Object())
@@ -125,15 +127,6 @@ func (e *Epoch) decode(fields *text.Object) {
 	leadership := fields.Optional("leadership_policy", "leadership policy", nil).Object()
 	e.LeadershipFreeze = decodeFreeze(leadership.Get("freeze", "leadership freeze"))
 	e.Affinity = decodeAffinity(leadership.Optional("affinity", "leadership affinity", nil).Object())
-}
-
-// decodeLeaderEpoch decodes a leader epoch. Some tables print it as a number, others as a string
-// such as "e2".
-func decodeLeaderEpoch(v text.Value) cluster.LeaderEpoch {
-	if n, err := strconv.ParseUint(strings.TrimPrefix(v.Str, "e"), 10, 64); err == nil && v.InRow() {
-		return cluster.LeaderEpoch(n)
-	}
-	return text.Uint[cluster.LeaderEpoch](v)
 }
 
 func decodeAffinity(fields *text.Object) *Affinity {

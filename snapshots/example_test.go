@@ -3,7 +3,7 @@ package snapshots_test
 import (
 	"fmt"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -12,9 +12,9 @@ func ExampleReader() {
 		[1, {"Node": {"name": "restate-0", "current_generation": [1, 4], "roles": ["worker"]}}],
 		[2, "Tombstone"]
 	]}`
-	reader := snapshots.NewReader("example")
+	reader := evidence.NewReader("example")
 	reader.ReadFile(text.FromBytes("nodes_config.json", []byte(nodesConfig)), "", true)
-	snapshot := reader.Snapshot()
+	snapshot := reader.Capture()
 
 	fmt.Println("cluster", snapshot.ClusterName())
 	for node := range snapshot.Nodes.All() {

@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -158,7 +158,7 @@ func FuzzReadAuxiliaryFile(f *testing.F) {
 		f.Add([]byte(seed[:len(seed)/2]))
 	}
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		s, _ := load.Read("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
+		s, _ := gather.ReadFS("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
 		for _, c := range s.Configs {
 			c.Has("worker")
 			c.Pos("worker")

@@ -8,7 +8,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -24,18 +25,18 @@ func newMapFS(files map[string]string) fstest.MapFS {
 }
 
 // readFileMap reads files as one capture, in name order.
-func readFileMap(files map[string]string) (*snapshots.Snapshot, error) {
+func readFileMap(files map[string]string) (*evidence.Capture, error) {
 	fsys := newMapFS(files)
 	names := make([]string, 0, len(files))
 	for name := range files {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return load.Read("test", fsys, names...)
+	return gather.ReadFS("test", fsys, names...)
 }
 
 // dumpSnapshot renders err and the metadata model of s, one fact per line.
-func dumpSnapshot(t testing.TB, s *snapshots.Snapshot, err error) string {
+func dumpSnapshot(t testing.TB, s *evidence.Capture, err error) string {
 	d := dumper{t: t}
 	if err != nil {
 		d.writeLine("error: %v", err)
@@ -207,7 +208,7 @@ func (d *dumper) writeLog(log *snapshots.Log) {
 
 // sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
 // simply absent.
-func sourceGaps(s *snapshots.Snapshot) []string {
+func sourceGaps(s *evidence.Capture) []string {
 	var list []string
 	for _, gap := range s.Gaps {
 		if gap.Source != "" {

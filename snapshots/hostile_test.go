@@ -21,7 +21,8 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -33,7 +34,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := load.Find("../internal/testing/testdata/exports/...")
+	found, err := gather.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +48,7 @@ func capturedDocuments(t testing.TB, document string) map[string][]byte {
 }
 
 // dumpLogs renders each log of s, in document order.
-func dumpLogs(t testing.TB, s *snapshots.Snapshot) (logs []string) {
+func dumpLogs(t testing.TB, s *evidence.Capture) (logs []string) {
 	for _, log := range logsInDocumentOrder(s.Logs) {
 		d := dumper{t: t}
 		d.writeLog(log)
@@ -309,7 +310,7 @@ func checkAllocations(t testing.TB, selected func(size int64) bool) {
 			var before, after runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&before)
-			_, _ = load.Read("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
+			_, _ = gather.ReadFS("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
 			runtime.ReadMemStats(&after)
 			if allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20; allocatedMB > maxMB {
 				t.Errorf("%s, %d bytes: %d MB were allocated", test.name, size, allocatedMB)
@@ -344,16 +345,16 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := load.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range captures[:2] {
-		s, err := c.Read()
+		s, err := gather.Read(c)
 		want := dumpSnapshot(t, s, err)
 		for name, wrap := range readers {
 			c.FS = wrappedFS{c.FS, wrap}
-			s, err := c.Read()
+			s, err := gather.Read(c)
 			if got := dumpSnapshot(t, s, err); got != want {
 				t.Errorf("%s, %s: got\n%s\nwant\n%s", c.Name, name, got, want)
 			}
@@ -369,7 +370,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 		fsys := wrappedFS{fstest.MapFS{"bifrost_config.json": {Data: document}}, func(r io.Reader) io.Reader {
 			return io.MultiReader(io.LimitReader(r, int64(at)), iotest.ErrReader(broken))
 		}}
-		s, _ := load.Read("test", fsys, "bifrost_config.json")
+		s, _ := gather.ReadFS("test", fsys, "bifrost_config.json")
 		if !strings.Contains(fmt.Sprint(s.Gaps), broken.Error()) {
 			t.Errorf("failing at %d: gaps %v", at, s.Gaps)
 		}
@@ -379,7 +380,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 // A missing file, a directory and a named pipe are each recorded as a gap.
 func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	fsys := fstest.MapFS{"n.json": {Data: []byte(smallNodes)}, "pipe.json": {Mode: fs.ModeNamedPipe}, "dir/x": {}}
-	s, err := load.Read("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
+	s, err := gather.ReadFS("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func TestTrimPoint_StaysWithinSegment(t *testing.T) {
 			t.Fatal(err)
 		}
 		for log := range s.Logs.All() {
-			if point := s.Live.TrimPoint(log); point.LSN != test.want {
+			if point := log.TrimPoint; point.LSN != test.want {
 				t.Errorf("%s, %d: trimmed up to %d, want %d", test.loglet, test.offset, point.LSN, test.want)
 			}
 		}

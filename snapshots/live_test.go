@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -25,7 +25,7 @@ var updateLive = flag.Bool("update-live", false, "write what is read into the fi
 
 // dumpLive renders the query results in s, one fact per line. If withPositions is false, the output
 // does not depend on the layout of the files.
-func dumpLive(t testing.TB, s *snapshots.Snapshot, withPositions bool) string {
+func dumpLive(t testing.TB, s *evidence.Capture, withPositions bool) string {
 	d := dumper{t: t}
 	at := func(at text.Position) string {
 		if !withPositions {
@@ -59,8 +59,8 @@ func dumpLive(t testing.TB, s *snapshots.Snapshot, withPositions bool) string {
 		}
 		if s.Logs != nil {
 			for log := range s.Logs.All() {
-				if point := l.TrimPoint(log); point.LSN > 0 {
-					d.writeLine("log %d is trimmed up to %d, says %v of %v", log.ID, point.LSN, point.Worker.Node, point.Worker.Loglet)
+				if point := log.TrimPoint; point.LSN > 0 {
+					d.writeLine("log %d is trimmed up to %d, says %v of %v", log.ID, point.LSN, point.Report.Server, point.Report.Loglet)
 				}
 			}
 		}
@@ -201,13 +201,13 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 // In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
 // those that capture.json records as running.
 func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
-	captures, err := load.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find("../internal/testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	checked := 0
 	for _, capture := range captures {
-		s, err := capture.Read()
+		s, err := gather.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +229,7 @@ func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
 			case node.Removed && status == nil:
 			case status == nil || status.Generation != node.Generation.Generation:
 				t.Errorf("%s: of %v, %v, the nodes table has %+v", capture.Name, node.ID, node.Generation, status)
-			case status.State == snapshots.Alive:
+			case status.State == evidence.Alive:
 				running = append(running, string(node.Name))
 			}
 		}
@@ -256,8 +256,10 @@ func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
 	if s.IsFullyCaptured(documents.LiveNodes) || s.Live.Node(1) != nil || s.Live.ReportedVersion(documents.NodesConfig) != nil {
 		t.Error("a table that was not captured has data")
 	}
-	if point := s.Live.TrimPoint(&snapshots.Log{}); point.Worker != nil {
-		t.Error("a trim point is known without a log server")
+	for log := range s.Logs.All() {
+		if log.TrimPoint.Report != nil {
+			t.Error("a trim point is known without a log server")
+		}
 	}
 }
 
@@ -277,12 +279,12 @@ func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	forwards, err := load.Read("", fsys, names...)
+	forwards, err := gather.ReadFS("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	slices.Reverse(names)
-	backwards, err := load.Read("", fsys, names...)
+	backwards, err := gather.ReadFS("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -339,11 +341,11 @@ func FuzzReadLive(f *testing.F) {
 				t.Errorf("no row starts at offset %d", at.Offset)
 			}
 		}
-		checkIncreasing(t, s.Live.Nodes, func(a, b snapshots.NodeStatus) bool { return a.ID < b.ID })
-		checkIncreasing(t, s.Live.Processors, func(a, b snapshots.ProcessorStatus) bool {
+		checkIncreasing(t, s.Live.Nodes, func(a, b evidence.NodeStatus) bool { return a.ID < b.ID })
+		checkIncreasing(t, s.Live.Processors, func(a, b evidence.ProcessorStatus) bool {
 			return a.Partition < b.Partition || a.Partition == b.Partition && a.Node.ID < b.Node.ID
 		})
-		checkIncreasing(t, s.Live.Loglets, func(a, b snapshots.LogletWorker) bool {
+		checkIncreasing(t, s.Live.Loglets, func(a, b evidence.LogletWorker) bool {
 			return a.Loglet < b.Loglet || a.Loglet == b.Loglet && a.Node.ID < b.Node.ID
 		})
 		for _, d := range s.Documents {

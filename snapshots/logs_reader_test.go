@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/property"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -26,7 +26,7 @@ func describeLogs(document []byte, general bool) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Gaps)
 	if s.Logs != nil && s.Logs.Document.Complete {
-		fmt.Fprintln(&b, s.Logs.Document.CompactSize-snapshots.CompactJSONSize(bytes.NewReader(document)))
+		fmt.Fprintln(&b, s.Logs.Document.CompactSize-evidence.CompactJSONSize(bytes.NewReader(document)))
 	}
 	for log := range s.Logs.All() {
 		fmt.Fprintln(&b, "log", log.ID, log.Pos().Offset, log.Seal)
@@ -119,9 +119,9 @@ func BenchmarkLongNodesets(b *testing.B) {
 			chain = append(chain, fmt.Sprintf(`[%d,{"kind":"replicated","params":%q}]`, i+1, params))
 		}
 		source := text.FromBytes("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
-		start, r := time.Now(), snapshots.NewReader("")
+		start, r := time.Now(), evidence.NewReader("")
 		r.ReadFile(source, "", true)
-		if got := r.Snapshot().Logs.Get(0).Tail().Placement.MemberCounts.Distinct; got != 100_000/nodesets {
+		if got := r.Capture().Logs.Get(0).Tail().Placement.MemberCounts.Distinct; got != 100_000/nodesets {
 			b.Fatalf("%d members", got)
 		}
 		return time.Since(start)
@@ -151,7 +151,7 @@ func TestDocument_CompactSizeOmitsWhiteSpace(t *testing.T) {
 		}
 		s, _ := readFiles(map[string]string{filepath.Base(file): string(document)})
 		for _, d := range s.Documents {
-			if want := snapshots.CompactJSONSize(bytes.NewReader(document)); d.Complete && d.CompactSize != want {
+			if want := evidence.CompactJSONSize(bytes.NewReader(document)); d.Complete && d.CompactSize != want {
 				t.Errorf("%s has the compact size %d, want %d", file, d.CompactSize, want)
 			}
 		}

@@ -8,9 +8,9 @@ import (
 	"testing/fstest"
 	"time"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // manifestFile returns a capture.json with the given command results, as built by commandResult.
@@ -81,7 +81,7 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{"capture.json": test.manifest, "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}
-			s, err := load.Read("c", files, "capture.json", "nodes.json")
+			s, err := gather.ReadFS("c", files, "capture.json", "nodes.json")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -112,16 +112,16 @@ func TestManifest_RecordsStoreResponsePerNode(t *testing.T) {
 	slow := get("N2", 3, 1, "Error: http://10.0.0.1:5122/: The operation was cancelled: Timeout expired")
 	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: [retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
 	for unresponsive, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
-		s, err := load.Read("c", fstest.MapFS{
+		s, err := gather.ReadFS("c", fstest.MapFS{
 			"capture.json": manifestFile(answers...),
 			"nodes.json":   {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)},
 		}, "capture.json", "nodes.json")
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := []snapshots.StoreResponse{{Node: 2, Latency: 3 * time.Second}, {Node: 3}}
+		want := []evidence.StoreResponse{{Node: 2, Latency: 3 * time.Second}, {Node: 3}}
 		if !unresponsive {
-			want = append([]snapshots.StoreResponse{{Node: 1, Succeeded: true}}, want...)
+			want = append([]evidence.StoreResponse{{Node: 1, Succeeded: true}}, want...)
 		}
 		if !slices.Equal(s.Manifest.StoreResponses, want) || s.Manifest.MetadataStoreUnresponsive() != unresponsive {
 			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.StoreResponses, want)
@@ -134,6 +134,6 @@ func FuzzCaptureManifest(f *testing.F) {
 		commandResult("sql --json SELECT * FROM nodes", 0, "")).Data)
 	f.Add([]byte(`{"captured_at": 1e999, "asked": {"a": null}}`))
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		_, _ = load.Read("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")
+		_, _ = gather.ReadFS("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")
 	})
 }

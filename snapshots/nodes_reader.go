@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/sorted"
 	"restate-lint/snapshots/text"
 )
 
@@ -52,7 +53,7 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	rank := func(node *Node) int {
 		return map[cluster.Class]int{cluster.Registered: 2, cluster.Removed: 1}[node.class()]
 	}
-	distinct := mergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
+	distinct := sorted.MergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
 		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.StorageState, b.StorageState),
 			cmp.Compare(a.WorkerState, b.WorkerState),
@@ -96,13 +97,6 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 	return node, !node.Unreadable
 }
 
-// nodeColumns maps the fields of a node entry to the columns of the table nodes.
-var nodeColumns = text.ColumnMap{
-	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role",
-	{"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
-	{"roles", "log-server"}: "has_log_server_role", {"roles", "metadata-server"}: "has_metadata_server_role",
-}
-
 // decode fills a registered node from its entry in the nodes configuration or from its row in the
 // table nodes.
 func (node *Node) decode(fields *text.Object) {
@@ -112,7 +106,7 @@ func (node *Node) decode(fields *text.Object) {
 	node.Address = fields.Optional("address", "address", &node.AddressPos).Text()
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationPos = generation.Pos()
-	if run, ok := decodeGenerationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
+	if run, ok := documents.DecodeGenerationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
 		generation.ReportInvalid("a generation" + fields.NameSuffix + ", counted from 1")
 	} else {
 		node.Generation = run
@@ -151,20 +145,4 @@ func decodeRoles(v text.Value) (list []cluster.Role) {
 		list = append(list, role)
 	}
 	return list
-}
-
-// decodeGenerationalNodeID decodes [id, generation] in a document, or "N1:2" in a table.
-func decodeGenerationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
-	if v.InRow() {
-		id = text.ParseString(v, cluster.ParseGenerationalNodeID, "")
-		return id, id.ID > 0
-	}
-	two, isPair := v.TwoElements()
-	node, isNode := text.ExactUint(two[0], math.MaxUint32)
-	generation, isGeneration := text.ExactUint(two[1], math.MaxUint32)
-	if !isPair || !isNode || !isGeneration {
-		v.ReportInvalid("a pair [node id, generation]")
-		return id, false
-	}
-	return cluster.GenerationalNodeID{ID: cluster.NodeID(node), Generation: uint32(generation)}, true
 }

@@ -8,10 +8,11 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
-func readNodeEntries(t *testing.T, entries ...string) *snapshots.Snapshot {
+func readNodeEntries(t *testing.T, entries ...string) *evidence.Capture {
 	t.Helper()
 	s, err := readFileMap(map[string]string{"n.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` +
 		strings.Join(entries, ",") + `]}`})

@@ -8,9 +8,12 @@ import (
 
 // AddInputFile records that the file at the slash-separated path belongs to the capture, or is the
 // archive that contains it. ReadFile records the files that it reads. See OutputFileName.
-func (r *Reader) AddInputFile(file string) {
-	r.snapshot.inputFileNames[strings.ToLower(path.Base(file))] = true
+func (b *Builder) AddInputFile(file string) {
+	b.snapshot.inputFileNames[strings.ToLower(path.Base(file))] = true
 }
+
+// HasInputFile reports whether a file of the capture has the given base name, ignoring case.
+func (s *Snapshot) HasInputFile(name string) bool { return s.inputFileNames[strings.ToLower(name)] }
 
 // OutputFileName returns the file that a suggested command may write to. That is name, unless a
 // file of the capture has this name in any directory: then it is a numbered variant, such as
@@ -21,7 +24,7 @@ func (r *Reader) AddInputFile(file string) {
 func (s *Snapshot) OutputFileName(name string) string {
 	extension := path.Ext(name)
 	stem := strings.TrimSuffix(name, extension)
-	for n := 2; s != nil && s.inputFileNames[strings.ToLower(name)]; n++ {
+	for n := 2; s != nil && s.HasInputFile(name); n++ {
 		name = fmt.Sprintf("%s-%d%s", stem, n, extension)
 	}
 	return name

@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/sorted"
 	"restate-lint/snapshots/text"
 )
 
@@ -69,7 +70,7 @@ func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
 
 // Get returns partition id, or nil if the table does not list it. The receiver may be nil.
 func (p *Partitions) Get(id cluster.PartitionID) *Partition {
-	return findSorted(cmp.Or(p, emptyPartitions).partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
+	return sorted.Find(cmp.Or(p, emptyPartitions).partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
 }
 
 // buildIndex sorts the partitions and indexes them by log. It must be called after the last
@@ -132,16 +133,6 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 		v.ReportInvalid(`"everywhere" or {"limit": …}`)
 	}
 	return p
-}
-
-// partitionColumns maps the fields of partitions and of epoch metadata to the columns of the table
-// partitions, which combines both.
-var partitionColumns = text.ColumnMap{
-	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch",
-	{"leader_metadata", "node_id"}: "leader_gen_node_id",
-	{"", "current"}:                "current_replica_set", {"current", "replica_set"}: "current_replica_set",
-	{"current", "version"}: "v_current",
-	{"", "next"}:           "next_replica_set", {"next", "replica_set"}: "next_replica_set", {"next", "version"}: "v_next",
 }
 
 // decodePartition decodes an entry of the partition table or a row of the SQL table partitions. end

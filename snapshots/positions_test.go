@@ -11,14 +11,14 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
 // The position of the unknown node N9 in the tail segment of log 1 is the exact line and column of
 // its digit.
 func TestPosition_UnknownNodesetMember(t *testing.T) {
-	s, err := load.Open("../internal/testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
+	s, err := gather.Open("../internal/testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,7 +206,7 @@ func FuzzRead(f *testing.F) {
 		if !fs.ValidPath(name) || name == "." {
 			name = "b.json"
 		}
-		s, err := load.Read("test", fstest.MapFS{name: {Data: content}}, name)
+		s, err := gather.ReadFS("test", fstest.MapFS{name: {Data: content}}, name)
 		if (err == nil) != (len(s.Documents) > 0 || s.HasOnlySettings()) {
 			t.Errorf("%d documents, error %v", len(s.Documents), err)
 		}

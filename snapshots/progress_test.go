@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // sampledLogs has one log, whose open segment is loglet 0_1 and begins at LSN 101.
@@ -31,25 +32,25 @@ func TestProgress_OfLeader(t *testing.T) {
 	unchanged := leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 110)
 	for name, test := range map[string]struct {
 		rows    []string
-		trend   snapshots.Trend
+		trend   evidence.Trend
 		backlog cluster.LSN
 	}{
-		"applies a record":     {[]string{first, pending, leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 111)}, snapshots.Advancing, 0},
-		"one record waits":     {[]string{first, pending, unchanged}, snapshots.Stalled, 1},
-		"nothing waits":        {[]string{first, tailRow("N1", "0_1", 11), unchanged}, snapshots.Idle, 0},
-		"no tails":             {[]string{first, unchanged}, snapshots.Idle, 0},
-		"in an older segment":  {[]string{first, tailRow("N1", "0_0", 200), unchanged}, snapshots.Idle, 0},
-		"one sample":           {[]string{first, pending}, snapshots.NotCompared, 0},
-		"too close":            {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
-		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 10.9, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
-		"slow query of tails":  {[]string{first, pending, leaderRow("N1", 2, 18, 14, "N1:1", 2, 110)}, snapshots.NotCompared, 0},
-		"two observers":        {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, snapshots.NotCompared, 0},
-		"new epoch":            {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, snapshots.NotCompared, 0},
-		"replaced leader":      {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, snapshots.NotCompared, 0},
-		"unknown observer":     {[]string{leaderRow("", 1, 10, 9, "N1:1", 2, 1), leaderRow("", 2, 13, 12, "N1:1", 2, 2)}, snapshots.Advancing, 0},
-		"observer not trusted": {[]string{leaderRow("N9", 1, 10, 9, "N1:1", 2, 1), leaderRow("N9", 2, 13, 12, "N1:1", 2, 2)}, snapshots.NotCompared, 0},
+		"applies a record":     {[]string{first, pending, leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 111)}, evidence.Advancing, 0},
+		"one record waits":     {[]string{first, pending, unchanged}, evidence.Stalled, 1},
+		"nothing waits":        {[]string{first, tailRow("N1", "0_1", 11), unchanged}, evidence.Idle, 0},
+		"no tails":             {[]string{first, unchanged}, evidence.Idle, 0},
+		"in an older segment":  {[]string{first, tailRow("N1", "0_0", 200), unchanged}, evidence.Idle, 0},
+		"one sample":           {[]string{first, pending}, evidence.NotCompared, 0},
+		"too close":            {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, evidence.NotCompared, 0},
+		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 10.9, "N1:1", 2, 110)}, evidence.NotCompared, 0},
+		"slow query of tails":  {[]string{first, pending, leaderRow("N1", 2, 18, 14, "N1:1", 2, 110)}, evidence.NotCompared, 0},
+		"two observers":        {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, evidence.NotCompared, 0},
+		"new epoch":            {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, evidence.NotCompared, 0},
+		"replaced leader":      {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, evidence.NotCompared, 0},
+		"unknown observer":     {[]string{leaderRow("", 1, 10, 9, "N1:1", 2, 1), leaderRow("", 2, 13, 12, "N1:1", 2, 2)}, evidence.Advancing, 0},
+		"observer not trusted": {[]string{leaderRow("N9", 1, 10, 9, "N1:1", 2, 1), leaderRow("N9", 2, 13, 12, "N1:1", 2, 2)}, evidence.NotCompared, 0},
 		"clock of the leader is ahead": {
-			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 40.5, "N1:1", 2, 110)}, snapshots.NotCompared, 0,
+			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 40.5, "N1:1", 2, 110)}, evidence.NotCompared, 0,
 		},
 	} {
 		s, err := readFileMap(map[string]string{"logs.json": sampledLogs, "samples.json": "[" + strings.Join(test.rows, ",") + "]"})
@@ -92,7 +93,7 @@ func FuzzProgress(f *testing.F) {
 			log = s.Logs.Get(0)
 		}
 		got := s.Progress.OfLeader(0, log, func(cluster.NodeID) bool { return true })
-		if (got.Backlog > 0) != (got.Trend == snapshots.Stalled) || got.Trend != snapshots.NotCompared && got.Pos().File != "samples.json" {
+		if (got.Backlog > 0) != (got.Trend == evidence.Stalled) || got.Trend != evidence.NotCompared && got.Pos().File != "samples.json" {
 			t.Errorf("%+v", got)
 		}
 		reads := s.Progress.ReadsOf(0)

@@ -6,18 +6,18 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
 // readFiles builds a snapshot from a map of file names to contents, reading the files in order of
 // name.
-func readFiles(files map[string]string) (*snapshots.Snapshot, error) {
-	r := snapshots.NewReader("test")
+func readFiles(files map[string]string) (*evidence.Capture, error) {
+	r := evidence.NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		r.ReadFile(text.FromBytes(name, []byte(files[name])), "", len(files) == 1)
 	}
-	s := r.Snapshot()
+	s := r.Capture()
 	if len(s.Documents) == 0 {
 		return s, s.NoDocumentsError(len(files) == 1, "")
 	}

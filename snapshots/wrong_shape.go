@@ -8,11 +8,11 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// wrongShapeReason returns a gap reason if d resembles a nodes configuration or log metadata, but
+// WrongShapeReason returns a gap reason if d resembles a nodes configuration or log metadata, but
 // has a shape that no cluster exports, as hand-written JSON does. Otherwise it returns "". Values
 // from a store and truncated documents are never rejected, and neither are documents in which only
 // some entries are malformed: those may show real corruption.
-func (d *pendingDocument) wrongShapeReason() string {
+func (d *PendingDocument) WrongShapeReason() string {
 	var problem string
 	switch {
 	case d.StoreKey != "" || d.ReadErr != nil:
@@ -30,7 +30,7 @@ func (d *pendingDocument) wrongShapeReason() string {
 
 const problemNoVersion = `"version" is missing`
 
-func (d *pendingDocument) nodesShapeProblem() string {
+func (d *PendingDocument) nodesShapeProblem() string {
 	entries := d.Lists["nodes"]
 	anyHas := func(path string) bool {
 		return slices.ContainsFunc(entries, func(entry text.Value) bool { return entry.IsArray() && entry.Get(path).Exists() })
@@ -54,7 +54,7 @@ func (d *pendingDocument) nodesShapeProblem() string {
 	return ""
 }
 
-func (d *pendingDocument) logsShapeProblem() string {
+func (d *PendingDocument) logsShapeProblem() string {
 	switch {
 	case !d.SeenFields["version"]:
 		return problemNoVersion

@@ -6,14 +6,13 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/pasted"
 )
 
 // findPastedLoglet describes the loglet id from pasted restatectl output, which shows neither LSNs
 // nor storage states. It returns nil if the output does not show the loglet.
 func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 	loglets := w.snapshot.PastedLoglets()
-	i := slices.IndexFunc(loglets, func(loglet *pasted.Loglet) bool { return loglet.ID == id })
+	i := slices.IndexFunc(loglets, func(loglet *snapshots.Loglet) bool { return loglet.ID == id })
 	if i < 0 {
 		return nil
 	}
@@ -36,11 +35,11 @@ func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 }
 
 // absenceWarnings holds the warning for each kind of absent nodeset member. %v is the node.
-var absenceWarnings = map[pasted.Presence]string{
-	pasted.Removed: "%v was removed from the cluster. Restate no longer counts it in quorums, and cannot read the copies that it stored.",
-	pasted.Unknown: "%v is not in the nodes configuration. Restate counts it in quorums, but it never responds. " +
+var absenceWarnings = map[snapshots.Presence]string{
+	snapshots.Removed: "%v was removed from the cluster. Restate no longer counts it in quorums, and cannot read the copies that it stored.",
+	snapshots.Unknown: "%v is not in the nodes configuration. Restate counts it in quorums, but it never responds. " +
 		"`restatectl replicated-loglet info` panics on this loglet.",
-	pasted.RemovedOrUnknown: "%v is not registered: it was removed, or is unknown. " +
+	snapshots.RemovedOrUnknown: "%v is not registered: it was removed, or is unknown. " +
 		"The output of `restatectl metadata get -k nodes_config` shows which.",
 }
 
@@ -51,12 +50,12 @@ func (w *describer) markAbsentMembers(described *Loglet) {
 	for i := range described.Nodeset {
 		member := &described.Nodeset[i]
 		presence := w.snapshot.Presence(member.Node)
-		if member.Class == cluster.Undetermined || presence == pasted.RemovedOrUnknown {
+		if member.Class == cluster.Undetermined || presence == snapshots.RemovedOrUnknown {
 			member.Label = string(presence)
 		}
-		if member.Class == cluster.Undetermined && presence == pasted.Registered {
+		if member.Class == cluster.Undetermined && presence == snapshots.Registered {
 			member.Class = cluster.Registered
-		} else if member.Class == cluster.Undetermined && presence == pasted.Removed {
+		} else if member.Class == cluster.Undetermined && presence == snapshots.Removed {
 			member.Class = cluster.Removed
 		}
 		if presence.IsAbsent() && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {

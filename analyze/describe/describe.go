@@ -15,19 +15,20 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
 // errors of the sources that could not be read.
 func (d *Description) HashSources() error {
-	return (&analyze.Result{Documents: d.Documents, Snapshot: d.snapshot}).HashSources()
+	return (&analyze.Result{Documents: d.Documents, Snapshot: d.snapshot.Snapshot}).HashSources()
 }
 
 // Capture returns the parts of the capture s that options selects. version is that of
 // restate-lint. If the requested log or loglet is not in the capture, Capture returns an error
 // along with the description built so far.
-func Capture(version string, s *snapshots.Snapshot, options Options) (*Description, error) {
-	d := &Description{Header: analyze.NewHeader(version, s), Documents: analyze.ListDocuments(s), Gaps: analyze.ListGaps(s), snapshot: s}
+func Capture(version string, s *evidence.Capture, options Options) (*Description, error) {
+	d := &Description{Header: analyze.NewHeader(version, s.Snapshot), Documents: analyze.ListDocuments(s.Snapshot), Gaps: analyze.ListGaps(s.Snapshot), snapshot: s}
 	w := &describer{snapshot: s, evidence: sim.NewEvidence(s), nodesetCache: make(map[*snapshots.Placement][]Member)}
 	if options.Logs && s.Logs != nil {
 		d.Provider, d.Logs = DefaultProvider(s.Logs.DefaultProvider), []Log{}
@@ -71,7 +72,7 @@ func Capture(version string, s *snapshots.Snapshot, options Options) (*Descripti
 
 // notFoundError returns the error for a requested log or loglet that the capture does not contain.
 // missing names it, as in "log 3".
-func notFoundError(s *snapshots.Snapshot, missing string) error {
+func notFoundError(s *evidence.Capture, missing string) error {
 	switch {
 	case s.Logs == nil && s.Pasted != nil:
 		return fmt.Errorf("%s: not in the pasted output, and no %s was captured", missing, documents.BifrostConfig)

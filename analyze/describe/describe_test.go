@@ -12,8 +12,9 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/disks"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -101,7 +102,7 @@ func TestCapture_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.
 }
 
 func TestCapture_PastedOutputClassifiesRemovedMember(t *testing.T) {
-	s, err := load.Open("../../snapshots/pasted/testdata/removed-sequencer.txt")
+	s, err := gather.Open("../../snapshots/evidence/pasted/testdata/removed-sequencer.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,14 +125,14 @@ func TestDescribePartitions_ShowsTargetOfPendingReconfiguration(t *testing.T) {
 	on := func(id cluster.NodeID) *snapshots.PartitionConfiguration {
 		return &snapshots.PartitionConfiguration{ReplicaSet: []cluster.NodeID{id}}
 	}
-	w := &describer{snapshot: &snapshots.Snapshot{Epochs: []*snapshots.Epoch{{Current: on(1), Next: on(2)}, {Partition: 1, Current: on(1)}}}}
+	w := &describer{snapshot: evidence.FromMetadata(&snapshots.Snapshot{Epochs: []*snapshots.Epoch{{Current: on(1), Next: on(2)}, {Partition: 1, Current: on(1)}}})}
 	if got := w.describePartitions(); len(got[0].Next) != 1 || got[0].Next[0].Node != 2 || got[1].Next != nil {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestDescribeSources_IncludesListingOfDataDirectories(t *testing.T) {
-	s := &snapshots.Snapshot{Listings: []*disks.Listing{{Source: text.FromBytes("ls.txt", []byte("log-store\n"))}}}
+	s := &evidence.Capture{Snapshot: &snapshots.Snapshot{}, Listings: []*disks.Listing{{Source: text.FromBytes("ls.txt", []byte("log-store\n"))}}}
 	if got := describeSources(s); len(got) != 1 || got[0].Source != "ls.txt" || got[0].Kind != "listing of data directories" {
 		t.Errorf("got %+v", got)
 	}

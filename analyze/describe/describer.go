@@ -9,12 +9,13 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A describer builds the descriptions of logs, partitions and nodes, and resolves their node ids
 // against the nodes configuration.
 type describer struct {
-	snapshot *snapshots.Snapshot
+	snapshot *evidence.Capture
 	evidence *sim.Evidence
 	// nodesetCache holds the described nodeset of each placement, since many segments share one.
 	nodesetCache map[*snapshots.Placement][]Member

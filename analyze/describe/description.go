@@ -5,6 +5,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -43,7 +44,7 @@ type Description struct {
 	Log     *Log           `json:"log,omitempty"`
 	Loglet  *Loglet        `json:"loglet,omitempty"`
 
-	snapshot *snapshots.Snapshot
+	snapshot *evidence.Capture
 }
 
 // A Provider describes the default loglet provider, which determines how new segments

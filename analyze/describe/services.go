@@ -1,7 +1,7 @@
 package describe
 
 import (
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -23,7 +23,7 @@ type DeploymentRevision struct {
 
 // Services describes all services in the schema registry. It returns nil if the registry
 // was not captured.
-func Services(s *snapshots.Snapshot) []Service {
+func Services(s *evidence.Capture) []Service {
 	if s.Registry == nil && !s.HasNoSchema() {
 		return nil
 	}

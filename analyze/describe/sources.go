@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"
 )
 
@@ -74,7 +74,7 @@ type MetadataServer struct {
 	Standby      bool `json:"standby,omitempty"`
 }
 
-func describeSources(s *snapshots.Snapshot) []Source {
+func describeSources(s *evidence.Capture) []Source {
 	sources := []Source{}
 	addDocument := func(d *documents.Document, supersededBy text.Untrusted) {
 		described := Source{
@@ -120,7 +120,7 @@ func describeSources(s *snapshots.Snapshot) []Source {
 	return sources
 }
 
-func describeStores(s *snapshots.Snapshot) []Store {
+func describeStores(s *evidence.Capture) []Store {
 	described := []Store{}
 	for _, store := range s.Stores {
 		d := Store{
@@ -139,7 +139,7 @@ func describeStores(s *snapshots.Snapshot) []Store {
 	return described
 }
 
-func describeMetadataServers(s *snapshots.Snapshot, store *stores.Store) (described []MetadataServer) {
+func describeMetadataServers(s *evidence.Capture, store *stores.Store) (described []MetadataServer) {
 	raft := store.Raft
 	used := &raft.Members[raft.SourceMember]
 	for i := range raft.Members {

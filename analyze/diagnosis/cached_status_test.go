@@ -14,12 +14,12 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 )
 
 // readSampledCapture returns the named capture with progress samples, in which from is replaced by
 // to in the files whose names contain part.
-func readSampledCapture(t *testing.T, name, part, from, to string) *snapshots.Snapshot {
+func readSampledCapture(t *testing.T, name, part, from, to string) *evidence.Capture {
 	t.Helper()
 	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/" + name + ".txtar")
 	if err != nil {

@@ -8,14 +8,16 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A Result is the result of the engine, with the diagnosis of the cluster.
 type Result struct {
 	analyze.Result
-	Health *health.Status
+	// Snapshot extends the metadata in analyze.Result by all other evidence.
+	Snapshot *evidence.Capture
+	Health   *health.Status
 	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
 	Steps, LaterSteps []actions.Step
 	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report that.
@@ -30,7 +32,7 @@ type Result struct {
 }
 
 // Check assesses the cluster's health, runs the selected rules, and plans the remediation.
-func Check(s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *Result {
+func Check(s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Result {
 	return NewChecker(s, selected, options).Check(options.Target)
 }
 
@@ -41,14 +43,14 @@ type Checker struct {
 }
 
 // NewChecker assesses the captured cluster. It ignores options.Target.
-func NewChecker(s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *Checker {
+func NewChecker(s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Checker {
 	status := health.Assess(s)
-	return &Checker{status, analyze.NewChecker(s, model{status}, selected, options)}
+	return &Checker{status, analyze.NewChecker(s.Snapshot, model{status}, selected, options)}
 }
 
 // Check is like the function Check, with target as Options.Target.
 func (c *Checker) Check(target cluster.Release) *Result {
-	r := &Result{Result: *c.engine.Check(target), Health: c.Health}
+	r := &Result{Result: *c.engine.Check(target), Snapshot: c.Health.Evidence().Snapshot, Health: c.Health}
 	r.IsDataRiskSuppressed = r.suppressesDataRisk()
 	r.plan()
 	r.Verdict = r.conclude()

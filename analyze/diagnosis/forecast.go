@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // FillLayout computes r.Layout if the capture has a nodes configuration, and r.Timeline if the
@@ -32,7 +32,7 @@ func (r *Result) FillLayout() {
 
 // partitionPlacements returns the state, leader, replicas and nodeset of every partition. Without a
 // partition table, it assumes one partition per log.
-func partitionPlacements(s *snapshots.Snapshot, status *health.Status) []PartitionPlacement {
+func partitionPlacements(s *evidence.Capture, status *health.Status) []PartitionPlacement {
 	list, metadata := []PartitionPlacement{}, s.EffectiveMetadata()
 	if metadata.Partitions != nil {
 		for p := range metadata.Partitions.All() {
@@ -65,7 +65,7 @@ func partitionPlacements(s *snapshots.Snapshot, status *health.Status) []Partiti
 // forecastFailures simulates the failure of each responsive node, of each zone and region, and of
 // each pair of nodes. A pair is listed only with what neither node causes alone. incomplete is true
 // if the search reached its limit.
-func forecastFailures(s *snapshots.Snapshot, status *health.Status) (list []Forecast, incomplete bool) {
+func forecastFailures(s *evidence.Capture, status *health.Status) (list []Forecast, incomplete bool) {
 	var budget sim.Budget
 	responsive := ResponsiveNodes(s, status)
 	for _, id := range responsive {
@@ -101,7 +101,7 @@ func lossBeyond(loss, other sim.Loss) sim.Loss {
 // forecastRestarts simulates restarting each unresponsive node with its data intact, and reports
 // which partitions become available and whether the metadata quorum is restored. It uses only the
 // first scenario, which is the view of the nodes that responded.
-func forecastRestarts(s *snapshots.Snapshot, status *health.Status) (list []Forecast) {
+func forecastRestarts(s *evidence.Capture, status *health.Status) (list []Forecast) {
 	current := status.Evidence().Scenarios()[:1]
 	isUnavailable := func(scenarios sim.Scenarios, id cluster.PartitionID) bool {
 		return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(id) }) == sim.No

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -54,7 +54,7 @@ type NodeDescription struct {
 	Node  cluster.NodeID `json:"node"`
 	Class cluster.Class  `json:"class"`
 	// "alive" or "dead"; empty without liveness data
-	Liveness      snapshots.NodeState         `json:"liveness,omitempty"`
+	Liveness      evidence.NodeState          `json:"liveness,omitempty"`
 	Name          text.Untrusted              `json:"name,omitempty"`
 	Generation    uint32                      `json:"generation,omitempty"`
 	Address       text.Untrusted              `json:"address,omitempty"`

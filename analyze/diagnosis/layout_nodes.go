@@ -9,11 +9,12 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // LayoutNodes describes the entries of the nodes configuration, followed by the unknown nodes
 // that logs reference. s must have a nodes configuration.
-func LayoutNodes(s *snapshots.Snapshot, status *health.Status) []NodeDescription {
+func LayoutNodes(s *evidence.Capture, status *health.Status) []NodeDescription {
 	usages := countNodeUsages(s.Logs)
 	described := []NodeDescription{}
 	add := func(node NodeDescription, id cluster.NodeID) {
@@ -88,16 +89,16 @@ func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
 	return usages
 }
 
-// NodeLiveness returns snapshots.Alive or snapshots.Dead for the node id according to status, or ""
+// NodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""
 // if the capture has no liveness data for the node.
-func NodeLiveness(s *snapshots.Snapshot, status *health.Status, id cluster.NodeID) snapshots.NodeState {
+func NodeLiveness(s *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
 	switch {
 	case status.Basis == health.MetadataOnly || s.Live.Node(id) == nil:
 		return ""
 	case status.IsUnresponsive(id):
-		return snapshots.Dead
+		return evidence.Dead
 	}
-	return snapshots.Alive
+	return evidence.Alive
 }
 
 // describeNode describes an entry of the nodes configuration. A removed or unreadable entry has
@@ -120,7 +121,7 @@ func describeNode(node *snapshots.Node, class cluster.Class) NodeDescription {
 
 // LookupMember returns the nodeset member with the given id. Its class is undetermined if the node
 // has no entry and the nodes configuration is missing or incomplete.
-func LookupMember(s *snapshots.Snapshot, id cluster.NodeID) cluster.Member {
+func LookupMember(s *evidence.Capture, id cluster.NodeID) cluster.Member {
 	nodes := s.Nodes
 	if nodes == nil || nodes.Get(id) == nil && !s.IsFullyCaptured(documents.NodesConfig) {
 		return cluster.Member{Node: id}

@@ -17,6 +17,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // For every real capture and node, each command must state the same loss as a full assessment
@@ -27,7 +28,7 @@ func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
 	}
 	for _, set := range testcapture.RealSets(t, "..") {
 		for _, capture := range set.Find(t) {
-			s, err := capture.Read()
+			s, err := gather.Read(capture)
 			if err != nil {
 				continue
 			}

@@ -8,10 +8,13 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // model is the analyze.Model of an assessed cluster.
 type model struct{ *health.Status }
+
+func (m model) Capture() *evidence.Capture { return m.Evidence().Snapshot }
 
 func (m model) Members(segment *snapshots.Segment) []cluster.Member {
 	return m.Evidence().Durability.Members(segment)
@@ -35,7 +38,7 @@ func (m model) AddFacts(factsOf func(analyze.Entity) analyze.Facts) {
 
 // addStatus records availability, data safety and redundancy. Observed availability and
 // availability inferred from the configuration are separate facts.
-func addStatus(facts analyze.Facts, s *snapshots.Snapshot, c *health.Status) {
+func addStatus(facts analyze.Facts, s *evidence.Capture, c *health.Status) {
 	service := "service"
 	if c.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // that no server responds is an observation
 		service = "service by configuration"

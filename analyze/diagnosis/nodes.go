@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // ErrNoNodes is returned when the nodes configuration, which every quorum calculation needs, is
@@ -21,7 +22,7 @@ var ErrNoNodes = errors.New("this command needs the complete nodes_config")
 
 // CheckNodesReadable returns an error that wraps ErrNoNodes if any entry of the nodes configuration
 // is unreadable.
-func CheckNodesReadable(s *snapshots.Snapshot) error {
+func CheckNodesReadable(s *evidence.Capture) error {
 	if ids, _ := s.Nodes.UnreadableIDs(); len(ids) > 0 {
 		return fmt.Errorf("%w: %s", ErrNoNodes, UnreadableNodesMessage(ids))
 	}
@@ -53,7 +54,7 @@ func NodeIDs(nodes []*snapshots.Node) (ids NodeList) {
 
 // ConfiguredNodes returns the ids of all entries in the nodes configuration, including removed
 // nodes.
-func ConfiguredNodes(s *snapshots.Snapshot) NodeList { return NodeIDs(slices.Collect(s.Nodes.All())) }
+func ConfiguredNodes(s *evidence.Capture) NodeList { return NodeIDs(slices.Collect(s.Nodes.All())) }
 
 // selectorScopes are the location scopes that a node selector can name.
 var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
@@ -63,7 +64,7 @@ var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 //
 // The error wraps ErrNoNodes if the nodes configuration is missing, or if a zone or region is
 // selected and an entry is unreadable. Any other error lists the selectors that match no node.
-func ResolveNodeSelectors(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error) {
+func ResolveNodeSelectors(s *evidence.Capture, selectors []string) ([]cluster.NodeID, error) {
 	listed := false
 	if s.Nodes != nil {
 		_, listed = s.Nodes.UnreadableIDs()
@@ -157,7 +158,7 @@ func nodesByDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map
 }
 
 // ResponsiveNodes returns the registered nodes that status does not consider unresponsive.
-func ResponsiveNodes(s *snapshots.Snapshot, status *health.Status) NodeList {
+func ResponsiveNodes(s *evidence.Capture, status *health.Status) NodeList {
 	return NodeIDs(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
 }
 
@@ -179,11 +180,11 @@ func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[stri
 
 // unreferencedUnknownNodes returns those of ids that have no entry in the nodes configuration and
 // that no other metadata uses.
-func unreferencedUnknownNodes(s *snapshots.Snapshot, ids NodeList) NodeList {
+func unreferencedUnknownNodes(s *evidence.Capture, ids NodeList) NodeList {
 	unregistered := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return s.Nodes.Get(id) != nil })
 	if len(unregistered) == 0 {
 		return nil
 	}
-	index := noderefs.ForNodes(s, unregistered...)
+	index := noderefs.ForNodes(s.Snapshot, unregistered...)
 	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Lookup(id).IsInUse() })
 }

@@ -13,13 +13,15 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // A rule that requires no document has still seen nothing of a cluster that did not respond.
 func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 	rule := &lint.Rule{ID: "needs-nothing", Severity: lint.Note, Run: func(*lint.Pass) {}}
-	for _, observations := range []snapshots.Observations{nil, {{Reason: snapshots.ConnectionRefused}}} {
-		s := &snapshots.Snapshot{Observations: observations}
+	for _, observations := range []evidence.Observations{nil, {{Reason: evidence.ConnectionRefused}}} {
+		s := evidence.FromMetadata(&snapshots.Snapshot{Origin: snapshots.Origin{NoNodeResponded: observations != nil}})
+		s.Observations = observations
 		if got := invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; got.Incomplete != (observations != nil) {
 			t.Errorf("with %v: %+v", observations, got)
 		}

@@ -16,13 +16,13 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // readEditedCapture loads the capture in the txtar archive at path after applying the edits.
-func readEditedCapture(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
+func readEditedCapture(t *testing.T, path string, edits ...edit) *evidence.Capture {
 	t.Helper()
 	archive, err := txtar.ParseFile(path)
 	if err != nil {

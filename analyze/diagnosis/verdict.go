@@ -12,7 +12,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/pasted"
+	"restate-lint/snapshots/evidence"
 )
 
 // A Verdict is the conclusion about one capture, which every output format shows. It combines the
@@ -296,13 +296,13 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 
 // absenceOf returns how the nodeset member that f is about is absent, such as "removed". It returns
 // "" for any other finding.
-func absenceOf(s *snapshots.Snapshot, f *lint.Finding) string {
+func absenceOf(s *evidence.Capture, f *lint.Finding) string {
 	if !f.IsAboutMember() {
 		return ""
 	}
 	id := *f.Subject.Node
 	switch {
-	case s.Pasted != nil && s.Presence(id) == pasted.Unknown, s.Pasted == nil && s.Nodes.Class(id) == cluster.Unknown:
+	case s.Pasted != nil && s.Presence(id) == snapshots.Unknown, s.Pasted == nil && s.Nodes.Class(id) == cluster.Unknown:
 		return "not in the nodes configuration"
 	case s.Pasted != nil && s.Presence(id).IsAbsent():
 		return string(s.Presence(id))

@@ -43,6 +43,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A Tristate is a truth value of three-valued logic, ordered No < Unknown < Yes. Package sim, which
@@ -85,7 +86,7 @@ type Model struct {
 	// LogStores lists the log servers that lack records without being marked as data-loss.
 	LogStores LogStores
 
-	capture       *snapshots.Snapshot
+	capture       *evidence.Capture
 	nodes         *snapshots.NodesConfiguration // the effective one, or nil
 	firstWorker   cluster.NodeID                // see the function firstWorker
 	draining      map[cluster.NodeID]bool       // by worker
@@ -98,7 +99,7 @@ type Model struct {
 
 // New builds the model for capture s. mayStillStart reports whether a replica that is in the state
 // starting has not yet had enough time to open its store.
-func New(s *snapshots.Snapshot, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) *Model {
+func New(s *evidence.Capture, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) *Model {
 	m := &Model{capture: s, LogStores: inspectLogStores(s)}
 	m.readSettings()
 	metadata := s.EffectiveMetadata()

@@ -14,12 +14,12 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // newModel builds the model for a capture in which every replica has had time to start.
-func newModel(s *snapshots.Snapshot) *durability.Model {
+func newModel(s *evidence.Capture) *durability.Model {
 	return durability.New(s, func(cluster.PartitionID, cluster.NodeID) bool { return false })
 }
 
@@ -223,7 +223,7 @@ func TestLogStores_SequencerWithoutItsRecordsIsDamaged(t *testing.T) {
 func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
 	for hash, want := range map[uint64]durability.Destinations{7: durability.SharedDestination, 8: durability.DifferentDestinations} {
 		s := healthyGroundTruth(2, durability.Balanced, true).capture(t)
-		settings := s.Live.SettingsOf(snapshots.SettingSnapshotDestination)
+		settings := s.Live.SettingsOf(evidence.SettingSnapshotDestination)
 		settings[0].Value, settings[0].Hash, settings[1].Value, settings[1].Hash = "", 7, "", hash
 		if got := newModel(s).Destinations; got != want {
 			t.Errorf("with the hashes 7 and %d: got %v, want %v", hash, got, want)

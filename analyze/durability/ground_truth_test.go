@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A groundTruth is the true state of a cluster with one partition, including what a capture cannot
@@ -82,7 +83,7 @@ func row(node int, columns object) object {
 }
 
 // capture returns what a capture of the groundTruth shows, with any extra files.
-func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *snapshots.Snapshot {
+func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *evidence.Capture {
 	t.Helper()
 	encode := func(value any) []byte {
 		data, err := json.Marshal(value)
@@ -145,7 +146,7 @@ func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *snapshots.
 
 // captureWithStartTimes is like capture, but also shows that every replica has had an hour to
 // start. health.Assess then concludes what newModel assumes.
-func (truth *groundTruth) captureWithStartTimes(t *testing.T) *snapshots.Snapshot {
+func (truth *groundTruth) captureWithStartTimes(t *testing.T) *evidence.Capture {
 	t.Helper()
 	status := " NODE-ID  NAME  UPTIME  ROLES\n"
 	placement := &snapshots.PartitionConfiguration{ModifiedAt: time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)}
@@ -203,13 +204,13 @@ func (truth *groundTruth) settingRows() (rows []any) {
 		destination = "s3://bucket/snapshots"
 	}
 	for node := 1; node <= truth.nodes; node++ {
-		rows = append(rows, row(node, object{"key": snapshots.SettingSnapshotDestination, "value": destination}),
-			row(node, object{"key": snapshots.SettingSnapshotsRetained, "value": "1"}))
+		rows = append(rows, row(node, object{"key": evidence.SettingSnapshotDestination, "value": destination}),
+			row(node, object{"key": evidence.SettingSnapshotsRetained, "value": "1"}))
 		if endpoint := truth.endpoints[node]; endpoint != "" {
-			rows = append(rows, row(node, object{"key": snapshots.SettingSnapshotEndpoint, "value": endpoint}))
+			rows = append(rows, row(node, object{"key": evidence.SettingSnapshotEndpoint, "value": endpoint}))
 		}
 		if truth.mode != "" {
-			rows = append(rows, row(node, object{"key": snapshots.SettingDurabilityMode, "value": truth.mode}))
+			rows = append(rows, row(node, object{"key": evidence.SettingDurabilityMode, "value": truth.mode}))
 		}
 	}
 	return rows

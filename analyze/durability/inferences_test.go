@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // Each row changes a healthy cluster of three nodes, whose log is trimmed up to its snapshot at LSN
@@ -21,9 +22,9 @@ func TestInferences(t *testing.T) {
 			}
 		}
 	}
-	setDestination := func(value string, nodes ...cluster.NodeID) func(*snapshots.Snapshot) {
-		return func(s *snapshots.Snapshot) {
-			for _, setting := range s.Live.SettingsOf(snapshots.SettingSnapshotDestination) {
+	setDestination := func(value string, nodes ...cluster.NodeID) func(*evidence.Capture) {
+		return func(s *evidence.Capture) {
+			for _, setting := range s.Live.SettingsOf(evidence.SettingSnapshotDestination) {
 				if slices.Contains(nodes, setting.Node) {
 					setting.Value = value
 				}
@@ -34,23 +35,23 @@ func TestInferences(t *testing.T) {
 		truth.endpoints = map[int]string{1: "http://a", 2: "http://b", 3: "http://b"}
 	}
 	withRepository := func(truth *groundTruth) { truth.repositoryCaptured = true }
-	foreignSnapshot := func(s *snapshots.Snapshot) { s.Repository.Get(0).ClusterName = "other" }
+	foreignSnapshot := func(s *evidence.Capture) { s.Repository.Get(0).ClusterName = "other" }
 	tested := map[string]bool{"trimmed-log": true}
 	for _, row := range []struct {
 		inference string
 		want      durability.Safety
 		truth     func(*groundTruth)
-		capture   func(*snapshots.Snapshot)
+		capture   func(*evidence.Capture)
 	}{
 		{"trimmed-by-design", durability.Safe, func(truth *groundTruth) { *truth = *healthyGroundTruth(1, "", true) }, nil},
 		{"missing-records", durability.AtRisk, sealedSegments(map[int]int{1: 0, 2: 0}, 3), nil},
 		{"damaged-log-store", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 0}, 2), nil},
 		{"possibly-emptied-log-store", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 0}, 1), nil},
-		{"local-segment", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 60}, 1), func(s *snapshots.Snapshot) {
+		{"local-segment", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 60}, 1), func(s *evidence.Capture) {
 			segment := &s.Logs.Get(0).Segments[1]
 			segment.Kind, segment.Placement = snapshots.Local, nil
 		}},
-		{"left-local-log", durability.Undecided, nil, func(s *snapshots.Snapshot) {
+		{"left-local-log", durability.Undecided, nil, func(s *evidence.Capture) {
 			tail := s.Logs.Get(0).Tail()
 			tail.Kind, tail.Placement = snapshots.Local, nil
 		}},
@@ -68,7 +69,7 @@ func TestInferences(t *testing.T) {
 		}, foreignSnapshot},
 		{"snapshot-ahead-of-log", durability.AtRisk, func(truth *groundTruth) { truth.archived = 500 }, nil},
 		{"replica-ahead-of-log", durability.AtRisk, nil,
-			func(s *snapshots.Snapshot) { s.Live.Processors[1].BrokenReason = "ahead_of_log" }},
+			func(s *evidence.Capture) { s.Live.Processors[1].BrokenReason = "ahead_of_log" }},
 		{"former-replica", durability.AtRisk, func(truth *groundTruth) {
 			truth.hasRepository, truth.replicas = false, map[int]store{1: {}, 2: {}}
 		}, nil},

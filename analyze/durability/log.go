@@ -6,15 +6,16 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // TrimPoint returns the highest LSN of log that capture s shows as trimmed, or 0 if there is none.
 // A segment leaves the chain once its last LSN is trimmed, so the first base LSN is evidence too.
-func TrimPoint(s *snapshots.Snapshot, log *snapshots.Log) cluster.LSN {
+func TrimPoint(s *evidence.Capture, log *snapshots.Log) cluster.LSN {
 	if log == nil || log.Head() == nil {
 		return 0
 	}
-	return max(s.Live.TrimPoint(log).LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
+	return max(log.TrimPoint.LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
 }
 
 // sealedRange returns the LSNs of segment i that are above trimPoint. ok is false if there are
@@ -120,14 +121,14 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 // servers are the rows of the segment, which are all final if rowsAreFinal is set. known is false
 // if a member may have more records than the capture shows.
 func (m *Model) endOfCopies(
-	segment *snapshots.Segment, servers []*snapshots.LogletWorker, rowsAreFinal bool,
+	segment *snapshots.Segment, servers []*evidence.LogletWorker, rowsAreFinal bool,
 ) (end cluster.LSN, known bool) {
 	if len(servers) == 0 && segment.Placement.MemberCounts.Lost == 0 || len(segment.Placement.Nodeset) == 0 {
 		return 0, false
 	}
 	end = segment.BaseLSN
 	for _, id := range segment.Placement.Nodeset {
-		i, reported := slices.BinarySearchFunc(servers, id, func(row *snapshots.LogletWorker, id cluster.NodeID) int {
+		i, reported := slices.BinarySearchFunc(servers, id, func(row *evidence.LogletWorker, id cluster.NodeID) int {
 			return cmp.Compare(row.Node.ID, id)
 		})
 		switch {

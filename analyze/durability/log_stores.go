@@ -6,6 +6,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // LogStores lists the log servers that lack older records without being marked as data-loss. The
@@ -22,7 +23,7 @@ type LogStores struct {
 	// Foreign are the servers that run on the log store of another cluster, or of another history
 	// of this one, each with a row that shows it. Loglet ids are the same in all clusters, so such a
 	// server offers foreign records (Restate 1.7.12 and 1.8.1). It is in none of the other maps.
-	Foreign map[cluster.NodeID]*snapshots.LogletWorker
+	Foreign map[cluster.NodeID]*evidence.LogletWorker
 }
 
 // isEmpty reports whether no log server is known to lack records.
@@ -59,7 +60,7 @@ type storeHistory struct {
 	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
 	restored       bool // the server still knows the start of a segment in truncated
 	// foreign is a row whose sequencer is not that of the segment, which never changes.
-	foreign *snapshots.LogletWorker
+	foreign *evidence.LogletWorker
 }
 
 // inspectLogStores compares what each log server holds with what it must have held.
@@ -70,12 +71,12 @@ type storeHistory struct {
 // it cannot have been absent if it sequenced one of them. A single segment proves nothing, since
 // sealing does not wait for the last server, and neither do segments with a replication factor of
 // 1. Newer records do not clear a server, which may have received them after the loss.
-func inspectLogStores(s *snapshots.Snapshot) LogStores {
+func inspectLogStores(s *evidence.Capture) LogStores {
 	stores := LogStores{
 		Damaged:         make(map[cluster.NodeID][]cluster.LogletID),
 		Restored:        make(map[cluster.NodeID]bool),
 		PossiblyEmptied: make(map[cluster.NodeID][]cluster.LogletID),
-		Foreign:         make(map[cluster.NodeID]*snapshots.LogletWorker),
+		Foreign:         make(map[cluster.NodeID]*evidence.LogletWorker),
 	}
 	if s.Live == nil || len(s.Live.Loglets) == 0 {
 		return stores
@@ -112,7 +113,7 @@ func inspectLogStores(s *snapshots.Snapshot) LogStores {
 // reported any row. A server has a row for each loglet that it has been asked about since its start,
 // so only for the servers in neverRestarted does a missing row mean that they have no records.
 func inspectLog(
-	s *snapshots.Snapshot, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
+	s *evidence.Capture, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
 ) {
 	trimPoint := TrimPoint(s, log)
 	lacksOlder := make(map[cluster.NodeID]bool)
@@ -121,12 +122,12 @@ func inspectLog(
 		records, isNeeded := sealedRange(log, i, trimPoint)
 		rows := s.Live.LogletWorkers(segment)
 		// a sealed row shows that the tables were not read before the segment was written
-		if isNeeded && slices.ContainsFunc(rows, func(row *snapshots.LogletWorker) bool { return row.Sealed }) {
+		if isNeeded && slices.ContainsFunc(rows, func(row *evidence.LogletWorker) bool { return row.Sealed }) {
 			for _, id := range segment.Placement.Nodeset {
 				// an absent row alone never proves a loss, so leave out the sequencer
 				if neverRestarted[id] && id != segment.Sequencer.ID &&
-					!slices.ContainsFunc(rows, func(row *snapshots.LogletWorker) bool { return row.Node.ID == id }) {
-					rows = append(rows, &snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}, LocalTail: 1})
+					!slices.ContainsFunc(rows, func(row *evidence.LogletWorker) bool { return row.Node.ID == id }) {
+					rows = append(rows, &evidence.LogletWorker{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}, LocalTail: 1})
 				}
 			}
 		}
@@ -155,7 +156,7 @@ func inspectLog(
 
 // lacksOwnRecords reports whether the log server of row lacks records of segment that its own node
 // sequenced in an earlier generation. sealed is the range of a sealed segment, and otherwise zero.
-func lacksOwnRecords(row *snapshots.LogletWorker, segment *snapshots.Segment, sealed Range) bool {
+func lacksOwnRecords(row *evidence.LogletWorker, segment *snapshots.Segment, sealed Range) bool {
 	if segment.Sequencer.ID != row.Node.ID || segment.Sequencer.Generation >= row.Node.Generation ||
 		row.RejectsWrites || row.LocalTail == 0 {
 		return false

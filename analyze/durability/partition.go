@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A Partition describes where the records of one partition exist.
@@ -39,7 +40,7 @@ type Partition struct {
 	LeftLocalLog Tristate
 
 	model      *Model
-	processors []snapshots.ProcessorStatus
+	processors []evidence.ProcessorStatus
 	// opening marks the nodes whose replicas have not had enough time to open their stores.
 	opening map[cluster.NodeID]bool
 	// lastLocalLSN is the last untrimmed LSN in a sealed segment of the local provider, or 0.
@@ -74,7 +75,7 @@ func (m *Model) newPartition(
 ) *Partition {
 	p := &Partition{ID: id, Log: log, model: m, processors: m.capture.Live.ProcessorsOf(id)}
 	if len(m.LogStores.Foreign) > 0 { // the partition stores on such a disk are foreign too
-		p.processors = slices.DeleteFunc(slices.Clone(p.processors), func(processor snapshots.ProcessorStatus) bool {
+		p.processors = slices.DeleteFunc(slices.Clone(p.processors), func(processor evidence.ProcessorStatus) bool {
 			return m.LogStores.Foreign[processor.Node.ID] != nil
 		})
 	}
@@ -166,14 +167,14 @@ func (p *Partition) allReplicasFlushed(lsn cluster.LSN) bool {
 			}
 		}
 	}
-	return !slices.ContainsFunc(p.processors, func(processor snapshots.ProcessorStatus) bool {
+	return !slices.ContainsFunc(p.processors, func(processor evidence.ProcessorStatus) bool {
 		return processor.DurableLSN < lsn && !p.opening[processor.Node.ID]
 	})
 }
 
 // processorOn returns the status of the partition's replica on a node, or nil if none was reported.
-func (p *Partition) processorOn(node cluster.NodeID) *snapshots.ProcessorStatus {
-	i, found := slices.BinarySearchFunc(p.processors, node, func(processor snapshots.ProcessorStatus, node cluster.NodeID) int {
+func (p *Partition) processorOn(node cluster.NodeID) *evidence.ProcessorStatus {
+	i, found := slices.BinarySearchFunc(p.processors, node, func(processor evidence.ProcessorStatus, node cluster.NodeID) int {
 		return cmp.Compare(processor.Node.ID, node)
 	})
 	if !found {
@@ -312,7 +313,7 @@ func (p *Partition) canReadLocalSegments(node cluster.NodeID, applied cluster.LS
 	switch {
 	case applied >= p.lastLocalLSN, len(p.model.Workers) < 2:
 		return Yes
-	case slices.ContainsFunc(p.processors, func(other snapshots.ProcessorStatus) bool {
+	case slices.ContainsFunc(p.processors, func(other evidence.ProcessorStatus) bool {
 		return other.Node.ID != node && other.LastAppliedLSN >= p.lastLocalLSN
 	}):
 		return No

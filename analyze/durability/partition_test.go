@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // The segment has two copies of each record on N1, N2 and N3.
@@ -30,20 +31,20 @@ func TestIsReadable_DependsOnAllMembers(t *testing.T) {
 // sequencer, so any leader does.
 func TestSnapshotAheadOfLog_NeedsLeaderThatKnowsTail(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(*snapshots.Segment, *snapshots.ProcessorStatus)
+		change func(*snapshots.Segment, *evidence.ProcessorStatus)
 		want   bool
 	}{
-		"the sequencer leads": {func(*snapshots.Segment, *snapshots.ProcessorStatus) {}, true},
-		"another sequencer":   {func(s *snapshots.Segment, _ *snapshots.ProcessorStatus) { s.Sequencer.ID = 2 }, false},
-		"a local segment": {func(s *snapshots.Segment, _ *snapshots.ProcessorStatus) {
+		"the sequencer leads": {func(*snapshots.Segment, *evidence.ProcessorStatus) {}, true},
+		"another sequencer":   {func(s *snapshots.Segment, _ *evidence.ProcessorStatus) { s.Sequencer.ID = 2 }, false},
+		"a local segment": {func(s *snapshots.Segment, _ *evidence.ProcessorStatus) {
 			s.Kind, s.Placement, s.Sequencer = snapshots.Local, nil, cluster.GenerationalNodeID{}
 		}, true},
-		"no leader": {func(_ *snapshots.Segment, p *snapshots.ProcessorStatus) { p.EffectiveMode = "follower" }, false},
-		"the leader is starting": {func(_ *snapshots.Segment, p *snapshots.ProcessorStatus) {
+		"no leader": {func(_ *snapshots.Segment, p *evidence.ProcessorStatus) { p.EffectiveMode = "follower" }, false},
+		"the leader is starting": {func(_ *snapshots.Segment, p *evidence.ProcessorStatus) {
 			p.ReplayStatus = cluster.ReplayStarting
 		}, false},
-		"one record of it applied":   {func(s *snapshots.Segment, _ *snapshots.ProcessorStatus) { s.BaseLSN = 100 }, true},
-		"no record of it is applied": {func(s *snapshots.Segment, _ *snapshots.ProcessorStatus) { s.BaseLSN = 101 }, false},
+		"one record of it applied":   {func(s *snapshots.Segment, _ *evidence.ProcessorStatus) { s.BaseLSN = 100 }, true},
+		"no record of it is applied": {func(s *snapshots.Segment, _ *evidence.ProcessorStatus) { s.BaseLSN = 101 }, false},
 	} {
 		truth := healthyGroundTruth(3, durability.NoTrimming, true)
 		truth.archived = 2000
@@ -57,22 +58,22 @@ func TestSnapshotAheadOfLog_NeedsLeaderThatKnowsTail(t *testing.T) {
 
 // The log is trimmed up to the snapshot that N1 created. N1 and N2 have replicas, N3 has none.
 func TestStartOn_NeedsReadableSnapshot(t *testing.T) {
-	destination := func(value string, node cluster.NodeID) func(*snapshots.Snapshot) {
-		return func(s *snapshots.Snapshot) {
-			s.Live.SettingsOf(snapshots.SettingSnapshotDestination)[node-1].Value = value
+	destination := func(value string, node cluster.NodeID) func(*evidence.Capture) {
+		return func(s *evidence.Capture) {
+			s.Live.SettingsOf(evidence.SettingSnapshotDestination)[node-1].Value = value
 		}
 	}
 	for name, test := range map[string]struct {
-		change func(*snapshots.Snapshot)
+		change func(*evidence.Capture)
 		node   cluster.NodeID
 		want   durability.Tristate
 	}{
-		"shared repository":            {func(*snapshots.Snapshot) {}, 3, durability.Yes},
+		"shared repository":            {func(*evidence.Capture) {}, 3, durability.Yes},
 		"no repository on the node":    {destination("null", 3), 3, durability.No},
 		"other repository on the node": {destination("s3://other", 3), 3, durability.No},
 		"other repository on a peer":   {destination("s3://other", 2), 3, durability.Yes},
-		"the snapshot is ahead of log": {func(s *snapshots.Snapshot) { s.Live.Processors[0].ArchivedLSN = 500 }, 3, durability.No},
-		"the node's replica is parked": {func(s *snapshots.Snapshot) {
+		"the snapshot is ahead of log": {func(s *evidence.Capture) { s.Live.Processors[0].ArchivedLSN = 500 }, 3, durability.No},
+		"the node's replica is parked": {func(s *evidence.Capture) {
 			s.Live.Processors[1].BrokenReason = "ahead_of_log"
 		}, 2, durability.No},
 		"the node's replica is running": {destination("null", 2), 2, durability.Yes},
@@ -128,7 +129,7 @@ func TestTrimmed_CoverageWithDifferentDestinations(t *testing.T) {
 		"the draining creator differs": {1, true, durability.Unknown},
 	} {
 		s := healthyGroundTruth(3, durability.Balanced, true).capture(t)
-		s.Live.SettingsOf(snapshots.SettingSnapshotDestination)[test.other-1].Value = "s3://other"
+		s.Live.SettingsOf(evidence.SettingSnapshotDestination)[test.other-1].Value = "s3://other"
 		for i := range s.Live.Processors {
 			if p := &s.Live.Processors[i]; p.Node.ID != 1 {
 				p.ArchivedLSN = 0
@@ -169,7 +170,7 @@ func TestVerdict_NotLostIfAnotherRepositoryMayHaveSnapshot(t *testing.T) {
 		truth.replicas = map[int]store{1: {50, 50}, 2: {50, 50}}
 		s := truth.capture(t)
 		if test.destination != "" {
-			s.Live.SettingsOf(snapshots.SettingSnapshotDestination)[1].Value = test.destination
+			s.Live.SettingsOf(evidence.SettingSnapshotDestination)[1].Value = test.destination
 		}
 		if got := newModel(s).Partition(0).Safety(); (got == durability.Lost) != test.isLost {
 			t.Errorf("%s: the verdict is %v", name, got)

@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // A Mode is a value of worker.durability-mode, which determines how far Restate trims a log.
@@ -61,13 +62,13 @@ func (m *Model) readSettings() {
 		}
 	}
 	m.Mode = m.effectiveMode()
-	retained := m.workerSettings(snapshots.SettingSnapshotsRetained)
+	retained := m.workerSettings(evidence.SettingSnapshotsRetained)
 	m.retainsOneSnapshot = len(retained) >= max(1, len(m.Workers)) &&
-		!slices.ContainsFunc(retained, func(s *snapshots.Setting) bool { return s.Value != "1" })
+		!slices.ContainsFunc(retained, func(s *evidence.Setting) bool { return s.Value != "1" })
 
 	m.destinationOf, m.activeDestinations = make(map[cluster.NodeID]string), make(map[string]bool)
 	distinct := make(map[string]bool)
-	for _, setting := range m.workerSettings(snapshots.SettingSnapshotDestination) {
+	for _, setting := range m.workerSettings(evidence.SettingSnapshotDestination) {
 		destination := normalizeURL(setting)
 		m.destinationOf[setting.Node], distinct[destination] = destination, true
 		if !m.draining[setting.Node] {
@@ -92,7 +93,7 @@ func (m *Model) readSettings() {
 // The table config omits an unset endpoint, which stands for AWS.
 func (m *Model) haveDifferentEndpoints() bool {
 	endpointOf, distinct := make(map[cluster.NodeID]string), make(map[string]bool)
-	for _, setting := range m.workerSettings(snapshots.SettingSnapshotEndpoint) {
+	for _, setting := range m.workerSettings(evidence.SettingSnapshotEndpoint) {
 		endpointOf[setting.Node] = strings.ToLower(normalizeURL(setting))
 	}
 	for node, destination := range m.destinationOf {
@@ -106,8 +107,8 @@ func (m *Model) haveDifferentEndpoints() bool {
 
 // workerSettings returns the values of a setting on the workers, or on all nodes if the capture
 // does not show which nodes are workers.
-func (m *Model) workerSettings(key string) []*snapshots.Setting {
-	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *snapshots.Setting) bool {
+func (m *Model) workerSettings(key string) []*evidence.Setting {
+	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(m.Workers, s.Node)
 		return len(m.Workers) > 0 && !isWorker
 	})
@@ -115,7 +116,7 @@ func (m *Model) workerSettings(key string) []*snapshots.Setting {
 
 // normalizeURL returns a key that is equal for settings with equal URLs, or "" if the setting is
 // unset.
-func normalizeURL(setting *snapshots.Setting) string {
+func normalizeURL(setting *evidence.Setting) string {
 	if setting.IsDisabled() {
 		return ""
 	}
@@ -129,9 +130,9 @@ func normalizeURL(setting *snapshots.Setting) string {
 // trims farthest. The table config omits an unset mode. The default ignores the snapshot
 // repository: it is replica-set-only for one worker with one replica, and otherwise balanced.
 func (m *Model) effectiveMode() Mode {
-	configured := m.workerSettings(snapshots.SettingDurabilityMode)
+	configured := m.workerSettings(evidence.SettingDurabilityMode)
 	for _, mode := range modes {
-		if slices.ContainsFunc(configured, func(s *snapshots.Setting) bool { return s.HasValue(string(mode)) }) {
+		if slices.ContainsFunc(configured, func(s *evidence.Setting) bool { return s.HasValue(string(mode)) }) {
 			return mode
 		}
 	}

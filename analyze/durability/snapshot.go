@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // readSnapshot sets SnapshotLSN and SnapshotAheadOfLog. It requires Tail.
@@ -37,7 +38,7 @@ const (
 
 // isArchivedBeyondLog reports whether a replica knows of a snapshot beyond Tail that cannot simply
 // be newer than the statuses from which Tail comes.
-func (p *Partition) isArchivedBeyondLog(replica snapshots.ProcessorStatus) bool {
+func (p *Partition) isArchivedBeyondLog(replica evidence.ProcessorStatus) bool {
 	if replica.ArchivedLSN <= p.Tail {
 		return false
 	}
@@ -52,7 +53,7 @@ const maxClockDifference = time.Minute
 // the open segment reported an active leader with its applied LSN.
 func (p *Partition) isTailCurrent() bool {
 	tail := p.Log.Tail()
-	return slices.ContainsFunc(p.processors, func(leader snapshots.ProcessorStatus) bool {
+	return slices.ContainsFunc(p.processors, func(leader evidence.ProcessorStatus) bool {
 		return leader.EffectiveMode == cluster.Leader && leader.ReplayStatus == cluster.ReplayActive &&
 			leader.LastAppliedLSN >= tail.BaseLSN && (tail.Placement == nil || tail.Sequencer.ID == leader.Node.ID)
 	})
@@ -95,13 +96,13 @@ func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Tristate {
 }
 
 // isStuckStarting reports whether a replica is still starting although it has had enough time.
-func (p *Partition) isStuckStarting(replica snapshots.ProcessorStatus) bool {
+func (p *Partition) isStuckStarting(replica evidence.ProcessorStatus) bool {
 	return replica.ReplayStatus == cluster.ReplayStarting && replica.BrokenReason == "" && !p.opening[replica.Node.ID]
 }
 
 // isOutdated reports whether the status of a replica is older than the last trim: an active replica
 // cannot be behind the trim point. Admin nodes cache statuses for seconds, but not trim points.
-func (p *Partition) isOutdated(replica *snapshots.ProcessorStatus) bool {
+func (p *Partition) isOutdated(replica *evidence.ProcessorStatus) bool {
 	return replica.ReplayStatus == cluster.ReplayActive && replica.LastAppliedLSN < TrimPoint(p.model.capture, p.Log)
 }
 
@@ -170,7 +171,7 @@ func (p *Partition) snapshotCovers(lsn cluster.LSN) Tristate {
 // no replica can have created the snapshot, it does not exist.
 func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 	if len(p.processors) == 0 || p.SnapshotLSN == 0 && p.model.Destinations == UnknownDestinations ||
-		slices.ContainsFunc(p.processors, func(replica snapshots.ProcessorStatus) bool { return p.mayHaveCreatedSnapshot(&replica, lsn) }) {
+		slices.ContainsFunc(p.processors, func(replica evidence.ProcessorStatus) bool { return p.mayHaveCreatedSnapshot(&replica, lsn) }) {
 		return false
 	}
 	if p.hasUnreportedReplica() {
@@ -196,14 +197,14 @@ func (p *Partition) hasUnreportedReplica() bool {
 	epoch := p.model.capture.Epoch(p.ID)
 	return epoch != nil && epoch.Current != nil && slices.ContainsFunc(epoch.Current.ReplicaSet, func(id cluster.NodeID) bool {
 		node := p.model.capture.Live.Node(id)
-		return node != nil && node.State == snapshots.Alive && p.processorOn(id) == nil
+		return node != nil && node.State == evidence.Alive && p.processorOn(id) == nil
 	})
 }
 
 // mayHaveCreatedSnapshot reports whether a replica may have created or imported a snapshot that
 // includes lsn, although its archived LSN is lower. Both advance the replica's durable LSN. A
 // replica that is stuck in the state starting would have started from such a snapshot.
-func (p *Partition) mayHaveCreatedSnapshot(replica *snapshots.ProcessorStatus, lsn cluster.LSN) bool {
+func (p *Partition) mayHaveCreatedSnapshot(replica *evidence.ProcessorStatus, lsn cluster.LSN) bool {
 	if replica.BrokenReason != "" || p.opening[replica.Node.ID] || p.isOutdated(replica) {
 		return true // the replica reports no current LSNs
 	}

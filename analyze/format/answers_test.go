@@ -15,9 +15,9 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // A jsonAnswerCase pairs a command's JSON output with its schema file. write returns an error if
@@ -25,49 +25,49 @@ import (
 type jsonAnswerCase struct {
 	name   string
 	schema string
-	write  func(io.Writer, *snapshots.Snapshot) error
+	write  func(io.Writer, *evidence.Capture) error
 }
 
 var jsonAnswerCases = []jsonAnswerCase{
-	{"whatif", "whatif.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
+	{"whatif", "whatif.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewWhatIf("1.2.3", s, rules.All(), []string{"N1"})
 		if err != nil {
 			return err
 		}
 		return writeAnswerJSON(w, format.WhatIf(a))
 	}},
-	{"survey", "survey.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
+	{"survey", "survey.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewFailureSurvey("1.2.3", s, rules.All(), nil)
 		if err != nil {
 			return err
 		}
 		return writeAnswerJSON(w, format.Survey(a))
 	}},
-	{"replication", "replication.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
+	{"replication", "replication.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewReplicationReport("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
 		if err != nil {
 			return err
 		}
 		return writeAnswerJSON(w, format.Replication(a))
 	}},
-	{"diff", "diff.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		before, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/0-before")
+	{"diff", "diff.schema.json", func(w io.Writer, s *evidence.Capture) error {
+		before, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/0-before")
 		if err != nil {
 			return err
 		}
-		check := func(s *snapshots.Snapshot) *diagnosis.Result {
+		check := func(s *evidence.Capture) *diagnosis.Result {
 			return diagnosis.Check(s, rules.All(), analyze.Options{})
 		}
 		return writeAnswerJSON(w, format.Diff(capturediff.NewDiff("1.2.3", check(before), check(s))))
 	}},
-	{"removable", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
+	{"removable", "removable.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewRemovalReport("1.2.3", s, nil)
 		if err != nil {
 			return err
 		}
 		return writeAnswerJSON(w, format.Removable(a, true))
 	}},
-	{"removable nodes", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
+	{"removable nodes", "removable.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		words := []string{"N1"}
 		if s.Nodes.Get(2) != nil {
 			words = append(words, "N2")
@@ -80,7 +80,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 	}},
 }
 
-func (a jsonAnswerCase) assertMatchesSchema(t *testing.T, schema *jsonschema.Schema, s *snapshots.Snapshot) {
+func (a jsonAnswerCase) assertMatchesSchema(t *testing.T, schema *jsonschema.Schema, s *evidence.Capture) {
 	t.Helper()
 	var out bytes.Buffer
 	if err := a.write(&out, s); err != nil {
@@ -92,7 +92,7 @@ func (a jsonAnswerCase) assertMatchesSchema(t *testing.T, schema *jsonschema.Sch
 func TestAnswerJSON_MatchesSchemaForEveryCapture(t *testing.T) {
 	for _, a := range jsonAnswerCases {
 		schema := loadSchema(t, a.schema)
-		forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { a.assertMatchesSchema(t, schema, s) })
+		forEachCapture(t, func(t *testing.T, s *evidence.Capture) { a.assertMatchesSchema(t, schema, s) })
 	}
 }
 
@@ -115,7 +115,7 @@ func TestAnswerJSON_MatchesSchemaWithMissingEvidence(t *testing.T) {
 				files["bifrost_config.json"] = &fstest.MapFile{Data: []byte(texts[1])}
 				names = append(names, "bifrost_config.json")
 			}
-			s, _ := load.Read("case", files, names...)
+			s, _ := gather.ReadFS("case", files, names...)
 			a.assertMatchesSchema(t, schema, s)
 		}
 	}

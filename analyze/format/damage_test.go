@@ -18,12 +18,12 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // checkWithAllRules returns the result for s, prepared for all formats.
-func checkWithAllRules(t *testing.T, s *snapshots.Snapshot) *diagnosis.Result {
+func checkWithAllRules(t *testing.T, s *evidence.Capture) *diagnosis.Result {
 	t.Helper()
 	result := diagnosis.Check(s, rules.All(), analyze.Options{})
 	if err := format.Prepare(result, format.Formats()...); err != nil {
@@ -48,7 +48,7 @@ func realCaptureFiles(t *testing.T) map[string]fstest.MapFS {
 			t.Fatal(err)
 		}
 	}
-	for _, capture := range must(load.Find(capturesDir + "...")) {
+	for _, capture := range must(gather.Find(capturesDir + "...")) {
 		add(capturesDir+capture.Name, capture.FS)
 	}
 	for _, sample := range must(filepath.Glob(healthSamples)) {
@@ -91,7 +91,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 	for _, capture := range slices.Sorted(maps.Keys(captures)) {
 		files := captures[capture]
 		names := slices.Sorted(maps.Keys(files))
-		check := func() *diagnosis.Result { return checkWithAllRules(t, must(load.Read("capture", files, names...))) }
+		check := func() *diagnosis.Result { return checkWithAllRules(t, must(gather.ReadFS("capture", files, names...))) }
 		if whole := check(); whole.Verdict.Severity != lint.Error || whole.Coverage.Unchecked != nil {
 			continue
 		}

@@ -10,15 +10,15 @@ import (
 
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/format"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text/escape"
 )
 
 var fullView = describe.Options{Nodes: true, Logs: true, Partitions: true}
 
-func mustDescribe(t *testing.T, s *snapshots.Snapshot, view describe.Options) *describe.Description {
+func mustDescribe(t *testing.T, s *evidence.Capture, view describe.Options) *describe.Description {
 	t.Helper()
 	d, err := describe.Capture("1.2.3", s, view)
 	if err != nil {
@@ -27,7 +27,7 @@ func mustDescribe(t *testing.T, s *snapshots.Snapshot, view describe.Options) *d
 	return d
 }
 
-func describeText(t *testing.T, text format.TextOptions, s *snapshots.Snapshot, view describe.Options) []byte {
+func describeText(t *testing.T, text format.TextOptions, s *evidence.Capture, view describe.Options) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	out.WriteString(text.Render(format.Describe(mustDescribe(t, s, view))))
@@ -36,12 +36,12 @@ func describeText(t *testing.T, text format.TextOptions, s *snapshots.Snapshot, 
 
 // openCapture loads the metadata directory of a test capture, or a single document if capture ends
 // in ".json".
-func openCapture(t *testing.T, capture string) *snapshots.Snapshot {
+func openCapture(t *testing.T, capture string) *evidence.Capture {
 	t.Helper()
 	if filepath.Ext(capture) != ".json" {
 		capture += "/metadata"
 	}
-	s, err := load.Open(filepath.FromSlash(capturesDir + capture))
+	s, err := gather.Open(filepath.FromSlash(capturesDir + capture))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ const sequencersConfig = `{"version": 3, "logs": [[0, {"chain": [
 `
 
 func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
-	s, err := load.Read("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
+	s, err := gather.ReadFS("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
 }
 
 func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
-	s, err := load.Read("small", fstest.MapFS{"b": {Data: []byte(sequencersConfig)}}, "b")
+	s, err := gather.ReadFS("small", fstest.MapFS{"b": {Data: []byte(sequencersConfig)}}, "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,7 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 		b.WriteString(`]}]`)
 	}
 	b.WriteString(`]}`)
-	s, err := load.Read("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
+	s, err := gather.ReadFS("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 func TestDescribe_RejectsUnknownLogOrLoglet(t *testing.T) {
 	log := cluster.LogID(9)
 	tests := []struct {
-		s    *snapshots.Snapshot
+		s    *evidence.Capture
 		view describe.Options
 		want string
 	}{
@@ -192,7 +192,7 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 
 func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
 	schema := loadSchema(t, "description.schema.json")
-	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		views := []describe.Options{fullView, {}}
 		for log := range s.Logs.All() {
 			views = append(views, viewLog(log.ID))
@@ -224,7 +224,7 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 	for _, store := range []string{"stores/datadir/testdata/killed-cluster",
 		"internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash",
 		"internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
-		s, err := load.Open("../../snapshots/" + store)
+		s, err := gather.Open("../../snapshots/" + store)
 		if s == nil {
 			t.Fatal(store, err)
 		}

@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/internal/testing/property"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -16,7 +16,7 @@ import (
 func lineAt(t *testing.T, content, needle string) text.Line {
 	t.Helper()
 	document := `{"version":1,"logs":[]}` + "\n"
-	s, err := load.Read("x", fstest.MapFS{"f": {Data: []byte(document + content)}}, "f")
+	s, err := gather.ReadFS("x", fstest.MapFS{"f": {Data: []byte(document + content)}}, "f")
 	if err != nil {
 		t.Fatal(err)
 	}

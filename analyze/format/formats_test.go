@@ -33,7 +33,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -42,7 +42,7 @@ import (
 // rules in every state, gaps and failures.
 func comprehensiveReport(t testing.TB) *checkRun {
 	t.Helper()
-	s, err := load.Open(filepath.FromSlash(capturesDir + "removed-node-1.7.12/4-tombstone"))
+	s, err := gather.Open(filepath.FromSlash(capturesDir + "removed-node-1.7.12/4-tombstone"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // seconds returns an interval of a timeline that lasts from second 100 to 200, so that offsets in

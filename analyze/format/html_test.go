@@ -11,7 +11,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -61,7 +62,7 @@ func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
 }
 
 func TestHTML_WellFormedForEveryCapture(t *testing.T) {
-	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		report := checkedReport(t, s)
 		report.Captures[0].FillLayout()
 		assertWellFormedHTML(t, renderHTML(t, report), report)
@@ -69,12 +70,12 @@ func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 }
 
 func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
-	logs, _, err := load.ReadAll(nil, "../../internal/testing/testdata/server-logs/incidents/orders")
+	logs, _, err := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/server-logs/incidents/orders")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, events := range []*timeline.Timeline{nil, timeline.New(logs)} {
-		report := checkedReport(t, must(load.Open(healthyCapture)))
+		report := checkedReport(t, must(gather.Open(healthyCapture)))
 		report.Captures[0].Timeline = events
 		if got := bytes.Contains(renderHTML(t, report), []byte(`<section class="timeline">`)); got != (events != nil) {
 			t.Errorf("the result has a timeline: %t, the page has a chart: %t", events != nil, got)

@@ -19,9 +19,9 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // compileStrictSchema compiles a JSON schema so that it rejects undeclared properties. The
@@ -104,15 +104,15 @@ func assertValidJSON(t *testing.T, schema *jsonschema.Schema, text []byte) {
 }
 
 // forEachCapture runs do in a subtest for every capture in the test data.
-func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
+func forEachCapture(t *testing.T, do func(*testing.T, *evidence.Capture)) {
 	t.Helper()
-	found, err := load.Find(filepath.FromSlash(capturesDir + "..."))
+	found, err := gather.Find(filepath.FromSlash(capturesDir + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, capture := range found {
 		t.Run(capture.Name, func(t *testing.T) {
-			s, err := capture.Read()
+			s, err := gather.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -121,7 +121,7 @@ func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	}
 }
 
-func checkedReport(t *testing.T, s *snapshots.Snapshot) *checkRun {
+func checkedReport(t *testing.T, s *evidence.Capture) *checkRun {
 	t.Helper()
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	if err := r.ResolvePositions(); err != nil {
@@ -135,7 +135,7 @@ func checkedReport(t *testing.T, s *snapshots.Snapshot) *checkRun {
 
 func TestJSON_MatchesSchemaForEveryCapture(t *testing.T) {
 	schema := loadSchema(t, "schema.json")
-	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		var first, second bytes.Buffer
 		if err := writeJSON(&first, checkedReport(t, s)); err != nil {
 			t.Fatal(err)
@@ -222,7 +222,7 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 }
 
 func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
-	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		r := diagnosis.Check(s, rules.All(), analyze.Options{})
 		c, seen := format.CaptureJSON(r), make(map[string]bool)
 		for i, step := range c.Plan {

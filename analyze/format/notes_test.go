@@ -19,7 +19,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func renderAs(t *testing.T, name string, report *checkRun) string {
@@ -31,7 +31,7 @@ func renderAs(t *testing.T, name string, report *checkRun) string {
 // In SARIF, an unsuccessful execution means that the tool failed, not that the cluster did.
 func TestSARIF_OnlyUnreadableInputFailsExecution(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
-		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
+		r := invariant.Check(t, must(gather.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
 		r.Gaps = []analyze.Gap{{Kind: "nodes", Source: "a.json", Reason: "truncated", Damaged: damaged}}
 		got := gjson.Get(renderAs(t, "sarif", &checkRun{Captures: []*diagnosis.Result{r}}), "runs.0.invocations.0.executionSuccessful")
 		if !got.Exists() || got.Bool() == damaged {
@@ -125,7 +125,7 @@ func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
 
 func TestText_DataRowDistinguishesLossFromRisk(t *testing.T) {
 	for data, want := range map[health.Data]string{health.AtRisk: "at risk", health.Lost: "records lost"} {
-		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
+		r := invariant.Check(t, must(gather.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
 		r.Health.Data = data
 		if got := renderTextReport(t, format.TextOptions{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
 			t.Errorf("%s:\n%s", data, got)

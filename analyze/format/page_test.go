@@ -22,8 +22,9 @@ import (
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -49,15 +50,15 @@ func must[T any](value T, err error) T {
 
 // answerCases returns a case for each of the whatif, removable, upgrade, diff and timeline outputs.
 func answerCases() []answerCase {
-	before, after := must(load.Open(capturesDir+"removed-node-1.7.12/0-before")), must(load.Open(capturesDir+
+	before, after := must(gather.Open(capturesDir+"removed-node-1.7.12/0-before")), must(gather.Open(capturesDir+
 		"removed-node-1.7.12/3-disabled"))
-	check := func(s *snapshots.Snapshot) *diagnosis.Result {
+	check := func(s *evidence.Capture) *diagnosis.Result {
 		return diagnosis.Check(s, fixedRuleSet(), analyze.Options{})
 	}
 	removable := func(brief bool) func(*whatif.RemovalReport) format.PrintableAnswer {
 		return func(r *whatif.RemovalReport) format.PrintableAnswer { return format.Removable(r, brief) }
 	}
-	logs, _, _ := load.ReadAll(nil, "../../internal/testing/testdata/server-logs/incidents/orders/logs.tar.gz")
+	logs, _, _ := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/server-logs/incidents/orders/logs.tar.gz")
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), format.Survey),
@@ -67,7 +68,7 @@ func answerCases() []answerCase {
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
 			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
 		newAnswerCase("diff", capturediff.NewDiff("1", check(before),
-			check(must(load.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), format.Diff),
+			check(must(gather.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), format.Diff),
 		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) format.PrintableAnswer {
 			return format.Timelines("1", []*timeline.Timeline{h})
 		}),
@@ -130,7 +131,7 @@ func TestAnswer_MarkdownAndHTMLContainEveryWordOfText(t *testing.T) {
 // overwriteStrings replaces every non-empty string in v that can come from a capture with content.
 func overwriteStrings(v reflect.Value, content string) {
 	switch v.Interface().(type) {
-	case *text.Source, *snapshots.Snapshot:
+	case *text.Source, *evidence.Capture:
 		return
 	case string, text.Untrusted:
 		if v.Len() > 0 {

@@ -13,18 +13,18 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // For reports without unsafe characters, EncodeJSON must produce the same bytes as encoding/json.
 func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
-	found, err := load.Find(filepath.FromSlash(capturesDir + "..."))
+	found, err := gather.Find(filepath.FromSlash(capturesDir + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var all []*diagnosis.Result
 	for _, capture := range found {
-		s, err := capture.Read()
+		s, err := gather.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}

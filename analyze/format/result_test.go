@@ -8,13 +8,13 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // textReportOn returns the text report of all rules on a capture under capturesDir.
 func textReportOn(t *testing.T, capture string, options format.TextOptions) string {
 	t.Helper()
-	s, err := load.Open(capturesDir + capture)
+	s, err := gather.Open(capturesDir + capture)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 )
 
 // sarifSchema compiles the OASIS schema for SARIF 2.1.0, Errata 01, which rejects unknown
@@ -49,6 +49,6 @@ func TestSARIF_MatchesOfficialSchemaForEveryCapture(t *testing.T) {
 		}
 		assertValidJSON(t, schema, out.Bytes())
 	}
-	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { check(t, checkedReport(t, s), documentedRules) })
+	forEachCapture(t, func(t *testing.T, s *evidence.Capture) { check(t, checkedReport(t, s), documentedRules) })
 	check(t, newReport("1"), rules.All())
 }

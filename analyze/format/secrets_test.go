@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // registryWithSecrets is a schema registry with a secret in every field that can hold one, and with
@@ -52,7 +52,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 				"schema_registry.json": {Data: []byte(damage(registryWithSecrets))},
 				"sql-config.json":      {Data: []byte(damage(settingsWithSecrets))},
 			}
-			s, err := load.Read("case", files, "nodes_config.json", "schema_registry.json", "sql-config.json")
+			s, err := gather.ReadFS("case", files, "nodes_config.json", "schema_registry.json", "sql-config.json")
 			if err != nil {
 				t.Fatal(err)
 			}

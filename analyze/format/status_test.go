@@ -9,7 +9,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/format"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // A report never calls an unobserved node or subsystem working or dead, and leads with the greatest
@@ -29,7 +29,7 @@ func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 		{"data directories", "1 partition, no services\n", "are up", "1 partition, no services"},
 	} {
 		folder := t.TempDir()
-		copied := os.DirFS("../../snapshots/stores/datadir/testdata/killed-cluster")
+		copied := os.DirFS("../../snapshots/evidence/stores/datadir/testdata/killed-cluster")
 		if archive, err := txtar.ParseFile(test.capture); err == nil {
 			if copied, err = txtar.FS(archive); err != nil {
 				t.Fatal(err)
@@ -44,7 +44,7 @@ func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s, err := load.Open(folder)
+		s, err := gather.Open(folder)
 		if err != nil {
 			t.Fatal(err)
 		}

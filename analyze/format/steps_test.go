@@ -16,7 +16,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 const healthSamples = "../../internal/testing/testdata/health/*/*.txtar"
@@ -75,7 +75,7 @@ func suggestionsFor(t *testing.T, archive *txtar.Archive) string {
 	if err := errors.Join(w.AddFS(must(txtar.FS(archive))), w.Close(), os.WriteFile(file, packed.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	s, err := load.Open(file)
+	s, err := gather.Open(file)
 	if err != nil {
 		return err.Error()
 	}
@@ -108,7 +108,7 @@ func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 		t.Fatal("no captures")
 	}
 	for _, capture := range captures {
-		result := checkWithAllRules(t, must(load.Open(capture)))
+		result := checkWithAllRules(t, must(gather.Open(capture)))
 		for name, report := range map[string]string{
 			"text":      string(renderTextReport(t, format.TextOptions{}, result)),
 			"full text": string(renderTextReport(t, format.TextOptions{ShowAll: true}, result)),

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
@@ -14,9 +15,9 @@ func TestTimelines_MatchSchema(t *testing.T) {
 	schema := loadSchema(t, "timeline.schema.json")
 	for _, name := range []string{
 		"server-logs/incidents/orders", "server-logs/incidents/orders/logs.tar.gz/n1.log", "server-logs/incidents/faults",
-		"../../../snapshots/internal/etcd/testdata/capture", "stores",
+		"../../../snapshots/evidence/internal/etcd/testdata/capture", "stores",
 	} {
-		logs, captures, err := load.ReadAll(nil, "../../internal/testing/testdata/"+name)
+		logs, captures, err := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/"+name)
 		if err != nil {
 			t.Fatal(err)
 		}

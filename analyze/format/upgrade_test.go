@@ -12,14 +12,14 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func TestUpgrade_MatchesSchema(t *testing.T) {
 	schema := loadSchema(t, "upgrade.schema.json")
-	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		for _, request := range []upgrade.Request{
 			{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}, RollbackTo: cluster.Release{Major: 1, Minor: 5}},
 			{RollbackTo: cluster.Release{Major: 1, Minor: 5}},
@@ -43,7 +43,7 @@ func TestUpgrade_MatchesSchema(t *testing.T) {
 // Control characters from a capture must not reach the terminal.
 func TestUpgrade_SanitizesText(t *testing.T) {
 	const evil = "x\\u001b[2J\\u202ey"
-	s, _ := load.Read("case", fstest.MapFS{
+	s, _ := gather.ReadFS("case", fstest.MapFS{
 		"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"` + evil + `","nodes":[[1,{"Node":{"name":"` +
 			evil + `","current_generation":[1,1],"roles":["` + evil + `"],"binary_version":"1.6.2"}}]],"features":["` + evil + `"]}`)},
 		"marker":   {Data: []byte(`{"cluster_name":"z` + evil + `","max_version":"1.6.2","current_version":"1.6.2"}`)},

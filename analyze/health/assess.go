@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // Assess returns the status of a captured cluster. The nodes assumedDown are treated as failed, in
@@ -16,7 +17,7 @@ import (
 // is writable but cannot be sealed becomes unavailable if the cluster controller can replace its
 // dead replicas, and stays available if the controller cannot, for lack of a metadata quorum or of
 // workers.
-func Assess(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Status {
+func Assess(s *evidence.Capture, assumedDown ...cluster.NodeID) *Status {
 	return AssessEvidence(sim.NewEvidence(s), assumedDown...)
 }
 

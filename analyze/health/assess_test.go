@@ -19,12 +19,12 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 // A sample is a capture of a real cluster with the facts measured on it. The comment of its txtar
@@ -33,7 +33,7 @@ type sample struct {
 	name  string
 	path  string
 	facts map[string]string
-	read  func(t *testing.T, reversed bool) *snapshots.Snapshot
+	read  func(t *testing.T, reversed bool) *evidence.Capture
 }
 
 func loadSamples(t *testing.T, folder string) (list []sample) {
@@ -64,7 +64,7 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 			s.facts[fact] = strings.TrimSpace(value)
 		}
 	}
-	s.read = func(t *testing.T, reversed bool) *snapshots.Snapshot {
+	s.read = func(t *testing.T, reversed bool) *evidence.Capture {
 		t.Helper()
 		var files []string
 		for _, file := range archive.Files {
@@ -73,7 +73,7 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 		if reversed {
 			slices.Reverse(files)
 		}
-		snapshot, err := load.Read(s.name, fsys, files...)
+		snapshot, err := gather.ReadFS(s.name, fsys, files...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -193,7 +193,7 @@ func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 			Zones:       number(3, "zones"),
 			NodesetSize: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), UnknownNodeSegments: number(2, "unknown"),
 		}
-		snapshot, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
+		snapshot, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -243,7 +243,7 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 			}
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
-		if snapshot, err := load.Read("damaged", damaged, listFiles(damaged)...); err == nil {
+		if snapshot, err := gather.ReadFS("damaged", damaged, listFiles(damaged)...); err == nil {
 			if c := health.Assess(snapshot, 1); c.String() == "" {
 				t.Error("no headline")
 			}
@@ -261,7 +261,7 @@ func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 			"restate.toml":        "cluster-name = \"c\"\nauto-provision = true\n",
 			"bifrost_config.json": `{"version":2,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[]}`,
 		}[file]
-		snapshot, err := load.Read("c", fstest.MapFS{file: {Data: []byte(text)}}, file)
+		snapshot, err := gather.ReadFS("c", fstest.MapFS{file: {Data: []byte(text)}}, file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -289,7 +289,7 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 				}
 				damaged[name] = &fstest.MapFile{Data: text}
 			}
-			snapshot, err := load.Read("cut", damaged, listFiles(damaged)...)
+			snapshot, err := gather.ReadFS("cut", damaged, listFiles(damaged)...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -302,7 +302,7 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 
 func BenchmarkAssess(b *testing.B) {
 	generated := testcluster.Cluster{Nodes: 9, Logs: 4096, Segments: 8}
-	snapshot, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
+	snapshot, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -357,14 +357,14 @@ func TestAssess_NewReplicasNeedOldRecords(t *testing.T) {
 // A data directory that was not captured may be lost, so data safety is undecided.
 func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
+	s, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Markers, s.Live = []*disks.Marker{{}}, new(snapshots.LiveState)
+	s.Markers, s.Live = []*disks.Marker{{}}, new(evidence.LiveState)
 	for id := range cluster.NodeID(3) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
-		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
+		s.Live.Loglets = append(s.Live.Loglets, evidence.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
 		if c := health.Assess(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
 			strings.Contains(c.String(), "lacks the log data of") == whole {
@@ -377,14 +377,14 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 // even while their peers still consider them alive.
 func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
+	s, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	request := snapshots.Request{Key: string(documents.NodesConfig), Kind: documents.NodesConfig}
+	request := evidence.Request{Key: string(documents.NodesConfig), Kind: documents.NodesConfig}
 	for _, failed := range []bool{false, true} {
 		request.Failed = failed
-		s.Manifest = &snapshots.Manifest{Requests: []snapshots.Request{request}}
+		s.Manifest = &evidence.Manifest{Requests: []evidence.Request{request}}
 		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
 			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c)
 		}
@@ -407,7 +407,7 @@ func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 			}
 			fsys[name] = &fstest.MapFile{Data: data}
 		}
-		s, err := load.Read("generated", fsys, listFiles(fsys)...)
+		s, err := gather.ReadFS("generated", fsys, listFiles(fsys)...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -472,7 +472,7 @@ func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 			}
 			fsys[name] = &fstest.MapFile{Data: data}
 		}
-		s, err := load.Read("generated", fsys, listFiles(fsys)...)
+		s, err := gather.ReadFS("generated", fsys, listFiles(fsys)...)
 		if err != nil {
 			t.Fatal(err)
 		}

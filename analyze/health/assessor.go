@@ -10,7 +10,8 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 func anyNode(*snapshots.Node) bool { return true }
@@ -18,7 +19,7 @@ func anyNode(*snapshots.Node) bool { return true }
 // An assessor fills in a Status by evaluating the scenarios of package sim, each of which fixes the
 // state of every node and link.
 type assessor struct {
-	snapshot   *snapshots.Snapshot
+	snapshot   *evidence.Capture
 	evidence   *sim.Evidence
 	status     *Status
 	budget     sim.Budget // for all simulated failures
@@ -54,7 +55,7 @@ func (a *assessor) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID)
 }
 
 // logsWhere returns the logs of the effective metadata for which match is true, in ascending order.
-func logsWhere(s *snapshots.Snapshot, match func(cluster.LogID) bool) (ids []cluster.LogID) {
+func logsWhere(s *evidence.Capture, match func(cluster.LogID) bool) (ids []cluster.LogID) {
 	for log := range s.EffectiveMetadata().Logs.All() {
 		if match(log.ID) {
 			ids = append(ids, log.ID)
@@ -214,7 +215,7 @@ func (st *Status) IsInService(id cluster.NodeID) bool {
 // network partition, no peer reported it dead, or the connection attempt was throttled.
 func (a *assessor) isPossiblyRunning(node *sim.Node) bool {
 	unconfirmed := a.snapshot.Live.Node(node.ID) == nil ||
-		node.FailureReason == snapshots.Throttled && a.status.RenamedNode(node.Node) == nil
+		node.FailureReason == evidence.Throttled && a.status.RenamedNode(node.Node) == nil
 	return node.Running == sim.Unknown || node.Running == sim.No && unconfirmed
 }
 
@@ -311,10 +312,10 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	addIf(node.MetadataStoreUnreachable && isolation == "", FaultStoreUnreachable)
 	switch {
 	case len(faults) > 0:
-	case node.Flaky && node.FailureReason == snapshots.TimedOut:
+	case node.Flaky && node.FailureReason == evidence.TimedOut:
 		return []Kind{FaultHanging}
 	// several flaky nodes would indicate packet loss instead
-	case node.Flaky && node.FailureReason == snapshots.Unreachable && flakyCount == 1:
+	case node.Flaky && node.FailureReason == evidence.Unreachable && flakyCount == 1:
 		return []Kind{FaultUnreachable}
 	case node.Flaky:
 		return []Kind{FaultFlaky}
@@ -406,13 +407,13 @@ func (a *assessor) mayHaveRestartedDuringBackoff(logServer, sequencer cluster.No
 // cluster is configured with, if auto-provision is on. That node provisioned its own cluster, and
 // each of the other servers may have done the same.
 func (a *assessor) unjoinedPeerAddresses() (others []string) {
-	autoProvisions := slices.ContainsFunc(a.snapshot.Live.SettingsOf("auto-provision"), func(s *snapshots.Setting) bool {
+	autoProvisions := slices.ContainsFunc(a.snapshot.Live.SettingsOf("auto-provision"), func(s *evidence.Setting) bool {
 		return s.Value == "true"
 	})
 	if len(a.evidence.NodeStates) != 1 || !autoProvisions {
 		return nil
 	}
-	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses) {
+	for _, setting := range a.snapshot.Live.SettingsOf(evidence.SettingMetadataAddresses) {
 		for _, address := range setting.StringList() {
 			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(a.evidence.NodeStates[0].Address), "/") &&
 				message.IsShellSafeAddress(address) {

@@ -87,7 +87,7 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 	case data.LastGap() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||
 		!known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
-	case log == nil || e.Snapshot.Live.TrimPoint(log).Worker == nil:
+	case log == nil || log.TrimPoint.Report == nil:
 		return FromUndecided, message.New("the capture does not show the trim point of the log")
 	// The archived LSN is null after each restart and change of leader, until the next snapshot. A new
 	// replica asks the repository first, and starts from whatever snapshot it finds there.

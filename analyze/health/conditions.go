@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A Condition is one fact about the health of a cluster: a fault, its consequence, or a limit of the
@@ -53,7 +53,7 @@ type Kind string
 // The kinds of outage.
 const (
 	// NoResponse means that no server returned metadata, for a reason that implies an outage. Cause
-	// is the snapshots.FailureReason.
+	// is the evidence.FailureReason.
 	NoResponse Kind = "no-response"
 	// ServersUnjoined means that server logs show servers that never joined a cluster.
 	ServersUnjoined Kind = "servers-unjoined"
@@ -75,7 +75,7 @@ const (
 // The kinds of condition that leave the availability unknown.
 const (
 	// NothingCaptured means that no server returned metadata, for a reason that says nothing about
-	// the cluster. Cause is the snapshots.FailureReason.
+	// the cluster. Cause is the evidence.FailureReason.
 	NothingCaptured Kind = "nothing-captured"
 	// NotAssessed means that the input lacks the complete nodes configuration of one cluster.
 	NotAssessed Kind = "not-assessed"
@@ -182,7 +182,7 @@ const (
 	ClaimsUnknown Kind = "claims-unknown"
 	// RequestsFailed means that Requests of the capture have to be repeated.
 	RequestsFailed Kind = "requests-failed"
-	// ExternalStoreAssumed is described at snapshots.MetadataStore.IsAssumed. No gate passes with it.
+	// ExternalStoreAssumed is described at evidence.MetadataStore.IsAssumed. No gate passes with it.
 	ExternalStoreAssumed Kind = "external-store-assumed"
 	// LivenessUnknown means that every registered node is assumed to be up.
 	LivenessUnknown Kind = "liveness-unknown"

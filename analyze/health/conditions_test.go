@@ -3,7 +3,7 @@ package health
 import (
 	"testing"
 
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 func TestKindTable_HasOneRowForEachKind(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // assessData determines Status.Data, the snapshot coverage and the lost copies of records.

@@ -14,15 +14,15 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testdump"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
-func loadAsDump(t *testing.T, dump testdump.Dump, capture fs.FS) *snapshots.Snapshot {
+func loadAsDump(t *testing.T, dump testdump.Dump, capture fs.FS) *evidence.Capture {
 	t.Helper()
 	const name = "restate-status-orders-20261201T030000Z.json"
-	s, err := load.Read("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.FromCapture(capture)}}, name)
+	s, err := gather.ReadFS("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.FromCapture(capture)}}, name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			continue
 		}
 		t.Run(s.name, func(t *testing.T) {
-			same, err := load.Read("capture", capture, files...)
+			same, err := gather.ReadFS("capture", capture, files...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -114,7 +114,7 @@ func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
 			dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump,
 				fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
 		}
-		s, err := load.Read("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+		s, err := gather.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -135,7 +135,7 @@ func TestAssess_MemoryIsLinearInDisconnectedNodes(t *testing.T) {
 		}
 		dump := fmt.Sprintf(`{"written_by":"1","nodes_config":{"version":1,"cluster_name":"c","nodes":[%s]},"tables":{"nodes":{"Ok":[%s]}},"warnings":[%s]}`,
 			strings.Join(entries, ","), strings.Join(rows, ","), strings.Join(warnings, ","))
-		s, err := load.Read("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+		s, err := gather.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
 		if err != nil {
 			t.Fatal(err)
 		}

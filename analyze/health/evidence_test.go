@@ -18,7 +18,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/evidence/disks"
 )
 
 var (

@@ -5,15 +5,15 @@ import (
 	"log"
 
 	"restate-lint/analyze/health"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func ExampleAssess() {
-	captures, err := load.Find("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	captures, err := gather.Find("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
 	}
-	snapshot, err := captures[0].Read()
+	snapshot, err := gather.Read(captures[0])
 	if err != nil {
 		log.Fatal(err)
 	}

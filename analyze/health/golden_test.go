@@ -19,6 +19,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // The goldens hold the status and the steps for each capture, as captured and after the failure of
@@ -71,7 +72,7 @@ type renderedDiagnosis struct{ without, text string }
 // renderAllFailures renders the diagnosis of a cluster as captured, and after the failure of each
 // responsive node. Failures with the same result share one entry, in which {} stands for the failed
 // node and {others} for the remaining ones.
-func renderAllFailures(s *snapshots.Snapshot, render func(*health.Status) string) []renderedDiagnosis {
+func renderAllFailures(s *evidence.Capture, render func(*health.Status) string) []renderedDiagnosis {
 	current := health.Assess(s)
 	all, living := []renderedDiagnosis{{"", render(current)}}, s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool {
 		return !current.IsUnresponsive(n.ID)

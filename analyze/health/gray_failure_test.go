@@ -17,6 +17,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // Each of these clusters had a gray failure, such as a full disk, a broken link, clock skew, or a
@@ -122,7 +123,7 @@ func (s *sample) checkText(t *testing.T, c *health.Status) {
 func checkNeverPatternsCanMatch(t *testing.T, diagnoses string) {
 	var printed strings.Builder
 	fmt.Fprintln(&printed, diagnoses)
-	refused := &snapshots.Snapshot{Observations: snapshots.Observations{{Reason: snapshots.ConnectionRefused}}}
+	refused := &evidence.Capture{Snapshot: &snapshots.Snapshot{}, Observations: evidence.Observations{{Reason: evidence.ConnectionRefused}}}
 	others := testcapture.FindAll(t, "../../internal/testing/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
 	for _, s := range append(others, refused) {
 		fmt.Fprintln(&printed, renderDiagnosis(health.Assess(s)))

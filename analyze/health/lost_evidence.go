@@ -8,9 +8,9 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // LostEvidence is a request of the capture that failed, and without which some claims are unknown.
@@ -148,7 +148,7 @@ const maxFailuresPerKind = 128
 
 // firstLoss returns the first of failures that has the given kind and loses the evidence of
 // requirement, or nil.
-func (st *Status) firstLoss(failures []snapshots.FailedRequest, kind documents.Kind, requirement Requirement) *snapshots.FailedRequest {
+func (st *Status) firstLoss(failures []evidence.FailedRequest, kind documents.Kind, requirement Requirement) *evidence.FailedRequest {
 	examined := 0
 	for i := range failures {
 		if failures[i].Kind != kind {
@@ -169,7 +169,7 @@ var queryNames = map[documents.Kind]string{
 
 // newLostEvidence describes a failed request. The command is built from constants and checked
 // values, because the commands in a manifest are untrusted.
-func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvidence {
+func newLostEvidence(e *sim.Evidence, failed *evidence.FailedRequest) LostEvidence {
 	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost}
 	for _, id := range failed.MissingNodes {
 		if node := e.Node(id); node != nil && node.Running == sim.Yes {
@@ -189,24 +189,24 @@ func newLostEvidence(e *sim.Evidence, failed *snapshots.FailedRequest) LostEvide
 		lost.Command = "restatectl sql 'SELECT * FROM " + table + "'"
 	case failed.Kind.IsStored():
 		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
-	case failed.Kind == snapshots.FinalVersionRequest:
+	case failed.Kind == evidence.FinalVersionRequest:
 		lost.Request, lost.Command = "the second request for "+failed.Key, "restatectl metadata get --key "+failed.Key
-	case failed.Kind == snapshots.StatusRequest:
+	case failed.Kind == evidence.StatusRequest:
 		lost.Request, lost.Command = "`restatectl status`", "restatectl status"
-	case failed.Kind == snapshots.MetadataServersRequest:
+	case failed.Kind == evidence.MetadataServersRequest:
 		lost.Request, lost.Command = "`restatectl metadata-server list-servers`", "restatectl metadata-server list-servers"
-	case failed.Kind == snapshots.LivenessProbe:
+	case failed.Kind == evidence.LivenessProbe:
 		lost.Request = "the liveness query to " + failed.Through.String()
 		lost.Command = "restatectl --address " + address + " sql 'SELECT plain_node_id, state FROM nodes'"
-	case failed.Kind == snapshots.LinkProbe:
+	case failed.Kind == evidence.LinkProbe:
 		lost.Request = "the connectivity query to " + failed.Through.String()
 		lost.Command = "restatectl --address " + address + " sql 'SELECT DISTINCT plain_node_id FROM config'"
-	case failed.Kind == snapshots.StoreProbe:
+	case failed.Kind == evidence.StoreProbe:
 		lost.Request = "the metadata request through " + failed.Through.String()
 		lost.Command = "restatectl --single-address " + address + " metadata get --key nodes_config"
 	default:
 		capture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
-		lost.Request, lost.Command = "the listing of the snapshot repository", capture.SparingInputs(e.Snapshot).String()
+		lost.Request, lost.Command = "the listing of the snapshot repository", capture.SparingInputs(e.Snapshot.Snapshot).String()
 	}
 	return lost
 }

@@ -14,14 +14,14 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // networkSample loads a capture from ../../internal/testing/testdata/health/network, after change has added, edited or removed
 // files.
-func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *snapshots.Snapshot {
+func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *evidence.Capture {
 	t.Helper()
 	data, err := os.ReadFile("../../internal/testing/testdata/health/network/" + name + ".txtar")
 	if err != nil {
@@ -40,7 +40,7 @@ func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *
 		changed[file] = &fstest.MapFile{Data: content}
 	}
 	change(changed)
-	s, err := load.Read(name, changed, listFiles(changed)...)
+	s, err := gather.ReadFS(name, changed, listFiles(changed)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 // N1 cannot reach etcd, while the other nodes can. When N2 was killed, N1 did not take over the
 // partitions that N2 led.
 func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
-	answeredAfter := func(n1Seconds string) *snapshots.Snapshot {
+	answeredAfter := func(n1Seconds string) *evidence.Capture {
 		return networkSample(t, "etcd-cut-off-from-n1", func(files fstest.MapFS) {
 			var answers strings.Builder
 			for node, seconds := range map[string]string{"N1": n1Seconds, "N2": "0", "N3": "0"} {
@@ -119,7 +119,7 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	made["seen.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",\n") + "]")}
 	made["capture.json"] = &fstest.MapFile{Data: []byte(`{"captured_at":"2026-12-23T02:39:15Z","node":"N1","asked":[` +
 		strings.Join(asked, ",\n") + "]}")}
-	s, err := load.Read("large", made, listFiles(made)...)
+	s, err := gather.ReadFS("large", made, listFiles(made)...)
 	if err != nil {
 		t.Fatal(err)
 	}

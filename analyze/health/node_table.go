@@ -5,12 +5,12 @@ import (
 
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 )
 
 // SummarizeNodeTable describes a cluster from nothing but the table of nodes that restatectl
 // printed, with advice if nodes are offline. It returns "" if the table allows no conclusion.
-func SummarizeNodeTable(observations snapshots.Observations) string {
+func SummarizeNodeTable(observations evidence.Observations) string {
 	const prefix = "restatectl reports that "
 	g := sim.NewStatusSummary(observations)
 	switch {

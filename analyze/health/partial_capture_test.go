@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 const toleratesFailureHeadline = "The cluster tolerates the loss of any one node."
@@ -75,7 +75,7 @@ func TestAssess_PartialCaptures(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := load.Read("c", files, names...)
+		s, err := gather.ReadFS("c", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}

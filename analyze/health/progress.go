@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // ObservedStates lists the states of a Status that the capture observed directly. All other states
@@ -84,14 +85,14 @@ func (a *assessor) summarizeIngresses() (list []Ingress) {
 	for _, partition := range a.evidence.EffectivePartitions {
 		reads := a.evidence.IngressReads(partition.ID)
 		if a.status.Partitions.State(partition.ID) == Unavailable || a.snapshot.Leadership(partition.ID).HasChanged ||
-			!slices.ContainsFunc(reads, hasResponded) && a.evidence.LeaderProgress(&partition).Trend != snapshots.Advancing {
+			!slices.ContainsFunc(reads, hasResponded) && a.evidence.LeaderProgress(&partition).Trend != evidence.Advancing {
 			continue
 		}
 		for _, read := range reads {
-			if read.Result != snapshots.ReadSkipped && timedOut[read.Node] == nil {
+			if read.Result != evidence.ReadSkipped && timedOut[read.Node] == nil {
 				timedOut[read.Node] = []cluster.PartitionID{}
 			}
-			if read.Result == snapshots.ReadTimedOut {
+			if read.Result == evidence.ReadTimedOut {
 				timedOut[read.Node] = append(timedOut[read.Node], partition.ID)
 			}
 		}
@@ -159,7 +160,7 @@ func (a *assessor) lacksOnlyOwnRows(lost *LostEvidence) bool {
 // was seen to work is not suspected of that, unless another node has the option.
 func (a *assessor) isUnaffectedBy(id cluster.PartitionID, lost *LostEvidence) bool {
 	wasSeenToWork := a.evidence.ObservedAvailability(id) == sim.Yes || a.evidence.RespondedToRead(id)
-	return wasSeenToWork && len(a.snapshot.Live.EnabledSettings(snapshots.SettingDisableScheduler)) == 0 ||
+	return wasSeenToWork && len(a.snapshot.Live.EnabledSettings(evidence.SettingDisableScheduler)) == 0 ||
 		a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
 }
 
@@ -177,9 +178,9 @@ func (a *assessor) isLedByOthers(id cluster.PartitionID, nodes []cluster.NodeID)
 		!slices.Contains(nodes, e.TailSegment(log).Sequencer.ID)
 }
 
-func hasResponded(read snapshots.IngressRead) bool { return read.Result == snapshots.ReadResponded }
+func hasResponded(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
 
 // hasCompleteSamples reports whether some observer took all its progress samples.
-func hasCompleteSamples(s *snapshots.Snapshot) bool {
+func hasCompleteSamples(s *evidence.Capture) bool {
 	return len(s.Progress.CompleteObservers(s.Live != nil && len(s.Live.Loglets) > 0)) > 0
 }

@@ -15,13 +15,13 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // readProgressCapture reads a capture of testdata/progress. edit may change the content of each
 // file, and removes the file by returning nil.
-func readProgressCapture(t *testing.T, name string, edit func(file string, data []byte) []byte) *snapshots.Snapshot {
+func readProgressCapture(t *testing.T, name string, edit func(file string, data []byte) []byte) *evidence.Capture {
 	t.Helper()
 	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/" + name + ".txtar")
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // N1 is dead, and has the name n1.
@@ -57,7 +57,7 @@ func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
 -- sql-config.json --
 [{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
  {"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"%s\"]"}]
-`, test.autoProvision, snapshots.SettingMetadataAddresses, test.address)))
+`, test.autoProvision, evidence.SettingMetadataAddresses, test.address)))
 		if got := health.Assess(s).Has(health.SelfProvisioned); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}
@@ -67,12 +67,12 @@ func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
 // N1 is the only metadata server that responds.
 func TestSummarizeNodeTable_StartsAsManyMembersAsTheQuorumLacks(t *testing.T) {
 	for members, want := range map[cluster.NodeID]string{3: "start N2 or N3 with", 4: "start N2, N3 and N4 with"} {
-		observations := make(snapshots.Observations, members)
+		observations := make(evidence.Observations, members)
 		for i := range observations {
 			o := &observations[i]
-			o.Target.ID, o.State, o.IsMetadataMember = cluster.NodeID(i+1), snapshots.Offline, true
+			o.Target.ID, o.State, o.IsMetadataMember = cluster.NodeID(i+1), evidence.Offline, true
 		}
-		observations[0].State = snapshots.Alive
+		observations[0].State = evidence.Alive
 		if got := health.SummarizeNodeTable(observations); !strings.Contains(got, want) {
 			t.Errorf("with %d members, want %q in %q", members, want, got)
 		}

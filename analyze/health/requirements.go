@@ -7,6 +7,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // A Claim is a positive statement about a cluster. It is made only with the evidence that
@@ -47,7 +48,7 @@ type Requirement struct {
 	// isLost reports whether the evidence is lost because failed, a request of one of Sources,
 	// failed. It is not lost if another source provides it, if it concerns only nodes that are
 	// down, or if the release is too old to provide it.
-	isLost func(st *Status, failed *snapshots.FailedRequest) bool
+	isLost func(st *Status, failed *evidence.FailedRequest) bool
 	// mayRefuteOutage is true if the evidence could have shown that a disputed node takes part in
 	// the cluster. See Status.disputedNodes.
 	mayRefuteOutage bool
@@ -79,13 +80,13 @@ var Requirements = []Requirement{
 	{
 		Evidence: "the stored metadata, from which a node starts and a failover is planned", NeededBy: predictions,
 		Sources: []documents.Kind{
-			documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry, snapshots.StoreProbe,
+			documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry, evidence.StoreProbe,
 		},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			s := st.evidence.Snapshot
 			if s.Manifest.MetadataStoreUnresponsive() {
 				return false // the failure is the observation of an outage
-			} else if failed.Kind == snapshots.StoreProbe {
+			} else if failed.Kind == evidence.StoreProbe {
 				return !s.Manifest.MetadataStoreResponded() // the capture then requests no document
 			}
 			return s.Document(failed.Kind) == nil
@@ -93,18 +94,18 @@ var Requirements = []Requirement{
 	},
 	{
 		Evidence: "that the store is not older than the nodes' metadata", NeededBy: predictions,
-		Sources: []documents.Kind{snapshots.FinalVersionRequest},
-		isLost:  func(*Status, *snapshots.FailedRequest) bool { return true },
+		Sources: []documents.Kind{evidence.FinalVersionRequest},
+		isLost:  func(*Status, *evidence.FailedRequest) bool { return true },
 	},
 	{
 		Evidence: "which nodes are running", NeededBy: allButData,
-		Sources: []documents.Kind{documents.LiveNodes, snapshots.LivenessProbe, snapshots.StatusRequest},
-		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return !st.evidence.HasLivenessData },
+		Sources: []documents.Kind{documents.LiveNodes, evidence.LivenessProbe, evidence.StatusRequest},
+		isLost:  func(st *Status, _ *evidence.FailedRequest) bool { return !st.evidence.HasLivenessData },
 	},
 	{
 		Evidence: "the state of a node on which observations disagree", NeededBy: allButData, mayRefuteOutage: true,
-		Sources: []documents.Kind{documents.LiveNodes, snapshots.StatusRequest, snapshots.LivenessProbe, snapshots.LinkProbe},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		Sources: []documents.Kind{documents.LiveNodes, evidence.StatusRequest, evidence.LivenessProbe, evidence.LinkProbe},
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return len(failed.MissingNodes) == 0 && (failed.Through == 0 || isSporadic(st.evidence, failed)) &&
 				(len(st.disputedNodes()) > 0 || failed.Through != 0 && len(st.Unresponsive) > 0)
 		},
@@ -112,7 +113,7 @@ var Requirements = []Requirement{
 	{
 		Evidence: "that the leader of each partition is active", NeededBy: allButData, mayRefuteOutage: true,
 		Sources: []documents.Kind{documents.LiveProcessors},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, runsProcessors) &&
 				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
 					return !isLeaderObserved(st.evidence, p.ID)
@@ -122,14 +123,14 @@ var Requirements = []Requirement{
 	{
 		Evidence: "the state of every replica, and the snapshots that its leader knows", NeededBy: allButAvailability,
 		Sources: []documents.Kind{documents.LiveProcessors},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, runsProcessors)
 		},
 	},
 	{
 		Evidence: "that each log accepts appends", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveLoglets},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, reportsLoglets) &&
 				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
 					return mayHideStoppedLog(st.evidence, p.ID, p.Log, failed.MissingNodes)
@@ -139,28 +140,28 @@ var Requirements = []Requirement{
 	{
 		Evidence: "the records and the trim points on every log server", NeededBy: allButAvailability,
 		Sources: []documents.Kind{documents.LiveLoglets},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, reportsLoglets)
 		},
 	},
 	{
 		Evidence: "the settings of every node", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveConfig},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, hasNodeTables)
 		},
 	},
 	{
 		Evidence: "the snapshot settings, if a log was trimmed", NeededBy: dataAndOperations,
 		Sources: []documents.Kind{documents.LiveConfig},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return lacksRows(st.evidence, failed, hasNodeTables) && hasTrimmedLog(st.evidence)
 		},
 	},
 	{
 		Evidence: "which metadata servers vote", NeededBy: predictions,
-		Sources: []documents.Kind{snapshots.StatusRequest, snapshots.MetadataServersRequest},
-		isLost: func(st *Status, _ *snapshots.FailedRequest) bool {
+		Sources: []documents.Kind{evidence.StatusRequest, evidence.MetadataServersRequest},
+		isLost: func(st *Status, _ *evidence.FailedRequest) bool {
 			return slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
 				return n.Running == sim.Yes && n.IsMetadataMember() && !st.evidence.Snapshot.Observations.ShowsMetadataRole(n.ID)
 			})
@@ -168,30 +169,30 @@ var Requirements = []Requirement{
 	},
 	{
 		Evidence: "that no node is crash-looping", NeededBy: allButData,
-		Sources: []documents.Kind{snapshots.StatusRequest},
-		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return st.evidence.MayHideCrashLoop() },
+		Sources: []documents.Kind{evidence.StatusRequest},
+		isLost:  func(st *Status, _ *evidence.FailedRequest) bool { return st.evidence.MayHideCrashLoop() },
 	},
 	{
 		Evidence: "for how long a replica has been starting", NeededBy: predictions,
-		Sources: []documents.Kind{snapshots.StatusRequest},
-		isLost: func(st *Status, _ *snapshots.FailedRequest) bool {
+		Sources: []documents.Kind{evidence.StatusRequest},
+		isLost: func(st *Status, _ *evidence.FailedRequest) bool {
 			s := st.evidence.Snapshot
-			return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p snapshots.ProcessorStatus) bool {
+			return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p evidence.ProcessorStatus) bool {
 				return sim.IsReplicaWaiting(&p) && s.Observations.Uptime(p.Node.ID) == 0
 			})
 		},
 	},
 	{
 		Evidence: "which peers each admin node reaches", NeededBy: predictions,
-		Sources: []documents.Kind{snapshots.LinkProbe, snapshots.LivenessProbe},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		Sources: []documents.Kind{evidence.LinkProbe, evidence.LivenessProbe},
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			return len(failed.MissingNodes) == 0 && len(st.evidence.NodeStates) > 1 && isSporadic(st.evidence, failed)
 		},
 	},
 	{
 		Evidence: "that every node reaches an external metadata store", NeededBy: predictions,
-		Sources: []documents.Kind{snapshots.StoreProbe},
-		isLost: func(st *Status, failed *snapshots.FailedRequest) bool {
+		Sources: []documents.Kind{evidence.StoreProbe},
+		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			node := st.evidence.Node(failed.Through)
 			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable && st.evidence.Snapshot.MetadataStore.IsExternal
 		},
@@ -199,19 +200,19 @@ var Requirements = []Requirement{
 	{
 		Evidence: "the snapshots of trimmed logs", NeededBy: dataAndOperations,
 		Sources: []documents.Kind{documents.SnapshotRepository},
-		isLost:  func(st *Status, _ *snapshots.FailedRequest) bool { return hasTrimmedLog(st.evidence) },
+		isLost:  func(st *Status, _ *evidence.FailedRequest) bool { return hasTrimmedLog(st.evidence) },
 	},
 }
 
 // lacksDocument returns a test for the loss of a metadata document, for which the copy that a node
 // has cached can substitute.
-func lacksDocument(kind documents.Kind) func(*Status, *snapshots.FailedRequest) bool {
-	return func(st *Status, _ *snapshots.FailedRequest) bool { return !st.evidence.Snapshot.IsFullyCaptured(kind) }
+func lacksDocument(kind documents.Kind) func(*Status, *evidence.FailedRequest) bool {
+	return func(st *Status, _ *evidence.FailedRequest) bool { return !st.evidence.Snapshot.IsFullyCaptured(kind) }
 }
 
 // lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
 // node that is starting or crash-looping does not count, because the scenarios do not rely on it.
-func lacksRows(e *sim.Evidence, failed *snapshots.FailedRequest, hasRows func(*sim.Node) bool) bool {
+func lacksRows(e *sim.Evidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
 	return slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
 		return n.Running == sim.Yes && !n.CrashLooping && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
 	})
@@ -258,11 +259,11 @@ func isLeaderObserved(e *sim.Evidence, id cluster.PartitionID) bool {
 
 // isSporadic reports whether failed is the only probe that the node did not answer. A node that
 // answers no probe is down, unreachable or without the admin role, which is an observation.
-func isSporadic(e *sim.Evidence, failed *snapshots.FailedRequest) bool {
+func isSporadic(e *sim.Evidence, failed *evidence.FailedRequest) bool {
 	node := e.Node(failed.Through)
 	return node != nil && node.Running == sim.Yes && node.HasRole(cluster.RoleAdmin) &&
-		!slices.ContainsFunc(e.Snapshot.FailedRequests(), func(other snapshots.FailedRequest) bool {
-			return other.Through == failed.Through && other.Kind != failed.Kind && other.Kind != snapshots.StoreProbe &&
+		!slices.ContainsFunc(e.Snapshot.FailedRequests(), func(other evidence.FailedRequest) bool {
+			return other.Through == failed.Through && other.Kind != failed.Kind && other.Kind != evidence.StoreProbe &&
 				len(other.MissingNodes) == 0
 		})
 }
@@ -273,7 +274,7 @@ func isSporadic(e *sim.Evidence, failed *snapshots.FailedRequest) bool {
 func (st *Status) disputedNodes() (ids []cluster.NodeID) {
 	ids = st.NodesWith(FaultClockSkew, FaultUnreachable, FaultFlaky, FaultUnexplained)
 	for _, id := range st.Unresponsive {
-		seenRunning := func(o snapshots.Observation) bool { return o.State.IsRunning() }
+		seenRunning := func(o evidence.Observation) bool { return o.State.IsRunning() }
 		if st.evidence.Node(id).Running == sim.Unknown &&
 			slices.ContainsFunc(st.evidence.Snapshot.Observations.ForTarget(id), seenRunning) {
 			ids = append(ids, id)

@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // This file holds the wording of the conditions that need more than one template. Nothing here
@@ -40,17 +40,17 @@ func (st *Status) format(template message.Template, c *Condition, value string) 
 
 // sayCaptureFailure has a template for each key of captureFailureKinds.
 var sayCaptureFailure = sayByCause(map[Cause]message.Template{
-	Cause(snapshots.NoControlPlane):    "Neither the metadata store nor any node with the admin role responds.",
-	Cause(snapshots.ConnectionRefused): "No server responds at {}.",
-	Cause(snapshots.TimedOut):          "The server at {} accepts connections, but does not respond.",
-	Cause(snapshots.Unprovisioned):     "The server at {} is running, but does not belong to a cluster yet.",
-	Cause(snapshots.Joining):           "The server at {} is waiting to join its cluster: too few metadata servers respond.",
-	Cause(snapshots.NotReady):          "The server at {} is running, but has not found its cluster.",
-	Cause(snapshots.TLSMismatch):       "Nothing was captured: the cluster uses TLS, and this restatectl does not.",
-	Cause(snapshots.WrongPort):         "Nothing was captured: {} is not a node port, but perhaps the ingress or the admin API.",
-	Cause(snapshots.UnknownHost):       "Nothing was captured: the host name in {} cannot be resolved.",
-	Cause(snapshots.ConnectionClosed):  "Nothing was captured: the connection to {} was closed without a response.",
-	Cause(snapshots.UnknownReason):     "restatectl got no response from {}: its error message is in capture.json.",
+	Cause(evidence.NoControlPlane):    "Neither the metadata store nor any node with the admin role responds.",
+	Cause(evidence.ConnectionRefused): "No server responds at {}.",
+	Cause(evidence.TimedOut):          "The server at {} accepts connections, but does not respond.",
+	Cause(evidence.Unprovisioned):     "The server at {} is running, but does not belong to a cluster yet.",
+	Cause(evidence.Joining):           "The server at {} is waiting to join its cluster: too few metadata servers respond.",
+	Cause(evidence.NotReady):          "The server at {} is running, but has not found its cluster.",
+	Cause(evidence.TLSMismatch):       "Nothing was captured: the cluster uses TLS, and this restatectl does not.",
+	Cause(evidence.WrongPort):         "Nothing was captured: {} is not a node port, but perhaps the ingress or the admin API.",
+	Cause(evidence.UnknownHost):       "Nothing was captured: the host name in {} cannot be resolved.",
+	Cause(evidence.ConnectionClosed):  "Nothing was captured: the connection to {} was closed without a response.",
+	Cause(evidence.UnknownReason):     "restatectl got no response from {}: its error message is in capture.json.",
 })
 
 // sayMembersWithoutQuorum says which members wait for which others, and at which addresses.

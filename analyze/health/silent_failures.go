@@ -6,11 +6,12 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // silentFailures returns the queries whose results lack rows that a running node must have,
 // although no warning says so. A capture without a manifest has no warnings at all.
-func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
+func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
 	s := e.Snapshot
 	if !e.HasLivenessData || s.Live == nil {
 		return nil
@@ -19,7 +20,7 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 		if table.IsLive() && !s.HasQueryResult(table) {
 			return
 		}
-		failed := snapshots.FailedRequest{Kind: table}
+		failed := evidence.FailedRequest{Kind: table}
 		for i := range e.NodeStates {
 			if n := &e.NodeStates[i]; isMissing(n) && !s.LacksRows(table, n.ID) && shouldRespond(e, n, table) {
 				failed.MissingNodes = append(failed.MissingNodes, n.ID)
@@ -53,9 +54,9 @@ func silentFailures(e *sim.Evidence) (failures []snapshots.FailedRequest) {
 	// Only `restatectl status` shows uptimes, and it lists every node.
 	hasUptime := func(n sim.Node) bool { return s.Observations.Uptime(n.ID) > 0 }
 	if slices.ContainsFunc(e.NodeStates, hasUptime) {
-		add(snapshots.StatusRequest, func(n *sim.Node) bool {
+		add(evidence.StatusRequest, func(n *sim.Node) bool {
 			// the row of a node that did not respond has no uptime either
-			failed := slices.ContainsFunc(s.Observations.ForTarget(n.ID), func(o snapshots.Observation) bool {
+			failed := slices.ContainsFunc(s.Observations.ForTarget(n.ID), func(o evidence.Observation) bool {
 				return !o.State.IsRunning()
 			})
 			return !failed && !hasUptime(*n) && !s.Observations.ShowsMetadataRole(n.ID)
@@ -77,7 +78,7 @@ func shouldRespond(e *sim.Evidence, n *sim.Node, table documents.Kind) bool {
 	connects := n.FailureReason == "" && len(e.UnreachablePeers(n.ID)) == 0
 	row := e.Snapshot.Live.Node(n.ID)
 	return n.Running == sim.Yes && !n.Starting && !n.CrashLooping && !n.ClockSkewed &&
-		(row == nil || row.State == snapshots.Alive) && (connects || wouldWarn)
+		(row == nil || row.State == evidence.Alive) && (connects || wouldWarn)
 }
 
 func hasLeaderOnReplicatedLog(e *sim.Evidence) bool {

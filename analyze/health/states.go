@@ -9,6 +9,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // This file decides the state of the metadata store and of each log and partition, each in one
@@ -79,7 +80,7 @@ func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 		store.State = Unknown
 	}
 	votesLost := slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool {
-		return lost.kind == snapshots.StatusRequest || lost.kind == snapshots.MetadataServersRequest
+		return lost.kind == evidence.StatusRequest || lost.kind == evidence.MetadataServersRequest
 	})
 	if votesLost && a.status.hasAssumedFailures && store.Members > 0 && store.State != Unavailable {
 		return Metadata{State: Unknown}
@@ -187,7 +188,7 @@ var (
 	ruleSchedulerNotCaptured = &sim.Rule{
 		Name:   "scheduler-not-captured",
 		Source: "A leader with a disabled scheduler applies records too.",
-		Doubt: "The leader applies records, but the query of its settings failed. With " + snapshots.SettingDisableScheduler +
+		Doubt: "The leader applies records, but the query of its settings failed. With " + evidence.SettingDisableScheduler +
 			", it would run no invocations.",
 	}
 )

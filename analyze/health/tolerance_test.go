@@ -9,14 +9,14 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
-func readGenerated(t *testing.T, files fs.FS) *snapshots.Snapshot {
+func readGenerated(t *testing.T, files fs.FS) *evidence.Capture {
 	t.Helper()
-	s, err := load.Read("generated", files, listFiles(files.(fstest.MapFS))...)
+	s, err := gather.ReadFS("generated", files, listFiles(files.(fstest.MapFS))...)
 	if err != nil {
 		t.Fatal(err)
 	}

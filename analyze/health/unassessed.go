@@ -2,14 +2,14 @@ package health
 
 import (
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // addReasonWithoutNodes adds the condition for a capture without a nodes configuration, which says
 // what the capture contains instead.
-func (st *Status) addReasonWithoutNodes(s *snapshots.Snapshot) {
+func (st *Status) addReasonWithoutNodes(s *evidence.Capture) {
 	if members := serverlog.MembersWithoutQuorum(s.ServerLogs); members != nil {
 		st.addMembersWithoutQuorum(members)
 	} else if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
@@ -38,7 +38,7 @@ func (st *Status) addMembersWithoutQuorum(members []serverlog.Member) {
 	st.add(c)
 }
 
-func countConfiguredServers(s *snapshots.Snapshot) (servers int) {
+func countConfiguredServers(s *evidence.Capture) (servers int) {
 	for _, config := range s.Configs {
 		if config.Container != nil {
 			servers += config.Container.Replicas
@@ -51,38 +51,38 @@ func countConfiguredServers(s *snapshots.Snapshot) (servers int) {
 
 // captureFailureKinds maps each reason why a capture got no metadata to what it shows about the
 // cluster.
-var captureFailureKinds = map[snapshots.FailureReason]Kind{
-	snapshots.NoControlPlane:    NoResponse,
-	snapshots.ConnectionRefused: NoResponse,
-	snapshots.TimedOut:          NoResponse,
-	snapshots.Unprovisioned:     NoResponse,
-	snapshots.Joining:           NoResponse,
-	snapshots.NotReady:          NoResponse,
-	snapshots.TLSMismatch:       NothingCaptured,
-	snapshots.WrongPort:         NothingCaptured,
-	snapshots.UnknownHost:       NothingCaptured,
-	snapshots.ConnectionClosed:  NothingCaptured,
-	snapshots.UnknownReason:     NothingCaptured,
+var captureFailureKinds = map[evidence.FailureReason]Kind{
+	evidence.NoControlPlane:    NoResponse,
+	evidence.ConnectionRefused: NoResponse,
+	evidence.TimedOut:          NoResponse,
+	evidence.Unprovisioned:     NoResponse,
+	evidence.Joining:           NoResponse,
+	evidence.NotReady:          NoResponse,
+	evidence.TLSMismatch:       NothingCaptured,
+	evidence.WrongPort:         NothingCaptured,
+	evidence.UnknownHost:       NothingCaptured,
+	evidence.ConnectionClosed:  NothingCaptured,
+	evidence.UnknownReason:     NothingCaptured,
 }
 
 // addCaptureFailure handles a capture in which no node returned metadata. An unlisted reason is
 // treated like a refused connection.
-func (st *Status) addCaptureFailure(s *snapshots.Snapshot, reason snapshots.FailureReason) {
+func (st *Status) addCaptureFailure(s *evidence.Capture, reason evidence.FailureReason) {
 	if captureFailureKinds[reason] == "" {
-		reason = snapshots.ConnectionRefused
+		reason = evidence.ConnectionRefused
 	}
 	c := Condition{Kind: captureFailureKinds[reason], Cause: Cause(reason), Name: "this address"}
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 {
 		c.Name = wording.JoinOr(m.Addresses)
 	}
 	st.add(c)
-	if reason != snapshots.NoControlPlane {
+	if reason != evidence.NoControlPlane {
 		return
 	}
 	// Some nodes are running, but only metadata servers and admin nodes can report on the cluster.
 	var offline []cluster.NodeID
 	for i := range s.Observations {
-		if s.Observations[i].State == snapshots.Offline {
+		if s.Observations[i].State == evidence.Offline {
 			offline = append(offline, s.Observations[i].Target.ID)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/text"
 )
 
@@ -22,7 +22,7 @@ type Contradiction struct {
 // ClusterMismatch returns evidence that the captured nodes configuration and the responding nodes
 // belong to different clusters, or nil if there is none. It relies on two invariants: a node
 // changes its name and address only when it starts, and its generation never decreases.
-func ClusterMismatch(s *snapshots.Snapshot) *Contradiction {
+func ClusterMismatch(s *evidence.Capture) *Contradiction {
 	if s.Nodes == nil || s.Live == nil || s.IsFromCache(documents.NodesConfig) {
 		return nil
 	}
@@ -36,7 +36,7 @@ func ClusterMismatch(s *snapshots.Snapshot) *Contradiction {
 			}
 		}
 	}
-	live := s.Live.CachedMetadata.Nodes
+	live := s.Cached.Nodes
 	if live == nil || s.Nodes.Document.Version == 0 || live.Document.Version == 0 {
 		return nil
 	}
@@ -70,7 +70,7 @@ const (
 
 // FindSnapshotDefect returns the defect of the partition snapshot that latest points to, or "" if
 // none is known.
-func FindSnapshotDefect(s *snapshots.Snapshot, latest *repository.LatestSnapshot) SnapshotDefect {
+func FindSnapshotDefect(s *evidence.Capture, latest *repository.LatestSnapshot) SnapshotDefect {
 	if name, fingerprint := OriginMismatch(s, &latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
@@ -87,7 +87,7 @@ func FindSnapshotDefect(s *snapshots.Snapshot, latest *repository.LatestSnapshot
 // OriginMismatch reports whether the cluster name and the fingerprint in a file of the snapshot
 // repository differ from those in the nodes configuration. Missing values and rounded fingerprints
 // never differ.
-func OriginMismatch(s *snapshots.Snapshot, o *repository.Origin) (name, fingerprint bool) {
+func OriginMismatch(s *evidence.Capture, o *repository.Origin) (name, fingerprint bool) {
 	if s.Nodes == nil {
 		return false, false
 	}

@@ -9,8 +9,9 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"
 )
 
@@ -71,7 +72,7 @@ var requiredDocuments = []documents.Kind{documents.NodesConfig, documents.Bifros
 
 // StoreDefects returns the defects of the metadata store that the capture proves, at most one for
 // each kind of document.
-func StoreDefects(s *snapshots.Snapshot) (defects []StoreDefect) {
+func StoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 	if len(s.Documents) == 0 {
 		return nil
 	}
@@ -115,7 +116,7 @@ func StoreDefects(s *snapshots.Snapshot) (defects []StoreDefect) {
 
 // documentPos returns the position of the document of the given kind or, if it was not captured,
 // the start of the file that records its absence.
-func documentPos(s *snapshots.Snapshot, kind documents.Kind) text.Position {
+func documentPos(s *evidence.Capture, kind documents.Kind) text.Position {
 	if d := s.Document(kind); d != nil {
 		return d.Pos(d.Offset, "")
 	}
@@ -130,7 +131,7 @@ func documentPos(s *snapshots.Snapshot, kind documents.Kind) text.Position {
 // captured one, if the capture cannot show which was read first. Small leads in documents that
 // Restate changes by itself are left out: nodes of healthy clusters are often a few versions ahead
 // of the captured bifrost_config.
-func SuspectedStoreDefects(s *snapshots.Snapshot) (defects []StoreDefect) {
+func SuspectedStoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 	if ClusterMismatch(s) != nil {
 		return nil
 	}
@@ -144,10 +145,10 @@ func SuspectedStoreDefects(s *snapshots.Snapshot) (defects []StoreDefect) {
 
 // FailedRereads returns a failed request for each document of which the nodes use a newer version
 // than the captured one, if the second read, which would have told a race from a restore, failed.
-func FailedRereads(s *snapshots.Snapshot) (failed []snapshots.FailedRequest) {
+func FailedRereads(s *evidence.Capture) (failed []evidence.FailedRequest) {
 	for _, lead := range versionLeads(s) {
 		if !lead.proven && s.Manifest.IsFinalVersionLost(lead.Key) {
-			failed = append(failed, snapshots.FailedRequest{Kind: snapshots.FinalVersionRequest, Key: lead.Key})
+			failed = append(failed, evidence.FailedRequest{Kind: evidence.FinalVersionRequest, Key: lead.Key})
 		}
 	}
 	return failed
@@ -160,7 +161,7 @@ const fewVersions = 10
 // harmlessLead returns by how many versions, or leader epochs, the nodes may be ahead of the
 // captured document without raising suspicion. It allows for sealing and extending every log, and
 // for a restart of every node.
-func harmlessLead(s *snapshots.Snapshot, kind documents.Kind) uint64 {
+func harmlessLead(s *evidence.Capture, kind documents.Kind) uint64 {
 	switch {
 	case isChangedByOperators(kind):
 		return 0
@@ -178,13 +179,13 @@ func isChangedByOperators(kind documents.Kind) bool {
 
 // matchesFinalVersion reports whether d is compatible with the version that the store returned at
 // the end of the capture. It returns true if the capture did not read the version again.
-func matchesFinalVersion(s *snapshots.Snapshot, d *documents.Document) bool {
+func matchesFinalVersion(s *evidence.Capture, d *documents.Document) bool {
 	final, reread := s.Manifest.FinalVersion(d.Key())
 	return !reread || final >= d.Version
 }
 
 // isKeyAbsent reports whether the store is known not to have the document of the given kind.
-func isKeyAbsent(s *snapshots.Snapshot, kind documents.Kind) bool {
+func isKeyAbsent(s *evidence.Capture, kind documents.Kind) bool {
 	final, _ := s.Manifest.FinalVersion(string(kind))
 	return final == 0 && s.Document(kind) == nil &&
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
@@ -193,14 +194,14 @@ func isKeyAbsent(s *snapshots.Snapshot, kind documents.Kind) bool {
 // isAbsentFromProvisionedStore reports whether the store lacks a document although the cluster has
 // been in use. Provisioning writes the required documents one after the other, so the presence of
 // another one is not enough: a node must use the document, or a partition must have had a leader.
-func isAbsentFromProvisionedStore(s *snapshots.Snapshot, kind documents.Kind) bool {
+func isAbsentFromProvisionedStore(s *evidence.Capture, kind documents.Kind) bool {
 	return isKeyAbsent(s, kind) && (s.Live.ReportedVersion(kind) != nil || len(s.Epochs) > 0 || s.Schema != nil || s.Logs.Len() > 0)
 }
 
 // isTooLargeToRead reports whether a node failed to read the document because of its size, or a
 // copy of etcd shows that it would.
-func isTooLargeToRead(s *snapshots.Snapshot, kind documents.Kind) bool {
-	if s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r snapshots.Request) bool { return r.Kind == kind && r.TooLarge }) {
+func isTooLargeToRead(s *evidence.Capture, kind documents.Kind) bool {
+	if s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r evidence.Request) bool { return r.Kind == kind && r.TooLarge }) {
 		return true
 	}
 	return slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
@@ -226,7 +227,7 @@ type nodeView struct {
 }
 
 // versionLeads compares the stored documents with the versions that the nodes use.
-func versionLeads(s *snapshots.Snapshot) (leads []versionLead) {
+func versionLeads(s *evidence.Capture) (leads []versionLead) {
 	if s.Live == nil {
 		return nil
 	}
@@ -269,7 +270,7 @@ func versionLeads(s *snapshots.Snapshot) (leads []versionLead) {
 
 // storedEpoch returns the epoch metadata of partition id as read from the store, or nil. A node's
 // cached copy does not count.
-func storedEpoch(s *snapshots.Snapshot, id cluster.PartitionID) *snapshots.Epoch {
+func storedEpoch(s *evidence.Capture, id cluster.PartitionID) *snapshots.Epoch {
 	if s.IsFromCache(documents.EpochMetadata) {
 		return nil
 	}
@@ -279,7 +280,7 @@ func storedEpoch(s *snapshots.Snapshot, id cluster.PartitionID) *snapshots.Epoch
 // appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has
 // had a leader. Of several such partitions it selects the one that has been idle longest, which is
 // the best evidence against a first election during the capture.
-func appendAbsentEpoch(s *snapshots.Snapshot, leads []versionLead) []versionLead {
+func appendAbsentEpoch(s *evidence.Capture, leads []versionLead) []versionLead {
 	absent := make(map[string]bool)
 	for _, gap := range s.Gaps {
 		if gap.Kind == documents.EpochMetadata && gap.KeyNotFound {
@@ -308,7 +309,7 @@ func appendAbsentEpoch(s *snapshots.Snapshot, leads []versionLead) []versionLead
 
 // hasDroppedSegments reports whether a trim has removed segments with records from the log of
 // partition id.
-func hasDroppedSegments(s *snapshots.Snapshot, id cluster.PartitionID) bool {
+func hasDroppedSegments(s *evidence.Capture, id cluster.PartitionID) bool {
 	partition := s.Partitions.Get(id)
 	if partition == nil {
 		return false
@@ -319,7 +320,7 @@ func hasDroppedSegments(s *snapshots.Snapshot, id cluster.PartitionID) bool {
 
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
 // proves the defect. stored is the captured document, or nil if the store lacks it.
-func appendLead(s *snapshots.Snapshot, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
+func appendLead(s *evidence.Capture, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
 	final, reread := s.Manifest.FinalVersion(defect.Key)
 	if reread {
 		defect.Stored = uint64(final)
@@ -340,7 +341,7 @@ const maxOperatorRace = 10 * time.Second
 
 // rulesOutRace reports whether a capture that did not read the versions again still shows that the
 // nodes' lead is not a change between the two reads.
-func rulesOutRace(s *snapshots.Snapshot, defect *StoreDefect, view nodeView) bool {
+func rulesOutRace(s *evidence.Capture, defect *StoreDefect, view nodeView) bool {
 	read, query := answeredRequest(s.Manifest, defect.Key), successfulRequest(s.Manifest, string(view.table))
 	if read == nil || query == nil || read.Start.IsZero() || query.LatestEnd.IsZero() {
 		return false
@@ -355,7 +356,7 @@ func rulesOutRace(s *snapshots.Snapshot, defect *StoreDefect, view nodeView) boo
 		return defect.Kind == StoreLacksDocument && window <= maxOperatorRace && defect.Used > fewVersions
 	case defect.Document == documents.NodesConfig:
 		// The script probes all nodes before it reads the nodes configuration.
-		return slices.ContainsFunc(s.Live.NodeObservations(), func(o snapshots.Observation) bool {
+		return slices.ContainsFunc(s.Live.NodeObservations(), func(o evidence.Observation) bool {
 			node := s.Nodes.Get(o.Target.ID)
 			return o.Observer != 0 && node != nil && node.Generation.Generation > 0 && o.Target.Generation > node.Generation.Generation
 		})
@@ -365,11 +366,11 @@ func rulesOutRace(s *snapshots.Snapshot, defect *StoreDefect, view nodeView) boo
 
 // answeredRequest returns the request for key if it succeeded or found that the key does not exist,
 // and otherwise nil. m may be nil.
-func answeredRequest(m *snapshots.Manifest, key string) *snapshots.Request {
+func answeredRequest(m *evidence.Manifest, key string) *evidence.Request {
 	if m == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(m.Requests, func(r snapshots.Request) bool { return r.Key == key && (!r.Failed || r.NotFound) }); i >= 0 {
+	if i := slices.IndexFunc(m.Requests, func(r evidence.Request) bool { return r.Key == key && (!r.Failed || r.NotFound) }); i >= 0 {
 		return &m.Requests[i]
 	}
 	return nil
@@ -377,7 +378,7 @@ func answeredRequest(m *snapshots.Manifest, key string) *snapshots.Request {
 
 // successfulRequest returns the request for key if it succeeded, and otherwise nil. m
 // may be nil.
-func successfulRequest(m *snapshots.Manifest, key string) *snapshots.Request {
+func successfulRequest(m *evidence.Manifest, key string) *evidence.Request {
 	if request := answeredRequest(m, key); request != nil && !request.Failed {
 		return request
 	}

@@ -30,7 +30,7 @@ func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 		{[]documents.Kind{documents.PartitionTable}, false},
 		{[]documents.Kind{documents.SnapshotRepository}, false},
 	} {
-		if missing, canRun := lint.CheckRequirements(s, test.required...); canRun != test.canRun || len(missing) != len(test.required) {
+		if missing, canRun := lint.CheckRequirements(s.Snapshot, test.required...); canRun != test.canRun || len(missing) != len(test.required) {
 			t.Errorf("%v: missing %v, can run %t", test.required, missing, canRun)
 		}
 	}

@@ -61,7 +61,7 @@ func ForNodes(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
 func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
 	index := &Index{want: want, nodes: make(map[cluster.NodeID]*NodeRefs)}
 	for log := range s.Logs.All() {
-		index.addLog(log, s.Live.TrimPoint(log))
+		index.addLog(log, log.TrimPoint)
 	}
 	hasTable := s.Partitions.Len() > 0 && s.IsFullyCaptured(documents.PartitionTable)
 	for _, epoch := range s.Epochs {

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func segmentJSON(index int, sequencer, nodeset string) string {
@@ -21,11 +21,11 @@ func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
 	chain := []string{segmentJSON(0, "N3:1", "[1,2,1]"), `[11,{"kind":"replicated","params":"?","index":1}]`,
 		segmentJSON(2, "N2:1", "[1,4]")}
 	logs := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
-	s, err := load.Read("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")
+	s, err := gather.ReadFS("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	index := noderefs.ForNodes(s, 3, 1, 2, 9)
+	index := noderefs.ForNodes(s.Snapshot, 3, 1, 2, 9)
 	if !slices.Equal(index.ReferencedNodes(), []cluster.NodeID{1, 2, 3}) || index.UndecodableSegments != 1 {
 		t.Errorf("got referenced nodes %v and %d undecodable segments", index.ReferencedNodes(), index.UndecodableSegments)
 	}

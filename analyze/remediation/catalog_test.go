@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // Every action has a unique id and a phase, and the catalog lists the actions in the order in which
@@ -41,7 +42,7 @@ func TestRemedies_CoverEveryFault(t *testing.T) {
 func TestCatalog_RendersSentences(t *testing.T) {
 	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")
 	label := regexp.MustCompile(`\b(Warning|Run|Verify):`)
-	m := capturedModel(health.Assess(new(snapshots.Snapshot)))
+	m := capturedModel(health.Assess(evidence.FromMetadata(new(snapshots.Snapshot))))
 	for _, a := range catalog {
 		if a.isGeneral {
 			continue

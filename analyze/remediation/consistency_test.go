@@ -16,6 +16,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 var (
@@ -61,7 +62,7 @@ func TestPlan_ConnectivityPrecedesRestarts(t *testing.T) {
 	for _, restart := range restartActions {
 		for _, first := range connectivityActions {
 			args := message.Args{Nodes: []cluster.NodeID{1}, OtherNodes: []cluster.NodeID{2}}
-			if steps := stepsFor(health.Assess(new(snapshots.Snapshot)), restart.For(args), first.For(args)); steps[0].Action != first {
+			if steps := stepsFor(health.Assess(evidence.FromMetadata(new(snapshots.Snapshot))), restart.For(args), first.For(args)); steps[0].Action != first {
 				t.Errorf("action %s restarts nodes, but precedes action %s", restart, first)
 			}
 		}
@@ -70,7 +71,7 @@ func TestPlan_ConnectivityPrecedesRestarts(t *testing.T) {
 
 // checkStepsConsistent fails the test if a step names something that does not exist, or contradicts
 // another step.
-func checkStepsConsistent(t rapid.TB, s *snapshots.Snapshot, diagnosis *health.Status) {
+func checkStepsConsistent(t rapid.TB, s *evidence.Capture, diagnosis *health.Status) {
 	t.Helper()
 	fail := func(step *actions.Step, why string) {
 		t.Errorf("%s without %v: %s: %q\n%s", s.Name, diagnosis.Unresponsive, why, step.Do,
@@ -109,7 +110,7 @@ func haveCommonNode(a, b []cluster.NodeID) bool {
 
 // findUnknownReference returns a node, log or partition that the step names and the capture does
 // not have, or "" if there is none.
-func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *actions.Step) string {
+func findUnknownReference(t rapid.TB, s *evidence.Capture, step *actions.Step) string {
 	t.Helper()
 	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes,
 		parseNodeIDs(t, step.Do.String()+step.Warning.String()+step.Command.String())) {
@@ -132,7 +133,7 @@ func findUnknownReference(t rapid.TB, s *snapshots.Snapshot, step *actions.Step)
 }
 
 func TestStep_EqualComparesArguments(t *testing.T) {
-	healthy := new(snapshots.Snapshot)
+	healthy := evidence.FromMetadata(new(snapshots.Snapshot))
 	step := func(kind actions.Kind, args message.Args) actions.Step {
 		steps := stepsFor(health.Assess(healthy), kind.For(args))
 		return steps[len(steps)-1]

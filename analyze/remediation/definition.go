@@ -173,7 +173,7 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 	if a.outputFile != "" {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile).String())
 	}
-	step.Command = step.Command.SparingInputs(m.snapshot())
+	step.Command = step.Command.SparingInputs(m.snapshot().Snapshot)
 	if step.HidesDamage = a.hidesDamage && len(m.segmentsOn(args.Nodes)) > 0; step.HidesDamage {
 		step.Warning = step.Warning.Append(message.New("From then on, only a full capture shows the missing copies."))
 	}

@@ -9,24 +9,24 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/disks"
 )
 
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
 // are alternatives, each of which states when it applies.
-var actionsByCaptureFailure = map[snapshots.FailureReason][]actions.Kind{
-	snapshots.NoControlPlane:    {actions.StartAllServers, actions.CaptureAtOtherAddress},
-	snapshots.ConnectionRefused: {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
-	snapshots.TimedOut:          {actions.KillHungServer, actions.CaptureAtOtherAddress},
-	snapshots.Unprovisioned:     {actions.JoinExistingCluster, actions.ProvisionCluster},
-	snapshots.Joining:           {actions.StartRemainingNodes, actions.ConnectRemainingNodes},
-	snapshots.NotReady:          {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.ProvisionCluster},
-	snapshots.TLSMismatch:       {actions.CaptureThroughSocket},
-	snapshots.WrongPort:         {actions.CaptureAtOtherAddress},
-	snapshots.UnknownHost:       {actions.CaptureAtOtherAddress},
-	snapshots.ConnectionClosed:  {actions.CaptureAtOtherAddress},
-	snapshots.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
+var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
+	evidence.NoControlPlane:    {actions.StartAllServers, actions.CaptureAtOtherAddress},
+	evidence.ConnectionRefused: {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
+	evidence.TimedOut:          {actions.KillHungServer, actions.CaptureAtOtherAddress},
+	evidence.Unprovisioned:     {actions.JoinExistingCluster, actions.ProvisionCluster},
+	evidence.Joining:           {actions.StartRemainingNodes, actions.ConnectRemainingNodes},
+	evidence.NotReady:          {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.ProvisionCluster},
+	evidence.TLSMismatch:       {actions.CaptureThroughSocket},
+	evidence.WrongPort:         {actions.CaptureAtOtherAddress},
+	evidence.UnknownHost:       {actions.CaptureAtOtherAddress},
+	evidence.ConnectionClosed:  {actions.CaptureAtOtherAddress},
+	evidence.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
 }
 
 // completeCapture returns the action for input from which no cluster could be assessed.
@@ -55,7 +55,7 @@ func (p *triage) reachCluster(c *health.Condition) actions.List {
 	if p.status.Has(health.NodesDown) {
 		return nil
 	}
-	kinds := actionsByCaptureFailure[snapshots.FailureReason(c.Cause)]
+	kinds := actionsByCaptureFailure[evidence.FailureReason(c.Cause)]
 	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
 	// damaged.
 	if slices.ContainsFunc(p.snapshot.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {

@@ -10,9 +10,9 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // endCrashLoop returns the remedy for the error that each node logged, or else the general advice.
@@ -123,7 +123,7 @@ func (p *triage) describeRoutes() string {
 	for _, partition := range p.evidence.EffectivePartitions {
 		var nodes []cluster.NodeID
 		for _, read := range p.evidence.IngressReads(partition.ID) {
-			if read.Result == snapshots.ReadResponded {
+			if read.Result == evidence.ReadResponded {
 				nodes = append(nodes, read.Node)
 			}
 		}
@@ -208,8 +208,8 @@ func (p *triage) startNodes() actions.List {
 // startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
 // address, the metadata servers start first (Nodes) and the rest afterwards (OtherNodes).
 func (p *triage) startOrder(nodes []cluster.NodeID) message.Args {
-	hasSingleAddress := func(s *snapshots.Setting) bool { return len(s.StringList()) == 1 }
-	if slices.ContainsFunc(p.snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses), hasSingleAddress) {
+	hasSingleAddress := func(s *evidence.Setting) bool { return len(s.StringList()) == 1 }
+	if slices.ContainsFunc(p.snapshot.Live.SettingsOf(evidence.SettingMetadataAddresses), hasSingleAddress) {
 		members, others := split(nodes, func(id cluster.NodeID) bool { return p.node(id).IsMetadataMember() })
 		if len(members) > 0 && len(others) > 0 {
 			return message.Args{Nodes: members, OtherNodes: others}

@@ -10,9 +10,10 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // afterNodeRepairs returns the scenarios in which all missing and impaired nodes are repaired. If those
@@ -132,7 +133,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 		// the partition needs no snapshot, but one may block it
 		list = append(list, actions.Action{Kind: actions.CheckSnapshotDestination})
 	}
-	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.BrokenReason != "" })
+	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p evidence.ProcessorStatus) bool { return p.BrokenReason != "" })
 	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != sim.Yes
 	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(s) {
 		list = append(list, actions.Action{Kind: actions.UndoDowngrade})
@@ -142,7 +143,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 
 // showsNewerRelease reports whether a node or a cluster marker records a newer release than the
 // oldest one that a node runs. Otherwise nothing suggests a downgrade.
-func showsNewerRelease(s *snapshots.Snapshot) bool {
+func showsNewerRelease(s *evidence.Capture) bool {
 	return len(s.Nodes.Registered(func(n *snapshots.Node) bool { return n.Release.Compare(s.Release()) > 0 })) > 0 ||
 		slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.MaxRelease.Compare(m.CurrentRelease) > 0 })
 }

@@ -20,7 +20,7 @@ func (p *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 	return node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning() && !node.IsMetadataMember() &&
 		(node.WorkerState.IsActive() || node.Generation.Generation > 1) &&
 		p.status.Service == health.Degraded && p.status.IsDataIntact() &&
-		len(noderefs.ForNodes(p.snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
+		len(noderefs.ForNodes(p.snapshot.Snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
 }
 
 // resumeProcedures returns the remaining actions of removals and replacements that are under way.

@@ -12,7 +12,8 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A remedy returns the actions for one condition of a cluster.
@@ -107,7 +108,7 @@ func Goals(status *health.Status) []Goal {
 type triage struct {
 	status   *health.Status
 	evidence *sim.Evidence
-	snapshot *snapshots.Snapshot
+	snapshot *evidence.Capture
 	missing  missingNodes
 }
 
@@ -254,7 +255,7 @@ func (p *triage) retireSegments(c *health.Condition) actions.List {
 	if len(logs) == p.snapshot.Logs.Len() {
 		logs = nil // the command needs no list
 	}
-	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{retire.TrimAction(p.snapshot, logs...)},
+	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{retire.TrimAction(p.snapshot.Snapshot, logs...)},
 		actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...)))
 	if isSubset(c.Nodes, p.missing.dataLost) { // the old disks would restore every copy
 		return list.In(actions.DiskLost)
@@ -337,5 +338,5 @@ func (p *triage) checkPossiblyWipedNodes(c *health.Condition) actions.List {
 		}
 	}
 	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
-	return actions.List{locate, retire.TrimAction(p.snapshot, sortedUnique(logs)...)}
+	return actions.List{locate, retire.TrimAction(p.snapshot.Snapshot, sortedUnique(logs)...)}
 }

@@ -7,9 +7,9 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // actionByExitReason maps the reasons for which a server exits to their specific remedies.
@@ -29,7 +29,7 @@ var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
 // ExitErrorActions returns the actions for those of the nodes whose server logs end with a fatal error,
 // and the other nodes. The nodes must be down or crash-looping.
-func ExitErrorActions(s *snapshots.Snapshot, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
+func ExitErrorActions(s *evidence.Capture, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
 	nodesByAction := make(map[actions.Kind][]cluster.NodeID)
 	for _, id := range ids {
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
@@ -84,7 +84,7 @@ func quoteReplicaErrors(_ *definition, m *model, args *message.Args) message.Mes
 }
 
 // quoteServerLogs returns sentences that quote the first distinct errors of errs, which may be nil.
-func quoteServerLogs(s *snapshots.Snapshot, errs []*serverlog.Message) (quotes message.Message) {
+func quoteServerLogs(s *evidence.Capture, errs []*serverlog.Message) (quotes message.Message) {
 	var quoted []string
 	for _, m := range errs {
 		if m != nil && m.Quote != "" && !slices.Contains(quoted, m.Quote) && len(quoted) < maxQuotes {
@@ -95,7 +95,7 @@ func quoteServerLogs(s *snapshots.Snapshot, errs []*serverlog.Message) (quotes m
 }
 
 // QuoteServerLog returns a sentence that quotes the logged error m, which must have a Quote.
-func QuoteServerLog(s *snapshots.Snapshot, m *serverlog.Message) message.Message {
+func QuoteServerLog(s *evidence.Capture, m *serverlog.Message) message.Message {
 	switch writer := s.WriterOf(m); {
 	case writer != 0 && m.Reason == serverlog.ReasonClusterName: // Restate does not quote the names
 		return message.New(`The server log of {} shows the right name and the wrong one: "{}".`, writer, m.Quote)

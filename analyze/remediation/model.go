@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // A model is the cluster at one point of a plan: the capture, and the effects of the steps so far.
@@ -113,7 +114,7 @@ func (m model) after(action *actions.Action) model {
 	return m
 }
 
-func (m *model) snapshot() *snapshots.Snapshot { return m.status.Evidence().Snapshot }
+func (m *model) snapshot() *evidence.Capture { return m.status.Evidence().Snapshot }
 
 func (m *model) nodes() *snapshots.NodesConfiguration { return m.snapshot().EffectiveMetadata().Nodes }
 

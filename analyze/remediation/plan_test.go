@@ -23,8 +23,9 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -83,7 +84,7 @@ func TestPlan_RestoresService(t *testing.T) {
 // Plans also restore service if several nodes fail at once in clusters with other faults: full
 // disks, broken links, unready replicas, or lost data.
 func TestPlan_RestoresServiceAfterMultipleFailures(t *testing.T) {
-	var all []*snapshots.Snapshot
+	var all []*evidence.Capture
 	for _, s := range findSamples(t, "captures", "trials", "gray") {
 		all = append(all, s.read(t))
 	}
@@ -108,7 +109,7 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 			Zones:       number(3, "zones"),
 			NodesetSize: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), UnknownNodeSegments: number(2, "unknown"),
 		}
-		snapshot, err := load.Read("generated", generated.FS(), slices.Sorted(maps.Keys(generated.FS().(fstest.MapFS)))...)
+		snapshot, err := gather.ReadFS("generated", generated.FS(), slices.Sorted(maps.Keys(generated.FS().(fstest.MapFS)))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +123,7 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 
 // simulatePlan simulates the plan for a cluster in which the nodes assumedDown failed. It checks
 // the warnings of the steps, and that service is restored at the end.
-func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) {
+func simulatePlan(t rapid.TB, s *evidence.Capture, assumedDown ...cluster.NodeID) {
 	t.Helper()
 	diagnosis := health.Assess(s, assumedDown...)
 	checkStepsConsistent(t, s, diagnosis)
@@ -182,7 +183,7 @@ func simulatePlan(t rapid.TB, s *snapshots.Snapshot, assumedDown ...cluster.Node
 }
 
 // isFullyAvailable reports whether the metadata store and all logs and partitions are available.
-func isFullyAvailable(s *snapshots.Snapshot, c *repairedCluster) bool {
+func isFullyAvailable(s *evidence.Capture, c *repairedCluster) bool {
 	for log := range s.EffectiveMetadata().Logs.All() {
 		if !c.isLogWritable(log.ID) {
 			return false
@@ -196,7 +197,7 @@ func isFullyAvailable(s *snapshots.Snapshot, c *repairedCluster) bool {
 	return c.hasMetadataQuorum()
 }
 
-func responsiveNodes(s *snapshots.Snapshot, diagnosis *health.Status) (ids []cluster.NodeID) {
+func responsiveNodes(s *evidence.Capture, diagnosis *health.Status) (ids []cluster.NodeID) {
 	for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !diagnosis.IsUnresponsive(n.ID) }) {
 		ids = append(ids, node.ID)
 	}
@@ -268,7 +269,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 // configure one, the operator restarts all nodes.
 func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar")
-	s.Live.Settings = []snapshots.Setting{{Node: 2, Key: snapshots.SettingSnapshotDestination, Value: "null"}}
+	s.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingSnapshotDestination, Value: "null"}}
 	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
 	if len(diagnosis.NodesWith(health.PossiblyWiped)) == 0 || len(critical) == 0 {
@@ -336,7 +337,7 @@ func findStep(steps []actions.Step, kind actions.Kind) actions.Step {
 // nodes stop together.
 func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
-	s, err := load.Read("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
+	s, err := gather.ReadFS("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +352,7 @@ func TestQuoteServerLog_NamesTheWriterIfKnown(t *testing.T) {
 	for writer, want := range map[cluster.NodeID]string{0: `A server log reports "full".`, 2: `The server log of N2 reports "full".`} {
 		m := &serverlog.Message{Process: new(serverlog.Process), Quote: "full"}
 		m.Process.Node.ID = writer
-		if got := remediation.QuoteServerLog(new(snapshots.Snapshot), m).String(); got != want {
+		if got := remediation.QuoteServerLog(evidence.FromMetadata(new(snapshots.Snapshot)), m).String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -386,8 +387,8 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 
 // Some nodes respond, but no metadata server and no admin node does.
 func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
-	status := health.Assess(new(snapshots.Snapshot))
-	status.Conditions = []health.Condition{{Kind: health.NoResponse, Cause: health.Cause(snapshots.NoControlPlane)}}
+	status := health.Assess(evidence.FromMetadata(new(snapshots.Snapshot)))
+	status.Conditions = []health.Condition{{Kind: health.NoResponse, Cause: health.Cause(evidence.NoControlPlane)}}
 	if got := actionsOf(remediation.Steps(status)); !slices.Equal(got, []actions.Kind{"start-all-servers", "capture-at-other-address"}) {
 		t.Errorf("the plan is %v", got)
 	}
@@ -434,7 +435,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
 	for _, isIncomplete := range []bool{false, true} {
-		s, err := load.Read("generated", c.FS(), c.MetadataFiles()...)
+		s, err := gather.ReadFS("generated", c.FS(), c.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}

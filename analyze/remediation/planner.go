@@ -298,7 +298,7 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 		}
 	}
 	if action.Args.Logs = logs; action.Kind == actions.TrimLogs {
-		action.Args.Partitions = retire.PartitionsOf(s, logs)
+		action.Args.Partitions = retire.PartitionsOf(s.Snapshot, logs)
 	}
 	return len(logs) > 0
 }

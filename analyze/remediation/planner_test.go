@@ -18,7 +18,8 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
@@ -32,7 +33,7 @@ func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
 func diagnoseMetadata(t *testing.T) *health.Status {
 	t.Helper()
 	c := testcluster.Cluster{Nodes: 4, Logs: 4, Segments: 2, NodesetSize: 3}
-	s, err := load.Read("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
+	s, err := gather.ReadFS("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func TestPlan_AcceptsAnyArguments(t *testing.T) {
 	absent := message.Args{
 		Nodes: []cluster.NodeID{77}, OtherNodes: []cluster.NodeID{78}, Logs: []cluster.LogID{79}, Partitions: []cluster.PartitionID{80},
 	}
-	for _, d := range []*health.Status{health.Assess(new(snapshots.Snapshot)), diagnoseMetadata(t), diagnoseCapture(t)} {
+	for _, d := range []*health.Status{health.Assess(evidence.FromMetadata(new(snapshots.Snapshot))), diagnoseMetadata(t), diagnoseCapture(t)} {
 		for _, kind := range append(remediation.ActionKinds(), "made-up") {
 			for _, args := range []message.Args{{}, absent} {
 				for _, step := range stepsFor(d, kind.For(args)) {
@@ -77,9 +78,9 @@ func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Snapshot
 	plan := remediation.NewPlan(d,
-		remediation.Goal{Actions: actions.List{retire.TrimAction(s, 2)}},
-		remediation.Goal{Actions: actions.List{retire.TrimAction(s, 0), actions.MoveLogWrites.For(message.Logs(0))}},
-		remediation.Goal{Actions: actions.List{retire.TrimAction(s, 2)}, Stage: remediation.Later},
+		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}},
+		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 0), actions.MoveLogWrites.For(message.Logs(0))}},
+		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}, Stage: remediation.Later},
 	)
 	planned := actionsOf(plan.Steps)
 	move, trim := slices.Index(planned, actions.MoveLogWrites), slices.Index(planned, actions.TrimLogs)
@@ -265,7 +266,7 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
 		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar")
-		if list := remediation.CompactActions(s, retire.TrimAction(s, 0)); list.Has(actions.CompactStorage) != want {
+		if list := remediation.CompactActions(s, retire.TrimAction(s.Snapshot, 0)); list.Has(actions.CompactStorage) != want {
 			t.Errorf("%s: got %+v", release, list)
 		}
 	}
@@ -285,13 +286,13 @@ func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
 
 // withLostRecords returns a capture in which no log server has the LSNs 1 to 100 of partition 0,
 // and no snapshot repository is configured. Both replicas have applied the LSN applied.
-func withLostRecords(t *testing.T, applied cluster.LSN) *snapshots.Snapshot {
+func withLostRecords(t *testing.T, applied cluster.LSN) *evidence.Capture {
 	t.Helper()
 	s := testcapture.ReadFile(t, "../../rules/testdata/log-records-lost/all-members-emptied.txtar")
 	for i := range s.Live.Processors {
 		p := &s.Live.Processors[i]
 		p.LastAppliedLSN, p.DurableLSN = applied, applied
-		s.Live.Settings = append(s.Live.Settings, snapshots.Setting{Node: p.Node.ID, Key: snapshots.SettingSnapshotDestination, Value: "null"})
+		s.Live.Settings = append(s.Live.Settings, evidence.Setting{Node: p.Node.ID, Key: evidence.SettingSnapshotDestination, Value: "null"})
 	}
 	return s
 }

@@ -375,7 +375,7 @@ var localSegmentsAreTrimmed = &precondition{
 }
 
 func (m *model) localSegments() noderefs.Segments {
-	return noderefs.ForNodes(m.snapshot()).LocalSegments
+	return noderefs.ForNodes(m.snapshot().Snapshot).LocalSegments
 }
 
 // quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
@@ -455,7 +455,7 @@ func (m *model) isDown(id cluster.NodeID) bool {
 // nodesAreUnused requires that no segment and no partition needs Args.Nodes.
 var nodesAreUnused = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
-		index := noderefs.ForNodes(m.snapshot(), args.Nodes...)
+		index := noderefs.ForNodes(m.snapshot().Snapshot, args.Nodes...)
 		return yesIf(m.snapshot().IsFullyCaptured(documents.BifrostConfig) &&
 			!slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return index.Lookup(id).IsNeeded() }))
 	},
@@ -466,7 +466,7 @@ var nodesAreUnused = &precondition{
 var logsAreTrimmed = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
 	establish: func(m *model, args message.Args) actions.List {
-		return actions.List{retire.TrimAction(m.snapshot(), args.Logs...)}
+		return actions.List{retire.TrimAction(m.snapshot().Snapshot, args.Logs...)}
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }

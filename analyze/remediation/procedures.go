@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // This file has the actions that conditions, rules and preconditions share.
@@ -30,7 +31,7 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 		node := e.Node(id)
 		return node != nil && node.Running == sim.Unknown
 	})
-	timeouts := []snapshots.FailureReason{snapshots.TimedOut, snapshots.CaptureTimedOut, snapshots.Throttled}
+	timeouts := []evidence.FailureReason{evidence.TimedOut, evidence.CaptureTimedOut, evidence.Throttled}
 	possiblyHung := filter(exited, func(id cluster.NodeID) bool {
 		node := e.Node(id)
 		return node != nil && node.Running == sim.No && slices.Contains(timeouts, node.FailureReason)
@@ -47,7 +48,7 @@ func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeI
 
 // CompactActions returns the action to free the disk space after a trim, unless the release of the
 // cluster cannot.
-func CompactActions(s *snapshots.Snapshot, trim actions.Action) actions.List {
+func CompactActions(s *evidence.Capture, trim actions.Action) actions.List {
 	if !s.Release().MayHave(cluster.NodeTables) {
 		return nil
 	}
@@ -156,7 +157,7 @@ func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {
 }
 
 // allLogs returns the logs of the effective metadata, in ascending order.
-func allLogs(s *snapshots.Snapshot) (ids []cluster.LogID) {
+func allLogs(s *evidence.Capture) (ids []cluster.LogID) {
 	for log := range s.EffectiveMetadata().Logs.All() {
 		ids = append(ids, log.ID)
 	}

@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 func TestRepair_EmptyRepairChangesNothing(t *testing.T) {
@@ -67,7 +67,7 @@ type repairedCluster struct{ scenarios sim.Scenarios }
 
 // applyRepair simulates a repair of the captured cluster, after the additional failure of the nodes
 // assumedDown. It returns nil if the capture has no nodes configuration.
-func applyRepair(repair lint.Repair, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *repairedCluster {
+func applyRepair(repair lint.Repair, s *evidence.Capture, assumedDown ...cluster.NodeID) *repairedCluster {
 	if s.Nodes == nil {
 		return nil
 	}

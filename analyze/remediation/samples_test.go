@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 )
 
 // A sample is a capture of a real cluster from the test data of package health.
@@ -27,7 +27,7 @@ func findSamples(t *testing.T, dirs ...string) (samples []sample) {
 	return samples
 }
 
-func (s sample) read(t *testing.T) *snapshots.Snapshot {
+func (s sample) read(t *testing.T) *evidence.Capture {
 	t.Helper()
 	return testcapture.ReadFile(t, s.path)
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // This file has the preconditions for sealing and trimming segments that have lost members.
@@ -289,7 +290,7 @@ func waitsForRemovedNodes(e *sim.Evidence, p *durability.Partition) bool {
 }
 
 func hasActiveReplica(e *sim.Evidence, p *durability.Partition) bool {
-	return slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(p.ID), func(r snapshots.ProcessorStatus) bool { return p.IsActiveOn(r.Node.ID) })
+	return slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool { return p.IsActiveOn(r.Node.ID) })
 }
 
 func removedAmong(e *sim.Evidence, ids []cluster.NodeID) []cluster.NodeID {
@@ -303,7 +304,7 @@ var takenIDsAreUnreferenced = &precondition{
 		return yesIf(len(m.segmentsOn(filter(args.Nodes, m.hasTakenID))) == 0)
 	},
 	establish: func(m *model, args message.Args) actions.List {
-		return retire.Segments(m.snapshot(), m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
+		return retire.Segments(m.snapshot().Snapshot, m.segmentsOn(filter(args.Nodes, m.hasTakenID)))
 	},
 	obstacle: says("{nodes} must not get the log-server role until the logs are trimmed."),
 }
@@ -312,7 +313,7 @@ func (m *model) hasTakenID(id cluster.NodeID) bool { return m.nodes().Member(id)
 
 // segmentsOn returns the segments with one of ids in their nodesets, of the logs that no step has trimmed.
 func (m *model) segmentsOn(ids []cluster.NodeID) (segments noderefs.Segments) {
-	index := noderefs.ForNodes(m.snapshot(), ids...)
+	index := noderefs.ForNodes(m.snapshot().Snapshot, ids...)
 	for _, id := range ids {
 		segments = append(segments, index.Lookup(id).Nodesets...)
 	}

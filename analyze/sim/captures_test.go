@@ -8,19 +8,19 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // captureDir holds the captures of real clusters, which the tests share with package health.
 const captureDir = "../../internal/testing/testdata/health/"
 
 // loadedCaptures caches the results of readCapture. The tests do not run in parallel.
-var loadedCaptures = make(map[string]*snapshots.Snapshot)
+var loadedCaptures = make(map[string]*evidence.Capture)
 
 // readCapture returns the capture with a name such as "network/renamed". Callers must not modify
 // it.
-func readCapture(t *testing.T, name string) *snapshots.Snapshot {
+func readCapture(t *testing.T, name string) *evidence.Capture {
 	t.Helper()
 	if loadedCaptures[name] == nil {
 		loadedCaptures[name] = testcapture.ReadFile(t, captureDir+name+".txtar")

@@ -86,6 +86,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // NoNode is the sentinel id for "no node".
@@ -96,7 +97,7 @@ const NoNode cluster.NodeID = math.MaxUint32
 type Evidence struct {
 	// Snapshot is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
 	// documents of the metadata store.
-	Snapshot *snapshots.Snapshot
+	Snapshot *evidence.Capture
 	// EffectiveNodes is the nodes configuration that the running nodes use, which may be their
 	// cached copy instead of the stored one. It is empty, never nil, if none was captured.
 	EffectiveNodes *snapshots.NodesConfiguration
@@ -157,7 +158,7 @@ type Node struct {
 	Running Tristate
 	// FailureReason is why the node did not respond. It is empty if the node responded or the
 	// reason is not known.
-	FailureReason snapshots.FailureReason
+	FailureReason evidence.FailureReason
 	// CrashLooping is true if the node exits soon after each start, or if two servers run under the
 	// same node id.
 	CrashLooping bool

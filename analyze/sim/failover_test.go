@@ -8,7 +8,8 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 func TestFailoverCases(t *testing.T) {
@@ -167,7 +168,7 @@ func TestQueryRules(t *testing.T) {
 		}},
 		{ruleReplicaNeedsRepository, No, func(s subject) nodes {
 			s.Durability.Partition(0).Trimmed = &durability.Gap{Range: durability.Range{First: 1, Last: 1}, Covered: Yes}
-			s.Snapshot.Live.Settings = []snapshots.Setting{{Node: 1, Key: snapshots.SettingSnapshotIntervalRecords, Value: "10"}}
+			s.Snapshot.Live.Settings = []evidence.Setting{{Node: 1, Key: evidence.SettingSnapshotIntervalRecords, Value: "10"}}
 			s.Snapshot.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
 			// snapshots are overdue
 			s.LeaderStatus(0).ArchivedLSN, s.LeaderStatus(0).DurableLSN = 1, 5000
@@ -205,7 +206,7 @@ func TestSnapshotsReadable_UnknownAfterRepositoryError(t *testing.T) {
 		serverlog.PeerDead: Yes, serverlog.SnapshotFailed: Unknown, serverlog.RepositoryUnreadable: Unknown,
 	} {
 		s := testcapture.ReadFile(t, captureDir+"gray/three-snapshots-kept.txtar")
-		s.Live.Settings = []snapshots.Setting{{Node: 1, Key: snapshots.SettingSnapshotIntervalRecords, Value: "1000000"}}
+		s.Live.Settings = []evidence.Setting{{Node: 1, Key: evidence.SettingSnapshotIntervalRecords, Value: "1000000"}}
 		e := NewEvidence(s)
 		e.LeaderStatus(0).ArchivedLSN = 1
 		s.UnresolvedErrors = []serverlog.Message{{Kind: kind}}

@@ -3,9 +3,9 @@ package sim
 import (
 	"slices"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -19,7 +19,7 @@ func (e *Evidence) markUnjoinedServers() {
 	deadByAddress := make(map[text.Untrusted][]*Node)
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		if live := e.Snapshot.Live.Node(node.ID); live != nil && live.State == snapshots.Dead && node.Address != "" {
+		if live := e.Snapshot.Live.Node(node.ID); live != nil && live.State == evidence.Dead && node.Address != "" {
 			deadByAddress[node.Address] = append(deadByAddress[node.Address], node)
 		}
 	}
@@ -33,15 +33,15 @@ func (e *Evidence) markUnjoinedServers() {
 // respondedNotReady reports whether the server at the address of a node responded that it does not
 // serve requests yet.
 func (e *Evidence) respondedNotReady(id cluster.NodeID) bool {
-	return slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o snapshots.Observation) bool {
-		return o.Reason == snapshots.NotReady
+	return slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o evidence.Observation) bool {
+		return o.Reason == evidence.NotReady
 	})
 }
 
 // concernsPreviousProcess reports whether a request failed only because the observer remembers the
 // shutdown of a node whose next process is starting. Such a failure says nothing about the link.
-func (e *Evidence) concernsPreviousProcess(observation *snapshots.Observation) bool {
-	return observation.Reason == snapshots.ShutDown && e.respondedNotReady(observation.Target.ID)
+func (e *Evidence) concernsPreviousProcess(observation *evidence.Observation) bool {
+	return observation.Reason == evidence.ShutDown && e.respondedNotReady(observation.Target.ID)
 }
 
 // markJustStartedNodes marks as starting the nodes that consider themselves dead. Seen with Restate
@@ -51,8 +51,8 @@ func (e *Evidence) markJustStartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		observations := e.Snapshot.Observations.ForTarget(node.ID)
-		deadInOwnView := slices.ContainsFunc(observations, func(o snapshots.Observation) bool {
-			return o.FromOwnAddress && o.State == snapshots.Dead
+		deadInOwnView := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
+			return o.FromOwnAddress && o.State == evidence.Dead
 		})
 		if deadInOwnView && !e.isUnreachedByPeer(i) && !node.replaced {
 			node.ConsidersItselfDead, node.Starting, node.recentlyStarted = true, true, true
@@ -71,10 +71,10 @@ func (e *Evidence) markReusedGenerations() {
 		isRunning, deadForPeer, shutDown := false, false, false
 		for _, o := range e.Snapshot.Observations.ForTarget(node.ID) {
 			current := o.Target.Generation == node.Generation.Generation
-			isRunning = isRunning || current && o.Observer == node.ID && o.State == snapshots.Alive ||
-				!node.HasRole(cluster.RoleAdmin) && o.FromClient && o.Direct && o.State != snapshots.Offline
-			deadForPeer = deadForPeer || current && o.State == snapshots.Dead
-			shutDown = shutDown || o.Reason == snapshots.ShutDown
+			isRunning = isRunning || current && o.Observer == node.ID && o.State == evidence.Alive ||
+				!node.HasRole(cluster.RoleAdmin) && o.FromClient && o.Direct && o.State != evidence.Offline
+			deadForPeer = deadForPeer || current && o.State == evidence.Dead
+			shutDown = shutDown || o.Reason == evidence.ShutDown
 		}
 		seesPeer := slices.ContainsFunc(outgoing, func(forward link) bool { return forward.considersAlive == Yes })
 		node.GenerationReused = isRunning && deadForPeer && shutDown && !seesPeer && !node.recentlyStarted

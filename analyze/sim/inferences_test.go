@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 )
 
 // inferredFacts lists what e concludes about nodes and links, such as "N3 Running=no", "N3 Flaky"
@@ -32,7 +32,7 @@ func inferredFacts(e *Evidence) (facts []string) {
 
 // evidenceWithout returns the evidence that all inferences but one derive from s. Without
 // ruleDirectObservation, the other inferences run on a capture without observations.
-func evidenceWithout(s *snapshots.Snapshot, rule *Rule) *Evidence {
+func evidenceWithout(s *evidence.Capture, rule *Rule) *Evidence {
 	if rule == ruleDirectObservation {
 		unobserved := *s
 		unobserved.Observations = nil
@@ -45,26 +45,26 @@ func evidenceWithout(s *snapshots.Snapshot, rule *Rule) *Evidence {
 func TestInferences(t *testing.T) {
 	operations := testcapture.Extract(t, "../../internal/testing/testdata/maintenance/captures.tar.zst",
 		"new-name", "two-gone-1.7.12", "scaled-down")
-	operation := func(name string) *snapshots.Snapshot {
+	operation := func(name string) *evidence.Capture {
 		return testcapture.FindAll(t, filepath.Join(operations, name))[0]
 	}
-	healthy := func() *snapshots.Snapshot {
+	healthy := func() *evidence.Capture {
 		return testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar")
 	}
 
 	paused := healthy()
 	for i := range paused.Observations {
 		if o := &paused.Observations[i]; o.Observer == 3 && o.Target.ID != 3 && !o.Direct {
-			o.State = snapshots.Dead
+			o.State = evidence.Dead
 		}
 	}
 	suspended := healthy()
-	suspended.Live.Settings = []snapshots.Setting{{Node: 2, Key: snapshots.SettingDisableScheduler, Value: "true"}}
+	suspended.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingDisableScheduler, Value: "true"}}
 
 	tested := make(map[*Rule]bool)
 	for _, row := range []struct {
 		rule    *Rule
-		capture *snapshots.Snapshot
+		capture *evidence.Capture
 		fact    string
 	}{
 		{ruleUnjoinedServer, operation("new-name/2-step-typed"), "N3 AddressHeldByUnjoinedServer"},

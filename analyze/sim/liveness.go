@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -20,7 +20,7 @@ const gossipSettleTime = 15 * time.Second
 func (e *Evidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
 	for i := range e.Snapshot.Observations {
-		if observation := &e.Snapshot.Observations[i]; observation.State == snapshots.Dead {
+		if observation := &e.Snapshot.Observations[i]; observation.State == evidence.Dead {
 			consideredDead[observation.Target.ID] = true
 		}
 	}
@@ -36,7 +36,7 @@ func (e *Evidence) markReplacedNodes() {
 		case node.Address == "":
 		case hasOwnRows[node.ID]:
 			living[node.Address] = true
-		case consideredDead[node.ID], now != nil && now.State == snapshots.Dead:
+		case consideredDead[node.ID], now != nil && now.State == evidence.Dead:
 			dead = append(dead, node)
 		case now != nil && now.State.IsRunning():
 			living[node.Address] = true
@@ -73,10 +73,10 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 	live := e.Snapshot.Live.Node(node.ID)
 	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
 		// gossip may still arrive from a node that accepts no connections
-		dead = live.State == snapshots.Dead
+		dead = live.State == evidence.Dead
 	}
-	provenDown := node.FailureReason == snapshots.ConnectionRefused || node.FailureReason == snapshots.ShutDown ||
-		node.FailureReason == snapshots.TimedOut
+	provenDown := node.FailureReason == evidence.ConnectionRefused || node.FailureReason == evidence.ShutDown ||
+		node.FailureReason == evidence.TimedOut
 	switch {
 	case node.replaced:
 		node.Running = No

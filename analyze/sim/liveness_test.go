@@ -7,8 +7,9 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A log server that has sealed the open segment, or a sequencer in backoff, can stop a log that has
@@ -20,7 +21,7 @@ func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
 		"sealed":  func(e *Evidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
 		"backoff": func(e *Evidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
 	} {
-		s, err := load.Read("generated", c.FS(), c.MetadataFiles()...)
+		s, err := gather.ReadFS("generated", c.FS(), c.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,8 +43,8 @@ func TestDropTransientVerdicts_NeedsBothNodesAliveAtEnd(t *testing.T) {
 		for i := range e.NodeStates {
 			node := &e.NodeStates[i]
 			node.FailureReason, e.links[0][i] = "", link{canConnect: Yes, considersAlive: No}
-			if s.Live.Node(node.ID).State = snapshots.Alive; node.ID == failed {
-				s.Live.Node(node.ID).State = snapshots.Dead
+			if s.Live.Node(node.ID).State = evidence.Alive; node.ID == failed {
+				s.Live.Node(node.ID).State = evidence.Dead
 			}
 		}
 		e.dropTransientVerdicts()
@@ -59,7 +60,7 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 		m.Process.Node.ID, m.Peer.ID = writer, peer
 		return m
 	}
-	e := &Evidence{Snapshot: new(snapshots.Snapshot)}
+	e := &Evidence{Snapshot: evidence.FromMetadata(new(snapshots.Snapshot))}
 	e.Snapshot.ServerLogs = []*serverlog.Log{{Messages: []serverlog.Message{
 		logged(serverlog.PeerClockAhead, 1, 2), logged(serverlog.PeerDead, 1, 3),
 	}}}
@@ -71,7 +72,7 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 }
 
 func TestEstimateClockLead_UnknownWithoutLiveState(t *testing.T) {
-	e := &Evidence{Snapshot: new(snapshots.Snapshot)}
+	e := &Evidence{Snapshot: evidence.FromMetadata(new(snapshots.Snapshot))}
 	if lead, known := e.estimateClockLead(1); known || lead != 0 {
 		t.Errorf("got %v, %t", lead, known)
 	}

@@ -7,14 +7,15 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // NewEvidence infers the state of the nodes, links, logs and partitions from the capture s. If s
 // has no nodes configuration, the evidence has no nodes.
-func NewEvidence(s *snapshots.Snapshot) *Evidence { return inferEvidence(s, inferences) }
+func NewEvidence(s *evidence.Capture) *Evidence { return inferEvidence(s, inferences) }
 
 // inferEvidence returns the evidence that the given inferences derive from the capture s.
-func inferEvidence(s *snapshots.Snapshot, steps []inference) *Evidence {
+func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 	effective := s.EffectiveMetadata()
 	e := &Evidence{
 		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),

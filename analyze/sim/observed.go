@@ -3,8 +3,8 @@ package sim
 import (
 	"slices"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // observed holds the observations of a capture by node and by link, indexed like
@@ -34,7 +34,7 @@ type nodeSignals struct {
 	unexplainedFailure         bool  // a request to the node failed for an unknown reason
 	droppedConnectionsFrom     []int // indexes of peers whose connection closed before the response
 	// failureReason is the most specific reason why the node did not respond.
-	failureReason snapshots.FailureReason
+	failureReason evidence.FailureReason
 }
 
 // collectObservations sorts the observations of the capture by node and by link. It skips the
@@ -78,14 +78,14 @@ func (e *Evidence) collectObservations() *observed {
 		if !observation.Direct && observation.State.IsRunning() {
 			o.seenAlive[[2]int{observer, target}] = true
 		}
-		if observation.Reason == snapshots.UnknownReason {
+		if observation.Reason == evidence.UnknownReason {
 			o.unexplainedLinks[[2]int{observer, target}] = true
 		}
-		if observation.Reason == snapshots.ConnectionClosed && !slices.Contains(signals.droppedConnectionsFrom, observer) {
+		if observation.Reason == evidence.ConnectionClosed && !slices.Contains(signals.droppedConnectionsFrom, observer) {
 			signals.droppedConnectionsFrom = append(signals.droppedConnectionsFrom, observer)
 		}
-		if observation.State == snapshots.Offline && observation.Direct && observation.Reason != snapshots.Throttled &&
-			observation.Reason != snapshots.TimedOut && !e.concernsPreviousProcess(observation) {
+		if observation.State == evidence.Offline && observation.Direct && observation.Reason != evidence.Throttled &&
+			observation.Reason != evidence.TimedOut && !e.concernsPreviousProcess(observation) {
 			o.failedLinks[[2]int{observer, target}] = true
 		}
 	}
@@ -130,13 +130,13 @@ func (e *Evidence) nodesWithOwnRows() (ids []cluster.NodeID) {
 
 // add records one observation of the node. knownObserver is whether a registered node made it, and
 // staleGeneration whether it is of an earlier generation of the node.
-func (signals *nodeSignals) add(observation *snapshots.Observation, knownObserver, staleGeneration bool) {
+func (signals *nodeSignals) add(observation *evidence.Observation, knownObserver, staleGeneration bool) {
 	self := knownObserver && observation.Observer == observation.Target.ID
-	signals.starting = signals.starting || observation.Reason == snapshots.NotReady
-	signals.unexplainedFailure = signals.unexplainedFailure || observation.Reason == snapshots.UnknownReason
+	signals.starting = signals.starting || observation.Reason == evidence.NotReady
+	signals.unexplainedFailure = signals.unexplainedFailure || observation.Reason == evidence.UnknownReason
 	signals.recentlyStarted = signals.recentlyStarted || signals.starting || observation.Uptime > 0 && observation.Uptime < gossipSettleTime
 	switch {
-	case observation.FromClient && observation.State == snapshots.Offline:
+	case observation.FromClient && observation.State == evidence.Offline:
 		signals.clientConnectFailed = true
 	case observation.FromClient && observation.State.IsRunning(), self && observation.State.IsRunning():
 		signals.responded = true
@@ -144,9 +144,9 @@ func (signals *nodeSignals) add(observation *snapshots.Observation, knownObserve
 	case observation.Direct && observation.State.IsRunning():
 		signals.responded, signals.reachedByUnknownPeer = true, signals.reachedByUnknownPeer || !knownObserver
 	case staleGeneration:
-	case observation.State == snapshots.Dead:
+	case observation.State == evidence.Dead:
 		signals.reportedDown = true
-	case observation.State == snapshots.Offline && !knownObserver:
+	case observation.State == evidence.Offline && !knownObserver:
 		signals.reportedDown, signals.unreachableFromUnknownPeer = true, true
 	}
 	if (observation.FromClient || !staleGeneration) && reasonSpecificity(observation.Reason) > reasonSpecificity(signals.failureReason) {
@@ -156,30 +156,30 @@ func (signals *nodeSignals) add(observation *snapshots.Observation, knownObserve
 
 // reasonSpecificity ranks failure reasons by how well they explain why a node did not respond.
 // Repeated requests can fail for different reasons, and the highest rank is kept.
-func reasonSpecificity(reason snapshots.FailureReason) int {
+func reasonSpecificity(reason evidence.FailureReason) int {
 	switch reason {
 	case "":
 		return 0
-	case snapshots.Throttled:
+	case evidence.Throttled:
 		return 1
-	case snapshots.ConnectionRefused, snapshots.ShutDown: // the process has exited
+	case evidence.ConnectionRefused, evidence.ShutDown: // the process has exited
 		return 3
 	}
 	return 2
 }
 
 // applyObservation updates the link with an observation that its source made of its target.
-func (l *link) applyObservation(observation *snapshots.Observation) {
+func (l *link) applyObservation(observation *evidence.Observation) {
 	switch {
 	// the connection succeeded, so the fault is in the target, not the link
-	case observation.Reason == snapshots.TimedOut, observation.Reason == snapshots.ConnectionClosed:
-	case observation.State == snapshots.Offline:
+	case observation.Reason == evidence.TimedOut, observation.Reason == evidence.ConnectionClosed:
+	case observation.State == evidence.Offline:
 		l.canConnect = No
 	case observation.Direct:
 		if observation.State.IsRunning() && l.canConnect == Unknown {
 			l.canConnect = Yes
 		}
-	case observation.State == snapshots.Dead:
+	case observation.State == evidence.Dead:
 		l.considersAlive = No
 	case observation.State.IsRunning() && l.considersAlive == Unknown:
 		l.considersAlive = Yes

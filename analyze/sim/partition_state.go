@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // replicaStartTimeout is how long a replica may take to start. A longer delay is attributed to the
@@ -47,7 +47,7 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 		p.Stalled = p.Stalled || stalled != nil
 	}
 	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
-	handingOver := p.recentlyApplied && slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+	handingOver := p.recentlyApplied && slices.ContainsFunc(processors, func(p evidence.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Candidate && p.ReplayStatus == cluster.ReplayActive
 	})
 	p.awaitsLeader = p.Leader == NoNode && !handingOver && e.queriedAllRunning(append([]cluster.NodeID{epochLeader}, p.Replicas...))
@@ -85,25 +85,25 @@ func (e *Evidence) queriedAllRunning(nodes []cluster.NodeID) bool {
 // IsReplicaWaiting reports whether a processor is neither active nor seen to get there: it is
 // starting, or it is behind the log and has not applied a record recently. Measured with Restate
 // 1.8.1: a replica whose records are on no log server stays in catching_up, and reports no error.
-func IsReplicaWaiting(p *snapshots.ProcessorStatus) bool {
+func IsReplicaWaiting(p *evidence.ProcessorStatus) bool {
 	return p.ReplayStatus == cluster.ReplayStarting ||
 		p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader && !isAdvancing(p)
 }
 
 // isAdvancing reports whether a processor applied a record within replicaStartTimeout.
-func isAdvancing(p *snapshots.ProcessorStatus) bool {
+func isAdvancing(p *evidence.ProcessorStatus) bool {
 	return p.IdleDuration > 0 && p.IdleDuration < replicaStartTimeout
 }
 
 // IsHeadingForGap reports whether a follower that is behind the log needs records that it cannot
 // get: they are on no log server and in no snapshot, or only in a local segment on another node.
-func (e *Evidence) IsHeadingForGap(p *snapshots.ProcessorStatus) bool {
+func (e *Evidence) IsHeadingForGap(p *evidence.ProcessorStatus) bool {
 	return p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader &&
 		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == No
 }
 
 // applyProcessorStatuses updates p from the statuses that the partition's processors reported.
-func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []snapshots.ProcessorStatus) {
+func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []evidence.ProcessorStatus) {
 	p.AllReplicasQueried, p.CannotStart = true, true
 	newest := cluster.LeaderEpoch(0)
 	electing := false
@@ -148,7 +148,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 		}
 		allReplicasReported = false
 		p.CannotStart = p.CannotStart && !e.mayLackRows(documents.LiveProcessors, replica)
-		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == snapshots.Alive {
+		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == evidence.Alive {
 			p.AllReplicasQueried = false // the replica that did not report may be the leader
 		}
 	}
@@ -157,7 +157,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 
 // mayBeElecting reports whether a processor applied a record, or its node started, so recently that
 // an election may still be in progress.
-func (e *Evidence) mayBeElecting(p *snapshots.ProcessorStatus) bool {
+func (e *Evidence) mayBeElecting(p *evidence.ProcessorStatus) bool {
 	isRecent := func(age time.Duration) bool { return age > 0 && age < leaderElectionTimeout }
 	node := e.Node(p.Node.ID)
 	return isRecent(p.IdleDuration) || node != nil && !node.CrashLooping && isRecent(e.Snapshot.Observations.Uptime(node.ID))
@@ -166,7 +166,7 @@ func (e *Evidence) mayBeElecting(p *snapshots.ProcessorStatus) bool {
 // IsReplicaStartOverdue reports whether the replica of partition id on node, which has no data yet,
 // has had enough time to start. known is false if the result depends on the node's uptime or the
 // time of the placement and the capture lacks it.
-func IsReplicaStartOverdue(s *snapshots.Snapshot, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
+func IsReplicaStartOverdue(s *evidence.Capture, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
 	uptime, placed := s.Observations.Uptime(node), time.Duration(0)
 	if epoch := s.Epoch(id); epoch != nil && epoch.Current != nil {
 		placedAt := epoch.Current.ModifiedAt
@@ -190,7 +190,7 @@ func (e *Evidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp [
 		return nil, nil
 	}
 	for _, node := range state.Replicas {
-		switch i := slices.IndexFunc(processors, func(p snapshots.ProcessorStatus) bool { return p.Node.ID == node }); {
+		switch i := slices.IndexFunc(processors, func(p evidence.ProcessorStatus) bool { return p.Node.ID == node }); {
 		case i < 0:
 			if uptime := e.Snapshot.Observations.Uptime(node); uptime > 0 && uptime < gossipSettleTime {
 				catchingUp = append(catchingUp, node)

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // The rules by which the progress samples and the ingress reads of a capture override the model.
@@ -72,7 +73,7 @@ func (e *Evidence) ObservedAvailability(id cluster.PartitionID) Tristate {
 
 // LeaderProgress returns what the progress samples show of the leader of partition, without the
 // samples of observers in a minority.
-func (e *Evidence) LeaderProgress(partition *snapshots.Partition) snapshots.LeaderProgress {
+func (e *Evidence) LeaderProgress(partition *snapshots.Partition) evidence.LeaderProgress {
 	return e.Snapshot.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, func(observer cluster.NodeID) bool {
 		return !e.IsInMinority(observer)
 	})
@@ -123,8 +124,8 @@ func (n *Node) hasIngress() bool {
 
 // IngressReads returns the reads of partition id, without those through nodes that are down or have
 // no ingress. A frozen node accepts connections, and another service may listen on the port.
-func (e *Evidence) IngressReads(id cluster.PartitionID) []snapshots.IngressRead {
-	return slices.DeleteFunc(slices.Clone(e.Snapshot.Progress.ReadsOf(id)), func(read snapshots.IngressRead) bool {
+func (e *Evidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
+	return slices.DeleteFunc(slices.Clone(e.Snapshot.Progress.ReadsOf(id)), func(read evidence.IngressRead) bool {
 		node := e.Node(read.Node)
 		return node == nil || !node.hasIngress()
 	})
@@ -135,13 +136,13 @@ func (e *Evidence) IngressReads(id cluster.PartitionID) []snapshots.IngressRead 
 func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 	othersResponded := false
 	for _, read := range e.Snapshot.Progress.Reads() {
-		if read.Result == snapshots.ReadResponded && read.Node == id {
+		if read.Result == evidence.ReadResponded && read.Node == id {
 			return false
 		}
-		othersResponded = othersResponded || read.Result == snapshots.ReadResponded
+		othersResponded = othersResponded || read.Result == evidence.ReadResponded
 	}
 	return othersResponded &&
-		!slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o snapshots.Observation) bool { return o.State.IsRunning() })
+		!slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o evidence.Observation) bool { return o.State.IsRunning() })
 }
 
 // nodesThatServedReads returns the nodes that took part in a read that got a response: as its
@@ -149,7 +150,7 @@ func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 	served := make(map[cluster.NodeID]bool)
 	for _, read := range e.Snapshot.Progress.Reads() {
-		if read.Result == snapshots.ReadResponded {
+		if read.Result == evidence.ReadResponded {
 			served[read.Node] = true
 			if leadership := e.Snapshot.Leadership(read.Partition); leadership.IsSampled {
 				served[leadership.Node] = true
@@ -169,7 +170,7 @@ func (e *Evidence) inferLinksFromReads() {
 	isSteady := func(i int) bool {
 		return i >= 0 && e.NodeStates[i].Running == Yes && !e.NodeStates[i].Flaky && !e.NodeStates[i].recentlyStarted
 	}
-	responded := func(read snapshots.IngressRead) bool { return read.Result == snapshots.ReadResponded }
+	responded := func(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
 	works := make(map[[2]int]Tristate) // Unknown if the reads of two partitions disagree
 	for partition := range e.Snapshot.EffectiveMetadata().Partitions.All() {
 		leadership := e.Snapshot.Leadership(partition.ID)
@@ -179,7 +180,7 @@ func (e *Evidence) inferLinksFromReads() {
 		}
 		for _, read := range reads {
 			route, result := [2]int{e.nodeIndex(read.Node), leader}, tristateOf(responded(read))
-			if read.Result == snapshots.ReadSkipped || !isSteady(route[0]) {
+			if read.Result == evidence.ReadSkipped || !isSteady(route[0]) {
 				continue
 			}
 			if earlier, known := works[route]; known && earlier != result {
@@ -220,15 +221,15 @@ func (e *Evidence) applyProgress() {
 		state.leaderResponded = reads.respondedInMajority > 0
 		mostTimedOut := reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
 		switch {
-		case mostTimedOut && trend == snapshots.Advancing:
+		case mostTimedOut && trend == evidence.Advancing:
 			state.observed = verdict{ruleReadsContradictProgress, Unknown}
 			delete(e.sequencerInBackoff, log.ID)
 		case mostTimedOut:
 			state.observed = verdict{ruleReadsTimeOut, No}
-		case trend == snapshots.Advancing:
+		case trend == evidence.Advancing:
 			state.observed = verdict{ruleLeaderAdvances, Yes}
 			delete(e.sequencerInBackoff, log.ID)
-		case trend == snapshots.Stalled:
+		case trend == evidence.Stalled:
 			state.observed = verdict{ruleLeaderStalls, No}
 		case reads.responded == 0 && reads.timedOut > 0:
 			state.observed = verdict{ruleReadsTimeOut, Unknown}
@@ -241,9 +242,9 @@ func (e *Evidence) applyProgress() {
 		}
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
-		if trend != snapshots.NotCompared || state.leaderResponded && e.release.Has(cluster.ReadsProveLeader) {
+		if trend != evidence.NotCompared || state.leaderResponded && e.release.Has(cluster.ReadsProveLeader) {
 			lagging, _ := e.Snapshot.Live.StalledLeader(partition.ID, log.Log)
-			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == snapshots.NotCompared && lagging != nil
+			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == evidence.NotCompared && lagging != nil
 			state.leaderCatchingUp = false
 		}
 	}
@@ -265,7 +266,7 @@ func (e *Evidence) findHangingRoutes() map[ingressRoute]bool {
 	hanging := make(map[ingressRoute]bool)
 	for _, partition := range e.EffectivePartitions {
 		for _, read := range e.Snapshot.Progress.ReadsOf(partition.ID) {
-			if read.Result == snapshots.ReadTimedOut {
+			if read.Result == evidence.ReadTimedOut {
 				hanging[ingressRoute{read.Node, e.PartitionState(partition.ID).Leader}] = true
 			}
 		}
@@ -276,14 +277,14 @@ func (e *Evidence) findHangingRoutes() map[ingressRoute]bool {
 func (e *Evidence) summarizeReads(id cluster.PartitionID, hanging map[ingressRoute]bool) (sum readSummary) {
 	for _, read := range e.IngressReads(id) {
 		switch read.Result {
-		case snapshots.ReadResponded:
+		case evidence.ReadResponded:
 			sum.responded++
 			if !e.IsInMinority(read.Node) && e.Node(read.Node).Running == Yes {
 				sum.respondedInMajority++
 			}
-		case snapshots.ReadTimedOut:
+		case evidence.ReadTimedOut:
 			sum.timedOut++
-		case snapshots.ReadSkipped:
+		case evidence.ReadSkipped:
 			sum.skipped++
 			if hanging[ingressRoute{read.Node, e.PartitionState(id).Leader}] {
 				sum.leaderTimedOut++
@@ -310,7 +311,7 @@ func (e *Evidence) hasBrokenLink(id cluster.NodeID) bool {
 func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
 	failed := make(map[[2]cluster.NodeID]bool) // by observer and target
 	for i := range e.Snapshot.Observations {
-		if o := &e.Snapshot.Observations[i]; o.State == snapshots.Offline && !o.FromClient {
+		if o := &e.Snapshot.Observations[i]; o.State == evidence.Offline && !o.FromClient {
 			failed[[2]cluster.NodeID{o.Observer, o.Target.ID}] = true
 		}
 	}

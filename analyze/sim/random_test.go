@@ -10,7 +10,8 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // A randomCluster draws the configuration and the state of a cluster. Its nodes are of a few kinds
@@ -33,7 +34,7 @@ func randomEvidence(t *testing.T, seed uint64) *Evidence {
 		Seed: seed, Nodes: r.nodes, RemovedNodes: r.IntN(2), Logs: 2, Segments: 1 + r.IntN(2), NodesetSize: 2 + r.IntN(3),
 		SealedEvery: pick(r, 0, 0, 2),
 	}
-	s, err := load.Read("random", generated.FS(), generated.MetadataFiles()...)
+	s, err := gather.ReadFS("random", generated.FS(), generated.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func (r randomCluster) changeConfiguration(node *snapshots.Node) {
 
 // configure changes the nodes configuration and the default replication. The kinds differ little,
 // so that a trait which the classes overlook is often the only difference.
-func (r randomCluster) configure(s *snapshots.Snapshot) {
+func (r randomCluster) configure(s *evidence.Capture) {
 	seed, zones := r.Uint64(), pick(r, 0, 0, 2, 3)
 	for i, kind := range r.kindOf {
 		node := s.Nodes.Get(cluster.NodeID(i + 1))

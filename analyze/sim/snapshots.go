@@ -7,7 +7,8 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // canStartReplicaIn reports whether a replica of partition can start in component c, on a worker
@@ -34,7 +35,7 @@ func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 		return Unknown
 	}
 	if e.Snapshot.Repository.Get(id) != nil ||
-		leader != nil && e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {
+		leader != nil && e.Snapshot.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {
 		return Yes
 	}
 	return Unknown
@@ -52,10 +53,10 @@ const maxRecordsPastInterval = 1000
 // OverdueSnapshot returns the status of the partition's leader if Restate should have created a
 // newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
 // if snapshots are up to date or the capture is inconclusive.
-func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *snapshots.ProcessorStatus, records cluster.LSN) {
+func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.ProcessorStatus, records cluster.LSN) {
 	leader = e.LeaderStatus(id)
-	interval := cluster.LSN(min(e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotIntervalRecords), 1<<32))
-	pause, readable := e.Snapshot.Live.MaxDurationSetting(snapshots.SettingSnapshotIntervalTime)
+	interval := cluster.LSN(min(e.Snapshot.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), 1<<32))
+	pause, readable := e.Snapshot.Live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
 	if leader == nil || interval == 0 && pause == 0 || !readable {
 		return nil, 0
 	}
@@ -65,7 +66,7 @@ func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *snapshots.Pr
 	// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
 	// belongs to a newer one. The allowed lag therefore grows with the number of retained
 	// snapshots.
-	retained := cluster.LSN(min(max(e.Snapshot.Live.MinUintSetting(snapshots.SettingSnapshotsRetained), 1), 1<<20))
+	retained := cluster.LSN(min(max(e.Snapshot.Live.MinUintSetting(evidence.SettingSnapshotsRetained), 1), 1<<20))
 	newest := leader.ArchivedLSN
 	last := leader.DurableLSN
 	maxLag := interval * (retained + 1)
@@ -93,7 +94,7 @@ func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *snapshots.Pr
 
 // LeaderStatus returns the processor status that the leader of a partition reported, or nil if no
 // leader reported one.
-func (e *Evidence) LeaderStatus(id cluster.PartitionID) *snapshots.ProcessorStatus {
+func (e *Evidence) LeaderStatus(id cluster.PartitionID) *evidence.ProcessorStatus {
 	state, processors := e.PartitionState(id), e.Snapshot.Live.ProcessorsOf(id)
 	for i := range processors {
 		if processors[i].Node.ID == state.Leader {

@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A StatusSummary classifies the nodes in the output of `restatectl status`, for captures that
@@ -16,7 +16,7 @@ type StatusSummary struct {
 }
 
 // NewStatusSummary classifies the targets of observations, which must be sorted by target.
-func NewStatusSummary(observations snapshots.Observations) (summary StatusSummary) {
+func NewStatusSummary(observations evidence.Observations) (summary StatusSummary) {
 	for i := range observations {
 		observation := &observations[i]
 		add := func(list *[]cluster.NodeID, belongs bool) {
@@ -24,8 +24,8 @@ func NewStatusSummary(observations snapshots.Observations) (summary StatusSummar
 				*list = append(*list, observation.Target.ID)
 			}
 		}
-		offline := observation.State == snapshots.Dead || observation.State == snapshots.Offline
-		add(&summary.Responsive, observation.State == snapshots.Alive)
+		offline := observation.State == evidence.Dead || observation.State == evidence.Offline
+		add(&summary.Responsive, observation.State == evidence.Alive)
 		add(&summary.Offline, offline)
 		add(&summary.Unreadable, observation.State == "")
 		add(&summary.MetadataMembers, observation.IsMetadataMember)

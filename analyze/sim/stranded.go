@@ -5,13 +5,14 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A StrandedReplica is behind its log, and cannot read its next record. Measured with Restate 1.7.12
 // and 1.8.1: it stays in catching_up and logs nothing, and neither waiting nor a restart helps.
 type StrandedReplica struct {
 	// Processor is the status that the replica reported.
-	Processor *snapshots.ProcessorStatus
+	Processor *evidence.ProcessorStatus
 	// Segment holds the next record.
 	Segment *snapshots.Segment
 	// Absent are the members of Segment that lack their copies or are down, in ascending order. It
@@ -21,7 +22,7 @@ type StrandedReplica struct {
 
 // findStranded returns what stops the processor p, or nil if the capture does not show that a
 // segment does.
-func (e *Evidence) findStranded(p *snapshots.ProcessorStatus) *StrandedReplica {
+func (e *Evidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
 	if p.ReplayStatus != cluster.ReplayCatchingUp || p.BrokenReason != "" {
 		return nil
 	}

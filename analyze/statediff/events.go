@@ -6,8 +6,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -80,7 +80,7 @@ var factSpecs = []factSpec{
 	{"cluster", "settings", SignificanceDurable, nil},
 	{"cluster", "services", SignificanceDurable, nil},
 	{"node", "", SignificanceDurable, describeExistence("joined the cluster", "removed from the cluster")},
-	{"node", "liveness", SignificanceDurable, describeByNewValue(string(snapshots.Dead), "went down", "came back up")},
+	{"node", "liveness", SignificanceDurable, describeByNewValue(string(evidence.Dead), "went down", "came back up")},
 	{"node", "generation", SignificanceRoutine, describeCounter("restarted", "generation went backwards")},
 	{"node", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"node", "roles", SignificanceDurable, describeTransition("roles")},

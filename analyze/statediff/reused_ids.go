@@ -67,7 +67,7 @@ func (state *State) nodesVersion() cluster.Version {
 func (state *State) segmentsOf(id cluster.NodeID) lint.Set {
 	var ranges []lint.Range
 	for log := range state.snapshot.Logs.All() {
-		trimPoint := state.snapshot.Live.TrimPoint(log)
+		trimPoint := log.TrimPoint
 		for i := range log.Segments {
 			segment := &log.Segments[i]
 			if segment.Placement != nil && slices.Contains(segment.Placement.Nodeset, id) &&

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -19,7 +19,7 @@ var redundantSettings = []string{"advertised-address", "cluster-name", "location
 
 // addServerSettings records the settings that running nodes reported: one value if all nodes agree,
 // and otherwise one for each node.
-func (state *State) addServerSettings(live *snapshots.LiveState) {
+func (state *State) addServerSettings(live *evidence.LiveState) {
 	if live == nil || len(live.Settings) == 0 {
 		return
 	}
@@ -34,7 +34,7 @@ func (state *State) addServerSettings(live *snapshots.LiveState) {
 		case !setting.HasValue(setting.Value):
 			value.Text, value.SecretHash = cmp.Or(value.Text, secretText), setting.Hash
 		// the order of the addresses is irrelevant
-		case setting.Key == snapshots.SettingMetadataAddresses:
+		case setting.Key == evidence.SettingMetadataAddresses:
 			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.StringList())), ", "), "\uFFFD")
 		}
 		state.factsFor(analyze.NamedEntity("setting", setting.Key))[setting.Node.String()] = value

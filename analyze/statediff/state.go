@@ -16,7 +16,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/schema"
 )
 
 // A State is a comparable summary of a checked cluster: facts about its entities, and its findings.
@@ -69,23 +70,27 @@ func StateOf(r *analyze.Result) *State {
 		return state
 	}
 	metadata := r.Snapshot.EffectiveMetadata()
+	capture := evidence.FromMetadata(r.Snapshot)
+	if diagnosed, ok := r.Model.(interface{ Capture() *evidence.Capture }); ok {
+		capture = diagnosed.Capture()
+	}
 	if s := r.Snapshot; s.IsFullyCaptured(documents.NodesConfig) && !s.IsFromCache(documents.NodesConfig) {
 		state.storedNodes = s.Nodes
 	}
 	state.model = r.Model
 	r.Model.AddFacts(state.factsFor)
-	state.addClusterFacts(r.Snapshot, &metadata)
+	state.addClusterFacts(capture, &metadata)
 	if metadata.Nodes != nil {
 		state.addNodes(metadata.Nodes)
 		state.recentRestart = len(metadata.Nodes.Registered(func(n *snapshots.Node) bool {
-			uptime := r.Snapshot.Observations.Uptime(n.ID)
+			uptime := capture.Observations.Uptime(n.ID)
 			return uptime > 0 && uptime < restartSettleTime
 		})) > 0
-		state.addServerSettings(r.Snapshot.Live)
+		state.addServerSettings(capture.Live)
 	}
 	state.addLogs(r.Snapshot, &metadata)
-	state.addPartitions(r.Snapshot, &metadata)
-	state.addServices(r.Snapshot.Registry)
+	state.addPartitions(capture, &metadata)
+	state.addServices(capture.Registry)
 	return state
 }
 
@@ -108,7 +113,7 @@ const configuredServiceFact = "service by configuration"
 
 // addClusterFacts records the cluster-wide configuration, and the number of entities of each kind
 // that was captured completely.
-func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
+func (state *State) addClusterFacts(s *evidence.Capture, metadata *snapshots.CachedMetadata) {
 	facts := state.factsFor(analyze.WholeCluster)
 	facts.AddIfNotEmpty("name", string(s.ClusterName()))
 	if s.Nodes != nil && s.Nodes.Fingerprint != 0 {
@@ -184,7 +189,7 @@ func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMet
 		if tail == nil {
 			continue
 		}
-		if point := s.Live.TrimPoint(log); point.Worker != nil {
+		if point := log.TrimPoint; point.Report != nil {
 			facts.AddCounter("trim point", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
 		} else if metadata.Logs.Document.Complete {
 			facts.AddCounter("head lsn", uint64(log.Head().BaseLSN))
@@ -216,7 +221,7 @@ func segmentPlacements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.P
 	return placed
 }
 
-func (state *State) addPartitions(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
+func (state *State) addPartitions(s *evidence.Capture, metadata *snapshots.CachedMetadata) {
 	for partition := range metadata.Partitions.All() {
 		state.factsFor(analyze.NumberedEntity("partition", partition.ID)).Add("keys",
 			fmt.Sprintf("%d to %d", partition.Start, partition.End))

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/evidence/schema"
 )
 
 func TestAddServices_RecordsHandlerOfDecodedSubscription(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A builder indexes the messages of all nodes' logs and fills in a Timeline from them.
@@ -54,7 +54,7 @@ type nodeHistory struct {
 // Nodes that have a log take precedence.
 const maxNodes = 1 << 10
 
-func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapshot) *builder {
+func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*evidence.Capture) *builder {
 	b := &builder{
 		Timeline:    t,
 		nodes:       make(map[cluster.NodeID]*nodeHistory),

@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // newEvent returns an event that happened once to n. Use a zero node for an event of the cluster, a

@@ -19,7 +19,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/archives"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/timeline"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // n3 leads the only partition and stops at 39.5 s. Each node restarts half a second after it stops.

@@ -9,19 +9,20 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/valuejson"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/evidence/stores/valuejson"
 	"restate-lint/snapshots/text"
 )
 
 // metadataChanges returns the changes to nodes, segments and replica sets between captures and in
 // the history of their metadata stores, in version order. A change has a time only if the metadata
 // records one or a log line names the same version.
-func (b *builder) metadataChanges(captures []*snapshots.Snapshot) (changes []Event) {
-	var series []*snapshots.Snapshot // one single-document capture per document
+func (b *builder) metadataChanges(captures []*evidence.Capture) (changes []Event) {
+	var series []*evidence.Capture // one single-document capture per document
 	var values []stores.Value
-	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *snapshots.Snapshot) int {
+	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *evidence.Capture) int {
 		return cmp.Compare(versionSum(a), versionSum(b))
 	}) {
 		series = append(series, splitByDocument(capture)...)
@@ -32,8 +33,8 @@ func (b *builder) metadataChanges(captures []*snapshots.Snapshot) (changes []Eve
 	// All members of a metadata cluster use the same revision numbers. Object stores have none.
 	slices.SortStableFunc(values, func(a, b stores.Value) int { return cmp.Compare(a.Revision, b.Revision) })
 	// latest version of each document, by metadata key
-	known := make(map[string]*snapshots.Snapshot)
-	add := func(all []*snapshots.Snapshot) {
+	known := make(map[string]*evidence.Capture)
+	add := func(all []*evidence.Capture) {
 		for _, now := range all {
 			d, before := now.Documents[0], known[now.Documents[0].Key()]
 			if d.Complete && (before == nil || d.Version > before.Documents[0].Version) {
@@ -42,7 +43,7 @@ func (b *builder) metadataChanges(captures []*snapshots.Snapshot) (changes []Eve
 		}
 	}
 	// documents that predate the history of the stores
-	add(slices.DeleteFunc(slices.Clone(series), func(s *snapshots.Snapshot) bool {
+	add(slices.DeleteFunc(slices.Clone(series), func(s *evidence.Capture) bool {
 		d := s.Documents[0]
 		return slices.ContainsFunc(values, func(b stores.Value) bool { return b.Key == d.Key() && cluster.Version(b.Version) <= d.Version })
 	}))
@@ -55,7 +56,7 @@ func (b *builder) metadataChanges(captures []*snapshots.Snapshot) (changes []Eve
 
 // versionSum returns the sum of the document versions of s. Of two captures of one cluster, the
 // newer has the larger sum.
-func versionSum(s *snapshots.Snapshot) (sum cluster.Version) {
+func versionSum(s *evidence.Capture) (sum cluster.Version) {
 	for _, one := range splitByDocument(s) {
 		sum += one.Documents[0].Version
 	}
@@ -64,30 +65,39 @@ func versionSum(s *snapshots.Snapshot) (sum cluster.Version) {
 
 // splitByDocument returns a single-document capture for the nodes configuration, the logs metadata
 // and each partition epoch of s.
-func splitByDocument(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
+func splitByDocument(s *evidence.Capture) (list []*evidence.Capture) {
 	if s.Nodes != nil {
-		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{s.Nodes.Document}, Nodes: s.Nodes})
+		list = append(list, evidence.FromMetadata(&snapshots.Snapshot{
+			Documents: []*documents.Document{s.Nodes.Document},
+			Nodes:     s.Nodes,
+		}))
 	}
 	if s.Logs != nil {
-		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{s.Logs.Document}, Logs: s.Logs})
+		list = append(list, evidence.FromMetadata(&snapshots.Snapshot{
+			Documents: []*documents.Document{s.Logs.Document},
+			Logs:      s.Logs,
+		}))
 	}
 	for _, epoch := range s.Epochs {
-		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{epoch.Document}, Epochs: []*snapshots.Epoch{epoch}})
+		list = append(list, evidence.FromMetadata(&snapshots.Snapshot{
+			Documents: []*documents.Document{epoch.Document},
+			Epochs:    []*snapshots.Epoch{epoch},
+		}))
 	}
 	return list
 }
 
 // decodeStoreValue returns a single-document capture for a value of a metadata store, or nil if the
 // value is undecodable or of a kind whose changes are not reported.
-func decodeStoreValue(value stores.Value) []*snapshots.Snapshot {
+func decodeStoreValue(value stores.Value) []*evidence.Capture {
 	if value.Payload == nil || documents.KindOf(value.Key) == documents.SchemaRegistry {
 		return nil
 	}
-	r := snapshots.NewReader(value.Key)
+	r := evidence.NewReader(value.Key)
 	if printed, err := valuejson.Render(value.Key, value.Payload); err == nil {
 		r.ReadStoreValue(text.FromBytes(value.Key, printed.Text), value.Key, 0)
 	}
-	return splitByDocument(r.Snapshot())
+	return splitByDocument(r.Capture())
 }
 
 // timeOfVersion returns the time of the last message of the given kind that names number as a logs
@@ -103,7 +113,7 @@ func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, num
 }
 
 // diffDocument returns an event for each change between two versions of one metadata document.
-func (b *builder) diffDocument(before, now *snapshots.Snapshot) (list []Event) {
+func (b *builder) diffDocument(before, now *evidence.Capture) (list []Event) {
 	var at time.Time // modification time recorded in the document
 	var logged Time
 	add := func(of *snapshots.Node, kind, format string, arguments ...any) {

@@ -11,15 +11,16 @@ import (
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testincident"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/serverlog"
 )
 
 const storiesDir = "../../internal/testing/testdata/server-logs/stories/"
 
 func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 	t.Helper()
-	logs, _, err := load.ReadAll(nil, path)
+	logs, _, err := gather.ReadAll(load.Loader{}, path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A rawMessage is one log message of a server, with all its lines.

@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // New reconstructs the timeline of one cluster from its server logs. The optional captures supply
 // node names and the history of metadata changes.
-func New(logs []*serverlog.Log, captures ...*snapshots.Snapshot) *Timeline {
+func New(logs []*serverlog.Log, captures ...*evidence.Capture) *Timeline {
 	logs = serverlog.Merge(logs)
 	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
 	t.membersWithoutQuorum = serverlog.MembersWithoutQuorum(logs)
@@ -102,7 +102,7 @@ const minLinesToExpectWarning = 50
 
 // NewPerCluster groups logs and captures by cluster fingerprint and returns a timeline for each
 // cluster, sorted by cluster name. A cluster with neither logs nor metadata changes is omitted.
-func NewPerCluster(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*Timeline) {
+func NewPerCluster(logs []*serverlog.Log, captures ...*evidence.Capture) (timelines []*Timeline) {
 	known := make(dirFingerprints)
 	for _, log := range logs {
 		known.add(logDir(log), log.Fingerprint)
@@ -110,7 +110,7 @@ func NewPerCluster(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (time
 	for _, capture := range captures {
 		known.add("/", capture.Fingerprint())
 	}
-	logsOf, capturesOf := make(map[cluster.Fingerprint][]*serverlog.Log), make(map[cluster.Fingerprint][]*snapshots.Snapshot)
+	logsOf, capturesOf := make(map[cluster.Fingerprint][]*serverlog.Log), make(map[cluster.Fingerprint][]*evidence.Capture)
 	for _, log := range logs {
 		fingerprint := cmp.Or(log.Fingerprint, known.lookup(logDir(log)))
 		logsOf[fingerprint] = append(logsOf[fingerprint], log)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // With default settings, a node declares a peer dead after one second without gossip. A delay

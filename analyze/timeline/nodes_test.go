@@ -11,7 +11,8 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 const (
@@ -84,7 +85,7 @@ func TestNew_CaptureNamesOnlyNodesThatLogsDoNotName(t *testing.T) {
 	const died = "20 INFO restate_node::failure_detector: N%d:1 transitioned from Alive to Dead(gossip-age=11)"
 	logs := readLog(t, fmt.Sprintf(died, 2), fmt.Sprintf(died, 3), lastLine)
 	var got []string
-	for _, n := range timeline.New(logs, new(snapshots.Snapshot), capture).Nodes {
+	for _, n := range timeline.New(logs, evidence.FromMetadata(new(snapshots.Snapshot)), capture).Nodes {
 		got = append(got, n.Name)
 	}
 	if want := []string{"n1", "second", ""}; !slices.Equal(got, want) {

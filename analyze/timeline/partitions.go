@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // whyAppendBackoff is the explanation for a partition that is unavailable although its leader runs,

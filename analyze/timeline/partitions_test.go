@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 

@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 func TestSummarize_IgnoresServiceOutageBeforeTimeRange(t *testing.T) {

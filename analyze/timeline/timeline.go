@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A Timeline is the reconstructed history of one cluster between From and To.

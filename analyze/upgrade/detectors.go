@@ -9,8 +9,9 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/schema"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/schema"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -35,17 +36,17 @@ func (a *detection) merge(other detection) {
 
 const maxLocations = 8
 
-func registeredNodes(s *snapshots.Snapshot) []*snapshots.Node {
+func registeredNodes(s *evidence.Capture) []*snapshots.Node {
 	return s.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
 // A detector searches a capture for evidence that a gate applies.
-type detector func(*snapshots.Snapshot) detection
+type detector func(*evidence.Capture) detection
 
 // settingEnabled returns a detector for a server setting that is enabled in a restate.toml or in
 // the configuration that running nodes report.
 func settingEnabled(setting string) detector {
-	return func(s *snapshots.Snapshot) (a detection) {
+	return func(s *evidence.Capture) (a detection) {
 		for _, c := range s.Configs {
 			if c.Has(setting) && !c.IsDisabled(setting) {
 				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
@@ -61,7 +62,7 @@ func settingEnabled(setting string) detector {
 
 // nodesWithoutLiveSettings returns the registered nodes that satisfy include and have no row in the
 // table config.
-func nodesWithoutLiveSettings(s *snapshots.Snapshot, include func(*snapshots.Node) bool) []*snapshots.Node {
+func nodesWithoutLiveSettings(s *evidence.Capture, include func(*snapshots.Node) bool) []*snapshots.Node {
 	reported := make(map[cluster.NodeID]bool)
 	for i := 0; s.Live != nil && i < len(s.Live.Settings); i++ {
 		reported[s.Live.Settings[i].Node] = true
@@ -71,7 +72,7 @@ func nodesWithoutLiveSettings(s *snapshots.Snapshot, include func(*snapshots.Nod
 
 // missingSettings names the documents that would show the settings of all nodes, or returns "" if
 // the capture has them.
-func missingSettings(s *snapshots.Snapshot) string {
+func missingSettings(s *evidence.Capture) string {
 	// nodes with a restate.toml; a file without a node name applies to all nodes
 	named := make(map[text.Untrusted]bool)
 	for _, c := range s.Configs {
@@ -86,8 +87,8 @@ func missingSettings(s *snapshots.Snapshot) string {
 }
 
 // processorsBy groups the partition processors by each of the names that namesOf returns.
-func processorsBy(s *snapshots.Snapshot, namesOf func(*snapshots.ProcessorStatus) []string) map[string][]*snapshots.ProcessorStatus {
-	processors := make(map[string][]*snapshots.ProcessorStatus)
+func processorsBy(s *evidence.Capture, namesOf func(*evidence.ProcessorStatus) []string) map[string][]*evidence.ProcessorStatus {
+	processors := make(map[string][]*evidence.ProcessorStatus)
 	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
 		for _, name := range namesOf(&s.Live.Processors[i]) {
 			processors[name] = append(processors[name], &s.Live.Processors[i])
@@ -98,14 +99,14 @@ func processorsBy(s *snapshots.Snapshot, namesOf func(*snapshots.ProcessorStatus
 
 // processorsByFeature returns the partition processors that have each feature enabled, keyed by
 // feature name.
-func processorsByFeature(s *snapshots.Snapshot) map[string][]*snapshots.ProcessorStatus {
-	return processorsBy(s, func(p *snapshots.ProcessorStatus) []string { return p.Features })
+func processorsByFeature(s *evidence.Capture) map[string][]*evidence.ProcessorStatus {
+	return processorsBy(s, func(p *evidence.ProcessorStatus) []string { return p.Features })
 }
 
 // reportsFeatures reports whether the capture has the columns of partition_state that Restate 1.7
 // added. A query through a node on 1.6 lacks them even for newer nodes.
-func reportsFeatures(s *snapshots.Snapshot) bool {
-	return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p snapshots.ProcessorStatus) bool { return p.ReportsFeatures })
+func reportsFeatures(s *evidence.Capture) bool {
+	return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p evidence.ProcessorStatus) bool { return p.ReportsFeatures })
 }
 
 // withDeclaration returns the detection with the observation that --uses names id.
@@ -115,7 +116,7 @@ func (a detection) withDeclaration(id string) detection {
 }
 
 // withProcessors returns the detection with an observation added for each partition processor.
-func (a detection) withProcessors(processors []*snapshots.ProcessorStatus) detection {
+func (a detection) withProcessors(processors []*evidence.ProcessorStatus) detection {
 	for _, p := range processors {
 		a.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
 	}
@@ -124,7 +125,7 @@ func (a detection) withProcessors(processors []*snapshots.ProcessorStatus) detec
 
 // settingContains returns a detector for a setting whose value in some restate.toml contains part.
 func settingContains(setting, part string) detector {
-	return func(s *snapshots.Snapshot) (a detection) {
+	return func(s *evidence.Capture) (a detection) {
 		for _, c := range s.Configs {
 			if slices.ContainsFunc(c.Strings(setting), func(text string) bool { return strings.Contains(text, part) }) {
 				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
@@ -136,7 +137,7 @@ func settingContains(setting, part string) detector {
 
 // dataDirContains returns a detector for a file or directory in the listing of a data directory.
 func dataDirContains(entry string) detector {
-	return func(s *snapshots.Snapshot) (a detection) {
+	return func(s *evidence.Capture) (a detection) {
 		for _, listing := range s.Listings {
 			if listing.Has(entry) {
 				a.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
@@ -146,7 +147,7 @@ func dataDirContains(entry string) detector {
 	}
 }
 
-func detectMultiDBLayout(s *snapshots.Snapshot) (a detection) {
+func detectMultiDBLayout(s *evidence.Capture) (a detection) {
 	for _, marker := range s.Markers {
 		if marker.MultiDB {
 			a.add(marker.MultiDBPos, "%s: use_multi_db_layout", marker.Document.Source.Name)
@@ -159,7 +160,7 @@ func detectMultiDBLayout(s *snapshots.Snapshot) (a detection) {
 }
 
 // detectV2SnapshotPointers finds latest.json snapshot pointers in the V2 format of Restate 1.6.
-func detectV2SnapshotPointers(s *snapshots.Snapshot) (a detection) {
+func detectV2SnapshotPointers(s *evidence.Capture) (a detection) {
 	if s.Repository == nil {
 		return a
 	}
@@ -172,7 +173,7 @@ func detectV2SnapshotPointers(s *snapshots.Snapshot) (a detection) {
 }
 
 // detectPartitionPolicies finds partitions with frozen or pinned leadership, or frozen placement.
-func detectPartitionPolicies(s *snapshots.Snapshot) (a detection) {
+func detectPartitionPolicies(s *evidence.Capture) (a detection) {
 	for _, epoch := range s.Epochs {
 		switch {
 		case epoch.LeadershipFreeze != nil:
@@ -189,7 +190,7 @@ func detectPartitionPolicies(s *snapshots.Snapshot) (a detection) {
 // nodesMissingVqueuesSetting returns the nodes older than Restate 1.8 that lack
 // experimental-enable-vqueues although some partition uses vqueues. Such a partition can be
 // assigned to any node.
-func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
+func nodesMissingVqueuesSetting(s *evidence.Capture) map[cluster.NodeID]bool {
 	missing := make(map[cluster.NodeID]bool)
 	if s.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
 		for _, node := range registeredNodes(s) {
@@ -206,7 +207,7 @@ func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 
 // detectUnmigratedPartitions finds the partitions that have not been migrated to vqueues, which
 // their first leader on Restate 1.8 does.
-func detectUnmigratedPartitions(s *snapshots.Snapshot) (a detection) {
+func detectUnmigratedPartitions(s *evidence.Capture) (a detection) {
 	// the compact schema is written only after all nodes ran 1.8
 	if s.Partitions == nil || s.CompactSchema {
 		return a
@@ -230,7 +231,7 @@ func detectUnmigratedPartitions(s *snapshots.Snapshot) (a detection) {
 
 // detectPendingMigration is like detectUnmigratedPartitions, but assumes a pending migration if the
 // capture does not list the partitions.
-func detectPendingMigration(s *snapshots.Snapshot) (a detection) {
+func detectPendingMigration(s *evidence.Capture) (a detection) {
 	if s.Partitions == nil && !s.CompactSchema {
 		a.add(text.Position{}, "the capture does not show whether the partitions have migrated")
 		return a
@@ -240,7 +241,7 @@ func detectPendingMigration(s *snapshots.Snapshot) (a detection) {
 
 // detectRetentionDefaults finds the default retention times that a restate.toml sets, unless the
 // cluster is known to have no services.
-func detectRetentionDefaults(s *snapshots.Snapshot) (a detection) {
+func detectRetentionDefaults(s *evidence.Capture) (a detection) {
 	for _, c := range s.Configs {
 		for _, setting := range []string{"default-idempotency-retention", "default-workflow-completion-retention"} {
 			if c.Has(setting) && !s.HasNoSchema() {
@@ -252,7 +253,7 @@ func detectRetentionDefaults(s *snapshots.Snapshot) (a detection) {
 }
 
 // detectRegisteredKafkaClusters finds Kafka clusters in the schema registry.
-func detectRegisteredKafkaClusters(s *snapshots.Snapshot) (a detection) {
+func detectRegisteredKafkaClusters(s *evidence.Capture) (a detection) {
 	if s.Registry == nil {
 		if !s.HasNoSchema() {
 			a.missing = string(documents.SchemaRegistry)
@@ -267,7 +268,7 @@ func detectRegisteredKafkaClusters(s *snapshots.Snapshot) (a detection) {
 
 // mayUseProtocol7 reports whether a deployment supports service protocol 7, or the deployments are
 // unknown.
-func mayUseProtocol7(s *snapshots.Snapshot) bool {
+func mayUseProtocol7(s *evidence.Capture) bool {
 	if s.Registry == nil {
 		return !s.HasNoSchema()
 	}
@@ -276,7 +277,7 @@ func mayUseProtocol7(s *snapshots.Snapshot) bool {
 
 // detectOldProtocols finds deployments that support service protocol 3 or older, which Restate 1.8
 // dropped.
-func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
+func detectOldProtocols(s *evidence.Capture) (a detection) {
 	if s.Registry == nil {
 		return a
 	}
@@ -291,7 +292,7 @@ func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
 // detectCustomInvocationLimit finds a limit of concurrent invocations that the operator has set.
 // Running nodes also report the defaults of Restate 1.7 and 1.8, so those values count only if a
 // restate.toml or the environment sets them.
-func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
+func detectCustomInvocationLimit(s *evidence.Capture) (a detection) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
 	if !s.IsFullyCaptured(documents.LiveConfig) {
 		return settingEnabled(limit)(s)
@@ -306,7 +307,7 @@ func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
 	return a
 }
 
-func detectCompactSchema(s *snapshots.Snapshot) (a detection) {
+func detectCompactSchema(s *evidence.Capture) (a detection) {
 	switch {
 	case s.CompactSchema:
 		a.add(text.Position{}, "schema_registry uses this encoding")
@@ -319,7 +320,7 @@ func detectCompactSchema(s *snapshots.Snapshot) (a detection) {
 // detectPendingCompactSchema finds evidence that the next change of the schema registry will use
 // the compact encoding: the experimental setting, or a node on Restate 1.9, which writes no other
 // encoding.
-func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
+func detectPendingCompactSchema(s *evidence.Capture) (a detection) {
 	if s.CompactSchema {
 		return a
 	}
@@ -333,7 +334,7 @@ func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
 }
 
 // detectReplicatedPartitions finds a partition replication of more than one replica.
-func detectReplicatedPartitions(s *snapshots.Snapshot) (a detection) {
+func detectReplicatedPartitions(s *evidence.Capture) (a detection) {
 	if s.Partitions != nil && s.Partitions.Replication.Copies() > 1 {
 		a.add(s.Partitions.ReplicationPos, "replication %v", s.Partitions.Replication)
 	}

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 func TestSettingEnabled_DetectsSettingOfRunningNode(t *testing.T) {
@@ -22,11 +22,11 @@ func TestSettingEnabled_DetectsSettingOfRunningNode(t *testing.T) {
 }
 
 func TestAllPartitionsHave_NeedsEveryPartitionAndReplica(t *testing.T) {
-	for name, change := range map[string]func(*snapshots.LiveState){
-		"":                   func(*snapshots.LiveState) {},
-		"a replica lacks it": func(l *snapshots.LiveState) { l.Processors[0].Features = nil },
-		"a partition is silent": func(l *snapshots.LiveState) {
-			l.Processors = slices.DeleteFunc(l.Processors, func(p snapshots.ProcessorStatus) bool { return p.Partition == 0 })
+	for name, change := range map[string]func(*evidence.LiveState){
+		"":                   func(*evidence.LiveState) {},
+		"a replica lacks it": func(l *evidence.LiveState) { l.Processors[0].Features = nil },
+		"a partition is silent": func(l *evidence.LiveState) {
+			l.Processors = slices.DeleteFunc(l.Processors, func(p evidence.ProcessorStatus) bool { return p.Partition == 0 })
 		},
 	} {
 		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/trials/A-1.txtar")
@@ -35,7 +35,7 @@ func TestAllPartitionsHave_NeedsEveryPartitionAndReplica(t *testing.T) {
 		}
 		s.Live.Processors[1].Features, s.Live.Processors[1].StorageFeatures = nil, []string{"f"}
 		change(s.Live)
-		if got := (&evaluator{Snapshot: s}).allPartitionsHave([]string{"f"}); got != (name == "") {
+		if got := (&evaluator{Capture: s}).allPartitionsHave([]string{"f"}); got != (name == "") {
 			t.Errorf("%q: got %t", name, got)
 		}
 	}

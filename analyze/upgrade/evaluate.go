@@ -19,6 +19,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -32,7 +33,7 @@ var ErrUnknownRelease = errors.New("the capture does not show which release the 
 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
-	*snapshots.Snapshot
+	*evidence.Capture
 	checker *diagnosis.Checker
 	status  *health.Status
 	request Request
@@ -61,12 +62,12 @@ type evaluator struct {
 //
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
 // the request is neither an upgrade nor a rollback of this cluster.
-func Evaluate(version string, s *snapshots.Snapshot, checks []*lint.Rule, request Request) (*Report, error) {
+func Evaluate(version string, s *evidence.Capture, checks []*lint.Rule, request Request) (*Report, error) {
 	checker := diagnosis.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
-	e := &evaluator{Snapshot: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
+	e := &evaluator{Capture: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
 		request: request, report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
-			ClusterName: s.ClusterName(), NodeNames: analyze.ListNodeNames(s),
+			ClusterName: s.ClusterName(), NodeNames: analyze.ListNodeNames(s.Snapshot),
 			Running: []ReleaseGroup{}, Steps: []actions.Step{},
 		}}
 	e.unneeded = e.findUnneededNodes()
@@ -345,7 +346,7 @@ func (e *evaluator) evaluateUpgrade() {
 	e.checkOptionStarts(upgradeBlockedID, next)
 	for i := range upgradeGates {
 		if g := &upgradeGates[i]; e.oldest.Compare(g.since) < 0 && g.since.Compare(next) <= 0 {
-			e.reportGate(g, upgradeBlockedID, g.detect(e.Snapshot))
+			e.reportGate(g, upgradeBlockedID, g.detect(e.Capture))
 		}
 	}
 	e.planRestarts(next)
@@ -489,8 +490,8 @@ func (e *evaluator) vqueuesActions(target cluster.Release) actions.List {
 	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 ||
 		e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
 	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
-	isMigrated := len(processorsByFeature(e.Snapshot)["vqueues"]) > 0 ||
-		!reportsFeatures(e.Snapshot) && e.oldest.Has(cluster.VqueuesByDefault)
+	isMigrated := len(processorsByFeature(e.Capture)["vqueues"]) > 0 ||
+		!reportsFeatures(e.Capture) && e.oldest.Has(cluster.VqueuesByDefault)
 	switch {
 	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
 		return nil
@@ -556,7 +557,7 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 // detectOrDeclared runs the gate's detector and merges in what the operator declared in
 // Request.UsedFeatures.
 func (e *evaluator) detectOrDeclared(g *gate) detection {
-	a := g.detect(e.Snapshot)
+	a := g.detect(e.Capture)
 	if e.declares(g.id) {
 		a = a.withDeclaration(g.id)
 	} else if e.declares(NoFeature) {

@@ -50,7 +50,7 @@ func (e *evaluator) checkEvidence() {
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
 	if e.Document(documents.LiveConfig) != nil || e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig) {
-		if silent := nodesWithoutLiveSettings(e.Snapshot, func(n *snapshots.Node) bool {
+		if silent := nodesWithoutLiveSettings(e.Capture, func(n *snapshots.Node) bool {
 			return n.Release.Has(cluster.NodeTables) && !e.status.IsUnresponsive(n.ID)
 		}); len(silent) > 0 {
 			failed.add(text.Position{}, "%s has no rows of %s", documents.LiveConfig, wording.JoinAnd(silent))

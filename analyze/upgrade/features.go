@@ -13,7 +13,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -45,7 +46,7 @@ func firstKeys[V any](m map[string]V) []string {
 
 // featureUsages returns the cluster, partition and storage features in the capture.
 func (e *evaluator) featureUsages() (usages []usage) {
-	s := e.Snapshot
+	s := e.Capture
 	add := func(kind compat.Kind, name string, found detection) {
 		usages = append(usages, usage{kind, []string{name}, compat.FeatureLimit(kind, name), found})
 	}
@@ -62,13 +63,13 @@ func (e *evaluator) featureUsages() (usages []usage) {
 	for _, name := range firstKeys(byFeature) {
 		add(compat.PartitionFeature, name, detection{}.withProcessors(byFeature[name]))
 	}
-	byStorage := processorsBy(s, func(p *snapshots.ProcessorStatus) []string { return p.StorageFeatures })
+	byStorage := processorsBy(s, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
 	for _, name := range firstKeys(byStorage) {
 		if !compat.FeatureLimit(compat.StorageFeature, name).IsKnown() {
 			add(compat.StorageFeature, name, detection{}.withProcessors(byStorage[name]))
 		}
 	}
-	combinations := processorsBy(s, func(p *snapshots.ProcessorStatus) []string {
+	combinations := processorsBy(s, func(p *evidence.ProcessorStatus) []string {
 		return []string{strings.Join(slices.Compact(slices.Sorted(slices.Values(p.StorageFeatures))), "\n")}
 	})
 	delete(combinations, "")
@@ -137,7 +138,7 @@ func optionsWithin(name string, value any, depth int) (options []string) {
 
 // enabledOptions returns the evidence for each experimental option that a restate.toml or a running
 // node enables, keyed by name.
-func enabledOptions(s *snapshots.Snapshot) map[string]detection {
+func enabledOptions(s *evidence.Capture) map[string]detection {
 	options := make(map[string]detection)
 	add := func(name string, at text.Position, isLive bool, format string, source any) {
 		name = text.Untrusted(name).String()
@@ -163,7 +164,7 @@ func enabledOptions(s *snapshots.Snapshot) map[string]detection {
 
 // usedOptions is like enabledOptions, but includes the options that the operator declares.
 func (e *evaluator) usedOptions() map[string]detection {
-	options := enabledOptions(e.Snapshot)
+	options := enabledOptions(e.Capture)
 	for _, option := range compat.Options() {
 		if id := compat.OptionLimit(option.Name, e.newestEver).ID; e.declares(id) {
 			options[option.Name] = options[option.Name].withDeclaration(id)
@@ -176,7 +177,7 @@ func (e *evaluator) usedOptions() map[string]detection {
 // sets to a value that neither the capture nor the operator gives.
 func (e *evaluator) checkOptionVariables() {
 	hasAllSettings := e.IsFullyCaptured(documents.LiveConfig) &&
-		len(nodesWithoutLiveSettings(e.Snapshot, func(*snapshots.Node) bool { return true })) == 0
+		len(nodesWithoutLiveSettings(e.Capture, func(*snapshots.Node) bool { return true })) == 0
 	hidden := make(map[string]bool)
 	for _, name := range e.EnvOverrides {
 		// The table config omits the options that a node reads and that are disabled.
@@ -318,7 +319,7 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 // option, unless all partitions already have the option's features. Findings are reported under the
 // rule id check.
 func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
-	options := enabledOptions(e.Snapshot)
+	options := enabledOptions(e.Capture)
 	for _, known := range compat.Options() {
 		found, isEnabled := options[known.Name]
 		failure := compat.StartFailure(known.Name, target)
@@ -350,7 +351,7 @@ func (e *evaluator) allPartitionsHave(names []string) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(e.Live.Processors, func(p snapshots.ProcessorStatus) bool {
+	return !slices.ContainsFunc(e.Live.Processors, func(p evidence.ProcessorStatus) bool {
 		return slices.ContainsFunc(names, func(name string) bool {
 			return !slices.Contains(p.Features, name) && !slices.Contains(p.StorageFeatures, name)
 		})
@@ -376,7 +377,7 @@ func (e *evaluator) listUncapturedUsages() {
 		add("partition-features", "The features and storage features of the partitions.",
 			"the feature columns of "+string(documents.LiveProcessors))
 	}
-	if missing := missingSettings(e.Snapshot); missing != "" {
+	if missing := missingSettings(e.Capture); missing != "" {
 		add("options", "The experimental options of the nodes, and the settings that the target ignores.", missing)
 	}
 }
@@ -407,7 +408,7 @@ func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isP
 // enabled, without the capture showing that.
 func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.Limit, target cluster.Release) bool {
 	switch {
-	case option.Name == compactSchemaOption, option.Name == protocol7Option && !mayUseProtocol7(e.Snapshot):
+	case option.Name == compactSchemaOption, option.Name == protocol7Option && !mayUseProtocol7(e.Capture):
 		return false
 	case option.Since.Compare(e.newestEver) > 0, target.Compare(e.newestEver) >= 0:
 		return false

@@ -10,9 +10,9 @@ import (
 
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -23,15 +23,15 @@ const (
 
 // unknownNameAdders each add a name that ends in plainName to one place of a capture. They return
 // false if the capture lacks that place.
-var unknownNameAdders = map[string]func(*snapshots.Snapshot) bool{
-	"cluster feature": func(s *snapshots.Snapshot) bool {
+var unknownNameAdders = map[string]func(*evidence.Capture) bool{
+	"cluster feature": func(s *evidence.Capture) bool {
 		if s.Nodes != nil {
 			s.Nodes.Features = append(s.Nodes.Features, unknownName)
 		}
 		return s.Nodes != nil
 	},
-	"partition feature": changeLastProcessor(func(p *snapshots.ProcessorStatus) { p.Features = append(p.Features, unknownName) }),
-	"storage feature": changeLastProcessor(func(p *snapshots.ProcessorStatus) {
+	"partition feature": changeLastProcessor(func(p *evidence.ProcessorStatus) { p.Features = append(p.Features, unknownName) }),
+	"storage feature": changeLastProcessor(func(p *evidence.ProcessorStatus) {
 		p.StorageFeatures = append(p.StorageFeatures, unknownName)
 	}),
 	"running option":            addLiveSetting("worker." + unknownName),
@@ -39,34 +39,34 @@ var unknownNameAdders = map[string]func(*snapshots.Snapshot) bool{
 	"option in a file":          addConfigFile(unknownName + " = true\n"),
 	"option in a table":         addConfigFile("[experimental]\n" + plainName + " = true\n"),
 	"option in a list":          addConfigFile("[[ingress.kafka-clusters]]\nname = \"k\"\n" + unknownName + " = true\n"),
-	"variable name": func(s *snapshots.Snapshot) bool {
+	"variable name": func(s *evidence.Capture) bool {
 		s.EnvOverrides = append(s.EnvOverrides, unknownName)
 		return true
 	},
 }
 
-func addLiveSetting(key string) func(*snapshots.Snapshot) bool {
-	return func(s *snapshots.Snapshot) bool {
+func addLiveSetting(key string) func(*evidence.Capture) bool {
+	return func(s *evidence.Capture) bool {
 		if s.Live == nil || len(s.Live.Settings) == 0 {
 			return false
 		}
 		setting := s.Live.Settings[0]
 		setting.Key, setting.Value = key, "true"
 		s.Live.Settings = append(s.Live.Settings, setting)
-		slices.SortStableFunc(s.Live.Settings, func(a, b snapshots.Setting) int { return strings.Compare(a.Key, b.Key) })
+		slices.SortStableFunc(s.Live.Settings, func(a, b evidence.Setting) int { return strings.Compare(a.Key, b.Key) })
 		return true
 	}
 }
 
-func addConfigFile(content string) func(*snapshots.Snapshot) bool {
-	return func(s *snapshots.Snapshot) bool {
+func addConfigFile(content string) func(*evidence.Capture) bool {
+	return func(s *evidence.Capture) bool {
 		s.Configs = append(s.Configs, serverconfig.ParseFile(&text.Source{Name: "restate.toml"}, []byte(content)))
 		return true
 	}
 }
 
-func changeLastProcessor(change func(*snapshots.ProcessorStatus)) func(*snapshots.Snapshot) bool {
-	return func(s *snapshots.Snapshot) bool {
+func changeLastProcessor(change func(*evidence.ProcessorStatus)) func(*evidence.Capture) bool {
+	return func(s *evidence.Capture) bool {
 		if s.Live == nil || len(s.Live.Processors) == 0 {
 			return false
 		}
@@ -286,7 +286,7 @@ func TestIsFailedEvidence_IgnoresConfigTableOfOldReleases(t *testing.T) {
 		newest string
 		want   bool
 	}{{documents.LiveConfig, "1.6.2", false}, {documents.LiveConfig, "1.7.0", true}, {documents.LiveProcessors, "1.6.2", true}} {
-		e := &evaluator{Snapshot: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
+		e := &evaluator{Capture: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
 		if got := e.isFailedEvidence(documents.Gap{Kind: c.kind, Cause: documents.FailedRequest}); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}

@@ -17,8 +17,8 @@ import (
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -28,7 +28,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("evaluates every capture for every release")
 	}
-	var all []*snapshots.Snapshot
+	var all []*evidence.Capture
 	for _, pattern := range []string{"../../internal/testing/testdata/health/captures/*.txtar", "../../internal/testing/testdata/upgrades/*.txtar"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
@@ -41,17 +41,17 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 			all = append(all, s)
 		}
 	}
-	found, err := load.Find(capturesDir + "...")
+	found, err := gather.Find(capturesDir + "...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, capture := range found {
-		s, err := capture.Read()
+		s, err := gather.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}
 		archived := strings.ReplaceAll(string(s.Name), "/", "-")
-		if !slices.ContainsFunc(all, func(other *snapshots.Snapshot) bool { return string(other.Name) == archived }) {
+		if !slices.ContainsFunc(all, func(other *evidence.Capture) bool { return string(other.Name) == archived }) {
 			all = append(all, s)
 		}
 	}

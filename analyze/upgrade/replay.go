@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -29,7 +30,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		return
 	}
 	var untrimmed, undecided detection
-	version, at := newestRuleBook(e.Snapshot)
+	version, at := newestRuleBook(e.Capture)
 	if version > 0 || e.declares(limit.ID) {
 		source := fmt.Sprintf("the rule book has version %d", version)
 		if version == 0 {
@@ -41,7 +42,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		} else if (len(partly) > 0 || e.Partitions == nil) && !e.declares(rulesTrimmed) {
 			undecided.add(at, "%s; the capture does not show whether the logs were trimmed past its last change", source)
 		}
-	} else if !reportsFeatures(e.Snapshot) && !e.declares(NoFeature) && !e.declares(rulesTrimmed) {
+	} else if !reportsFeatures(e.Capture) && !e.declares(NoFeature) && !e.declares(rulesTrimmed) {
 		needed := fmt.Sprintf("%s from a node on 1.7 or newer; or --uses %s if a rule was ever set, otherwise --uses %s",
 			documents.LiveProcessors, limit.ID, NoFeature)
 		if e.Live != nil && len(e.Live.Processors) > 0 { // the capture asked, but a node on 1.6 responded
@@ -76,7 +77,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 
 // newestRuleBook returns the newest version of the rule book in the capture with its position, or 0
 // if the capture shows none.
-func newestRuleBook(s *snapshots.Snapshot) (version cluster.Version, at text.Position) {
+func newestRuleBook(s *evidence.Capture) (version cluster.Version, at text.Position) {
 	if d := s.Document(documents.RuleBook); d != nil {
 		version, at = d.Version, lint.DocumentPos(d)
 	}
@@ -96,9 +97,9 @@ func (e *evaluator) logsWithRuleBook(version cluster.Version) (never, partly []c
 		log := e.Logs.Get(partition.Log)
 		var trimPoint cluster.LSN
 		if log != nil {
-			trimPoint = durability.TrimPoint(e.Snapshot, log)
+			trimPoint = durability.TrimPoint(e.Capture, log)
 		}
-		isPastRecord := func(p snapshots.ProcessorStatus) bool {
+		isPastRecord := func(p evidence.ProcessorStatus) bool {
 			return version > 0 && p.RuleBookVersion == version && p.LastAppliedLSN != cluster.InvalidLSN && p.LastAppliedLSN <= trimPoint
 		}
 		switch {

@@ -15,8 +15,9 @@ import (
 func (r *Report) AsResult() *diagnosis.Result {
 	result := &diagnosis.Result{Health: r.checked.Health, Verdict: r.checked.Verdict, Result: analyze.Result{
 		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Model: r.checked.Model,
-		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
+		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot.Snapshot, Findings: []lint.Finding{},
 	}}
+	result.Snapshot = r.checked.Snapshot
 	outcomes := map[string]analyze.Outcome{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
 	for _, f := range r.Findings {
 		f.Title = classes[f.Class].label + strings.TrimSuffix(f.Title, ".")

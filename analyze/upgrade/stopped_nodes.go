@@ -23,7 +23,7 @@ func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 		!e.IsFullyCaptured(documents.BifrostConfig) || !e.IsFullyCaptured(documents.EpochMetadata) {
 		return nil
 	}
-	references := noderefs.ForNodes(e.Snapshot, down...)
+	references := noderefs.ForNodes(e.Capture.Snapshot, down...)
 	return slices.DeleteFunc(slices.Clone(down), func(id cluster.NodeID) bool {
 		node := e.status.Evidence().Node(id).Node
 		isInUse := node.IsMetadataMember() || references.Lookup(id).IsInUse() || references.UndecodableSegments > 0 ||

@@ -21,12 +21,12 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
-func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
+func snapshotOf(t testing.TB, files map[string]string) *evidence.Capture {
 	t.Helper()
 	fsys, names := fstest.MapFS{}, []string(nil)
 	for name, text := range files {
@@ -34,7 +34,7 @@ func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	snapshot, err := load.Read("case", fsys, names...)
+	snapshot, err := gather.ReadFS("case", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -539,7 +539,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		"healthy-3node-1.7.12":                                   nil,
 		"upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers": nil,
 	} {
-		s, err := load.Open(capturesDir + capture)
+		s, err := gather.Open(capturesDir + capture)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -609,7 +609,7 @@ func FuzzEvaluate(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte, minor uint8) {
-		s, _ := load.Read("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
+		s, _ := gather.ReadFS("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
 		target := compat.Release(int(minor), 0)
 		for _, request := range []Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
 			_, _ = Evaluate("test", s, rules.All(), request)
@@ -652,7 +652,7 @@ func TestEvaluate_ListsOnlyCrashedRules(t *testing.T) {
 func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 	s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
 	for _, isIncomplete := range []bool{false, true} {
-		e := &evaluator{Snapshot: s, status: health.Assess(s), nodes: registeredNodes(s), report: new(Report)}
+		e := &evaluator{Capture: s, status: health.Assess(s), nodes: registeredNodes(s), report: new(Report)}
 		e.report.checked = &diagnosis.Result{Health: e.status}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()

@@ -19,8 +19,8 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // All commands derive availability from the same simulation, so none may contradict the health
@@ -47,7 +47,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 
 // checkRemovalsAgree fails if removing a node is reported as safe although its loss causes an
 // outage.
-func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
+func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 	t.Helper()
 	answer, err := whatif.NewRemovalReport("", s, nil)
 	if err != nil {
@@ -67,7 +67,7 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 
 // checkStepsAgree fails if a finding or a removal plan calls a possibly running node dead, starts
 // or kills such a node, or restarts nodes during a suspected network partition.
-func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
+func checkStepsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 	t.Helper()
 	var plans [][]actions.Step
 	for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
@@ -117,7 +117,7 @@ func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status)
 
 // checkLogsAgree fails if the described write quorum of a log's open segment contradicts the log's
 // health.
-func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
+func checkLogsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 	t.Helper()
 	for log := range s.Logs.All() {
 		tail := log.Tail()
@@ -151,9 +151,9 @@ func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *health.Status) 
 
 // checkLayoutAgrees fails if the layout's partition states differ from the health status, or if the
 // layout forecasts an outage for a node failure that the status tolerates.
-func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *health.Status) {
+func checkLayoutAgrees(t *testing.T, s *evidence.Capture, status *health.Status) {
 	t.Helper()
-	result := &diagnosis.Result{Result: analyze.Result{Snapshot: s}, Health: status}
+	result := &diagnosis.Result{Result: analyze.Result{Snapshot: s.Snapshot}, Snapshot: s, Health: status}
 	result.FillLayout()
 	for _, p := range result.Layout.Partitions {
 		if state := status.Partitions.State(p.Partition); status.Partitions.Total > 0 && p.State != state {

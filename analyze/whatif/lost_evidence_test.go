@@ -26,9 +26,9 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
@@ -156,19 +156,19 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 
 // answers are what check, whatif and removable conclude from a capture.
 type answers struct {
-	capture   *snapshots.Snapshot
+	capture   *evidence.Capture
 	status    *health.Status
 	restart   map[cluster.NodeID]health.Answer
 	removable map[cluster.NodeID]whatif.RemovalVerdict
 }
 
-func answersFor(s *snapshots.Snapshot) answers {
+func answersFor(s *evidence.Capture) answers {
 	a := answers{
 		capture: s, status: health.Assess(s),
 		restart: make(map[cluster.NodeID]health.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
 	}
 	for _, node := range a.status.Evidence().NodeStates {
-		a.restart[node.ID] = a.status.Decide(a.status.LossWithout(new(sim.Budget), node.ID), health.Objections{IsUnchecked: analyze.WhyUnchecked(s) != nil}).Answer
+		a.restart[node.ID] = a.status.Decide(a.status.LossWithout(new(sim.Budget), node.ID), health.Objections{IsUnchecked: analyze.WhyUnchecked(s.Snapshot) != nil}).Answer
 		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
 			continue // the metadata alone blocks the removal
 		}
@@ -180,7 +180,7 @@ func answersFor(s *snapshots.Snapshot) answers {
 }
 
 // passesCheck reports whether check finds no reason to fail on s, and none to answer "unknown".
-func passesCheck(s *snapshots.Snapshot) bool {
+func passesCheck(s *evidence.Capture) bool {
 	r := diagnosis.Check(s, rules.All(), analyze.Options{})
 	return r.Coverage.Unchecked == nil && !r.Health.Inconclusive && r.Health.Service != health.Outage && !hasErrorFinding(r)
 }
@@ -277,7 +277,7 @@ func readRecordedCapture(t *testing.T, file string) recordedCapture {
 	return c
 }
 
-func (c recordedCapture) load(t *testing.T) *snapshots.Snapshot {
+func (c recordedCapture) load(t *testing.T) *evidence.Capture {
 	files := maps.Clone(c.files)
 	if manifest := maps.Clone(c.manifest); manifest != nil {
 		delete(manifest, "asked")
@@ -287,7 +287,7 @@ func (c recordedCapture) load(t *testing.T) *snapshots.Snapshot {
 		files["capture.json"] = &fstest.MapFile{Data: fmt.Appendf(nil, `{"captured_at":%q,"asked":%s,%s`,
 			manifest["captured_at"], asked, head[1:])}
 	}
-	s, err := load.Read("capture", fs.FS(files), slices.Sorted(maps.Keys(files))...)
+	s, err := gather.ReadFS("capture", fs.FS(files), slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -78,14 +79,14 @@ const maxListedLoglets = 8
 
 // NewRemovalReport evaluates the removal of the selected nodes, or, if selectors is empty, of each
 // node that is configured or still needed. The parameters and errors are those of NewWhatIf.
-func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string) (*RemovalReport, error) {
+func NewRemovalReport(version string, s *evidence.Capture, selectors []string) (*RemovalReport, error) {
 	ids, err := diagnosis.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
 	all := len(selectors) == 0
 	if all {
-		unknown := noderefs.Find(s, func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Unknown })
+		unknown := noderefs.Find(s.Snapshot, func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Unknown })
 		ids = slices.Concat(diagnosis.ConfiguredNodes(s), slices.DeleteFunc(unknown.ReferencedNodes(), func(id cluster.NodeID) bool {
 			return !unknown.Lookup(id).IsNeeded()
 		}))
@@ -95,12 +96,12 @@ func NewRemovalReport(version string, s *snapshots.Snapshot, selectors []string)
 }
 
 // newRemovalChecker returns a checker for the nodes ids of the capture s.
-func newRemovalChecker(s *snapshots.Snapshot, ids []cluster.NodeID) *removalChecker {
+func newRemovalChecker(s *evidence.Capture, ids []cluster.NodeID) *removalChecker {
 	r := &removalChecker{
 		snapshot:   s,
 		status:     health.Assess(s),
 		undecided:  analyze.UndecidedParts{},
-		references: noderefs.ForNodes(s, ids...),
+		references: noderefs.ForNodes(s.Snapshot, ids...),
 	}
 	r.scenarios = r.status.Evidence().Scenarios()
 	r.data = newPartitionData(r.status)
@@ -118,11 +119,11 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, 
 		r.canSimulate = false
 	}
 	answer := &RemovalReport{
-		Header:    analyze.NewHeader(version, s),
+		Header:    analyze.NewHeader(version, s.Snapshot),
 		Status:    r.status,
 		Nodes:     []NodeRemoval{},
 		Undecided: r.undecided,
-		Gaps:      analyze.ListGaps(s),
+		Gaps:      analyze.ListGaps(s.Snapshot),
 	}
 	for _, id := range ids {
 		removal := r.evaluateNode(id)
@@ -168,7 +169,7 @@ func (r *removalChecker) recordMissingEvidence() {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}
-	if unchecked := analyze.WhyUnchecked(s); s.Logs == nil { // pasted tables do not suffice for a removal
+	if unchecked := analyze.WhyUnchecked(s.Snapshot); s.Logs == nil { // pasted tables do not suffice for a removal
 		r.undecided.Add("nodesets", "the capture does not show which nodesets reference a node", documents.BifrostConfig)
 	} else if unchecked != nil {
 		r.undecided.Add("input", unchecked.Reason)

@@ -16,6 +16,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A BlockerKind classifies what prevents the removal of a node.
@@ -59,7 +60,7 @@ type Blocker struct {
 // A removalChecker evaluates node removals by the metadata that references each node and by
 // simulating the remaining cluster.
 type removalChecker struct {
-	snapshot   *snapshots.Snapshot
+	snapshot   *evidence.Capture
 	status     *health.Status
 	scenarios  sim.Scenarios
 	budget     sim.Budget

@@ -26,7 +26,7 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	var own []Blocker
 	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Goal, len(removals))
 	for i, removal := range removals {
-		list := retire.Node(r.snapshot, r.references, r.references.Lookup(removal.Node))
+		list := retire.Node(r.snapshot.Snapshot, r.references, r.references.Lookup(removal.Node))
 		if all = append(all, removal.Node); removal.Class == cluster.Registered {
 			leaving, own = append(leaving, removal.Node), append(own, removal.Blockers...)
 			list = append(list, r.drainActions(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)

@@ -25,12 +25,12 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
-func removalOf(t *testing.T, s *snapshots.Snapshot, id cluster.NodeID) whatif.NodeRemoval {
+func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) whatif.NodeRemoval {
 	t.Helper()
 	answer, err := whatif.NewRemovalReport("", s, []string{id.String()})
 	if err != nil {
@@ -121,9 +121,9 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 	}
 }
 
-func openCapture(t *testing.T, name string) *snapshots.Snapshot {
+func openCapture(t *testing.T, name string) *evidence.Capture {
 	t.Helper()
-	s, err := load.Open("../../internal/testing/testdata/exports/" + name)
+	s, err := gather.Open("../../internal/testing/testdata/exports/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 	if !slices.Equal(stepCommands(removal), want) {
 		t.Errorf("got:\n%s", strings.Join(stepLines(removal), "\n"))
 	}
-	for name, s := range map[string]*snapshots.Snapshot{
+	for name, s := range map[string]*evidence.Capture{
 		"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"),
 		"zones":   openCapture(t, "zone-aware-1.7.12/0-healthy"),
 	} {
@@ -317,7 +317,7 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := load.Read("made up", files, names...)
+		s, err := gather.ReadFS("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -351,7 +351,7 @@ func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := load.Read("made up", files, names...)
+		s, err := gather.ReadFS("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -399,7 +399,7 @@ func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
 	for name := range files {
 		names = append(names, name)
 	}
-	s, err := load.Read("made up", files, names...)
+	s, err := gather.ReadFS("made up", files, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -524,9 +524,9 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 	m := drainedCluster()
 	files := m.files()
 	config := string(files["nodes_config.json"].Data)
-	read := func(config string) *snapshots.Snapshot {
+	read := func(config string) *evidence.Capture {
 		files["nodes_config.json"].Data = []byte(config)
-		s, err := load.Read("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
+		s, err := gather.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -582,7 +582,7 @@ func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 		if example.config != "" {
 			files["sql-config.json"] = &fstest.MapFile{Data: []byte("[" + example.config + "]")}
 		}
-		s, err := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
+		s, err := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -636,7 +636,7 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 		`"logs":[[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}],`: "segments of log 1",
 	} {
 		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
-		s, _ := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
+		s, _ := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 		answer, err := whatif.NewRemovalReport("", s, []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
@@ -666,7 +666,7 @@ func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 	table := string(files["partition_table.json"].Data)
 	for replication, want := range map[string]string{`,"replication":{"limit":"{node: 2}"}`: "partition-capacity", "": ""} {
 		files["partition_table.json"].Data = []byte(regexp.MustCompile(`,"replication".*\}`).ReplaceAllString(table, replication+"}"))
-		s, err := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
+		s, err := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -696,7 +696,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	}
 	for nodes, known := range map[int]bool{5: true, 1100: false} {
 		made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
-		s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
+		s, err := gather.ReadFS("made up", made.FS(), made.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}

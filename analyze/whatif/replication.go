@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // A ReplicationReport states whether the registered nodes can satisfy a replication property, as
@@ -82,7 +83,7 @@ func (r *ReplicationReport) IsPossible() bool {
 // nodes are down. The other parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes
 // if an entry of the nodes configuration is unreadable.
 func NewReplicationReport(
-	version string, s *snapshots.Snapshot, replication cluster.Replication, selectors []string,
+	version string, s *evidence.Capture, replication cluster.Replication, selectors []string,
 ) (*ReplicationReport, error) {
 	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
 	if err != nil {
@@ -101,12 +102,12 @@ func NewReplicationReport(
 		undecided.Add("partitions", "no node has the worker role")
 	}
 	return &ReplicationReport{
-		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down), Replication: replication.String(),
-		Logs: selectNodeset(s, replication, down), Partitions: partitions, Undecided: undecided, Gaps: analyze.ListGaps(s),
+		Header: analyze.NewHeader(version, s.Snapshot), AssumedDown: analyze.OrEmpty(down), Replication: replication.String(),
+		Logs: selectNodeset(s, replication, down), Partitions: partitions, Undecided: undecided, Gaps: analyze.ListGaps(s.Snapshot),
 	}, nil
 }
 
-func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {
+func selectNodeset(s *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {
 	provider := s.Logs.ReplicatedProvider()
 	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !down.Has(node.ID) })
 	target := int(provider.TargetNodesetSize)
@@ -120,7 +121,7 @@ func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down 
 	return answer
 }
 
-func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, down diagnosis.NodeList) *NodeSelection {
+func selectReplicaSet(s *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) *NodeSelection {
 	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) })) == 0 {
 		return nil
 	}

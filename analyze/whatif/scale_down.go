@@ -9,7 +9,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -61,7 +62,7 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 // no longer get. manifest is that file, read as a capture. The report has no nodes if none is
 // dropped, or if that is unknown. It returns analyze.ErrNoNodes if the nodes configuration is missing
 // or incomplete.
-func NewScaleDownReport(version string, s, manifest *snapshots.Snapshot) (*RemovalReport, error) {
+func NewScaleDownReport(version string, s, manifest *evidence.Capture) (*RemovalReport, error) {
 	if _, err := diagnosis.ResolveNodeSelectors(s, nil); err != nil {
 		return nil, err
 	} else if err := diagnosis.CheckNodesReadable(s); err != nil {
@@ -85,7 +86,7 @@ func NewScaleDownReport(version string, s, manifest *snapshots.Snapshot) (*Remov
 	r := newRemovalChecker(s, affected)
 	r.evaluateRoleLosses(&match)
 	report := r.evaluateRemovals(version, match.Dropped, false)
-	if len(affected) == 0 && analyze.WhyUnchecked(s) == nil { // no verdict needs further evidence
+	if len(affected) == 0 && analyze.WhyUnchecked(s.Snapshot) == nil { // no verdict needs further evidence
 		report.Undecided = []analyze.UndecidedPart{}
 	}
 	report.Manifest = &match
@@ -126,7 +127,7 @@ type workload struct {
 
 // matchManifest sorts the registered nodes by what the workloads among servers do with them. Names
 // are matched and never ids, because pods get their ids in the order in which they join.
-func matchManifest(s *snapshots.Snapshot, servers []*serverconfig.Server) (match ManifestMatch, err error) {
+func matchManifest(s *evidence.Capture, servers []*serverconfig.Server) (match ManifestMatch, err error) {
 	workloads, err := workloadsOf(s.ClusterName(), servers)
 	if err != nil {
 		return match, err

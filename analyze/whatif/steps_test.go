@@ -14,8 +14,8 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // realCapturePaths returns the txtar archives of real clusters.
@@ -29,7 +29,7 @@ func realCapturePaths(t *testing.T) []string {
 }
 
 // whatIf returns the prediction of whatif for the failure of the given nodes.
-func whatIf(t *testing.T, s *snapshots.Snapshot, down ...cluster.NodeID) *whatif.WhatIf {
+func whatIf(t *testing.T, s *evidence.Capture, down ...cluster.NodeID) *whatif.WhatIf {
 	t.Helper()
 	var selectors []string
 	for _, id := range down {

@@ -10,9 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // A syntheticCluster describes a small test cluster from which metadata documents are generated.
@@ -103,13 +103,13 @@ func (m *syntheticCluster) files() fstest.MapFS {
 	return files
 }
 
-func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *snapshots.Snapshot {
+func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *evidence.Capture {
 	files := m.files()
 	var names []string
 	for name := range files {
 		names = append(names, name)
 	}
-	s, err := load.Read("made up", files, names...)
+	s, err := gather.ReadFS("made up", files, names...)
 	if err != nil && !slices.ContainsFunc(m.nodes, func(n syntheticNode) bool { return n.unreadable }) {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *snapshots.Sna
 
 // snapshotWithLiveness returns a capture that includes a nodes table, in which random nodes other
 // than the first are dead.
-func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *snapshots.Snapshot {
+func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *evidence.Capture {
 	files := m.files()
 	var rows []string
 	for i, n := range m.nodes {
@@ -131,7 +131,7 @@ func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *snapshots.Snapshot 
 		}
 	}
 	files["sql-nodes.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",") + "]")}
-	s, err := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
+	s, err := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}

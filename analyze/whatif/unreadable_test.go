@@ -9,9 +9,9 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
@@ -59,10 +59,10 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 // Truncation within the list of nodes may hide entries, so it is an error. Truncation after the
 // list is harmless.
 func TestReports_TruncatedNodesConfiguration(t *testing.T) {
-	cutOff := func(bytes int) *snapshots.Snapshot {
+	cutOff := func(bytes int) *evidence.Capture {
 		files := smallCluster().files()
 		files["nodes_config.json"].Data = files["nodes_config.json"].Data[:len(files["nodes_config.json"].Data)-bytes]
-		s, _ := load.Read("cut off", files, "nodes_config.json", "bifrost_config.json")
+		s, _ := gather.ReadFS("cut off", files, "nodes_config.json", "bifrost_config.json")
 		return s
 	}
 	if w, err := whatif.NewWhatIf("", cutOff(1), rules.All(), []string{"N1"}); err != nil || w.After.Logs.Total != 1 || len(w.Gaps) == 0 {

@@ -14,8 +14,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // A WhatIf compares the status of a captured cluster with its status after additional nodes fail.
@@ -49,15 +49,15 @@ type WhatIf struct {
 //
 // It returns analyze.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
 // that lists the selectors that match no node.
-func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
+func NewWhatIf(version string, s *evidence.Capture, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
 	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
 	if err != nil {
 		return nil, err
 	}
 	result := diagnosis.Check(s, checks, analyze.Options{})
 	w := &WhatIf{
-		Header: analyze.NewHeader(version, s), AssumedDown: analyze.OrEmpty(down),
-		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(s),
+		Header: analyze.NewHeader(version, s.Snapshot), AssumedDown: analyze.OrEmpty(down),
+		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(s.Snapshot),
 	}
 	if len(down) > 0 {
 		w.After = health.AssessEvidence(result.Health.Evidence(), down...)
@@ -119,7 +119,7 @@ type FailureCase struct {
 // NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
 // nodes. The parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes if an entry of
 // the nodes configuration is unreadable.
-func NewFailureSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*FailureSurvey, error) {
+func NewFailureSurvey(version string, s *evidence.Capture, checks []*lint.Rule, selectors []string) (*FailureSurvey, error) {
 	base, err := NewWhatIf(version, s, checks, selectors)
 	if err != nil {
 		return nil, err

@@ -16,9 +16,9 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // smallCluster returns a cluster of three nodes in two zones, with one log and one partition.
@@ -79,7 +79,7 @@ func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := load.Read("made up", files, names...)
+		s, err := gather.ReadFS("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +108,7 @@ func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 		files := m.files()
 		config := strings.ReplaceAll(string(files["nodes_config.json"].Data), "1.7.12", release)
 		files["nodes_config.json"].Data = []byte(config)
-		s, err := load.Read("made up", files, "nodes_config.json", "bifrost_config.json")
+		s, err := gather.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -255,11 +255,11 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 	operations := testcapture.Extract(t, "../../internal/testing/testdata/maintenance/captures.tar.zst", "new-name")
 	drained := testcapture.FindAll(t, filepath.Join(operations, "new-name/3-old-node-drained"))[0]
-	read := func(name string) *snapshots.Snapshot {
+	read := func(name string) *evidence.Capture {
 		return testcapture.ReadFile(t, "../../internal/testing/testdata/health/"+name+".txtar")
 	}
 	for _, c := range []struct {
-		capture *snapshots.Snapshot
+		capture *evidence.Capture
 		node    string
 		want    health.Decision
 		advice  string

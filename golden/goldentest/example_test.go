@@ -12,7 +12,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // This example compares every capture below the directory captures with its golden file in the
@@ -42,7 +42,7 @@ var requireLocation = &lint.Rule{
 
 // This example runs a custom rule together with the built-in rules, without golden files.
 func Example_customRule() {
-	capture, err := load.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	capture, err := gather.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
 	if err != nil {
 		log.Fatal(err)
 	}

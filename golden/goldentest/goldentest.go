@@ -24,6 +24,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
@@ -67,7 +68,7 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	if len(paths) == 0 {
 		t.Fatal(`no captures given; pass a path such as "captures/..."`)
 	}
-	captures, err := load.Find(paths...)
+	captures, err := gather.Find(paths...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +216,7 @@ func (c *comparer) compareAll(captures []load.Capture) (comparisons []*golden.Co
 
 // check returns the report of a capture. It fails if the capture is unreadable or a rule crashes.
 func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
-	snapshot, err := capture.Read()
+	snapshot, err := gather.Read(capture)
 	if err != nil {
 		return nil, err
 	}

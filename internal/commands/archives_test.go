@@ -18,7 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/commands"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // packArchive packs the path from into the archive name, whose extension selects the format. The
@@ -109,7 +109,7 @@ func runCLI(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdou
 
 // An archive of any format gives a byte-identical report to a directory with the same name.
 func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
-	captures, err := load.Find("../testing/testdata/exports/...")
+	captures, err := gather.Find("../testing/testdata/exports/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -112,11 +113,11 @@ func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (resu
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
+	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := found[0].Read()
+	s, err := gather.Read(found[0])
 	if err != nil {
 		t.Fatal(err)
 	}

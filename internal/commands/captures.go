@@ -17,7 +17,8 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -113,7 +114,7 @@ func splitErrors(err error) []error {
 }
 
 // loadSoleCapture loads the capture of a command whose positional arguments name one capture.
-func (c *invocation) loadSoleCapture() (*snapshots.Snapshot, error) {
+func (c *invocation) loadSoleCapture() (*evidence.Capture, error) {
 	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
@@ -123,7 +124,7 @@ func (c *invocation) loadSoleCapture() (*snapshots.Snapshot, error) {
 
 // loadCapture finds and reads the capture that arguments name, which must be exactly one.
 // expectedCount, such as "two captures", is how many the command takes, for the usage error.
-func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*snapshots.Snapshot, error) {
+func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*evidence.Capture, error) {
 	before := len(c.inputs)
 	if failures, err := c.findCaptures(arguments...); err != nil {
 		return nil, err
@@ -136,7 +137,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*sn
 	} else if found != 1 {
 		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
 	}
-	s, err := c.inputs[before].Read()
+	s, err := gather.Read(c.inputs[before])
 	if err != nil {
 		return nil, errors.New(formatMessage("%s: %v", displayName(c.inputs[before].Name), err))
 	}
@@ -146,7 +147,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*sn
 // analysisError converts an error from analyzing s into the command's result: an input error if the
 // capture lacks the required data, and a usage error otherwise. flag names the flag whose value may
 // have caused the error; it may be empty.
-func analysisError(s *snapshots.Snapshot, flag string, err error) error {
+func analysisError(s *evidence.Capture, flag string, err error) error {
 	text := formatMessage("%s: %v", s.Name, err)
 	switch {
 	case errors.Is(err, diagnosis.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease):
@@ -167,7 +168,7 @@ type captureOutcome[T any] struct {
 
 // processCapture reads a capture and calls process on it. It recovers from a panic and returns it
 // as a failure of this capture.
-func processCapture[T any](capture load.Capture, process func(load.Capture, *snapshots.Snapshot) (T, error)) (o captureOutcome[T]) {
+func processCapture[T any](capture load.Capture, process func(load.Capture, *evidence.Capture) (T, error)) (o captureOutcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			o.failure = &analyze.CaptureFailure{
@@ -177,7 +178,7 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *sna
 			}
 		}
 	}()
-	s, err := capture.Read()
+	s, err := gather.Read(capture)
 	if err != nil {
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
 		return captureOutcome[T]{failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
@@ -189,7 +190,7 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *sna
 // processCaptures runs processCapture on c.inputs concurrently, on GOMAXPROCS workers. It yields
 // the outcomes, and prints failures, in input order.
 func processCaptures[T any](
-	c *invocation, do func(load.Capture, *snapshots.Snapshot) (T, error),
+	c *invocation, do func(load.Capture, *evidence.Capture) (T, error),
 ) iter.Seq2[load.Capture, captureOutcome[T]] {
 	return func(yield func(load.Capture, captureOutcome[T]) bool) {
 		// The garbage collector runs whenever the heap has doubled, and one capture retains little

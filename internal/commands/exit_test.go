@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
 
@@ -116,7 +116,7 @@ func TestProcessCaptures_IsolatesPanics(t *testing.T) {
 	env, _, stderr := bufferedEnvironment()
 	c, read := newInvocation(env), 0
 	c.inputs = slices.Repeat([]load.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
-	for range processCaptures(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+	for range processCaptures(c, func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }) {
 		read++
 	}
 	if c.exitCode != exitCrashed || read != 2 ||

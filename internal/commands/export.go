@@ -13,10 +13,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/internal/safefile"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 func exportCommand() commandSpec {
@@ -87,7 +87,7 @@ func runExport(c *invocation) error {
 
 // documentsToExport returns the metadata store documents of s, keyed by output file name. A nil
 // value stands for a key that is known not to exist.
-func documentsToExport(s *snapshots.Snapshot) map[string]*documents.Document {
+func documentsToExport(s *evidence.Capture) map[string]*documents.Document {
 	files := make(map[string]*documents.Document)
 	for _, gap := range s.Gaps {
 		// Keys that are absent from a copied store were never queried, so they are not exported as
@@ -116,7 +116,7 @@ func exportDocument(root *os.Root, name string, d *documents.Document) error {
 			return errors.New("the document could not be read completely")
 		}
 		text.Reset()
-		if err := load.PrintDocument(text, d); err != nil {
+		if err := gather.PrintDocument(text, d); err != nil {
 			return err
 		}
 	}

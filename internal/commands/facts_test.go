@@ -14,6 +14,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // TestCheck_FactsOfRealCaptures pins what check decides about every real capture, without any
@@ -25,7 +26,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 			var sheet strings.Builder
 			for _, capture := range set.Find(t) {
 				fmt.Fprintf(&sheet, "== %s\n", capture.Name)
-				if snapshot, err := capture.Read(); err != nil {
+				if snapshot, err := gather.Read(capture); err != nil {
 					sheet.WriteString("unreadable\n")
 				} else {
 					result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})

@@ -14,8 +14,8 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
 	"restate-lint/internal/spelling"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -156,7 +156,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		crash      *analyze.Outcome // set instead of comparison if a rule panicked
 	}
 	var errs *multierror.Error
-	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *snapshots.Snapshot) (compared, error) {
+	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *evidence.Capture) (compared, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return compared{crash: &result.Outcomes[i]}, nil

@@ -24,8 +24,8 @@ var exampleInputs = map[string]string{
 	"before.tar":          exampleCluster + "0-before",
 	"after.tar":           exampleCluster + "4-tombstone",
 	"captures/prod.tar":   exampleCluster + "0-before",
-	"pasted.txt":          "../../snapshots/pasted/testdata/lists.txt",
-	"snapshot.db.gz":      "../../snapshots/internal/etcd/testdata/capture/snapshot.db.gz",
+	"pasted.txt":          "../../snapshots/evidence/pasted/testdata/lists.txt",
+	"snapshot.db.gz":      "../../snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz",
 	"logs/logs.tar.gz":    exampleLogs,
 	"cluster.yaml":        "../testing/testdata/restarts/cluster.yaml",
 }

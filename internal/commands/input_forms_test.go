@@ -13,14 +13,14 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // absentMembers returns the nodeset members of s that are removed or unknown. It returns nil unless
 // the nodes configuration and the log metadata were both exported completely.
-func absentMembers(s *snapshots.Snapshot) (absent []cluster.NodeID) {
+func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
 	for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig} {
 		if !s.IsFullyCaptured(kind) || s.IsFromCache(kind) {
 			return nil

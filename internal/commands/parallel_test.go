@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
 
@@ -35,7 +35,7 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 	for _, capture := range captures {
 		sequential := newInvocation(env)
 		sequential.inputs = []load.Capture{capture}
-		for _, read := range processCaptures(sequential, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+		for _, read := range processCaptures(sequential, func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }) {
 			fmt.Fprintln(want, capture.Name, read.failure, read.err)
 		}
 	}
@@ -45,7 +45,7 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 		var started atomic.Int64
 		c, used := newInvocation(env), 0
 		c.inputs = captures
-		for capture, read := range processCaptures(c, func(capture load.Capture, _ *snapshots.Snapshot) (string, error) {
+		for capture, read := range processCaptures(c, func(capture load.Capture, _ *evidence.Capture) (string, error) {
 			started.Add(1)
 			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 			return capture.Name, nil
@@ -70,7 +70,7 @@ func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 	env, _, _ := bufferedEnvironment()
 	c := newInvocation(env)
 	c.inputs = make([]load.Capture, 20)
-	for range processCaptures(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+	for range processCaptures(c, func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }) {
 		break
 	}
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {

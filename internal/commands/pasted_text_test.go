@@ -156,7 +156,7 @@ func TestCheck_UnclosedLastLineIsDamageOnlyIfItIsTruncatedJSON(t *testing.T) {
 }
 
 func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
-	terminal, err := os.ReadFile("../../snapshots/pasted/testdata/terminals/terminal.txt")
+	terminal, err := os.ReadFile("../../snapshots/evidence/pasted/testdata/terminals/terminal.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
 func TestCheck_TablesSurviveEveryTransport(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"wrapped-n4.txt", "borders.txt", "nodes-and-describe.txt"} {
-		content, err := os.ReadFile("../../snapshots/pasted/testdata/terminals/" + name)
+		content, err := os.ReadFile("../../snapshots/evidence/pasted/testdata/terminals/" + name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -248,7 +248,7 @@ func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 
 // Each table of the real restatectl, at every width, is checked with the document that it lacks.
 func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
-	dir := testcapture.Extract(t, "../../snapshots/pasted/testdata/widths.tar.zst")
+	dir := testcapture.Extract(t, "../../snapshots/evidence/pasted/testdata/widths.tar.zst")
 	const absent, removed, lost, down = "nodeset-unknown-node N4", "nodeset-removed-node N4", "log-server-data-loss N13", "node-dead N13"
 	for command, test := range map[string]struct {
 		document    documents.Kind

@@ -10,8 +10,8 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 func removableCommand() commandSpec {
@@ -101,7 +101,7 @@ func runScaleDown(c *invocation, manifestPath string, others []string) error {
 
 // writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes
 // are named, those that are still needed are not a failure.
-func (c *invocation) writeRemovalReport(s *snapshots.Snapshot, answer *whatif.RemovalReport, named bool) error {
+func (c *invocation) writeRemovalReport(s *evidence.Capture, answer *whatif.RemovalReport, named bool) error {
 	if named {
 		decision, _ := answer.Decide()
 		c.raiseExitCodeIf(decision == health.No, exitFindings)
@@ -111,6 +111,6 @@ func (c *invocation) writeRemovalReport(s *snapshots.Snapshot, answer *whatif.Re
 		c.raiseExitCodeIf(answer.Status.Service == health.Outage || slices.ContainsFunc(answer.Nodes, isTooEarly), exitFindings)
 		c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
 	}
-	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
+	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
 	return c.writeAnswer(format.Removable(answer, !named))
 }

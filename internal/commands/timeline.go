@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -34,7 +35,7 @@ func runTimeline(c *invocation) error {
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
-	logs, captures, err := c.loader().ReadAll(paths...)
+	logs, captures, err := gather.ReadAll(c.loader(), paths...)
 	if err := duplicateDocumentError(err); err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	}
 	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, exitFindings)
 	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitUnreadable)
-	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
+	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
 	for _, crash := range report.CrashedRules {
 		c.raiseExitCode(exitCrashed)
 		c.printError("%s: a rule crashed, please report it: %s", s.Name, escape.Sanitize(crash))

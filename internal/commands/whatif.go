@@ -45,7 +45,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	}
 	answer := func(a format.PrintableAnswer, stops, undecided bool) error {
 		c.raiseExitCodeIf(stops, exitFindings)
-		c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s)))
+		c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
 		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
 		return c.writeAnswer(a)
 	}

@@ -11,7 +11,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // allowlistText specifies which values survive redaction. Its header documents the syntax.

@@ -17,9 +17,9 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -85,7 +85,7 @@ type fragment struct {
 
 // splitFile returns the fragment for a file. Its children are the single value of a JSON file, or
 // the lines of any other file.
-func splitFile(f load.File) *fragment {
+func splitFile(f gather.File) *fragment {
 	all := &fragment{label: f.Name}
 	if json.Valid(f.Content) {
 		all.children = []*fragment{{start: string(bytes.TrimSpace(f.Content)), isJSON: true}}
@@ -149,15 +149,15 @@ const (
 	attemptOverhead = 16 << 10
 )
 
-func (m *minimizer) parse() *snapshots.Snapshot {
-	r := snapshots.NewReader("")
+func (m *minimizer) parse() *evidence.Capture {
+	r := evidence.NewReader("")
 	for _, f := range m.files {
 		content := f.appendTo(nil)
 		m.bytesParsed += len(content)
 		r.ReadFile(text.FromBytes(f.label, content), "", false)
 	}
 	m.bytesParsed += attemptOverhead
-	return r.Snapshot()
+	return r.Capture()
 }
 
 // stillReproduces reports whether the remaining fragments give the wanted finding or verdict, with

@@ -19,7 +19,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // A pseudonymizer replaces strings with random pseudonyms. Equal strings get the same pseudonym

@@ -7,7 +7,8 @@ import (
 	"net/url"
 	"slices"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -15,7 +16,7 @@ import (
 // A Capture is a redacted capture that can be shared.
 type Capture struct {
 	// Files are sorted by name.
-	Files []load.File
+	Files []gather.File
 	// OmittedFields counts the fields that were dropped because the allowlist lacks them. Stores
 	// counts the databases that were replaced by their documents.
 	OmittedFields, Stores int
@@ -39,11 +40,11 @@ const noticeFile = "redacted.txt"
 // It returns an error if the capture is unreadable or too large, or if redaction would change its
 // report. No part of the capture may be shared in that case.
 func New(original load.Capture, producer string, keep ...string) (*Capture, error) {
-	s, err := original.Read()
+	s, err := gather.Read(original)
 	if err != nil {
 		return nil, err
 	}
-	files, stores, err := original.Extract()
+	files, stores, err := gather.Extract(original)
 	if err != nil {
 		return nil, err
 	}
@@ -68,17 +69,17 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 	if err := r.verifySameReport(s, redacted.Files); err != nil {
 		return nil, err
 	}
-	redacted.Files = append(redacted.Files, load.File{
+	redacted.Files = append(redacted.Files, gather.File{
 		Name:    noticeFile,
 		Content: []byte(producer + " replaced the names and texts in this capture.\n"),
 	})
-	slices.SortFunc(redacted.Files, func(a, b load.File) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(redacted.Files, func(a, b gather.File) int { return cmp.Compare(a.Name, b.Name) })
 	return redacted, nil
 }
 
 // learnNames records the kind of each cluster, node, host, service and handler name in s, and marks
 // the names of the kinds in keep as kept.
-func (p *pseudonymizer) learnNames(s *snapshots.Snapshot, keep []string) {
+func (p *pseudonymizer) learnNames(s *evidence.Capture, keep []string) {
 	record := func(kind, keepKind string, names ...string) {
 		for _, name := range names {
 			p.kinds[name] = kind

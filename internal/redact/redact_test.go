@@ -17,7 +17,8 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -26,8 +27,8 @@ import (
 // bilrost-encoded documents.
 func realCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := load.Find("../testing/testdata/exports/...", "../testing/testdata/outage.tar.gz",
-		"../testing/testdata/stores/...", "../../snapshots/internal/objectstore/testdata/bucket")
+	found, err := gather.Find("../testing/testdata/exports/...", "../testing/testdata/outage.tar.gz",
+		"../testing/testdata/stores/...", "../../snapshots/evidence/internal/objectstore/testdata/bucket")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +52,7 @@ func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, err := capture.Read()
+			s, err := gather.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -73,7 +74,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 	inString := regexp.MustCompile(`"[^"\\]*"`)
 	all := realCaptures(t)
 	property.Check(t, func(t *rapid.T) {
-		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Extract()
+		texts, _, err := gather.Extract(rapid.SampledFrom(all).Draw(t, "capture"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +94,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
+		found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
 		if err != nil || len(found) != 1 {
 			t.Skip("the marker made the capture unrecognizable")
 		}
@@ -116,7 +117,7 @@ func TestMinimize_PreservesFinding(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, err := capture.Read()
+			s, err := gather.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -220,8 +221,8 @@ func TestNew_PreservesSizeOfLargeDocument(t *testing.T) {
 	}
 	large := strings.Replace(oneNodeConfig, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
 	redacted := redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content
-	want := snapshots.CompactJSONSize(strings.NewReader(large))
-	if size := snapshots.CompactJSONSize(bytes.NewReader(redacted)); size != want {
+	want := evidence.CompactJSONSize(strings.NewReader(large))
+	if size := evidence.CompactJSONSize(bytes.NewReader(redacted)); size != want {
 		t.Errorf("%d bytes became %d", want, size)
 	}
 }

@@ -20,12 +20,12 @@ import (
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/repository"
-	"restate-lint/snapshots/serverconfig"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -63,18 +63,18 @@ var jsonStartPattern = regexp.MustCompile(`^[{[]`)
 
 // redactFile redacts f according to the kind of file that the parser recognizes. It returns nil and
 // no error for a file that the parser ignores.
-func (r *rewriter) redactFile(f load.File) (*load.File, error) {
+func (r *rewriter) redactFile(f gather.File) (*gather.File, error) {
 	source := text.FromBytes(f.Name, f.Content)
-	reader := snapshots.NewReader("")
+	reader := evidence.NewReader("")
 	reader.ReadFile(source, "", false)
-	s := reader.Snapshot()
+	s := reader.Capture()
 	gaps := slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
-	out := &load.File{Name: r.pseudonymizer.replaceFileName(f.Name)}
+	out := &gather.File{Name: r.pseudonymizer.replaceFileName(f.Name)}
 	r.chargeWork(100)
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Manifest != nil || f.Name == load.StoreSummaryFile ||
+		s.Manifest != nil || f.Name == gather.StoreSummaryFile ||
 		len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
@@ -124,8 +124,8 @@ func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 // padToSizeOf appends a JSON string to redacted, so that it has the size of original if white space
 // is not counted. The rule metadata-oversize measures that size. Small files are not padded.
 func padToSizeOf(original, redacted []byte) []byte {
-	size := snapshots.CompactJSONSize(bytes.NewReader(original))
-	lost := int(size-snapshots.CompactJSONSize(bytes.NewReader(redacted))) - len(`""`)
+	size := evidence.CompactJSONSize(bytes.NewReader(original))
+	lost := int(size-evidence.CompactJSONSize(bytes.NewReader(redacted))) - len(`""`)
 	if size <= padThreshold || lost < 0 {
 		return redacted
 	}
@@ -278,8 +278,8 @@ func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) st
 	case "MESSAGE":
 		redacted := r.redactMessage(loadAllowlist().toolMessages, text)
 		// keep the length of a truncated message, which may not list every node
-		if len(text) >= snapshots.LegacyErrorLength {
-			redacted += strings.Repeat(".", max(snapshots.LegacyErrorLength-len(redacted), 0))
+		if len(text) >= evidence.LegacyErrorLength {
+			redacted += strings.Repeat(".", max(evidence.LegacyErrorLength-len(redacted), 0))
 		}
 		return redacted
 	case "SETTING":
@@ -428,7 +428,7 @@ func (r *rewriter) redactLogMessage(text string) string {
 
 // formatNodeTable renders parsed observations as the node tables that restatectl prints, without
 // names and addresses.
-func formatNodeTable(observations snapshots.Observations) (out []byte) {
+func formatNodeTable(observations evidence.Observations) (out []byte) {
 	for i := range observations {
 		observation := &observations[i]
 		node := observation.Target.String()
@@ -439,16 +439,16 @@ func formatNodeTable(observations snapshots.Observations) (out []byte) {
 			node = observation.Target.ID.String()
 		}
 		switch {
-		case observation.Reason == snapshots.Unprovisioned:
+		case observation.Reason == evidence.Unprovisioned:
 			out = append(out, "NODE  META                  UPTIME\nn/a   AwaitingProvisioning  now\n"...)
 			continue
-		case observation.Reason == snapshots.Joining:
+		case observation.Reason == evidence.Joining:
 			out = append(out, "NODE  META    UPTIME\nn/a   Member  now\n"...)
 			continue
-		case observation.State == snapshots.Offline && observation.Reason.ErrorFragment() != "":
+		case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "":
 			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.ErrorFragment())
 			continue
-		case observation.State == snapshots.Dead:
+		case observation.State == evidence.Dead:
 			out = fmt.Appendf(out, "NODE-ID  LAST-SEEN\n%-7v  now\n", node)
 			continue
 		case observation.FromClient:
@@ -462,11 +462,11 @@ func formatNodeTable(observations snapshots.Observations) (out []byte) {
 			member = "Standby"
 		}
 		switch seconds := int(observation.Uptime.Seconds()); {
-		case observation.State == snapshots.Offline:
+		case observation.State == evidence.Offline:
 			uptime = "offline"
-		case observation.State == snapshots.Alive && seconds == 0:
+		case observation.State == evidence.Alive && seconds == 0:
 			uptime = "now"
-		case observation.State == snapshots.Alive:
+		case observation.State == evidence.Alive:
 			uptime = fmt.Sprintf("%dd %dh %dm %ds", seconds/86400, seconds/3600%24, seconds/60%60, seconds%60)
 		}
 		out = fmt.Appendf(out, "%-7s  %-8s  %-15s  %s\n", node, member, role, uptime)

@@ -15,8 +15,9 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -34,19 +35,19 @@ var errorTextPaths = []string{"gaps/reason", "coverage/unchecked/reason", "healt
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
 // apart from pseudonyms and positions.
-func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []load.File) error {
+func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []gather.File) error {
 	archive, err := MakeTar(files)
 	if err != nil {
 		return err
 	}
-	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
+	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
 	if err == nil && len(found) != 1 {
 		err = errors.New("the redacted files do not form exactly one capture")
 	}
 	if err != nil {
 		return err
 	}
-	redacted, err := found[0].Read()
+	redacted, err := gather.Read(found[0])
 	if err != nil {
 		return fmt.Errorf("the redacted capture cannot be read: %w", err)
 	}
@@ -75,7 +76,7 @@ func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []l
 
 // reportLines checks s and returns its report as sorted, normalized lines. originals maps
 // pseudonyms back to the original names.
-func reportLines(s *snapshots.Snapshot, originals *strings.Replacer) (lines []string) {
+func reportLines(s *evidence.Capture, originals *strings.Replacer) (lines []string) {
 	report := diagnosis.Check(s, rules.All(), analyze.Options{})
 	// input that was not read is not copied either
 	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
@@ -130,7 +131,7 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 
 // MakeTar returns a tar archive of files. It records no owner, time or other information about
 // their origin.
-func MakeTar(files []load.File) ([]byte, error) {
+func MakeTar(files []gather.File) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range files {

@@ -9,13 +9,13 @@ import (
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // This example checks a capture with the rule settings and suppressions of a configuration file,
 // before and after a suppression expires.
 func Example() {
-	snapshot, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+	snapshot, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
 	if err != nil {
 		log.Fatal(err)
 	}

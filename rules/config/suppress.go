@@ -16,8 +16,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // Matches reports whether the suppression covers a finding with this rule id and entity in the
@@ -99,7 +99,7 @@ func NewSuppressor(file *File, today string) *Suppressor {
 // Check is analyze.Check with the rule settings and the unexpired suppressions of the file. An entry
 // that matches only some of the segments, logs or partitions of a finding suppresses only those.
 // target is as in analyze.Options.
-func (a *Suppressor) Check(s *snapshots.Snapshot, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
+func (a *Suppressor) Check(s *evidence.Capture, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
 	options := analyze.Options{Target: target, Settings: a.file.RuleSettings(), Suppress: a.matcher(string(s.Name))}
 	result := diagnosis.Check(s, selected, options)
 	a.recordOutcomes(result)

@@ -21,7 +21,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
 
@@ -157,7 +158,7 @@ func (c fakeCapture) check(a *config.Suppressor) *diagnosis.Result {
 			}
 		}})
 	}
-	return a.Check(&snapshots.Snapshot{Name: text.Untrusted(c.name)}, selected, cluster.Release{})
+	return a.Check(evidence.FromMetadata(&snapshots.Snapshot{Name: text.Untrusted(c.name)}), selected, cluster.Release{})
 }
 
 // suppressionTranscript applies the suppressions of file to captures, and returns one line per
@@ -326,7 +327,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	_, documented, _ := strings.Cut(string(example), "\nsuppressions:\n")
 	for name, entries := range map[string]string{"starter": strings.ReplaceAll("\n"+starter, "\n  # ", "\n  "), "example": documented} {
 		entries = regexp.MustCompile(`(?m)^ +capture:.*$`).ReplaceAllString(entries, "")
-		s, err := load.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+		s, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,7 +18,7 @@ import (
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/evidence/repository"
 )
 
 // LogNotTrimmed reports that a log keeps growing because it is not being trimmed.
@@ -49,7 +49,7 @@ func checkLogNotTrimmed(pass *diagnosis.Pass) {
 		return
 	}
 	slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
-	trim := retire.TrimAction(pass.Snapshot, lists.SortedUnion(inspect.LogIDs(long))...)
+	trim := retire.TrimAction(pass.Snapshot.Snapshot, lists.SortedUnion(inspect.LogIDs(long))...)
 	pass.Report(lint.Finding{
 		Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",

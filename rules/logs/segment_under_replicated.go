@@ -83,7 +83,7 @@ func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) li
 func replicatedSegments(pass *lint.Pass) iter.Seq2[noderefs.Segment, *snapshots.Placement] {
 	return func(yield func(noderefs.Segment, *snapshots.Placement) bool) {
 		for log := range pass.Snapshot.Logs.All() {
-			trimPoint := pass.Snapshot.Live.TrimPoint(log)
+			trimPoint := log.TrimPoint
 			for i := range log.Segments {
 				switch segment := &log.Segments[i]; {
 				case segment.IsUndecodable():

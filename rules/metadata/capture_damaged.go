@@ -16,7 +16,8 @@ import (
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"
 )
 
@@ -198,7 +199,7 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 }
 
 // formatStorePosition returns the file and, if known, the byte offset of a problem in a store.
-func formatStorePosition(s *snapshots.Snapshot, store *stores.Store, problem stores.Problem) string {
+func formatStorePosition(s *evidence.Capture, store *stores.Store, problem stores.Problem) string {
 	place := s.ProblemFile(store, problem).String()
 	if problem.Offset > 0 {
 		place += fmt.Sprintf(", byte %d", problem.Offset)

@@ -10,8 +10,8 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/disks"
 )
 
 // FingerprintMismatch reports that a data directory belongs to another cluster.

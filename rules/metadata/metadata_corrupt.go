@@ -19,6 +19,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -117,7 +118,7 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 }
 
 // corruptSegmentsFinding returns the finding for segments that violate invariants of their chains.
-func corruptSegmentsFinding(s *snapshots.Snapshot, corrupt noderefs.Segments) lint.Finding {
+func corruptSegmentsFinding(s *evidence.Capture, corrupt noderefs.Segments) lint.Finding {
 	first := corrupt[0].Metadata()
 	f := lint.Finding{
 		Affected: references.SegmentSet(corrupt),
@@ -152,7 +153,7 @@ func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed,
 
 // chainRepairActions returns the remediation for a corrupt log chain. It depends on whether the
 // servers have already loaded the corrupt version.
-func chainRepairActions(s *snapshots.Snapshot) actions.List {
+func chainRepairActions(s *evidence.Capture) actions.List {
 	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return actions.List{advice.Unrepairable("The log metadata is corrupt.")}
 	}

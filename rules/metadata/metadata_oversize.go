@@ -11,9 +11,9 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 const (
@@ -93,9 +93,9 @@ func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
 	}}
 	switch pass.Snapshot.MetadataStore.Type {
-	case snapshots.Etcd:
+	case evidence.Etcd:
 		limits = append(limits, etcdLimits(pass)...)
-	case snapshots.DynamoDB:
+	case evidence.DynamoDB:
 		limits = append(limits, sizeLimit{
 			bytes: dynamoDBItemLimit, name: "DynamoDB's item size limit", maxSeverity: lint.Error,
 			why: "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
@@ -132,7 +132,7 @@ func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 
 // messageSizeLimit returns the smallest message size limit of any node, in bytes. It prefers the
 // values that running nodes report to those in configuration files.
-func messageSizeLimit(s *snapshots.Snapshot) int64 {
+func messageSizeLimit(s *evidence.Capture) int64 {
 	if s.Nodes != nil && s.Release().IsZero() {
 		return legacyMessageLimit
 	}
@@ -162,7 +162,7 @@ func messageSizeLimit(s *snapshots.Snapshot) int64 {
 
 // exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.
 // An estimated size has to exceed the default by a tenth.
-func exceedsEtcdDefault(s *snapshots.Snapshot) bool {
+func exceedsEtcdDefault(s *evidence.Capture) bool {
 	return slices.ContainsFunc(sizeCheckedKinds, func(kind documents.Kind) bool {
 		d := s.Document(kind)
 		if d == nil {
@@ -196,7 +196,7 @@ func oversizeFinding(pass *diagnosis.Pass, d *documents.Document, size int64, ex
 			{Kind: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
 		}
 	case documents.BifrostConfig:
-		f.Actions = actions.List{retire.TrimAction(pass.Snapshot)}
+		f.Actions = actions.List{retire.TrimAction(pass.Snapshot.Snapshot)}
 	}
 	f.Actions = append(f.Actions, limit.plannedActions...)
 	return f
@@ -205,7 +205,7 @@ func oversizeFinding(pass *diagnosis.Pass, d *documents.Document, size int64, ex
 // wasQueried reports whether the capture has a source for the document kind, although that source
 // holds no document. The key then does not exist, like the schema registry before the first
 // deployment.
-func wasQueried(s *snapshots.Snapshot, kind documents.Kind) bool {
+func wasQueried(s *evidence.Capture, kind documents.Kind) bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" })
 }
 

@@ -15,10 +15,10 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 // MetadataViewsDiffer reports that nodes use an older document than the metadata store holds, or
@@ -70,7 +70,7 @@ const maxRecordsOfNewSegment = 100
 // taken. A table that was queried at the same time then has an older version. The log metadata
 // has no timestamp, so its change is older than the capture only if a segment that the cached copy
 // lacks has many records.
-func mayHaveChangedDuringCapture(s *snapshots.Snapshot, kind documents.Kind) bool {
+func mayHaveChangedDuringCapture(s *evidence.Capture, kind documents.Kind) bool {
 	switch {
 	case s.IsUndecodable(kind):
 		return false
@@ -85,16 +85,16 @@ func mayHaveChangedDuringCapture(s *snapshots.Snapshot, kind documents.Kind) boo
 		return false
 	}
 	for log := range s.Logs.All() {
-		cached, tail := s.Live.CachedMetadata.Logs.Get(log.ID), log.Tail()
+		cached, tail := s.Cached.Logs.Get(log.ID), log.Tail()
 		if cached != nil && cached.Tail() != nil && tail != nil && tail.Index > cached.Tail().Index &&
-			slices.ContainsFunc(s.Live.LogletWorkers(tail), func(w *snapshots.LogletWorker) bool { return w.LocalTail > maxRecordsOfNewSegment }) {
+			slices.ContainsFunc(s.Live.LogletWorkers(tail), func(w *evidence.LogletWorker) bool { return w.LocalTail > maxRecordsOfNewSegment }) {
 			return false
 		}
 	}
 	return true
 }
 
-func outdatedViewFinding(document *documents.Document, view *snapshots.ReportedVersion, unreadable bool) lint.Finding {
+func outdatedViewFinding(document *documents.Document, view *evidence.ReportedVersion, unreadable bool) lint.Finding {
 	key := document.Key()
 	f := lint.Finding{
 		Severity: lint.Warning,

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 // A nodes configuration that was last modified before the capture cannot explain an older table.
@@ -16,7 +16,7 @@ func TestMayHaveChangedDuringCapture_NodesConfiguration(t *testing.T) {
 	s := testcapture.ReadFile(t, "../testdata/policy-frozen/pinned-elsewhere.txtar")
 	modified, _ := s.Nodes.ModifiedAt.Time()
 	for after, want := range map[time.Duration]bool{-time.Second: true, 0: true, time.Second: false} {
-		s.Manifest = &snapshots.Manifest{CapturedAt: modified.Add(after)}
+		s.Manifest = &evidence.Manifest{CapturedAt: modified.Add(after)}
 		if mayHaveChangedDuringCapture(s, documents.NodesConfig) != want || mayHaveChangedDuringCapture(s, documents.PartitionTable) {
 			t.Errorf("captured %v after the modification: want %t", after, want)
 		}
@@ -42,13 +42,13 @@ func TestMayHaveChangedDuringCapture_LogsUnlessUncachedSegmentIsOld(t *testing.T
 	const path = "../testdata/log-records-lost/end-of-segment.txtar"
 	for _, test := range []struct {
 		cachedSegments int
-		localTail      snapshots.LogletOffset
+		localTail      evidence.LogletOffset
 		want           bool
 	}{{1, maxRecordsOfNewSegment, true}, {1, maxRecordsOfNewSegment + 1, false}, {2, maxRecordsOfNewSegment + 1, true}} {
 		s, cached := testcapture.ReadFile(t, path), testcapture.ReadFile(t, path).Logs
 		cached.Get(0).Segments = cached.Get(0).Segments[:test.cachedSegments]
-		s.Manifest, s.Live.CachedMetadata.Logs = &snapshots.Manifest{CapturedAt: time.Unix(1, 0)}, cached
-		s.Live.Loglets = []snapshots.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
+		s.Manifest, s.Cached.Logs = &evidence.Manifest{CapturedAt: time.Unix(1, 0)}, cached
+		s.Live.Loglets = []evidence.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
 		if got := mayHaveChangedDuringCapture(s, documents.BifrostConfig); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}

@@ -12,7 +12,7 @@ import (
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/evidence/schema"
 )
 
 // SecretsInSnapshot reports that the capture contains passwords or tokens.

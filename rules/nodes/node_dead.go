@@ -16,6 +16,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -44,7 +45,7 @@ var NodeDead = &lint.Rule{
 
 func checkNodeDead(pass *diagnosis.Pass) {
 	live := pass.Snapshot.Live
-	if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
+	if !slices.ContainsFunc(live.Nodes, func(n evidence.NodeStatus) bool { return n.State == evidence.Alive }) {
 		pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
 		return
 	}
@@ -53,10 +54,10 @@ func checkNodeDead(pass *diagnosis.Pass) {
 		switch reported := live.Node(node.ID); {
 		case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
 			pass.MarkMissing(documents.LiveNodes)
-		case reported.State == snapshots.Dead && pass.Health.IsUnresponsive(node.ID) &&
+		case reported.State == evidence.Dead && pass.Health.IsUnresponsive(node.ID) &&
 			node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData):
 			drained = append(drained, node)
-		case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
+		case reported.State != evidence.Dead && reported.State != evidence.Alive && reported.State != evidence.FailingOver:
 			pass.MarkMissing(documents.LiveNodes)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -44,13 +45,13 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 				fmt.Sprint("leader of partition ", epoch.Partition), leader.Pos)
 		}
 	}
-	for _, reported := range cmp.Or(pass.Snapshot.Live, new(snapshots.LiveState)).Nodes {
+	for _, reported := range cmp.Or(pass.Snapshot.Live, new(evidence.LiveState)).Nodes {
 		if generation := (cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}); isAhead(generation) {
 			ahead[generation.ID] = generationAheadFinding(nodes, generation, "generation in the live state", reported.Pos())
 		}
 	}
 	// Any old segment may mean the earlier server, whose copies the present one may lack.
-	trimAll := retire.TrimAction(pass.Snapshot)
+	trimAll := retire.TrimAction(pass.Snapshot.Snapshot)
 	reused := make(map[cluster.NodeID]bool)
 	type segmentRef struct {
 		log   *snapshots.Log

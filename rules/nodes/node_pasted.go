@@ -20,7 +20,7 @@ func reportPastedDataLoss(pass *diagnosis.Pass) {
 			Expected: "a log server with its data",
 			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 			Pos:      node.StorageStatePos,
-			Actions:  advice.ExportMetadata(pass.Snapshot),
+			Actions:  advice.ExportMetadata(pass.Snapshot.Snapshot),
 		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -19,7 +20,7 @@ func hasFault(pass *diagnosis.Pass, node *snapshots.Node, kinds ...health.Kind) 
 }
 
 // capturePos returns the position for a finding about the capture as a whole. It may be zero.
-func capturePos(s *snapshots.Snapshot) text.Position {
+func capturePos(s *evidence.Capture) text.Position {
 	switch {
 	case len(s.Documents) > 0:
 		return lint.DocumentPos(cmp.Or(s.Document(documents.NodesConfig), s.Documents[0]))

@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/pasted"
 )
 
 // reportPastedMembers returns a function for lint.Rule.RunPartial that reports each nodeset member
@@ -17,10 +17,10 @@ import (
 //
 // Such output shows neither storage states nor trim points, so the findings make no statement about
 // quorums or data loss, and their steps only collect evidence.
-func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
+func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 	return func(pass *lint.Pass) {
 		s := pass.Snapshot
-		byMember := make(map[cluster.NodeID][]*pasted.Loglet)
+		byMember := make(map[cluster.NodeID][]*snapshots.Loglet)
 		for _, loglet := range s.PastedLoglets() {
 			for _, id := range loglet.Nodeset {
 				if slices.Contains(presences, s.Presence(id)) {
@@ -35,8 +35,8 @@ func reportPastedMembers(presences ...pasted.Presence) func(*lint.Pass) {
 }
 
 // reportPastedMember reports the loglets whose nodesets contain the absent node id.
-func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Loglet) {
-	affected := lint.NewSet(lint.SegmentUnit, lists.Map(loglets, func(l *pasted.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
+func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots.Loglet) {
+	affected := lint.NewSet(lint.SegmentUnit, lists.Map(loglets, func(l *snapshots.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
 	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], affected.Len()), lint.Finding{
 		Subject:  lint.Subject{Node: &id},
 		Affected: affected,
@@ -49,8 +49,8 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*pasted.Lo
 	})
 }
 
-var pastedAbsences = map[pasted.Presence]lint.Predicate{
-	pasted.Removed:          wasRemoved,
-	pasted.Unknown:          isUnknown,
-	pasted.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
+var pastedAbsences = map[snapshots.Presence]lint.Predicate{
+	snapshots.Removed:          wasRemoved,
+	snapshots.Unknown:          isUnknown,
+	snapshots.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
 }

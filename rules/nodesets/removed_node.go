@@ -12,9 +12,9 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/pasted"
 )
 
 // RemovedNode reports a nodeset member that was removed or disabled.
@@ -23,7 +23,7 @@ var RemovedNode = &lint.Rule{
 	Severity:   lint.Error,
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
-	RunPartial: reportPastedMembers(pasted.Removed),
+	RunPartial: reportPastedMembers(snapshots.Removed),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
 	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
 	Run: func(pass *lint.Pass) {

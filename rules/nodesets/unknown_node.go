@@ -13,9 +13,9 @@ import (
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/pasted"
 )
 
 // UnknownNode reports a nodeset member that is not in the nodes configuration, or whose id now belongs
@@ -26,7 +26,7 @@ var UnknownNode = &lint.Rule{
 	Severity:   lint.Error,
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
-	RunPartial: reportPastedMembers(pasted.Unknown, pasted.RemovedOrUnknown),
+	RunPartial: reportPastedMembers(snapshots.Unknown, snapshots.RemovedOrUnknown),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 30},
 	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
@@ -63,9 +63,9 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 // withUnknownNodeActions returns f with the actions of the unknown node of refs.
 func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
 	s := pass.Snapshot
-	view := s.Live.ReportedVersion(documents.NodesConfig)
+	inUse := s.Origin.NodesVersionInUse
 	if document := s.Document(documents.NodesConfig); document != nil &&
-		(view == nil || view.Version > document.Version) && refs.ID > s.Nodes.MaxID() {
+		(inUse == 0 || inUse > document.Version) && refs.ID > s.Nodes.MaxID() {
 		f.Why += " The node may also have joined after the nodes configuration was captured."
 		f.Actions = actions.List{advice.RecaptureNodes}
 	}

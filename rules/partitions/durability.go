@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/text"
 )
 
@@ -30,7 +30,7 @@ func describeHolders(gap *durability.Gap) string {
 
 // snapshotPos returns the position of the evidence for the newest snapshot: latest.json if it was
 // captured, and otherwise the row of the processor that reports the archived LSN.
-func snapshotPos(latest *repository.LatestSnapshot, archived *snapshots.ProcessorStatus) text.Position {
+func snapshotPos(latest *repository.LatestSnapshot, archived *evidence.ProcessorStatus) text.Position {
 	if latest != nil {
 		return latest.Pos
 	}

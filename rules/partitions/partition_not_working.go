@@ -18,6 +18,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // PartitionNotWorking reports that a partition has no working leader, several leaders, or a stalled
@@ -53,7 +54,7 @@ func reportPartitionsUnavailable(pass *diagnosis.Pass, fault *health.Condition) 
 // checkLeader reports a partition unless it has exactly one working leader.
 func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-	leaders := lists.Filter(processors, func(p snapshots.ProcessorStatus) bool {
+	leaders := lists.Filter(processors, func(p evidence.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
 	})
 	var says lint.Predicate
@@ -68,10 +69,10 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	}
 	sampled := pass.Health.Evidence().LeaderProgress(partition)
 	leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
-	if leader != nil && sampled.Trend == snapshots.NotCompared {
+	if leader != nil && sampled.Trend == evidence.NotCompared {
 		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
 		f.Pos = leader.Pos()
-	} else if sampled.Trend == snapshots.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
+	} else if sampled.Trend == evidence.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
 		says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
 		f.Pos = sampled.Pos()
 	} else if isPartitionDown(pass, partition.ID) {
@@ -106,7 +107,7 @@ func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.F
 
 // explainUnavailable fills in f with the reason why the partition is unavailable, and with the
 // remediation. processors are the captured statuses of the partition's replicas.
-func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
+func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, processors []evidence.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
 	var reasons []string
 	for _, p := range processors {
 		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {

@@ -15,6 +15,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // PartitionWithoutLog reports that a partition references a log that does not exist.
@@ -78,9 +79,9 @@ func stopWorkers(pass *diagnosis.Pass) actions.Action {
 
 // noProcessorStarted reports whether the workers have partition processors, and all of them are
 // still starting.
-func noProcessorStarted(live *snapshots.LiveState) bool {
+func noProcessorStarted(live *evidence.LiveState) bool {
 	return live != nil && len(live.Processors) > 0 &&
-		lists.All(live.Processors, func(p snapshots.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" })
+		lists.All(live.Processors, func(p evidence.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" })
 }
 
 // reportOrphanedLogs reports the logs that belong to no partition.

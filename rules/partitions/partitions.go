@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // forEachPartition is like forEachNode, for the faults about the data of partitions.
@@ -27,7 +28,7 @@ func partitionConfigurations(epoch *snapshots.Epoch) []*snapshots.PartitionConfi
 }
 
 // isStarting reports whether the partition processor has not yet begun to read its log.
-func isStarting(p snapshots.ProcessorStatus) bool { return p.ReplayStatus == cluster.ReplayStarting }
+func isStarting(p evidence.ProcessorStatus) bool { return p.ReplayStatus == cluster.ReplayStarting }
 
 // isPartitionDown reports whether the health status considers the partition unavailable.
 func isPartitionDown(pass *diagnosis.Pass, id cluster.PartitionID) bool {

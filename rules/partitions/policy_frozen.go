@@ -14,6 +14,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // leaderPinPart is the part of the subject that tells a finding about a pin from one about a freeze.
@@ -140,7 +141,7 @@ func leaderLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
 	case pass.Health.IsUnresponsive(leader.ID):
 		down, _ := pass.Health.DownPhrases(leader.ID)
 		return leader.ID.String() + " " + down
-	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p evidence.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Leader
 	}):
 		return "there is no leader"

@@ -18,6 +18,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -133,7 +134,7 @@ func reportUnready(pass *diagnosis.Pass, id cluster.PartitionID, node cluster.No
 
 // captureTime returns the latest timestamp in the capture, which is a lower bound for the time when
 // it was taken. It returns the zero time if the capture has no timestamps.
-func captureTime(s *snapshots.Snapshot) time.Time {
+func captureTime(s *evidence.Capture) time.Time {
 	times := []time.Time{{}}
 	if s.Live != nil {
 		times = append(times, s.Live.Time)

@@ -15,8 +15,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/repository"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // SnapshotUnusable reports that a partition's latest snapshot is missing, damaged, or belongs to

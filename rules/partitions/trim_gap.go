@@ -15,6 +15,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // TrimGap reports that a log was trimmed beyond the latest snapshot, so no new replica can start.
@@ -49,32 +50,32 @@ func reportTrimGap(pass *diagnosis.Pass, p *durability.Partition) {
 // covers.
 func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predicate, lint.Finding) {
 	s, model, gap := pass.Snapshot, pass.Health.Evidence().Durability, p.Trimmed
-	evidence := trimPointEvidence(pass, p.Log)
+	trimmed := trimPointEvidence(pass, p.Log)
 	says := lint.Predicate{One: "cannot be rebuilt on another node", Many: "cannot be rebuilt on another node"}
 	f := lint.Finding{
 		Subject:  lint.Subject{Partition: &p.ID},
 		Expected: fmt.Sprintf("a snapshot up to LSN %d or more", gap.Last),
-		Evidence: []lint.Evidence{evidence},
+		Evidence: []lint.Evidence{trimmed},
 	}
 	latest, archived := s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)
 	switch {
 	case model.Destinations == durability.NoDestination:
 		f.Observed, f.Why = "no snapshot repository", "No worker has a snapshot destination, and the start of the log has been trimmed."
-		f.Pos, f.Evidence = evidence.Pos, nil
+		f.Pos, f.Evidence = trimmed.Pos, nil
 	case model.Destinations == durability.DifferentDestinations:
 		f.Observed = "different snapshot destinations"
 		f.Why = "A snapshot serves only the workers that have the destination of the node that created it."
-		f.Pos, f.Evidence = evidence.Pos, nil
+		f.Pos, f.Evidence = trimmed.Pos, nil
 	case latest != nil && integrity.FindSnapshotDefect(s, latest) != "":
 		f.Observed, f.Pos = fmt.Sprint("the latest snapshot ", integrity.FindSnapshotDefect(s, latest)), latest.Pos
 		f.Why = fmt.Sprintf("The latest snapshot %s, and the start of the log has been trimmed.", integrity.FindSnapshotDefect(s, latest))
 	case model.Destinations == durability.DifferentEndpoints:
-		f.Observed = "different values of " + snapshots.SettingSnapshotEndpoint
+		f.Observed = "different values of " + evidence.SettingSnapshotEndpoint
 		f.Why = "A snapshot serves only the workers whose endpoint leads to the object store that has it."
-		f.Pos, f.Evidence = evidence.Pos, nil
+		f.Pos, f.Evidence = trimmed.Pos, nil
 	case p.SnapshotAheadOfLog:
 		f.Observed, f.Why = "the latest snapshot is newer than the log", "The latest snapshot must not be used."
-		f.Pos, f.Evidence = evidence.Pos, nil
+		f.Pos, f.Evidence = trimmed.Pos, nil
 	case p.SnapshotLSN > 0:
 		f.Observed, f.Pos = fmt.Sprintf("snapshot up to LSN %d", p.SnapshotLSN), snapshotPos(latest, archived)
 		f.Why = wording.CountWithVerb(int(min(gap.Last-p.SnapshotLSN, 1<<40)), "record", "is", "are") +
@@ -82,7 +83,7 @@ func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predica
 	default:
 		f.Observed = fmt.Sprintf("no snapshot of partition %d", p.ID)
 		f.Why = "The partition has no snapshot, and the start of its log has been trimmed."
-		f.Pos, f.Evidence = evidence.Pos, nil
+		f.Pos, f.Evidence = trimmed.Pos, nil
 	}
 	f.Observed += fmt.Sprintf(", log %d trimmed up to LSN %d", p.Log.ID, gap.Last)
 	f.Why += " " + describeHolders(gap)
@@ -101,7 +102,7 @@ func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predica
 // trimPointEvidence returns the position that shows how far a trimmed log was trimmed.
 func trimPointEvidence(pass *diagnosis.Pass, log *snapshots.Log) lint.Evidence {
 	head := log.Head().BaseLSN
-	if point := pass.Snapshot.Live.TrimPoint(log); point.LSN >= max(head, cluster.OldestLSN) {
+	if point := log.TrimPoint; point.LSN >= max(head, cluster.OldestLSN) {
 		return references.RelatedTrimPoint(log, point, "")
 	}
 	return lint.Evidence{Message: fmt.Sprintf("the chain of log %d starts at LSN %d", log.ID, head), Pos: log.SegmentPos(0)}

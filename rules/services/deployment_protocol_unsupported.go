@@ -15,7 +15,7 @@ import (
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/evidence/schema"
 	"restate-lint/snapshots/text"
 )
 

@@ -11,9 +11,9 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/schema"
 	"restate-lint/snapshots/text"
 )
 
@@ -90,7 +90,7 @@ func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, is
 		return names, false
 	}
 	// Running nodes report either an empty list or a redacted one.
-	runsWithClusters := slices.ContainsFunc(running, func(row *snapshots.Setting) bool { return !row.HasValue("[]") })
+	runsWithClusters := slices.ContainsFunc(running, func(row *evidence.Setting) bool { return !row.HasValue("[]") })
 	if len(running) >= len(nodes) && !runsWithClusters {
 		return names, true
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -28,13 +29,13 @@ var MetadataAddressSingle = &lint.Rule{
 func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
 	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
-	reported := pass.Snapshot.Live.SettingsOf(snapshots.SettingMetadataAddresses)
+	reported := pass.Snapshot.Live.SettingsOf(evidence.SettingMetadataAddresses)
 	if len(members) < 2 || len(reported) == 0 {
 		return
 	}
 	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
-		setting := liveSetting(pass, node.ID, snapshots.SettingMetadataAddresses)
-		if setting == nil && !lists.All(reported, func(s *snapshots.Setting) bool { return s.Hash == reported[0].Hash }) {
+		setting := liveSetting(pass, node.ID, evidence.SettingMetadataAddresses)
+		if setting == nil && !lists.All(reported, func(s *evidence.Setting) bool { return s.Hash == reported[0].Hash }) {
 			continue
 		}
 		setting = cmp.Or(setting, reported[0])

@@ -9,9 +9,9 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // NoSnapshotInterval reports that a snapshot destination has no interval, so no snapshots are
@@ -35,21 +35,21 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 		Expected: "snapshot-interval or snapshot-interval-num-records",
 		Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() + ", a destination alone creates no snapshots. " +
 			"Logs that are trimmed only up to a snapshot grow until the disks are full.",
-		Actions: advice.New(actions.EditConfiguration, "Set {} or {} on all workers.", snapshots.SettingSnapshotIntervalTime,
-			snapshots.SettingSnapshotIntervalRecords),
+		Actions: advice.New(actions.EditConfiguration, "Set {} or {} on all workers.", evidence.SettingSnapshotIntervalTime,
+			evidence.SettingSnapshotIntervalRecords),
 	}
 	if s.HasOnlySettings() {
 		for _, config := range s.Configs {
-			if !config.Mounted && settingMatches(config, snapshots.SettingSnapshotDestination, bucketURLPattern) &&
-				settingMatches(config, snapshots.SettingSnapshotIntervalTime, unsetPattern) &&
-				settingMatches(config, snapshots.SettingSnapshotIntervalRecords, unsetPattern) {
-				reportSetting(pass, config, snapshots.SettingSnapshotDestination, f)
+			if !config.Mounted && settingMatches(config, evidence.SettingSnapshotDestination, bucketURLPattern) &&
+				settingMatches(config, evidence.SettingSnapshotIntervalTime, unsetPattern) &&
+				settingMatches(config, evidence.SettingSnapshotIntervalRecords, unsetPattern) {
+				reportSetting(pass, config, evidence.SettingSnapshotDestination, f)
 			}
 		}
 		return
 	}
 	if destinations := destinationsWithoutInterval(pass); len(destinations) > 0 {
-		nodes := lists.Map(destinations, func(s *snapshots.Setting) cluster.NodeID { return s.Node })
+		nodes := lists.Map(destinations, func(s *evidence.Setting) cluster.NodeID { return s.Node })
 		f.Subject, f.Pos = lint.DocumentSubject(documents.NodesConfig, "snapshots"), destinations[0].Pos()
 		f.Observed = "a destination without an interval on " + phrases.NodeIDs(nodes)
 		pass.Report(f)
@@ -59,12 +59,12 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 // destinationsWithoutInterval returns the snapshot destinations of the running workers that have
 // neither a time interval nor a record interval. The table config omits an unset time interval, but
 // has a row for an unset record interval.
-func destinationsWithoutInterval(pass *diagnosis.Pass) []*snapshots.Setting {
+func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 	workers := pass.Health.Evidence().Durability.Workers
-	return lists.Filter(pass.Snapshot.Live.EnabledSettings(snapshots.SettingSnapshotDestination), func(destination *snapshots.Setting) bool {
+	return lists.Filter(pass.Snapshot.Live.EnabledSettings(evidence.SettingSnapshotDestination), func(destination *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
-		records := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalRecords)
-		time := liveSetting(pass, destination.Node, snapshots.SettingSnapshotIntervalTime)
+		records := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalRecords)
+		time := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalTime)
 		if !isWorker || records == nil || !records.IsDisabled() {
 			return false
 		} else if time == nil {

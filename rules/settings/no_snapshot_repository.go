@@ -12,9 +12,9 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // NoSnapshotRepository reports that no snapshot repository is configured, so logs grow until the
@@ -31,9 +31,9 @@ var NoSnapshotRepository = &lint.Rule{
 
 func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 	workers := pass.Snapshot.Nodes.Registered(inspect.IsWorker)
-	var with, without []*snapshots.Setting
+	var with, without []*evidence.Setting
 	for _, node := range workers {
-		switch setting := liveSetting(pass, node.ID, snapshots.SettingSnapshotDestination); {
+		switch setting := liveSetting(pass, node.ID, evidence.SettingSnapshotDestination); {
 		case setting == nil:
 			pass.MarkMissing(documents.LiveConfig)
 		case setting.IsDisabled():
@@ -42,12 +42,12 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 			with = append(with, setting)
 		}
 	}
-	related := len(lists.GroupBy(with, func(s *snapshots.Setting) uint64 { return s.Hash }))
+	related := len(lists.GroupBy(with, func(s *evidence.Setting) uint64 { return s.Hash }))
 	if len(workers) < 2 || len(without) == 0 && related < 2 {
 		return
 	}
-	formatNodes := func(settings []*snapshots.Setting) string {
-		return phrases.NodeIDs(lists.Map(settings, func(s *snapshots.Setting) cluster.NodeID { return s.Node }))
+	formatNodes := func(settings []*evidence.Setting) string {
+		return phrases.NodeIDs(lists.Map(settings, func(s *evidence.Setting) cluster.NodeID { return s.Node }))
 	}
 	f := lint.Finding{
 		Severity: lint.Warning,

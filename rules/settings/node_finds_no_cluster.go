@@ -8,9 +8,9 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // NodeFindsNoCluster reports that a node that should join a cluster has no address of a metadata
@@ -42,14 +42,14 @@ func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
 			if !onlyItself && !noSource || usesExternalMetadataStore(config) {
 				continue
 			}
-			written := config.Spelling(snapshots.SettingMetadataAddresses)
+			written := config.Spelling(evidence.SettingMetadataAddresses)
 			f := lint.Finding{
-				Subject:  serverSubject(config, snapshots.SettingMetadataAddresses),
+				Subject:  serverSubject(config, evidence.SettingMetadataAddresses),
 				Title:    name + " would not find the other nodes",
-				Observed: snapshots.SettingMetadataAddresses + " lists no other node",
+				Observed: evidence.SettingMetadataAddresses + " lists no other node",
 				Expected: "the addresses of all metadata servers",
 				Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
-				Pos:      config.Pos(snapshots.SettingMetadataAddresses),
+				Pos:      config.Pos(evidence.SettingMetadataAddresses),
 				Actions:  advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
 			}
 			if noSource {
@@ -73,14 +73,14 @@ func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
 // the address of a metadata server.
 func lacksMetadataSource(config *serverconfig.Server) bool {
 	return config.Container != nil && settingMatches(config, "roles", "!none|metadata-") && !config.Has("metadata-client.address") &&
-		settingMatches(config, snapshots.SettingMetadataAddresses, "^none$")
+		settingMatches(config, evidence.SettingMetadataAddresses, "^none$")
 }
 
 func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cluster.Endpoint]int) bool {
-	if !config.Has(snapshots.SettingMetadataAddresses) {
+	if !config.Has(evidence.SettingMetadataAddresses) {
 		return config.Container != nil && !config.Container.HasExternalSettings
 	}
-	addresses := config.Strings(snapshots.SettingMetadataAddresses)
+	addresses := config.Strings(evidence.SettingMetadataAddresses)
 	return len(addresses) > 0 && lists.All(addresses, func(address string) bool { return isOwnAddress(config, address, shared, owners) })
 }
 

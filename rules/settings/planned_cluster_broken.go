@@ -10,9 +10,9 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -91,8 +91,8 @@ func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 		}
 		for _, at := range metadataServerEndpoints(config) {
 			if (at.Port == "8080" || at.Port == "9070") && !ports[at.Port] {
-				written := config.Spelling(snapshots.SettingMetadataAddresses)
-				reportSetting(pass, config, snapshots.SettingMetadataAddresses, lint.Finding{
+				written := config.Spelling(evidence.SettingMetadataAddresses)
+				reportSetting(pass, config, evidence.SettingMetadataAddresses, lint.Finding{
 					Title:    written + " uses port " + at.Port + ", which is not the node-to-node port",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node cannot find the cluster at this port, and waits indefinitely.",

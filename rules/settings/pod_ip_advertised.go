@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // PodIPAdvertised reports that metadata servers advertise pod IP addresses, so the cluster does not

@@ -8,9 +8,9 @@ import (
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // SchedulerDisabled reports that the maintenance option worker.disable-scheduler is on, so no
@@ -29,7 +29,7 @@ var SchedulerDisabled = &lint.Rule{
 }
 
 func checkSchedulerDisabled(pass *diagnosis.Pass) {
-	const setting = snapshots.SettingDisableScheduler
+	const setting = evidence.SettingDisableScheduler
 	s := pass.Snapshot
 	if pass.Health.Has(health.SchedulerDisabled) {
 		return
@@ -47,12 +47,12 @@ func checkSchedulerDisabled(pass *diagnosis.Pass) {
 
 func reportSchedulerDisabled(pass *diagnosis.Pass, fault *health.Condition) {
 	f := disabledSchedulerFinding()
-	f.Title, f.Pos = inspect.TitleOf(pass, fault), liveSetting(pass, fault.Nodes[0], snapshots.SettingDisableScheduler).Pos()
+	f.Title, f.Pos = inspect.TitleOf(pass, fault), liveSetting(pass, fault.Nodes[0], evidence.SettingDisableScheduler).Pos()
 	pass.Report(f)
 }
 
 func disabledSchedulerFinding() lint.Finding {
-	const setting = snapshots.SettingDisableScheduler
+	const setting = evidence.SettingDisableScheduler
 	return lint.Finding{
 		Subject:  lint.SettingSubject(phrases.SubjectPart(setting)),
 		Observed: setting + " = true",

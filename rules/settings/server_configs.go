@@ -10,9 +10,9 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -146,7 +146,7 @@ type discoveryAddress struct {
 // usesExternalMetadataStore reports whether the configuration selects a metadata store other than
 // the built-in one.
 func usesExternalMetadataStore(c *serverconfig.Server) bool {
-	return c.Has(snapshots.SettingMetadataClientType) && !isBuiltinMetadataStore(c.FormatValue(snapshots.SettingMetadataClientType))
+	return c.Has(evidence.SettingMetadataClientType) && !isBuiltinMetadataStore(c.FormatValue(evidence.SettingMetadataClientType))
 }
 
 // isBuiltinMetadataStore reports whether kind selects Restate's built-in metadata store, which is
@@ -161,7 +161,7 @@ func metadataServerEndpoints(c *serverconfig.Server) []cluster.Endpoint {
 	if usesExternalMetadataStore(c) {
 		return nil
 	}
-	return settingEndpoints(c, snapshots.SettingMetadataAddresses)
+	return settingEndpoints(c, evidence.SettingMetadataAddresses)
 }
 
 // maxAddresses limits the addresses that are parsed per setting, because many servers can share one
@@ -180,6 +180,6 @@ func settingEndpoints(c *serverconfig.Server, setting string) (list []cluster.En
 
 // liveSetting returns the value of the setting key that the running node id reported, or nil if it
 // reported none.
-func liveSetting(pass *diagnosis.Pass, id cluster.NodeID, key string) *snapshots.Setting {
-	return lists.FindFirst(pass.Snapshot.Live.SettingsOf(key), func(s *snapshots.Setting) bool { return s.Node == id })
+func liveSetting(pass *diagnosis.Pass, id cluster.NodeID, key string) *evidence.Setting {
+	return lists.FindFirst(pass.Snapshot.Live.SettingsOf(key), func(s *evidence.Setting) bool { return s.Node == id })
 }

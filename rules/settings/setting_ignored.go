@@ -18,7 +18,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // SettingIgnored reports that Restate silently ignores a setting in restate.toml.
@@ -64,7 +65,7 @@ func reportIgnoredLiveSettings(pass *diagnosis.Pass) {
 		return
 	}
 	var names []string
-	reports := make(map[string][]*snapshots.Setting)
+	reports := make(map[string][]*evidence.Setting)
 	for i := range s.Live.Settings {
 		setting := &s.Live.Settings[i]
 		name, node := serverconfig.IgnoredPrefix(setting.Key, target), s.Nodes.Get(setting.Node)
@@ -82,7 +83,7 @@ func reportIgnoredLiveSettings(pass *diagnosis.Pass) {
 		if slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Has(name) || renamed != "" && c.Has(renamed) }) {
 			continue
 		}
-		nodes := lists.Map(reports[name], func(setting *snapshots.Setting) cluster.NodeID { return setting.Node })
+		nodes := lists.Map(reports[name], func(setting *evidence.Setting) cluster.NodeID { return setting.Node })
 		f := newIgnoredSettingFinding(name, name, target)
 		f.Observed, f.Pos = "configured on "+wording.JoinAnd(slices.Compact(slices.Sorted(slices.Values(nodes)))), reports[name][0].Pos()
 		f.Actions = advice.New(actions.Inspect, "Check that the cluster can run without {}.", name)

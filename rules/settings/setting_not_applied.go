@@ -12,10 +12,10 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -91,7 +91,7 @@ func checkSettingNotApplied(pass *diagnosis.Pass) {
 // matchesConfiguredValue reports whether a running node's setting equals the value from a
 // configuration file, allowing for different spellings of sizes and durations. known is false if
 // the two cannot be compared.
-func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known bool) {
+func matchesConfiguredValue(running *evidence.Setting, value any) (same, known bool) {
 	if running.HasValue(serverconfig.Redacted) {
 		return false, false
 	}
@@ -102,7 +102,7 @@ func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known 
 		return running.HasValue(strconv.FormatInt(value, 10)) ||
 			value >= 0 && running.HasValue(serverconfig.FormatSize(uint64(value))), true
 	case []any:
-		known = running.Key == snapshots.SettingMetadataAddresses
+		known = running.Key == evidence.SettingMetadataAddresses
 		return known && maps.Equal(endpointSet(value), endpointSet(running.StringList())), known
 	case string:
 		if running.HasValue(value) {
@@ -117,7 +117,7 @@ func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known 
 		}
 		if slices.Contains(comparableStringSettings, running.Key) {
 			// captures omit credentials
-			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.StripURLCredentials(value))
+			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), evidence.StripURLCredentials(value))
 		}
 		return slices.ContainsFunc(forms, running.HasValue), len(forms) > 1
 	}
@@ -125,7 +125,7 @@ func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known 
 }
 
 // comparableStringSettings are the string settings whose values have only one spelling.
-var comparableStringSettings = []string{snapshots.SettingSnapshotDestination, snapshots.SettingMetadataClientType, "metadata-client.path",
+var comparableStringSettings = []string{evidence.SettingSnapshotDestination, evidence.SettingMetadataClientType, "metadata-client.path",
 	"bifrost.default-provider"}
 
 func endpointSet[T any](addresses []T) map[cluster.Endpoint]bool {
@@ -139,7 +139,7 @@ func endpointSet[T any](addresses []T) map[cluster.Endpoint]bool {
 
 // loggedConfigFile returns the configuration file that the node loaded at its last start according
 // to its server log, or "" if unknown.
-func loggedConfigFile(s *snapshots.Snapshot, id cluster.NodeID) (file string) {
+func loggedConfigFile(s *evidence.Capture, id cluster.NodeID) (file string) {
 	for _, log := range s.ServerLogs {
 		for _, process := range log.Processes {
 			if process.Node.ID == id && process.ConfigPath != "" {
@@ -158,7 +158,7 @@ var perNodeSettings = []string{"node-name", "cluster-name", "force-node-id", "lo
 
 // configScope returns a function that reports whether config belongs to a node. A configuration
 // without a node name applies to all nodes.
-func configScope(live *snapshots.LiveState, config *serverconfig.Server) func(cluster.NodeID) bool {
+func configScope(live *evidence.LiveState, config *serverconfig.Server) func(cluster.NodeID) bool {
 	named := make(map[cluster.NodeID]bool)
 	for _, name := range live.SettingsOf("node-name") {
 		named[name.Node] = name.HasValue(string(config.NodeName))
@@ -168,7 +168,7 @@ func configScope(live *snapshots.LiveState, config *serverconfig.Server) func(cl
 
 // isOverridden reports whether an environment variable, a compose file or a Kubernetes manifest in
 // the capture overrides the setting.
-func isOverridden(s *snapshots.Snapshot, setting string) bool {
+func isOverridden(s *evidence.Capture, setting string) bool {
 	return slices.Contains(s.EnvOverrides, setting) ||
 		slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) })
 }

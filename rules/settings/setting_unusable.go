@@ -13,8 +13,8 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // SettingUnusable reports that a setting has an invalid value.
@@ -79,9 +79,9 @@ var externalStoreSettingPattern = regexp.MustCompile(`^metadata-client\.(?:type|
 // built-in store.
 func addStoreFallbackWarning(config *serverconfig.Server, setting string, f lint.Finding) lint.Finding {
 	if externalStoreSettingPattern.MatchString(setting) && usesExternalMetadataStore(config) &&
-		config.Get(snapshots.SettingMetadataClientType) != "etcd" {
+		config.Get(evidence.SettingMetadataClientType) != "etcd" {
 		f.Title += ", or the server stores metadata on its own disk"
-		f.Why = "The server silently ignores " + snapshots.SettingMetadataClientType + " if a related setting is invalid."
+		f.Why = "The server silently ignores " + evidence.SettingMetadataClientType + " if a related setting is invalid."
 	}
 	return f
 }
@@ -123,7 +123,7 @@ func reportPlaceholder(pass *diagnosis.Pass, config *serverconfig.Server, settin
 
 // placeholderProneSettings are the settings that documentation shows with placeholder values.
 var placeholderProneSettings = []string{"node-name", "cluster-name", "advertised-address", "advertised-host",
-	snapshots.SettingMetadataAddresses, "metadata-client.path", snapshots.SettingSnapshotDestination,
+	evidence.SettingMetadataAddresses, "metadata-client.path", evidence.SettingSnapshotDestination,
 	"admin.advertised-admin-endpoint", "ingress.advertised-ingress-endpoint"}
 
 var exampleDomainPattern = regexp.MustCompile(`\bexample\.(?:com|org|net)\b`)

@@ -15,9 +15,9 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -157,46 +157,46 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 // interval is the name of the setting within worker.snapshots.
 func needsDestination(interval string) contradiction {
 	return contradiction{
-		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{snapshots.SettingSnapshotDestination: unsetPattern},
+		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{evidence.SettingSnapshotDestination: unsetPattern},
 		phrase: "is set without a snapshot destination", expected: "worker.snapshots.destination as well",
 		fix: message.New("Set worker.snapshots.destination, or remove the snapshot interval."),
 	}
 }
 
 var contradictions = slices.Concat(
-	s3Contradictions(snapshotSettingsPrefix, settingPatterns{snapshots.SettingSnapshotDestination: s3URLPattern}),
+	s3Contradictions(snapshotSettingsPrefix, settingPatterns{evidence.SettingSnapshotDestination: s3URLPattern}),
 	s3Contradictions(metadataClientPrefix, settingPatterns{
-		snapshots.SettingMetadataClientType: "^object-store$",
-		metadataClientPrefix + "path":       s3URLPattern,
+		evidence.SettingMetadataClientType: "^object-store$",
+		metadataClientPrefix + "path":      s3URLPattern,
 	}),
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
-		setting: snapshots.SettingSnapshotDestination, valuePattern: "!" + bucketURLPattern,
+		setting: evidence.SettingSnapshotDestination, valuePattern: "!" + bucketURLPattern,
 		phrase: "is not a bucket URL", expected: "a URL that begins with s3://, gs:// or az://",
 		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: snapshots.SettingSnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
+		setting: evidence.SettingSnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
 		conditions: settingPatterns{azureAccountVariable: unsetPattern},
 		phrase:     "needs " + azureAccountVariable,
 		expected:   "the name of the storage account in " + azureAccountVariable,
 		fix:        message.New("Set {} in the environment of the container.", azureAccountVariable),
 	}, {
 		setting: metadataClientPrefix + "path", valuePattern: "!^(s3|gs)://.",
-		conditions: settingPatterns{snapshots.SettingMetadataClientType: "^object-store$"},
+		conditions: settingPatterns{evidence.SettingMetadataClientType: "^object-store$"},
 		phrase:     "is not a bucket URL", expected: "a URL that begins with s3:// or gs://",
 		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: metadataClientPrefix + "path", conditions: settingPatterns{snapshots.SettingMetadataClientType: unsetPattern},
+		setting: metadataClientPrefix + "path", conditions: settingPatterns{evidence.SettingMetadataClientType: unsetPattern},
 		phrase:   "is ignored without metadata-client.type: the server stores metadata on its own disk",
 		expected: `metadata-client.type = "object-store"`,
 		why:      "Without a type, the server silently uses its built-in metadata store.",
 		fix:      message.New(`Set metadata-client.type to "object-store", or remove metadata-client.path.`),
 	}, {
-		setting: snapshots.SettingMetadataClientType, valuePattern: "^(object-store|etcd|dynamo-db)$",
+		setting: evidence.SettingMetadataClientType, valuePattern: "^(object-store|etcd|dynamo-db)$",
 		conditions: settingPatterns{"roles": "none|metadata-server"},
 		phrase:     "conflicts with the metadata-server role, which nodes have by default", expected: "roles without metadata-server",
 		fix: message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
 	}, {
-		setting: metadataClientPrefix + "address", conditions: settingPatterns{snapshots.SettingMetadataAddresses: "!" + unsetPattern},
+		setting: metadataClientPrefix + "address", conditions: settingPatterns{evidence.SettingMetadataAddresses: "!" + unsetPattern},
 		phrase: "conflicts with metadata-client.addresses", expected: "only one of the two settings",
 		fix: message.New("Remove metadata-client.address."),
 	}, {

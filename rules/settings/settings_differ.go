@@ -18,7 +18,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -84,7 +85,7 @@ func describeValue(group []nodeSettings, key string) string {
 	case strings.HasPrefix(value, hiddenValuePrefix), !slices.Contains(clusterWideSettings, key) && value != "true" && value != "false":
 		return "a hidden value on " + nodeNames(group)
 	default:
-		return text.Untrusted(snapshots.StripURLCredentials(value)).String() + " on " + nodeNames(group)
+		return text.Untrusted(evidence.StripURLCredentials(value)).String() + " on " + nodeNames(group)
 	}
 }
 
@@ -104,7 +105,7 @@ func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
 		return
 	}
 	if len(groupBySettingValue(nodes, "metadata-client.path")) < 2 &&
-		(pass.Snapshot.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[snapshots.SettingMetadataClientType])) {
+		(pass.Snapshot.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[evidence.SettingMetadataClientType])) {
 		return // nodes that share an etcd or a bucket form one cluster in any start order
 	}
 	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
@@ -133,7 +134,7 @@ func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
 
 // clusterWideSettings must be equal on all nodes, as must the experimental settings.
 var clusterWideSettings = []string{
-	"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit", snapshots.SettingSnapshotEndpoint,
+	"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit", evidence.SettingSnapshotEndpoint,
 }
 
 const autoProvisionSetting = "auto-provision"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // Every setting that a rule names must be in the table of known settings. A misspelled name would

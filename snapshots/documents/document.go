@@ -72,6 +72,12 @@ type Gap struct {
 	Cause   GapCause
 }
 
+// Values of Gap.Reason that several readers use.
+const (
+	ReasonKeyNotFound = "null: the key does not exist in the metadata store"
+	ReasonNotDocument = `not a Restate metadata document: it has no field such as "nodes" or "logs"`
+)
+
 // SkippedInput returns the gap for a file or folder that looks like evidence but was not read.
 func SkippedInput(source text.Untrusted, reason string) Gap {
 	return Gap{Source: source, Reason: reason, Cause: Skipped}

@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -110,12 +109,8 @@ func ParseEpochKey(key string) (id cluster.PartitionID, ok bool) {
 	return cluster.PartitionID(n), err == nil
 }
 
-// KeyFromFileName returns the base name of a file without its extension, which for exported
-// metadata is the key.
-func KeyFromFileName(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
+var liveKinds = []Kind{LiveNodes, LiveLogs, LivePartitions, LiveProcessors, LiveReplicaSets, LiveLoglets, LiveConfig}
 
-// IsDocumentFileName reports whether a file is named after one of ExpectedKinds or the cluster
-// marker.
-func IsDocumentFileName(name string) bool {
-	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
-}
+// StatusOutput is the document kind for the human-readable output of `restatectl status` and
+// `restatectl nodes list --extra`.
+const StatusOutput Kind = "status"

@@ -2,8 +2,10 @@ package documents
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -162,4 +164,29 @@ func (d *RawDocument) Required(name, label string) text.Value {
 // returns the zero Release.
 func DecodeRelease(v text.Value) cluster.Release {
 	return text.ParseString(v, cluster.ParseRelease, "a version such as 1.7.12")
+}
+
+// DecodeLeaderEpoch decodes a leader epoch. Some tables print it as a number, others as a string
+// such as "e2".
+func DecodeLeaderEpoch(v text.Value) cluster.LeaderEpoch {
+	if n, err := strconv.ParseUint(strings.TrimPrefix(v.Str, "e"), 10, 64); err == nil && v.InRow() {
+		return cluster.LeaderEpoch(n)
+	}
+	return text.Uint[cluster.LeaderEpoch](v)
+}
+
+// DecodeGenerationalNodeID decodes [id, generation] in a document, or "N1:2" in a table.
+func DecodeGenerationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
+	if v.InRow() {
+		id = text.ParseString(v, cluster.ParseGenerationalNodeID, "")
+		return id, id.ID > 0
+	}
+	two, isPair := v.TwoElements()
+	node, isNode := text.ExactUint(two[0], math.MaxUint32)
+	generation, isGeneration := text.ExactUint(two[1], math.MaxUint32)
+	if !isPair || !isNode || !isGeneration {
+		v.ReportInvalid("a pair [node id, generation]")
+		return id, false
+	}
+	return cluster.GenerationalNodeID{ID: cluster.NodeID(node), Generation: uint32(generation)}, true
 }

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"archive/tar"
@@ -17,7 +17,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/testing/testrocksdb"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // measureAllocated returns the heap bytes that are allocated while do runs, including those freed
@@ -32,12 +34,12 @@ func measureAllocated(do func()) int {
 
 // readFromStdin passes text as standard input, once as "-" and once as "-/...", and reads every
 // capture that is found.
-func readFromStdin(text []byte) (all []*snapshots.Snapshot, errs []error) {
-	for _, given := range []string{stdinPath, stdinPath + "/..."} {
-		captures, err := FindWithStdin(bytes.NewReader(text), given)
+func readFromStdin(text []byte) (all []*evidence.Capture, errs []error) {
+	for _, given := range []string{"-", "-" + "/..."} {
+		captures, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(text)}.Find(given)
 		errs = append(errs, err)
 		for _, c := range captures {
-			s, err := c.Read()
+			s, err := gather.Read(c)
 			all, errs = append(all, s), append(errs, err)
 		}
 	}
@@ -235,7 +237,7 @@ func seedArchives(t testing.TB) (all [][]byte) {
 	stores := map[string]string{"bucket/nodes_config": "", "m/CURRENT": ""}
 	for name := range stores {
 		text, err := os.ReadFile(map[string]string{
-			"bucket/nodes_config": "../internal/objectstore/testdata/bucket/nodes_config",
+			"bucket/nodes_config": "../evidence/internal/objectstore/testdata/bucket/nodes_config",
 			"m/CURRENT":           killedMetadataServer + "/CURRENT",
 		}[name])
 		if err != nil {
@@ -275,7 +277,7 @@ func seedArchives(t testing.TB) (all [][]byte) {
 }
 
 // formatSources renders the gaps of s and the origin of each of its documents.
-func formatSources(s *snapshots.Snapshot) string {
+func formatSources(s *evidence.Capture) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Name, len(s.Anomalies), s.Gaps)
 	for _, d := range s.Documents {
@@ -308,7 +310,7 @@ func FuzzFind(f *testing.F) {
 		if len(text) > 1<<20 {
 			t.Skip()
 		}
-		var found []*snapshots.Snapshot
+		var found []*evidence.Capture
 		if took := measureAllocated(func() { found, _ = readFromStdin(text) }); took/2 > max(len(text), 1<<10)<<13 {
 			t.Errorf("%d bytes took %d", len(text), took)
 		}

@@ -1,10 +1,12 @@
-package load
+package load_test
 
 import (
 	"encoding/binary"
 	"fmt"
 	"strings"
 	"testing"
+
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // makeZstdBomb returns a 20 KB Zstandard file that expands to 128 MiB of one repeated byte: a frame
@@ -69,12 +71,12 @@ func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 	took := measureAllocated(func() {
-		captures, err := Find("d/...")
+		captures, err := gather.Find("d/...")
 		if len(captures) != 4 {
 			t.Fatal(captures, err)
 		}
 		for _, c := range captures {
-			_, _ = c.Read() // fails, because the file has no document
+			_, _ = gather.Read(c) // fails, because the file has no document
 		}
 	})
 	t.Logf("%d bytes took %d", size, took)

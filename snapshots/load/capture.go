@@ -3,8 +3,9 @@ package load
 import (
 	"cmp"
 	"errors"
-	"io"
+	"fmt"
 	"io/fs"
+	"iter"
 	"path"
 	"path/filepath"
 	"slices"
@@ -13,10 +14,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/storescan"
-	"restate-lint/snapshots/repository"
-	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/valuejson"
 	"restate-lint/snapshots/text"
 )
 
@@ -49,8 +46,8 @@ func isUnreadDatabaseName(name string) bool {
 	return name == "db" || strings.HasPrefix(name, "db-") || name == "local-loglet" || name == "local-metadata-store"
 }
 
-// A Capture is the location of one capture that has not been read yet. Read parses it into a
-// snapshots.Snapshot.
+// A Capture is the location of one capture that has not been read yet. ReadMetadata parses its
+// documents, and gather.Read all its evidence.
 type Capture struct {
 	// Name distinguishes the capture from the others that the same call of Find returned. It is
 	// never an absolute path.
@@ -70,92 +67,100 @@ type Capture struct {
 	loc     location        // where Find found the capture; zero otherwise
 	isLoose bool            // Files were named one by one, and not found in a directory
 	skipped []documents.Gap // folders with evidence that is not among Files
-	roles   map[string]role // of those Files that the search has classified
+	roles   map[string]Role // of those Files that the search has classified
 }
 
-// Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
-// as gaps.
-//
-// Read returns an error only if it finds no document, no server configuration, no pasted evidence
-// and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
-// the name of the capture, nor that of its only file if the two are equal.
-func (c Capture) Read() (*snapshots.Snapshot, error) { return c.read(func(*text.Source) {}) }
+// IsLoose reports whether the files were named one by one, and not found in a directory.
+func (c Capture) IsLoose() bool { return c.isLoose }
 
-// read is Read, and calls onText with each file that is neither part of a store nor snapshot data.
-func (c Capture) read(onText func(*text.Source)) (*snapshots.Snapshot, error) {
-	r := snapshots.NewReader(c.Name)
-	for _, name := range c.possibleOrigins() {
-		r.AddInputFile(name)
+// ReadMetadata parses the capture's metadata documents. A file that should hold a document but
+// cannot be read is recorded as a gap. The error is not nil only if no document was found.
+func (c Capture) ReadMetadata() (*snapshots.Snapshot, error) {
+	builder := snapshots.NewBuilder(c.Name)
+	for file := range c.Contents(metadataFormats{}, builder) {
+		if file.Source != nil && file.Role != RoleLFSPointer {
+			isExport := path.Ext(file.Name) == ".json" && documents.IsDocumentFileName(file.Name)
+			builder.ReadFile(file.Source, c.isLoose || isExport)
+		}
 	}
-	if c.isLoose {
-		r.ListInputs()
+	for _, gap := range c.Gaps() {
+		builder.AddGap(gap)
 	}
-	onlyFile := len(c.Files) == 1
-	named := c.isLoose || onlyFile
-	var storeFiles []string
-	var summarized []*stores.Store // stores that are known only from a store summary
-	// bytes of small files to keep in memory; a typical capture has about 500 KB
-	bufferBudget := int64(16 << 20)
+	snapshot := builder.Finish(snapshots.Supplement{})
+	if len(snapshot.Documents) > 0 {
+		return snapshot, nil
+	}
+	if i := slices.IndexFunc(snapshot.Gaps, documents.Gap.IsUnreadable); i >= 0 {
+		return snapshot, fmt.Errorf("%w: %v", errNoDocument, snapshot.Gaps[i])
+	}
+	return snapshot, errNoDocument
+}
+
+// An Entry is one file of a capture, ready to be parsed.
+type Entry struct {
+	// Name is the element of Capture.Files.
+	Name string
+	Role Role
+	// Source is the decompressed content. It is nil for a part of a store, which is read through
+	// Capture.FS together with the other parts.
+	Source *text.Source
+}
+
+// maxBufferedBytes limits the small files of one capture that are kept in memory. A typical capture
+// has about 500 KB.
+const maxBufferedBytes = 16 << 20
+
+// Contents iterates over the files of the capture, except those whose content is never read. It
+// tells builder which files the capture came from, and adds a gap for each Git LFS pointer.
+func (c Capture) Contents(formats Formats, builder *snapshots.Builder) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		for _, name := range c.possibleOrigins() {
+			builder.AddInputFile(name)
+		}
+		bufferBudget := int64(maxBufferedBytes)
+		for _, name := range c.Files {
+			source, role := c.open(formats, name, &bufferBudget)
+			if role == RoleSnapshotData || role == RoleMinIO {
+				continue
+			}
+			if role == RoleLFSPointer {
+				builder.AddInputFile(name)
+				builder.AddGap(documents.GapForFile(name, errLFSPointer.Error()))
+			}
+			if !yield(Entry{name, role, source}) {
+				return
+			}
+		}
+	}
+}
+
+// Gaps returns the damage in the capture's archives, and the evidence near the capture that is not
+// read. Call it after reading the files, because some damage shows only then.
+func (c Capture) Gaps() []documents.Gap {
 	skipped := slices.Clone(c.skipped)
 	for _, name := range c.Files {
-		source, role := c.open(name, &bufferBudget)
-		if source != nil {
-			onText(source)
-		}
-		switch {
-		case role == roleSnapshotData:
-		case role.isStored():
-			storeFiles = append(storeFiles, name)
-		case role == roleMinIO:
+		if path.Base(name) == minIOFileName {
 			folder, _, _ := strings.Cut(name, "/")
 			skipped = append(skipped, documents.SkippedInput(text.Untrusted(folder), errMinIOFormat.Error()))
-		case role == roleLFSPointer:
-			r.AddInputFile(name)
-			r.AddGap(snapshots.GapForFile(name, errLFSPointer.Error()))
-		case role == roleStoreSummary:
-			databases := parseStoreSummary(source)
-			if summarized = append(summarized, databases...); databases == nil {
-				r.AddGap(documents.Gap{Source: source.Name,
-					Reason: "damaged, or written by an older restate-lint: run `restate-lint redact` on the original capture again"})
-			}
-		default:
-			r.ReadFile(source, "", named)
 		}
 	}
-	siblingFS := c.FS
+	return append(archiveGaps(c.loc, c.Files), slices.Compact(skipped)...)
+}
+
+// SiblingFS returns the file system in which to resolve the paths that the capture's files refer
+// to. For a single file on disk, that is its directory.
+func (c Capture) SiblingFS() fs.FS {
 	if file, ok := c.FS.(singleFileFS); ok {
-		siblingFS = rootedFS(filepath.Dir(file.path))
+		return rootedFS(filepath.Dir(file.path))
 	}
-	r.ReadMounts(siblingFS)
-	if hasIncompleteArchive(c.loc, storeFiles) {
-		storeFiles = nil // the stores would seem damaged, and yield outdated values
-	}
-	scanned := storescan.Read(c.FS, storeFiles...)
-	for _, name := range scanned.OtherFiles {
-		r.ReadFile(text.NewSource(c.FS, name), "", named)
-	}
-	for _, problem := range scanned.Unreadable {
-		r.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Cause: problem.Cause, Reason: problem.Reason})
-	}
-	r.ReadStores(scanned.Stores, summarized)
-	r.AddRepositoryCopies(repository.ListCopies(c.FS, c.Files))
-	for _, gap := range append(archiveGaps(c.loc, c.Files), slices.Compact(skipped)...) {
-		r.AddGap(gap)
-	}
-	s := r.Snapshot()
-	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
-	// error output of a cluster that did not respond, and pasted tables.
-	if len(s.Documents) == 0 && !s.HasOnlySettings() && s.NoResponseReason() == "" && !s.HasPastedEvidence() {
-		return s, s.NoDocumentsError(onlyFile, "")
-	}
-	return s, nil
+	return c.FS
 }
 
 // open returns the role of the file name, and its content unless the file is part of a store or is
 // not read at all. It keeps a small file in memory, and subtracts its size from bufferBudget.
-func (c Capture) open(name string, bufferBudget *int64) (*text.Source, role) {
+func (c Capture) open(formats Formats, name string, bufferBudget *int64) (*text.Source, Role) {
 	r := cmp.Or(c.roles[name], roleByPath(name))
-	if r.isStored() || r == roleSnapshotData || r == roleMinIO {
+	if r.IsStored() || r == RoleSnapshotData || r == RoleMinIO {
 		return nil, r
 	}
 	source := text.NewSource(c.FS, name)
@@ -163,9 +168,9 @@ func (c Capture) open(name string, bufferBudget *int64) (*text.Source, role) {
 	*bufferBudget -= int64(len(buffered))
 	source, head := sniff(c.FS, source)
 	if r == unclassified {
-		r = roleBySignature(c.FS, source, head)
+		r = roleBySignature(formats, c.FS, source, head)
 	}
-	if r.isStored() {
+	if r.IsStored() {
 		return nil, r
 	}
 	return source, r
@@ -180,25 +185,6 @@ func (c Capture) possibleOrigins() []string {
 		names = append(names, scriptArchiveDir+".tar")
 	}
 	return names
-}
-
-// Read parses the given files of fsys as one capture called name. See Capture.Read for the error.
-func Read(name string, fsys fs.FS, files ...string) (*snapshots.Snapshot, error) {
-	return Capture{Name: name, FS: fsys, Files: files}.Read()
-}
-
-// PrintDocument writes d to w byte for byte as `restatectl metadata get` prints it, regardless of
-// the layout of its source. It returns an error if the document is damaged.
-func PrintDocument(w io.Writer, d *documents.Document) error {
-	raw, err := d.Text()
-	if err != nil {
-		return err
-	}
-	printed, err := valuejson.FromJSON(raw)
-	if err == nil {
-		_, err = w.Write(printed.Text)
-	}
-	return err
 }
 
 // archiveGaps returns a gap for each problem found so far in the archives that contain the capture
@@ -223,7 +209,7 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 			affected = affected && belongsToCapture(files, source)
 		}
 		if affected {
-			gap := snapshots.GapForFile(source, problem.Err.Error())
+			gap := documents.GapForFile(source, problem.Err.Error())
 			gap.Cause = documents.CauseOf(problem.Err)
 			gaps = append(gaps, gap)
 		}
@@ -231,13 +217,13 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 	return gaps
 }
 
-// hasIncompleteArchive reports whether one of files, which are relative to loc, is in an archive
+// HasIncompleteArchive reports whether one of files, which are among c.Files, is in an archive
 // that was not read to its end because of a limit of restate-lint, or is itself unsupported.
-func hasIncompleteArchive(loc location, files []string) bool {
-	tree, ok := loc.fsys.(*archives.FS)
+func (c Capture) HasIncompleteArchive(files []string) bool {
+	tree, ok := c.loc.fsys.(*archives.FS)
 	return ok && len(files) > 0 && slices.ContainsFunc(tree.Problems(), func(problem archives.Problem) bool {
 		return errors.Is(problem.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, func(file string) bool {
-			return problem.Path == "." || strings.HasPrefix(path.Join(loc.dir, file)+"/", problem.Path+"/")
+			return problem.Path == "." || strings.HasPrefix(path.Join(c.loc.dir, file)+"/", problem.Path+"/")
 		})
 	})
 }

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"io/fs"
@@ -8,11 +8,14 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
 // simply absent.
-func sourceGaps(s *snapshots.Snapshot) []string {
+func sourceGaps(s *evidence.Capture) []string {
 	var list []string
 	for _, gap := range s.Gaps {
 		if gap.Source != "" {
@@ -43,18 +46,20 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 		"nodes_config.json": {Data: []byte(smallNodes)},
 		"x":                 {Mode: fs.ModeDevice},
 	}, t}
-	f := Loader{}.newFinder()
-	if f.classify(fsys, "pp_epoch_0.json", false).err == nil || f.classify(fsys, "x", true).role != roleOther ||
-		f.classify(fsys, "nodes_config.json", false).role != roleDocument {
+	loader := load.Loader{Formats: gather.Formats{}}
+	_, pipeErr := loader.Classify(fsys, "pp_epoch_0.json", false)
+	device, _ := loader.Classify(fsys, "x", true)
+	regular, _ := loader.Classify(fsys, "nodes_config.json", false)
+	if pipeErr == nil || device != load.RoleOther || regular != load.RoleDocument {
 		t.Error("a pipe looks like a document")
 	}
-	s, err := Read("", fsys, "nodes_config.json", "pp_epoch_0.json")
+	s, err := gather.ReadFS("", fsys, "nodes_config.json", "pp_epoch_0.json")
 	if got := sourceGaps(s); err != nil || len(got) != 1 || got[0] != "pp_epoch_0 (pp_epoch_0.json): not a regular file" {
 		t.Errorf("%v, gaps %q", err, got)
 	}
 }
 
-// The forms in which snapshots.ExportHint ends an error of Find and of Capture.Read.
+// The forms in which snapshots.ExportHint ends an error of Find and of gather.Read.
 var (
 	pathHint     = ": " + snapshots.ExportHint
 	sentenceHint = ". " + wording.Capitalize(snapshots.ExportHint)
@@ -72,10 +77,10 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	} {
 		test.want += sentenceHint
 		fsys := newMapFS(map[string]string{name: test.text})
-		if _, err := (Capture{Name: name, Files: []string{name}, FS: fsys}).Read(); err == nil || err.Error() != test.want {
+		if _, err := gather.Read((load.Capture{Name: name, Files: []string{name}, FS: fsys})); err == nil || err.Error() != test.want {
 			t.Errorf("%s: got %v, want %s", name, err, test.want)
 		}
-		if _, err := (Capture{Name: "c", Files: []string{name}, FS: fsys}).Read(); err == nil ||
+		if _, err := gather.Read((load.Capture{Name: "c", Files: []string{name}, FS: fsys})); err == nil ||
 			!strings.HasSuffix(err.Error(), ": "+test.want) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s in a directory: got %v", name, err)
 		}

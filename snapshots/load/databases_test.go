@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"bytes"
@@ -13,21 +13,22 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/text"
 )
 
 // Paths of databases from real Restate 1.7.12 servers, and of the documents that restatectl printed
 // while the servers were running.
 const (
-	killedMetadataServer  = "../internal/rocksdb/testdata/raft-crash"
-	killedServerDocuments = "../stores/datadir/testdata/raft-crash"
-	killedCluster         = "../stores/datadir/testdata/killed-cluster"
-	killedLogServer       = "../internal/rocksdb/testdata/log-server-killed"
-	partialLogServer      = "../internal/rocksdb/testdata/log-store-clean"
+	killedMetadataServer  = "../evidence/internal/rocksdb/testdata/raft-crash"
+	killedServerDocuments = "../evidence/stores/datadir/testdata/raft-crash"
+	killedCluster         = "../evidence/stores/datadir/testdata/killed-cluster"
+	killedLogServer       = "../evidence/internal/rocksdb/testdata/log-server-killed"
+	partialLogServer      = "../evidence/internal/rocksdb/testdata/log-store-clean"
 )
 
 // addDirFiles copies the files of the directory dir into files, under targetDir, and returns files.
@@ -40,14 +41,14 @@ func addDirFiles(t testing.TB, files fstest.MapFS, dir, targetDir string) fstest
 }
 
 // readMapFS reads all files as one capture, in name order. It only logs an error.
-func readMapFS(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
+func readMapFS(t testing.TB, files fstest.MapFS) *evidence.Capture {
 	t.Helper()
 	var names []string
 	for name := range files {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := Read("cap", files, names...)
+	s, err := gather.ReadFS("cap", files, names...)
 	if err != nil {
 		t.Log(err)
 	}
@@ -175,7 +176,7 @@ func TestFind_NodeDatabases(t *testing.T) {
 		}
 	}
 	before := fingerprintFiles(t, root)
-	captures, err := Find(root + "/...")
+	captures, err := gather.Find(root + "/...")
 	if err != nil || len(captures) != 2 {
 		t.Fatalf("%v: %v", captures, err)
 	}
@@ -184,7 +185,7 @@ func TestFind_NodeDatabases(t *testing.T) {
 		kinds     []stores.Kind
 		members   int
 	}{{9, []stores.Kind{stores.MetadataServer}, 1}, {5, []stores.Kind{stores.MetadataServer, stores.LogServer}, 3}} {
-		s, err := captures[i].Read()
+		s, err := gather.Read(captures[i])
 		if err != nil {
 			t.Fatal(err)
 		}

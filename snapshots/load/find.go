@@ -1,8 +1,3 @@
-// Package load finds captures of Restate clusters in files, directories, archives and copies of
-// metadata stores, and parses each into a snapshots.Snapshot for package analyze.
-//
-// Open reads a single capture. Find locates many without parsing them, and Capture.Read parses one.
-// ReadAll also reads server logs. No function modifies its input.
 package load
 
 import (
@@ -23,6 +18,17 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 )
+
+// A Loader holds the options for finding and reading captures. The zero value is ready to use.
+type Loader struct {
+	// Formats recognizes the files. If it is nil, only metadata documents in JSON are recognized.
+	Formats Formats
+	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered in memory.
+	// "-" can be used only once, and has no special meaning if Stdin is nil.
+	Stdin io.Reader
+	// Progress, if not nil, counts what is read from disk, also later through the captures' FS.
+	Progress *Progress
+}
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
 // path is one of the following:
@@ -63,24 +69,6 @@ import (
 //
 // The error is a *multierror.Error with one *PathError per unusable path, printed one per line. The
 // captures of the other paths are returned along with it.
-func Find(paths ...string) ([]Capture, error) { return FindWithStdin(nil, paths...) }
-
-// FindWithStdin is like Find, but the path "-" reads a file called "stdin" from the reader stdin.
-// Up to 1 GiB is buffered in memory. "-" can be used only once, and has no special meaning if stdin
-// is nil.
-func FindWithStdin(stdin io.Reader, paths ...string) ([]Capture, error) {
-	return Loader{Stdin: stdin}.Find(paths...)
-}
-
-// A Loader holds the options for finding and reading captures. The zero value is ready to use.
-type Loader struct {
-	// Stdin is what the path "-" reads; see FindWithStdin.
-	Stdin io.Reader
-	// Progress, if not nil, counts what is read from disk, also later through the captures' FS.
-	Progress *Progress
-}
-
-// Find is like the function Find, with the options of l.
 func (l Loader) Find(paths ...string) ([]Capture, error) {
 	f := l.newFinder()
 	for _, arg := range paths {
@@ -94,28 +82,37 @@ func (l Loader) Find(paths ...string) ([]Capture, error) {
 	return f.sortedCaptures(), f.errs.ErrorOrNil()
 }
 
-// Open finds and reads the capture at a path, which may be a file, a directory or an archive as for
-// Find. It returns an error if the path does not yield exactly one capture, or if Capture.Read
-// fails.
-func Open(arg string) (*snapshots.Snapshot, error) {
-	captures, err := Find(arg)
-	switch {
-	case err != nil:
-		return nil, err
-	case len(captures) != 1:
-		return nil, fmt.Errorf("%s: contains %d captures instead of one", arg, len(captures))
-	}
-	s, err := captures[0].Read()
+// FindOne is like Find, but returns an error unless the paths yield exactly one capture.
+func (l Loader) FindOne(paths ...string) (Capture, error) {
+	captures, err := l.Find(paths...)
 	if err != nil {
-		return s, fmt.Errorf("%s: %w", arg, err)
+		return Capture{}, err
 	}
-	return s, nil
+	if len(captures) != 1 {
+		return Capture{}, fmt.Errorf("%s: contains %d captures instead of one", strings.Join(paths, " "), len(captures))
+	}
+	return captures[0], nil
+}
+
+// Open reads the metadata documents of one capture: a directory, an archive, or files such as
+// nodes_config.json and bifrost_config.json. It ignores all other evidence, which gather.Open reads.
+// The errors are those of Loader.FindOne and Capture.ReadMetadata.
+func Open(paths ...string) (*snapshots.Snapshot, error) {
+	capture, err := Loader{}.FindOne(paths...)
+	if err != nil {
+		return nil, err
+	}
+	snapshot, err := capture.ReadMetadata()
+	if err != nil {
+		return snapshot, fmt.Errorf("%s: %w", strings.Join(paths, " "), err)
+	}
+	return snapshot, nil
 }
 
 func (l Loader) newFinder() *finder {
 	return &finder{
 		stdin: l.Stdin, progress: l.Progress, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
-		captures: make(map[string]*namedCapture), reported: make(map[string]bool), reader: snapshots.NewReader(""),
+		captures: make(map[string]*namedCapture), reported: make(map[string]bool), formats: cmp.Or[Formats](l.Formats, metadataFormats{}),
 	}
 }
 
@@ -180,7 +177,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	s, found := f.search(loc, recursive)
 	var only *candidate
-	if len(found) == 0 && len(s.withRole(s.freeFiles(s.root), roleMinIO)) > 0 {
+	if len(found) == 0 && len(s.withRole(s.freeFiles(s.root), RoleMinIO)) > 0 {
 		return errMinIOFormat
 	} else if len(found) == 0 {
 		found = s.capturesWithoutMetadata()
@@ -197,7 +194,7 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	switch err := archiveError(loc.fsys, loc.dir); {
 	case len(found) > 0 || hasErrors:
 		return nil
-	case len(s.withRole(s.root.files, roleLog)) > 0:
+	case len(s.withRole(s.root.files, RoleLog)) > 0:
 		return &PathError{Err: errors.New("contains server logs but no capture"), Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath)}
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, err)
@@ -237,7 +234,7 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 		case !strings.HasPrefix(name, "../"):
 		case s.role(f).isSnapshot():
 			only.skip(name, "contains partition snapshots: move them into the capture's directory snapshots to include them")
-		case f.role == roleLog, f.role == roleListing, f.role == roleConfig:
+		case f.role == RoleLog, f.role == RoleListing, f.role == RoleConfig:
 			only.skip(name, "contains server logs, configurations or bucket listings: move them into the capture's directory to include them")
 		}
 	}
@@ -248,12 +245,12 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 // configuration in its root, or else the partition snapshots, which may be all that remains of a
 // cluster that lost every disk.
 func (s *search) capturesWithoutMetadata() (found []*candidate) {
-	for _, f := range s.withRole(s.root.files, roleConfig) {
+	for _, f := range s.withRole(s.root.files, RoleConfig) {
 		found = append(found, singleFileCandidate(s.root, f))
 	}
-	if files := s.freeFiles(s.root); len(found) == 0 && len(s.withRole(files, roleRepository)) > 0 {
+	if files := s.freeFiles(s.root); len(found) == 0 && len(s.withRole(files, RoleRepository)) > 0 {
 		found = []*candidate{{loc: s.root.location}}
-		found[0].take(s.withRole(files, roleRepository, roleSnapshotData, roleListing))
+		found[0].take(s.withRole(files, RoleRepository, RoleSnapshotData, RoleListing))
 	}
 	return found
 }
@@ -372,9 +369,9 @@ func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location,
 }
 
 // newFileCapture returns the capture that consists of the single file at loc, which has the role r.
-func newFileCapture(loc location, r role) Capture {
+func newFileCapture(loc location, r Role) Capture {
 	name, dir := path.Base(loc.dir), location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}
-	return Capture{Name: name, FS: subFS(dir.fsys, dir.dir), Files: []string{name}, loc: dir, isLoose: true, roles: map[string]role{name: r}}
+	return Capture{Name: name, FS: subFS(dir.fsys, dir.dir), Files: []string{name}, loc: dir, isLoose: true, roles: map[string]Role{name: r}}
 }
 
 var errNotDirectory = errors.New("neither a directory nor an archive")

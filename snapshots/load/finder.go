@@ -10,7 +10,6 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/text"
 )
@@ -51,7 +50,7 @@ type finder struct {
 	stdin      io.Reader // nil if absent or already consumed
 	progress   *Progress // may be nil
 	cache      *archives.Cache
-	reader     *snapshots.Reader
+	formats    Formats
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error

@@ -26,8 +26,8 @@ type looseFile struct {
 // collectIfLoose reports whether the file at loc, which is classified as c, is a part of a capture,
 // and if so appends it to f.looseFiles.
 func (f *finder) collectIfLoose(loc location, c classification) bool {
-	isLoose := slices.Contains([]role{roleDocument, roleOutput, roleListing, roleRepository}, c.role) ||
-		c.role == roleLFSPointer && hasDocumentName(loc.dir)
+	isLoose := slices.Contains([]Role{RoleDocument, RoleOutput, RoleListing, RoleRepository}, c.role) ||
+		c.role == RoleLFSPointer && hasDocumentName(loc.dir)
 	if isLoose {
 		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
 	}
@@ -52,7 +52,7 @@ func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
 	}
 	capture.Path = commonDir(capture.Parts)
 	dir, files := filepath.ToSlash(capture.Path), make(looseFS)
-	capture.roles = make(map[string]role)
+	capture.roles = make(map[string]Role)
 	for _, file := range f.looseFiles {
 		name := strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")
 		files[name], capture.roles[name] = file.loc, file.role

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"bytes"
@@ -14,12 +14,13 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 func printToString(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := PrintDocument(&out, d); err != nil {
+	if err := gather.PrintDocument(&out, d); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -46,7 +47,7 @@ func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 				"sorted":    "log line\n" + gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
 				"backwards": reverseFields(text),
 			} {
-				s, err := Read("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
+				s, err := gather.ReadFS("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
 				if err != nil {
 					t.Fatalf("%s, %s: %v", file, name, err)
 				}
@@ -70,7 +71,7 @@ func reverseFields(text []byte) string {
 }
 
 func TestPrintDocument_StoredValuesMatchRestatectl(t *testing.T) {
-	s, err := Read("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
+	s, err := gather.ReadFS("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,12 +93,12 @@ func TestPrintDocument_RejectsDamagedDocument(t *testing.T) {
 			`{"version":1,"cluster_name":"c","nodes":[[1,tombstone]]`, `{"version":1,"nodes":[[1,"Tombstone"]`,
 			`{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
 		} {
-			s, _ := Read("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
+			s, _ := gather.ReadFS("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
 			d := s.Document(documents.NodesConfig)
 			if d == nil {
 				t.Fatalf("%s: %v", text, s.Gaps)
 			}
-			if err := PrintDocument(io.Discard, d); err == nil || d.Complete {
+			if err := gather.PrintDocument(io.Discard, d); err == nil || d.Complete {
 				t.Errorf("%s was printed", text)
 			}
 		}

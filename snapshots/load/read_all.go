@@ -2,35 +2,36 @@ package load
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"errors"
-	"io"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
-	"restate-lint/snapshots/internal/rocksdb"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-// ReadAll reads all server logs and captures at or below paths, including those in archives. The
-// path "-" reads stdin: a log is streamed, and other input is buffered in memory up to 1 GiB.
+// A Collector reads the captures and the server logs that Loader.Collect finds.
+type Collector interface {
+	// ReadCapture returns an error if the capture has no usable content.
+	ReadCapture(Capture) error
+	// ReadLogFile reads file if it is a server log. dir is the directory of the path argument, which
+	// distinguishes files of the same name from different hosts.
+	ReadLogFile(file Entry, dir string) (isLog bool, err error)
+	// ReadLogStream reads in if it starts like a server log, and otherwise consumes nothing.
+	ReadLogStream(name string, in *bufio.Reader) (isLog bool, err error)
+}
+
+// Collect passes all server logs and captures at or below paths to collector, including those in
+// archives. The path "-" reads l.Stdin: a log is streamed, and other input is buffered in memory.
 // Loose files form one capture, as for Find.
 //
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
-// Everything that could be read is returned along with it.
-func ReadAll(stdin io.Reader, paths ...string) ([]*serverlog.Log, []*snapshots.Snapshot, error) {
-	return Loader{Stdin: stdin}.ReadAll(paths...)
-}
-
-// ReadAll is like the function ReadAll, with the options of l.
-func (l Loader) ReadAll(paths ...string) ([]*serverlog.Log, []*snapshots.Snapshot, error) {
-	c := &collector{finder: l.newFinder()}
+func (l Loader) Collect(collector Collector, paths ...string) error {
+	c := &collection{finder: l.newFinder(), collector: collector}
 	for _, arg := range paths {
 		if err := c.readPath(arg); err != nil {
 			c.reportError(arg, err)
@@ -41,36 +42,22 @@ func (l Loader) ReadAll(paths ...string) ([]*serverlog.Log, []*snapshots.Snapsho
 			c.reportError(cmp.Or(loc.displayPath, capture.Name), err)
 		}
 	}
-	return c.logs, c.snapshots, c.errs.ErrorOrNil()
+	return c.errs.ErrorOrNil()
 }
 
-// A collector accumulates the server logs and snapshots that ReadAll returns.
-type collector struct {
+// A collection is the state of one call of Loader.Collect.
+type collection struct {
 	*finder
-	logs       []*serverlog.Log
-	snapshots  []*snapshots.Snapshot
-	currentDir string // directory of the path argument being read
+	collector    Collector
+	logFileCount int
+	currentDir   string // directory of the path argument being read
 }
 
-// readLog parses the server logs in source. It records their directory, because files from
-// different hosts may have the same name.
-func (c *collector) readLog(source *text.Source) error {
-	logs, err := serverlog.Read(source)
-	for _, log := range logs {
-		log.Folder = c.currentDir
-	}
-	c.logs = append(c.logs, logs...)
-	serverlog.DropOldMessages(c.logs)
-	return err
-}
-
-func (c *collector) readPath(arg string) error {
+func (c *collection) readPath(arg string) error {
 	dir, _ := cutEllipsis(arg)
 	if dir == stdinPath {
-		in := bufio.NewReaderSize(c.stdin, snapshots.SniffSize)
-		if head, _ := in.Peek(snapshots.SniffSize); serverlog.IsLog(head) {
-			logs, err := serverlog.ReadFrom(in, text.FromBytes(stdinName, nil), nil)
-			c.logs = append(c.logs, logs...)
+		in := bufio.NewReaderSize(c.stdin, documents.SniffSize)
+		if isLog, err := c.collector.ReadLogStream(stdinName, in); isLog {
 			return err
 		}
 		c.stdin = in
@@ -92,7 +79,7 @@ func (c *collector) readPath(arg string) error {
 
 // reportArchiveProblems reports what could not be read of the archives and compressed files at,
 // above and below loc. A log in them would otherwise just seem to end early.
-func (c *collector) reportArchiveProblems(loc location) {
+func (c *collection) reportArchiveProblems(loc location) {
 	tree, ok := loc.fsys.(*archives.FS)
 	if !ok {
 		return
@@ -108,13 +95,10 @@ func (c *collector) reportArchiveProblems(loc location) {
 }
 
 // readFile reads the file at loc, which may be a server log, a document or a store.
-func (c *collector) readFile(loc location) error {
-	source := text.NewSource(loc.fsys, loc.dir)
-	if serverlog.HasLog(source) {
-		return c.readLog(source)
-	}
-	if isUTF16Log(source.Head(snapshots.SniffSize)) {
-		return errUTF16
+func (c *collection) readFile(loc location) error {
+	file := Entry{Name: loc.dir, Role: RoleOther, Source: text.NewSource(loc.fsys, loc.dir)}
+	if isLog, err := c.collector.ReadLogFile(file, c.currentDir); isLog {
+		return err
 	}
 	if class := c.classify(loc.fsys, loc.dir, true); !c.collectIfLoose(loc, class) {
 		return c.readCapture(newFileCapture(loc, class.role))
@@ -122,42 +106,31 @@ func (c *collector) readFile(loc location) error {
 	return nil
 }
 
-// readCapture adds the snapshot of capture, or returns errNoLogOrCapture if it is unreadable.
-func (c *collector) readCapture(capture Capture) error {
-	s, err := capture.Read()
-	if err != nil {
+// readCapture passes capture to the collector, and returns errNoLogOrCapture if it is unreadable.
+func (c *collection) readCapture(capture Capture) error {
+	if c.collector.ReadCapture(capture) != nil {
 		return errNoLogOrCapture
 	}
-	c.snapshots = append(c.snapshots, s)
 	return nil
 }
 
 var (
 	errNoLogOrCapture = errors.New("contains neither a Restate server log nor a capture")
-	errUTF16          = errors.New("encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8")
-	// ErrSkipped is the reason in a PathError of ReadAll for a .log file that contains no message
+	// ErrSkipped is the reason in a PathError of Collect for a .log file that contains no message
 	// of a Restate server.
 	ErrSkipped = errors.New("skipped: contains no Restate server messages")
 )
 
-// isUTF16Log reports whether head begins a server log in UTF-16 with a byte order mark.
-func isUTF16Log(head []byte) bool {
-	hasBOM := bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
-	return hasBOM && serverlog.IsLog(bytes.ReplaceAll(head[2:], []byte{0}, nil))
-}
-
 // readDir reads the captures and server logs in and below the directory loc.
-func (c *collector) readDir(loc location) error {
-	logsBefore, errsBefore := len(c.logs), len(c.errs.Errors)
+func (c *collection) readDir(loc location) error {
+	logsBefore, errsBefore := c.logFileCount, len(c.errs.Errors)
 	s, found := c.search(loc, true)
 	s.reportUnreadable(nil)
 	for _, match := range found {
 		capture := match.capture()
 		// readIfLog reads these
 		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool { return strings.HasPrefix(file, logsDir+"/") })
-		if snapshot, err := capture.Read(); err == nil {
-			c.snapshots = append(c.snapshots, snapshot)
-		}
+		_ = c.collector.ReadCapture(capture) // its logs may be all that is usable
 	}
 	s.walk(s.root, func(d *folder) bool {
 		for _, f := range d.files {
@@ -167,27 +140,26 @@ func (c *collector) readDir(loc location) error {
 		}
 		return true
 	})
-	if len(c.logs) == logsBefore && len(found) == 0 && len(c.errs.Errors) == errsBefore {
+	if c.logFileCount == logsBefore && len(found) == 0 && len(c.errs.Errors) == errsBefore {
 		return errNoLogOrCapture
 	}
 	return nil
 }
 
-// readIfLog reads f, a file below the directory loc, if it is a server log. The first message may
-// lie far beyond the part of the file that decides its role. It returns ErrSkipped for any other
-// text file with the extension .log.
-func (c *collector) readIfLog(loc location, f *file) error {
-	if f.err != nil || f.role == roleStore || f.role == roleDatabase || f.role.isSnapshot() {
+// readIfLog reads f, a file below the directory loc, if it is a server log. It returns ErrSkipped
+// for any other text file with the extension .log.
+func (c *collection) readIfLog(loc location, f *file) error {
+	if f.err != nil || f.role == RoleStore || f.role == RoleDatabase || f.role.isSnapshot() {
 		return nil //nolint:nilerr // the search reports f.err
 	}
-	source, head := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
-	switch {
-	case f.role == roleLog || serverlog.HasLog(source):
-		source.Name = text.Untrusted(loc.relative(f.path))
-		return c.readLog(source)
-	case isUTF16Log(head):
-		return errUTF16
-	case path.Ext(f.path) == ".log" && !rocksdb.IsDBFileName(path.Base(f.path)):
+	name := loc.relative(f.path)
+	source, _ := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
+	source.Name = text.Untrusted(name)
+	if isLog, err := c.collector.ReadLogFile(Entry{name, f.role, source}, c.currentDir); isLog {
+		c.logFileCount++
+		return err
+	}
+	if path.Ext(f.path) == ".log" && !c.formats.IsStoreFileName(f.path) {
 		return ErrSkipped
 	}
 	return nil

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"errors"
@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	multierror "github.com/hashicorp/go-multierror"
+
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
@@ -23,7 +26,7 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
 	})
-	logs, _, err := ReadAll(nil, "logs")
+	logs, _, err := gather.ReadAll(load.Loader{}, "logs")
 	var names []string
 	for _, log := range logs {
 		names = append(names, string(log.Source.Name))

@@ -7,54 +7,45 @@ import (
 	"path"
 	"strings"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/rocksdb"
-	"restate-lint/snapshots/internal/storescan"
-	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
 
-// A role is what a file contributes to a capture. Each file is classified at most once: by the
-// search, if the file's path does not decide where it belongs, and otherwise by Capture.Read.
-type role uint8
+// A Role is what a file contributes to a capture. Each file is classified at most once: by the
+// search, if the file's path does not decide where it belongs, and otherwise by Capture.Contents.
+type Role uint8
 
-// The roles from roleStore on make a directory a capture, and are in ascending order of precedence.
+// The roles from RoleStore on make a directory a capture, and are in ascending order of precedence.
 const (
-	unclassified     role = iota
-	roleOther             // any other file; snapshots.Reader decides whether to use it
-	roleOutput            // see snapshots.OutputFile
-	roleConfig            // see snapshots.ConfigFile
-	roleLog               // see snapshots.LogFile
-	roleListing           // see snapshots.ListingFile
-	roleRepository        // a description of a partition snapshot
-	roleSnapshotData      // an SST file of a partition snapshot, of which only the size counts
-	roleMinIO             // see minIOFileName
-	roleLFSPointer        // stands in for a file that Git LFS has not fetched
-	roleStoreSummary      // see storeSummary
-	roleDatabasePart      // named like a file of RocksDB, but no proof of a database
-	roleStore             // an etcd database, output of etcdctl, or an object of a metadata bucket
-	roleDatabase          // identifies its directory as a RocksDB database
-	roleDocument          // see snapshots.DocumentFile
-	roleDump              // see snapshots.DumpFile
+	unclassified     Role = iota
+	RoleOther             // any other file; the reader decides whether to use it
+	RoleOutput            // other output of restatectl, such as a SQL table or a failed export
+	RoleConfig            // configures or deploys a server
+	RoleLog               // the log of a server
+	RoleListing           // lists the objects of a bucket
+	RoleRepository        // a description of a partition snapshot
+	RoleSnapshotData      // an SST file of a partition snapshot, of which only the size counts
+	RoleMinIO             // an object in MinIO's on-disk format, which cannot be read
+	RoleLFSPointer        // stands in for a file that Git LFS has not fetched
+	RoleStoreSummary      // describes the stores that a redacted capture came from
+	RoleDatabasePart      // named like a file of RocksDB, but no proof of a database
+	RoleStore             // an etcd database, output of etcdctl, or an object of a metadata bucket
+	RoleDatabase          // identifies its directory as a RocksDB database
+	RoleDocument          // has a metadata document, or a table that mirrors one
+	RoleDump              // a status dump, which is a capture by itself
 )
 
-var roleOfClass = map[snapshots.FileClass]role{
-	snapshots.UnrelatedFile: roleOther, snapshots.OutputFile: roleOutput, snapshots.ConfigFile: roleConfig, snapshots.LogFile: roleLog,
-	snapshots.ListingFile: roleListing, snapshots.DocumentFile: roleDocument, snapshots.DumpFile: roleDump,
-}
-
-// isStored reports whether files with the role are read by package storescan.
-func (r role) isStored() bool { return r == roleStore || r == roleDatabase || r == roleDatabasePart }
+// IsStored reports whether files with the role are part of a copied store.
+func (r Role) IsStored() bool { return r == RoleStore || r == RoleDatabase || r == RoleDatabasePart }
 
 // isSnapshot reports whether files with the role belong to a repository of partition snapshots.
-func (r role) isSnapshot() bool { return r == roleRepository || r == roleSnapshotData }
+func (r Role) isSnapshot() bool { return r == RoleRepository || r == RoleSnapshotData }
 
 // isAttachment reports whether files with the role belong to the nearest capture above them,
 // whatever their directory is called.
-func (r role) isAttachment() bool {
-	return r == roleLog || r == roleListing || r == roleMinIO || r.isSnapshot()
+func (r Role) isAttachment() bool {
+	return r == RoleLog || r == RoleListing || r == RoleMinIO || r.isSnapshot()
 }
 
 // minIOFileName is the file in which MinIO keeps an object on its own disk, inside a directory that
@@ -79,42 +70,31 @@ var (
 )
 
 // roleByPath returns the role of a file that need not be opened, and otherwise unclassified.
-func roleByPath(name string) role {
+func roleByPath(name string) Role {
 	switch {
 	case path.Base(name) == minIOFileName:
-		return roleMinIO
-	case repository.IsDataFilePath(name):
-		return roleSnapshotData
-	case path.Base(name) == "metadata.json" && repository.IsRepositoryPath(name):
-		return roleRepository
+		return RoleMinIO
+	case documents.IsSnapshotDataPath(name):
+		return RoleSnapshotData
+	case path.Base(name) == "metadata.json" && documents.IsRepositoryPath(name):
+		return RoleRepository
 	}
 	return unclassified
 }
 
-// roleBySignature returns the role of source, a file of fsys that starts with head, if it is not
-// meant for snapshots.Reader, and otherwise roleOther. head has at least storescan.SniffSize bytes,
-// unless the file is shorter.
-func roleBySignature(fsys fs.FS, source *text.Source, head []byte) role {
-	name := string(source.Name)
-	switch {
-	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
-		return roleLFSPointer
-	case storescan.IndicatesRocksDB(fsys, name):
-		return roleDatabase
-	case rocksdb.IsDBFileName(path.Base(name)):
-		return roleDatabasePart
-	case storescan.IsStore(name, head[:min(len(head), storescan.SniffSize)], source.Size):
-		return roleStore
-	case isStoreSummary(head):
-		return roleStoreSummary
+// roleBySignature returns the role of source, a file of fsys that starts with head, if it is a Git
+// LFS pointer or belongs to a store. It returns RoleOther for a file that must be read as text.
+func roleBySignature(formats Formats, fsys fs.FS, source *text.Source, head []byte) Role {
+	if bytes.HasPrefix(head, []byte(lfsPointerPrefix)) {
+		return RoleLFSPointer
 	}
-	return roleOther
+	return formats.IdentifyStore(fsys, source, head)
 }
 
 // A classification is what the search knows about the content of a file.
 type classification struct {
-	role role
-	keys []string // the documents in the file; see snapshots.Reader.Identify
+	role Role
+	keys []string // the documents in the file; see Formats.IdentifyText
 	err  error    // why the file, which may be or contain a capture, cannot be read
 }
 
@@ -124,22 +104,21 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		return classification{role: r}
 	}
 	source := text.NewSource(fsys, name)
-	if _, err := source.Load(snapshots.SniffSize); err != nil && !errors.Is(err, text.ErrSourceTooLarge) && !named {
-		return classification{role: roleOther, err: text.UnwrapPathError(err)}
+	if _, err := source.Load(documents.SniffSize); err != nil && !errors.Is(err, text.ErrSourceTooLarge) && !named {
+		return classification{role: RoleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
-	c := classification{role: roleBySignature(fsys, source, head)}
+	c := classification{role: roleBySignature(f.formats, fsys, source, head)}
 	// the write-ahead log of an etcd member contains its keys, but is not an export
-	if c.role == roleOther && path.Ext(name) != ".wal" || named && (c.role == roleOther || c.role == roleDatabasePart) {
-		class, keys := f.reader.Identify(source, head, named)
-		c.role, c.keys = roleOfClass[class], keys
+	if c.role == RoleOther && path.Ext(name) != ".wal" || named && (c.role == RoleOther || c.role == RoleDatabasePart) {
+		c.role, c.keys = f.formats.IdentifyText(source, head, named)
 	}
 	switch base := path.Base(name); {
-	case c.role == roleLFSPointer:
+	case c.role == RoleLFSPointer:
 		c.err = errLFSPointer
-	case c.role < roleStore && repository.IsRepositoryPath(name):
-		c.role = roleRepository
-	case c.role == roleOther && !rotatedLogPattern().MatchString(base):
+	case c.role < RoleStore && documents.IsRepositoryPath(name):
+		c.role = RoleRepository
+	case c.role == RoleOther && !rotatedLogPattern().MatchString(base):
 		hasDumpName := strings.HasPrefix(base, dumpFilePrefix) && path.Ext(base) == ".json"
 		// other JSON under such a name may be a report on the dump
 		if c.err = archiveError(fsys, name); c.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
@@ -149,10 +128,10 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 	return c
 }
 
-// sniff returns source, a file of fsys, and its first snapshots.SniffSize bytes. If the file is
+// sniff returns source, a file of fsys, and its first documents.SniffSize bytes. If the file is
 // compressed although its name does not say so, both results have the decompressed content.
 func sniff(fsys fs.FS, source *text.Source) (_ *text.Source, head []byte) {
-	if head = source.Head(snapshots.SniffSize); !archives.IsCompressed(head) {
+	if head = source.Head(documents.SniffSize); !archives.IsCompressed(head) {
 		return source, head
 	}
 	contents, _, err := archives.NewFS(fsys, new(archives.Cache)).OpenArchive(string(source.Name))
@@ -165,14 +144,14 @@ func sniff(fsys fs.FS, source *text.Source) (_ *text.Source, head []byte) {
 	}
 	decompressed := text.NewSource(contents, entries[0].Name())
 	decompressed.Name = source.Name
-	return decompressed, decompressed.Head(snapshots.SniffSize)
+	return decompressed, decompressed.Head(documents.SniffSize)
 }
 
 // hasDocumentName reports whether the name of a file makes its directory a capture, even if the file
 // is empty or damaged.
 func hasDocumentName(name string) bool {
 	return documents.IsDocumentFileName(name) && (path.Ext(name) == ".json" || path.Ext(name) == "") ||
-		snapshots.TableForFile(name) == documents.LiveNodes
+		documents.TableForFile(name) == documents.LiveNodes
 }
 
 // archiveError returns the reason why the archive or compressed file name in fsys cannot be read

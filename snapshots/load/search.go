@@ -5,9 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"
 )
 
@@ -24,7 +22,7 @@ type search struct {
 // A candidate is a capture that a search has found.
 type candidate struct {
 	loc     location
-	kind    role // the role with the highest precedence among files
+	kind    Role // the role with the highest precedence among files
 	files   []*file
 	skipped []documents.Gap // evidence near the capture that is not among files
 }
@@ -36,7 +34,7 @@ func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) 
 }
 
 // role returns the role of f, which it classifies on the first call.
-func (s *search) role(f *file) role {
+func (s *search) role(f *file) Role {
 	if f.role == unclassified {
 		f.classification = s.classify(s.root.fsys, f.path, false)
 	}
@@ -44,7 +42,7 @@ func (s *search) role(f *file) role {
 }
 
 // withRole returns those of files that have one of roles.
-func (s *search) withRole(files []*file, roles ...role) []*file {
+func (s *search) withRole(files []*file, roles ...Role) []*file {
 	return filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
 }
 
@@ -89,14 +87,14 @@ func (s *search) captureAt(d *folder) *candidate {
 		}
 	}
 	c := &candidate{loc: d.location, kind: s.kindOf(filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree))}
-	if c.kind < roleStore {
+	if c.kind < RoleStore {
 		return nil
 	}
 	c.take(files)
 	s.takeFolders(c, append(folders, s.subfolders(d, exportDirs...)...)...)
 	for _, f := range c.files {
 		if path.Base(f.path) == "CURRENT" {
-			s.takeFolders(c, s.folderAt(d, rocksdb.WALDir(subFS(d.fsys, d.dir), path.Dir(d.relative(f.path)))))
+			s.takeFolders(c, s.folderAt(d, s.formats.WALDir(subFS(d.fsys, d.dir), path.Dir(d.relative(f.path)))))
 		}
 	}
 	s.takeFiles(c, d)
@@ -105,17 +103,17 @@ func (s *search) captureAt(d *folder) *candidate {
 
 // kindOf returns the role with the highest precedence among files. It checks the names first,
 // because that needs no I/O.
-func (s *search) kindOf(files []*file) (kind role) {
+func (s *search) kindOf(files []*file) (kind Role) {
 	if slices.ContainsFunc(files, isExport) {
-		return roleDocument
+		return RoleDocument
 	}
 	for _, f := range files {
-		if kind = max(kind, s.role(f)); kind >= roleDocument {
+		if kind = max(kind, s.role(f)); kind >= RoleDocument {
 			break
 		}
 	}
-	if kind < roleStore && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
-		return roleDocument
+	if kind < RoleStore && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
+		return RoleDocument
 	}
 	return kind
 }
@@ -165,10 +163,10 @@ func (s *search) takeFolders(c *candidate, folders ...*folder) {
 // may be another capture, and is left for reportUnreadable.
 func (s *search) takeFiles(c *candidate, d *folder) {
 	c.take(filter(d.files, func(f *file) bool {
-		if documents.IsDocumentFileName(f.path) || snapshots.TableForFile(f.path) != "" {
+		if documents.IsDocumentFileName(f.path) || documents.TableForFile(f.path) != "" {
 			return true
 		}
-		return s.role(f) >= roleStore || f.err == nil || !s.isRecursive && path.Ext(f.path) == ".json"
+		return s.role(f) >= RoleStore || f.err == nil || !s.isRecursive && path.Ext(f.path) == ".json"
 	}))
 }
 
@@ -185,7 +183,7 @@ func (s *search) attach(c *candidate, d *folder, others []*candidate) {
 		}
 		files := s.freeFiles(sub)
 		c.take(filter(files, func(f *file) bool { return s.role(f).isAttachment() }))
-		if configs := s.withRole(files, roleConfig); len(configs) > 0 { // they may describe another cluster
+		if configs := s.withRole(files, RoleConfig); len(configs) > 0 { // they may describe another cluster
 			c.skip(d.relative(configs[0].path), "a server configuration: move it into the directory config to include it")
 		}
 	}
@@ -201,14 +199,14 @@ func (c *candidate) skip(name, reason string) {
 // adoptOnlyStore moves a copy of a metadata store from the captures below c into c, if there is no
 // other copy, and no other capture in the same subfolder. It returns the remaining captures.
 func (s *search) adoptOnlyStore(c *candidate, below []*candidate) []*candidate {
-	copies := filter(below, func(other *candidate) bool { return other.kind == roleStore })
+	copies := filter(below, func(other *candidate) bool { return other.kind == RoleStore })
 	if len(copies) != 1 {
 		return below
 	}
 	rest := filter(below, func(other *candidate) bool {
 		return c.loc.entryToward(other.loc.dir) != c.loc.entryToward(copies[0].loc.dir)
 	})
-	if len(rest) != len(below)-1 || len(s.withRole(c.files, roleStore)) > 0 {
+	if len(rest) != len(below)-1 || len(s.withRole(c.files, RoleStore)) > 0 {
 		return below
 	}
 	c.absorb(copies[0])
@@ -226,14 +224,14 @@ func (c *candidate) absorb(other *candidate) {
 // isCopiedBucket reports whether d is the copy of one cluster's bucket: the only capture below it is
 // a metadata store, and there are partition snapshots beside that.
 func (s *search) isCopiedBucket(d *folder, below []*candidate) bool {
-	return len(below) == 1 && below[0].kind == roleStore && len(d.folders) > 1 &&
-		len(s.withRole(s.freeFiles(d.folders...), roleRepository, roleSnapshotData)) > 0
+	return len(below) == 1 && below[0].kind == RoleStore && len(d.folders) > 1 &&
+		len(s.withRole(s.freeFiles(d.folders...), RoleRepository, RoleSnapshotData)) > 0
 }
 
 // isOneClusterOnDisk reports whether captures are a single store, or are all RocksDB databases.
 func isOneClusterOnDisk(captures []*candidate) bool {
-	return len(captures) == 1 && captures[0].kind == roleStore ||
-		len(captures) > 0 && !slices.ContainsFunc(captures, func(c *candidate) bool { return c.kind != roleDatabase })
+	return len(captures) == 1 && captures[0].kind == RoleStore ||
+		len(captures) > 0 && !slices.ContainsFunc(captures, func(c *candidate) bool { return c.kind != RoleDatabase })
 }
 
 // merge returns a single capture at d that consists of parts, which are all captures below d, and of
@@ -261,7 +259,7 @@ func unwrap(d *folder, c *candidate) *folder {
 // splitDumps returns c, the capture at d, unless several files in d are status dumps. Then each dump
 // is a capture, and so are the remaining files if they include a document or a store.
 func (s *search) splitDumps(c *candidate, d *folder) (captures []*candidate) {
-	isDump := func(f *file) bool { return f.role == roleDump && path.Dir(f.path) == d.dir }
+	isDump := func(f *file) bool { return f.role == RoleDump && path.Dir(f.path) == d.dir }
 	for _, f := range filter(d.files, isDump) {
 		captures = append(captures, singleFileCandidate(d, f))
 	}
@@ -269,7 +267,7 @@ func (s *search) splitDumps(c *candidate, d *folder) (captures []*candidate) {
 		return []*candidate{c}
 	}
 	c.files = slices.DeleteFunc(c.files, isDump)
-	if c.kind = s.kindOf(c.files); c.kind >= roleStore {
+	if c.kind = s.kindOf(c.files); c.kind >= RoleStore {
 		captures = append(captures, c)
 	}
 	return captures
@@ -306,7 +304,7 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			}
 		}
 		for _, f := range filter(d.files, isFree) {
-			if s.role(f) == roleMinIO {
+			if s.role(f) == RoleMinIO {
 				report(path.Join(s.root.dir, s.root.entryToward(f.path)), errMinIOFormat, false)
 			} else if f.err != nil {
 				report(f.path, f.err, false)
@@ -329,7 +327,7 @@ func (s *search) depth(loc location) int {
 
 // capture returns c as a Capture, with its files in lexical order and the roles that are known.
 func (c *candidate) capture() Capture {
-	capture := Capture{FS: subFS(c.loc.fsys, c.loc.dir), loc: c.loc, skipped: c.skipped, roles: make(map[string]role)}
+	capture := Capture{FS: subFS(c.loc.fsys, c.loc.dir), loc: c.loc, skipped: c.skipped, roles: make(map[string]Role)}
 	for _, f := range c.files {
 		name := c.loc.relative(f.path)
 		capture.Files = append(capture.Files, name)

@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"fmt"
@@ -10,9 +10,12 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
-const lfsPointer = lfsPointerPrefix + "v1\noid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 12345\n"
+const lfsPointer = "version https://git-lfs.github.com/spec/v1\noid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 12345\n"
 
 func symlink(t *testing.T, target, name string) {
 	t.Helper()
@@ -48,7 +51,7 @@ func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
 			name := path.Join(dir, c.name)
 			t.Run(name, func(t *testing.T) {
 				chdirToTempTree(t, map[string]string{"c/staging/n": smallNodes, name: c.content})
-				captures, err := Find("c/...")
+				captures, err := gather.Find("c/...")
 				if len(captures) != 1 || captures[0].Name != "staging" {
 					t.Errorf("found %s", formatCaptures(captures))
 				}
@@ -66,13 +69,13 @@ func TestRead_LFSPointerInCaptureIsGap(t *testing.T) {
 		"bifrost_config.json": true, "logs.json": true, "etcd/snapshot.db": true, "old.tar": false, "notes/diagram.png": false,
 	} {
 		chdirToTempTree(t, map[string]string{"c/n": smallNodes, "c/" + name: lfsPointer})
-		s, err := Open("c")
+		s, err := load.Open("c")
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []bool
 		for _, gap := range s.Gaps {
-			if string(gap.Source) == name && gap.Reason == errLFSPointer.Error() {
+			if string(gap.Source) == name && gap.Reason == load.ErrLFSPointer.Error() {
 				got = append(got, gap.IsUnreadable())
 			}
 		}
@@ -93,7 +96,7 @@ func TestFind_FollowsLinkedDirectories(t *testing.T) {
 	} {
 		symlink(t, target, name)
 	}
-	captures, err := Find("c/...")
+	captures, err := gather.Find("c/...")
 	if got, want := formatCaptures(captures), "a: metadata/n\nb: metadata/n\neu/prod: n\nshown: n"; got != want {
 		t.Errorf("found\n%s\nwant\n%s", got, want)
 	}
@@ -116,7 +119,7 @@ func TestFind_BoundsWhatLinksReach(t *testing.T) {
 	for i := range 6 * 50 {
 		symlink(t, fmt.Sprint("../", i/50+1), fmt.Sprint(i/50, "/", i))
 	}
-	if captures, err := Find("c/..."); len(captures) != 1 || fmt.Sprint(err) != "c/maze: "+errLinkTooLarge.Error() {
+	if captures, err := gather.Find("c/..."); len(captures) != 1 || fmt.Sprint(err) != "c/maze: "+load.ErrLinkTooLarge.Error() {
 		t.Errorf("found %s, %v", formatCaptures(captures), err)
 	}
 }
@@ -127,12 +130,12 @@ func TestFind_ArchiveHasSameFilesAtAnyDepth(t *testing.T) {
 		archive := makeArchive(t, ".tar.gz", map[string]string{member: database})
 		for _, name := range []string{"prod.tgz", "eu/prod.tgz", "eu/west/1/prod.tgz"} {
 			chdirToTempTree(t, map[string]string{"c/" + name: archive})
-			want, _ := Find("c/" + name)
-			got, err := Find("c/...")
+			want, _ := gather.Find("c/" + name)
+			got, err := gather.Find("c/...")
 			if err != nil || len(got) != 1 || len(want) != 1 || got[0].Name != name || !slices.Equal(got[0].Files, want[0].Files) {
 				t.Fatalf("%s in %s: found %s, %v; want %s", member, name, formatCaptures(got), err, formatCaptures(want))
 			}
-			if s, err := got[0].Read(); err != nil || s.Nodes == nil {
+			if s, err := gather.Read(got[0]); err != nil || s.Nodes == nil {
 				t.Errorf("%s in %s: %v", member, name, err)
 			}
 		}
@@ -157,17 +160,17 @@ func TestSearch_OpensEachFileAtMostOnce(t *testing.T) {
 	for _, name := range []string{"metadata/nodes_config.json", "sql/x.json", "notes.txt", "a/b/c/notes.txt"} {
 		fsys.MapFS[name] = &fstest.MapFile{Data: []byte("text")}
 	}
-	for i := range maxUnrelatedEntries {
+	for i := range load.MaxUnrelatedEntries {
 		fsys.MapFS[fmt.Sprint("vendor/", i)] = &fstest.MapFile{}
 	}
-	f := Loader{}.newFinder()
-	if err := f.searchDir(location{fsys: fsys, dir: ".", absPath: "c", namePath: "c"}, false); err != nil {
+	found, err := load.Loader{Formats: gather.Formats{}}.FindInFS(fsys)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if want := map[string]int{"notes.txt": 1, "a/b/c/notes.txt": 1}; !maps.Equal(fsys.opens, want) {
 		t.Errorf("opened %v, want %v", fsys.opens, want)
 	}
-	if skipped := f.sortedCaptures()[0].skipped; len(skipped) != 1 || skipped[0].Source != "vendor" {
+	if skipped := found[0].Gaps(); len(skipped) != 1 || skipped[0].Source != "vendor" {
 		t.Errorf("skipped %v", skipped)
 	}
 }

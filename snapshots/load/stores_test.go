@@ -1,4 +1,4 @@
-package load
+package load_test
 
 import (
 	"bytes"
@@ -15,9 +15,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 const (
@@ -46,12 +47,12 @@ func readFixture(t testing.TB, file string) []byte {
 
 // etcdSnapshot returns the etcd database of the cluster whose documents are in capturedEtcd.
 func etcdSnapshot(t testing.TB) []byte {
-	return readFixture(t, "../internal/etcd/testdata/capture/snapshot.db.gz")
+	return readFixture(t, "../evidence/internal/etcd/testdata/capture/snapshot.db.gz")
 }
 
 // etcdOutput returns what etcdctl printed for the keys in etcdSnapshot.
 func etcdOutput(t testing.TB) []byte {
-	return readFixture(t, "../internal/etcd/testdata/capture/get-prefix.json")
+	return readFixture(t, "../evidence/internal/etcd/testdata/capture/get-prefix.json")
 }
 
 // readFixtureDir loads the files of the directory dir into an in-memory file system.
@@ -100,7 +101,7 @@ func TestStores_MatchRestatectlOutput(t *testing.T) {
 	} {
 		for how, fsys := range map[string]fs.FS{"random access": c.files, "stream": sequentialFS{c.files}} {
 			t.Run(name+", "+how, func(t *testing.T) {
-				s, err := Read("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
+				s, err := gather.ReadFS("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -142,7 +143,7 @@ func TestStores_AgreeWithExportedDocuments(t *testing.T) {
 	files := readFixtureDir(t, capturedEtcd+"/metadata")
 	files["etcd/snapshot.db"] = &fstest.MapFile{Data: etcdSnapshot(t)}
 	files["etcd/get-prefix.json"] = &fstest.MapFile{Data: etcdOutput(t)}
-	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := gather.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,9 +191,9 @@ func makeEtcdctlOutput(values map[string]string) string {
 // jsonCodecPrefix is the first byte of a stored value that is encoded as JSON.
 const jsonCodecPrefix = "\x05"
 
-func readEtcdctlOutput(t *testing.T, values map[string]string) *snapshots.Snapshot {
+func readEtcdctlOutput(t *testing.T, values map[string]string) *evidence.Capture {
 	t.Helper()
-	s, _ := Read("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
+	s, _ := gather.ReadFS("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
 	if len(s.Stores) != 1 {
 		t.Fatalf("%+v", s.Gaps)
 	}
@@ -293,12 +294,12 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 // A value that is damaged in the middle is decoded up to the damage, and the fields before it are
 // used.
 func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
-	values := readFixtureDir(t, "../stores/valuejson/testdata/etcd")
+	values := readFixtureDir(t, "../evidence/stores/valuejson/testdata/etcd")
 	payload := bytes.Clone(values["nodes_config.bin"].Data)
 	// the first occurrence in the payload is printed near the end
 	i := bytes.Index(payload, []byte("node-a"))
 	payload[i] = 0xff
-	s, err := Read("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
+	s, err := gather.ReadFS("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,13 +311,13 @@ func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
 }
 
 func TestStores_ReadRawValueFiles(t *testing.T) {
-	values, files := readFixtureDir(t, "../stores/valuejson/testdata/etcd"), make(fstest.MapFS)
+	values, files := readFixtureDir(t, "../evidence/stores/valuejson/testdata/etcd"), make(fstest.MapFS)
 	for name, file := range values {
 		if strings.HasSuffix(name, ".bin") {
 			files["raw/etcd_"+name] = file
 		}
 	}
-	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := gather.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil || len(s.Documents) != 8 || len(s.Gaps) > 0 || len(s.Stores) != 1 || s.Stores[0].Format == "" {
 		t.Fatalf("%v: %d documents, gaps %v, %+v", err, len(s.Documents), s.Gaps, s.Stores)
 	}
@@ -329,7 +330,7 @@ func TestStores_RecordDeletedObjects(t *testing.T) {
 	files := readFixtureDir(t, capturedBucket+"/bucket/meta/cluster1")
 	files["schema_registry"] = &fstest.MapFile{Data: []byte("d")}
 	files["bifrost_config"] = &fstest.MapFile{Data: files["bifrost_config"].Data[:1000]}
-	s, err := Read("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := gather.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +352,7 @@ func TestStores_UnreadableStoreIsGap(t *testing.T) {
 		"object": {"e\xa2\x67version\x62V9\x65value\x80",
 			`the object's envelope has version "V9", but only "V1" is supported`},
 	} {
-		s, err := Read("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
+		s, err := gather.ReadFS("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(sourceGaps(s)) != 1 {
 			t.Errorf("%s: %v, gaps %q", name, err, sourceGaps(s))
 		}
@@ -403,7 +404,7 @@ func TestFind_Stores(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			chdirToTempTree(t, c.files)
-			captures, err := Find(c.paths)
+			captures, err := gather.Find(c.paths)
 			if got := formatCaptures(captures); got != c.want || (err == nil) != (c.want != "") {
 				t.Errorf("%v, found\n%s\nwant\n%s", err, got, c.want)
 			}
@@ -416,12 +417,12 @@ func FuzzStore(f *testing.F) {
 	f.Add("nodes_config", readFixture(f, capturedBucket+"/bucket/meta/cluster1/nodes_config"))
 	f.Add("bifrost_config", readFixture(f, capturedBucket+"/bucket/meta/cluster1/bifrost_config"))
 	f.Add("dump", etcdOutput(f))
-	f.Add("x", readFixture(f, "../stores/valuejson/testdata/etcd/pp_epoch_2.bin"))
+	f.Add("x", readFixture(f, "../evidence/stores/valuejson/testdata/etcd/pp_epoch_2.bin"))
 	f.Fuzz(func(t *testing.T, name string, text []byte) {
 		if !fs.ValidPath(name) || name == "." {
 			return
 		}
-		s, err := Read("x", fstest.MapFS{name: {Data: text}}, name)
+		s, err := gather.ReadFS("x", fstest.MapFS{name: {Data: text}}, name)
 		if err != nil || s.Logs == nil {
 			return
 		}

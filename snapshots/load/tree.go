@@ -10,9 +10,6 @@ import (
 
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/internal/objectstore"
-	"restate-lint/snapshots/internal/rocksdb"
-	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
 
@@ -187,11 +184,11 @@ func (s *search) dropIfTooLarge(d *folder) {
 	for queue := []*folder{d}; len(queue) > 0 && count <= maxUnrelatedEntries; queue = queue[1:] {
 		next := s.list(queue[0])
 		queue = append(queue, next.folders...)
-		if !repository.IsRepositoryPath(next.dir+"/latest.json") && !repository.IsRepositoryPath(next.dir) {
+		if !documents.IsRepositoryPath(next.dir+"/latest.json") && !documents.IsRepositoryPath(next.dir) {
 			count++
 		}
 		for _, f := range next.files {
-			if !repository.IsRepositoryPath(f.path) && !rocksdb.IsDBFileName(path.Base(f.path)) && objectstore.KeyFromFileName(f.path) == "" {
+			if !documents.IsRepositoryPath(f.path) && !s.formats.IsStoreFileName(f.path) {
 				count++
 			}
 		}

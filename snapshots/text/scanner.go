@@ -350,3 +350,18 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 		}
 	}
 }
+
+// ByteOrderMark is what some Windows programs write at the start of a file in UTF-8.
+const ByteOrderMark = "\xef\xbb\xbf"
+
+// SkipByteOrderMarks consumes white space and byte order marks. Concatenated files have a mark
+// before each document.
+func (s *Scanner) SkipByteOrderMarks() {
+	for {
+		_, hasMore := s.Peek()
+		if !hasMore || !bytes.HasPrefix(s.Lookahead(len(ByteOrderMark)), []byte(ByteOrderMark)) {
+			return
+		}
+		s.Advance(len(ByteOrderMark))
+	}
+}

@@ -10,7 +10,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/schema"
 )
 
 // textIfAny returns text, or "" if items is empty.
@@ -27,7 +28,7 @@ func hasSeveralNodes(pass *diagnosis.Pass) bool {
 
 // describeProcessors returns prefix followed by the partition processors for which want is true. It
 // returns "" if none match or no processor status was captured.
-func describeProcessors(pass *diagnosis.Pass, prefix string, want func(snapshots.ProcessorStatus) bool) string {
+func describeProcessors(pass *diagnosis.Pass, prefix string, want func(evidence.ProcessorStatus) bool) string {
 	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return ""
 	}
@@ -45,7 +46,7 @@ func describePendingMigration(pass *diagnosis.Pass) string {
 	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return "the capture does not show whether the partitions have migrated"
 	}
-	return describeProcessors(pass, "without vqueues: ", func(p snapshots.ProcessorStatus) bool {
+	return describeProcessors(pass, "without vqueues: ", func(p evidence.ProcessorStatus) bool {
 		return !slices.Contains(p.Features, "vqueues")
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 func advice(sentence message.Template) actions.List {
@@ -54,7 +55,7 @@ var table = []*Fault{
 			Do:   message.New("If the replica does not become ready, restart its node."),
 		}},
 		Exposure: func(pass *diagnosis.Pass) string {
-			return describeProcessors(pass, "starting replicas: ", func(p snapshots.ProcessorStatus) bool {
+			return describeProcessors(pass, "starting replicas: ", func(p evidence.ProcessorStatus) bool {
 				return p.ReplayStatus == cluster.ReplayStarting
 			})
 		},
@@ -75,7 +76,7 @@ var table = []*Fault{
 		Why:         "A replica that missed the change applies it when it becomes the leader, over later acknowledged writes.",
 		Workaround:  advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
 		Exposure: func(pass *diagnosis.Pass) string {
-			return describeProcessors(pass, "replicas with vqueues: ", func(p snapshots.ProcessorStatus) bool {
+			return describeProcessors(pass, "replicas with vqueues: ", func(p evidence.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
 			})
 		},
@@ -121,7 +122,7 @@ var table = []*Fault{
 			if describeHasServices(pass) == "" {
 				return ""
 			}
-			return describeProcessors(pass, "signals are not recorded: ", func(p snapshots.ProcessorStatus) bool {
+			return describeProcessors(pass, "signals are not recorded: ", func(p evidence.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Leader && !slices.Contains(p.Features, "preflight_signal_recording")
 			})
 		},

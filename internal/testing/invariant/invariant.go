@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
 )
 
 // T is the part of testing.TB and rapid.T that the checks need.
@@ -21,7 +21,7 @@ type T interface {
 }
 
 // Check returns the result of analyze.Check, and fails the test if it violates an invariant.
-func Check(t T, s *snapshots.Snapshot, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
+func Check(t T, s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
 	t.Helper()
 	r := diagnosis.Check(s, selected, options)
 	for _, violation := range slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r), checkFaultsAreFindings(r, selected), checkPlan(r)) {

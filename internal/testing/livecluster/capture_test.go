@@ -9,22 +9,23 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
 // timedCapture captures the cluster, and returns the capture and the elapsed time.
-func timedCapture(t *testing.T, c *Cluster) (*snapshots.Snapshot, time.Duration) {
+func timedCapture(t *testing.T, c *Cluster) (*evidence.Capture, time.Duration) {
 	t.Helper()
 	start := time.Now()
 	archive := c.Capture("sh")
 	took := time.Since(start)
-	found, err := load.FindWithStdin(bytes.NewReader(archive), "-")
+	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%d captures: %v", len(found), err)
 	}
-	s, err := found[0].Read()
+	s, err := gather.Read(found[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 	for _, id := range []cluster.NodeID{2, 3} {
 		hangs := false
 		for _, observation := range s.Observations {
-			hangs = hangs || observation.Target.ID == id && observation.Reason == snapshots.TimedOut
+			hangs = hangs || observation.Target.ID == id && observation.Reason == evidence.TimedOut
 		}
 		if !hangs {
 			t.Errorf("nothing says that %v hangs: %+v", id, s.Observations)
@@ -72,7 +73,7 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 }
 
 // viewsBy returns the node states that one observer reported.
-func viewsBy(s *snapshots.Snapshot, by cluster.NodeID) (states []snapshots.NodeState) {
+func viewsBy(s *evidence.Capture, by cluster.NodeID) (states []evidence.NodeState) {
 	for _, observation := range s.Observations {
 		if observation.Observer == by {
 			states = append(states, observation.State)

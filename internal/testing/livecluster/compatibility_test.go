@@ -16,7 +16,7 @@ import (
 
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 const (

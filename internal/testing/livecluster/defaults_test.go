@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
-const defaultsFile = "../../../snapshots/serverconfig/defaults.tsv"
+const defaultsFile = "../../../snapshots/evidence/serverconfig/defaults.tsv"
 
 // machineSettings are the settings whose defaults depend on the machine or the working directory.
 var machineSettings = []string{"base-dir", "node-name"}

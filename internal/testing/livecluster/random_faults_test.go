@@ -22,7 +22,7 @@ import (
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // TestRandomFaults is a measurement. For each seed, it injects a fault into a random cluster, and

@@ -15,7 +15,7 @@ import (
 	"sync"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // A tableUpdate probes a release that the settings table does not list yet.

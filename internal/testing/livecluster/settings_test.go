@@ -22,8 +22,8 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
-	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // An oracle probes a server binary for its settings with --dump-config, without starting a node.
@@ -198,7 +198,7 @@ func forEachParallel[T any](things []T, do func(T)) {
 	group.Wait()
 }
 
-const tableFile = "../../../snapshots/serverconfig/table.tsv"
+const tableFile = "../../../snapshots/evidence/serverconfig/table.tsv"
 
 // settingNames returns the settings in the table, except free-form keys and list elements.
 func settingNames(t testing.TB) (names []string) {
@@ -228,7 +228,7 @@ func TestSettingsMatchServers(t *testing.T) {
 			}
 			found := func(name, value string) (ignored, refused bool) {
 				file := fstest.MapFS{"restate.toml": {Data: []byte(name + " = " + value + "\n")}}
-				s, err := load.Read("settings", file, "restate.toml")
+				s, err := gather.ReadFS("settings", file, "restate.toml")
 				if err != nil {
 					t.Error(err)
 					return false, false

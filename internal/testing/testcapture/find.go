@@ -9,14 +9,14 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // FindAll loads all captures that patterns select, sorted by FlatName. A pattern is either a
 // directory, which is searched recursively, or a glob of txtar archives, each of which may contain
 // several captures.
-func FindAll(t testing.TB, patterns ...string) (list []*snapshots.Snapshot) {
+func FindAll(t testing.TB, patterns ...string) (list []*evidence.Capture) {
 	t.Helper()
 	for _, pattern := range patterns {
 		dir := pattern
@@ -24,19 +24,19 @@ func FindAll(t testing.TB, patterns ...string) (list []*snapshots.Snapshot) {
 			dir = t.TempDir()
 			unpack(t, pattern, dir)
 		}
-		found, err := load.Find(dir + "/...")
+		found, err := gather.Find(dir + "/...")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, capture := range found {
-			s, err := capture.Read()
+			s, err := gather.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
 			list = append(list, s)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b *snapshots.Snapshot) int {
+	slices.SortStableFunc(list, func(a, b *evidence.Capture) int {
 		return strings.Compare(FlatName(string(a.Name)), FlatName(string(b.Name)))
 	})
 	return list

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -33,7 +34,7 @@ func RealSets(t testing.TB, root string) (sets []Set) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	examples := []string{filepath.Join(root, "snapshots/examples"), filepath.Join(root, "snapshots/stores/datadir/testdata/killed-cluster")}
+	examples := []string{filepath.Join(root, "snapshots/examples"), filepath.Join(root, "snapshots/evidence/stores/datadir/testdata/killed-cluster")}
 	for _, entry := range entries {
 		switch path := filepath.Join(root, Dir, entry.Name()); {
 		case archivePattern.MatchString(path):
@@ -105,7 +106,7 @@ func findIn(t testing.TB, source string) (dir string, found []load.Capture) {
 		pattern = dir
 	}
 	if err == nil {
-		found, err = load.Find(pattern)
+		found, err = gather.Find(pattern)
 	}
 	if err != nil && !strings.Contains(source, "minio-volume") { // which is there to be refused
 		t.Fatal(err)

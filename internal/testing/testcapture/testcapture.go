@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 // ReadFile loads the capture in the txtar archive at path, and names it after the file.
-func ReadFile(t testing.TB, path string) *snapshots.Snapshot {
+func ReadFile(t testing.TB, path string) *evidence.Capture {
 	t.Helper()
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
@@ -24,7 +24,7 @@ func ReadFile(t testing.TB, path string) *snapshots.Snapshot {
 }
 
 // ReadArchive loads all files of archive as one capture with the given name.
-func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *snapshots.Snapshot {
+func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *evidence.Capture {
 	t.Helper()
 	fsys, err := txtar.FS(archive)
 	if err != nil {
@@ -34,7 +34,7 @@ func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *snapshots.S
 	for _, file := range archive.Files {
 		files = append(files, file.Name)
 	}
-	snapshot, err := load.Read(name, fsys, files...)
+	snapshot, err := gather.ReadFS(name, fsys, files...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,14 +44,14 @@ func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *snapshots.S
 // ReadAll loads the archives in internal/testing/testdata/health/captures and the directories in
 // internal/testing/testdata/exports, and returns them by name. root is the path of the repository. A
 // capture that exists in both forms is loaded from the archive, which has more files.
-func ReadAll(t testing.TB, root string) map[string]*snapshots.Snapshot {
+func ReadAll(t testing.TB, root string) map[string]*evidence.Capture {
 	t.Helper()
-	all := make(map[string]*snapshots.Snapshot)
+	all := make(map[string]*evidence.Capture)
 	archives, _ := filepath.Glob(root + "/internal/testing/testdata/health/captures/*.txtar")
 	for _, path := range archives {
 		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = ReadFile(t, path)
 	}
-	directories, err := load.Find(root + "/internal/testing/testdata/exports/...")
+	directories, err := gather.Find(root + "/internal/testing/testdata/exports/...")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -59,7 +59,7 @@ func ReadAll(t testing.TB, root string) map[string]*snapshots.Snapshot {
 		if all[strings.ReplaceAll(capture.Name, "/", "-")] != nil {
 			continue
 		}
-		if all[capture.Name], err = capture.Read(); err != nil {
+		if all[capture.Name], err = gather.Read(capture); err != nil {
 			t.Fatal(err)
 		}
 	}

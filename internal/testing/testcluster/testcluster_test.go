@@ -13,7 +13,7 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/evidence/gather"
 )
 
 const captureDir = "../testdata/exports/removed-node-1.7.12/4-tombstone/metadata/"
@@ -72,7 +72,7 @@ func TestCluster_ParsesAsConfigured(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := load.Read("test", files, paths...)
+		s, err := gather.ReadFS("test", files, paths...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 

@@ -5,24 +5,25 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // NodesAppliedUpTo returns the nodes whose working replica of the partition has applied the log at
 // least up to lsn. captured is false if the capture has no processor status for the partition.
 func NodesAppliedUpTo(pass *diagnosis.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, captured bool) {
 	all := pass.Snapshot.Live.ProcessorsOf(id)
-	return ProcessorNodeIDs(lists.Filter(all, func(p snapshots.ProcessorStatus) bool {
+	return ProcessorNodeIDs(lists.Filter(all, func(p evidence.ProcessorStatus) bool {
 		return p.LastAppliedLSN >= lsn && p.BrokenReason == ""
 	})), len(all) > 0
 }
 
-func ProcessorNodeIDs(processors []snapshots.ProcessorStatus) []cluster.NodeID {
-	return lists.Map(processors, func(p snapshots.ProcessorStatus) cluster.NodeID { return p.Node.ID })
+func ProcessorNodeIDs(processors []evidence.ProcessorStatus) []cluster.NodeID {
+	return lists.Map(processors, func(p evidence.ProcessorStatus) cluster.NodeID { return p.Node.ID })
 }
 
 // IsAheadOfLog reports whether the partition processor has applied records that its log does not
 // contain.
-func IsAheadOfLog(p snapshots.ProcessorStatus) bool { return p.IsAheadOfLog() }
+func IsAheadOfLog(p evidence.ProcessorStatus) bool { return p.IsAheadOfLog() }
 
 // IsPartitionReplicationUnsatisfiable reports whether the active workers cannot satisfy the table's
 // partition replication.

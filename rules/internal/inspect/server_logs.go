@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // ReadLog returns the action to read a node's server log. hint, which may be nil, is appended as a

@@ -58,13 +58,13 @@ func WithSegments(pass *lint.Pass, f lint.Finding, segments noderefs.Segments) l
 	if f.Affected = SegmentSet(segments); len(segments) > 1 {
 		f.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
 	}
-	if point := pass.Snapshot.Live.TrimPoint(worst.Log); worst.State == noderefs.Trimmed {
+	if point := worst.Log.TrimPoint; worst.State == noderefs.Trimmed {
 		f.Why = "The whole segment is below the trim point. It is no longer read, and the next trim removes it."
 		if slices.Contains(pass.Model.UntrimmableLogs(), worst.Log.ID) {
 			f.Why = "The whole segment is below the trim point. It is no longer read, but its log cannot be trimmed."
 		}
 		f.Evidence = append(f.Evidence, RelatedTrimPoint(worst.Log, point, ""))
-	} else if point.Worker != nil && worst.State != noderefs.Open {
+	} else if point.Report != nil && worst.State != noderefs.Open {
 		f.Evidence = append(f.Evidence, RelatedTrimPoint(worst.Log, point, " only"))
 	}
 	if pass.WantsDetails() && !f.Actions.Has(actions.TrimLogs) {
@@ -77,6 +77,6 @@ func WithSegments(pass *lint.Pass, f lint.Finding, segments noderefs.Segments) l
 // point. qualifier is inserted into the message after the LSN.
 func RelatedTrimPoint(log *snapshots.Log, point snapshots.TrimPoint, qualifier string) lint.Evidence {
 	text := fmt.Sprintf("log %d is trimmed up to LSN %d%s, according to %s (%v)", log.ID, point.LSN, qualifier,
-		point.Worker.SourceLabel(), point.Worker.Loglet)
-	return lint.Evidence{Message: text, Pos: point.Worker.Pos()}
+		point.Report.Server, point.Report.Loglet)
+	return lint.Evidence{Message: text, Pos: point.Report.Pos}
 }

@@ -1,0 +1,268 @@
+package snapshots
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// A Builder assembles a Snapshot from the documents of one capture. Its methods return no errors:
+// whatever cannot be read is recorded in Snapshot.Gaps.
+//
+// ReadFile reads exported JSON. A reader of another format calls ReadDocument for each JSON object
+// that it finds, and passes the result to Add.
+type Builder struct {
+	snapshot *Snapshot
+	epochs   map[cluster.PartitionID]*Epoch
+}
+
+// NewBuilder returns a Builder for an empty snapshot with the given name.
+func NewBuilder(name string) *Builder {
+	return &Builder{
+		snapshot: &Snapshot{
+			Name:           text.Untrusted(name),
+			documentsByKey: make(map[string]*documents.Document),
+			inputFileNames: make(map[string]bool),
+		},
+		epochs: make(map[cluster.PartitionID]*Epoch),
+	}
+}
+
+// Snapshot returns the snapshot that is being built. It is not ready for analysis before Finish.
+func (b *Builder) Snapshot() *Snapshot { return b.snapshot }
+
+// AddGap records a gap. It marks the gap as Damaged unless it is for a nonexistent key, a schema
+// registry in the compact encoding, the rule book, or input that was skipped or is not supported.
+func (b *Builder) AddGap(gap documents.Gap) {
+	isNormal := gap.KeyNotFound || gap.CompactEncoding || gap.Kind == documents.RuleBook
+	mayBeIntact := gap.Cause == documents.Skipped || gap.Cause.PreventsReading()
+	gap.Damaged = !isNormal && !mayBeIntact
+	b.snapshot.Gaps = append(b.snapshot.Gaps, gap)
+}
+
+// Add decodes d, which must have a Kind, and stores the result in the snapshot. The content of a
+// cluster marker, a schema registry or a file of the snapshot repository is left to the caller,
+// which must decode it first so that its anomalies are recorded.
+func (b *Builder) Add(d *PendingDocument) {
+	s := b.snapshot
+	switch d.Kind {
+	case documents.ClusterMarker, documents.SnapshotRepository: // a capture has many of these
+		b.keep(d)
+	case documents.NodesConfig:
+		b.addNodes(d)
+	case documents.BifrostConfig:
+		logs := decodeLogs(d)
+		if b.keepIfPreferred(d) {
+			s.Logs = logs
+		}
+	case documents.PartitionTable:
+		partitions := decodePartitions(&d.RawDocument)
+		if b.keepIfPreferred(d) {
+			s.Partitions = partitions
+		}
+	case documents.SchemaRegistry:
+		if b.keepIfPreferred(d) {
+			s.Schema = d.Document
+		}
+	case documents.EpochMetadata:
+		epoch := decodeEpoch(&d.RawDocument)
+		if epoch == nil {
+			b.addGapsOf(d)
+		} else if b.keepIfPreferred(d) {
+			b.epochs[epoch.Partition] = epoch
+		}
+	default: // no rule inspects the other kinds
+		d.Anomalies = nil
+		d.Gaps = nil
+		b.keepIfPreferred(d)
+	}
+}
+
+// addNodes adds a nodes configuration. If there is one already, it records both cluster names,
+// because the two may come from different clusters.
+func (b *Builder) addNodes(d *PendingDocument) {
+	s := b.snapshot
+	nodes := decodeNodes(&d.RawDocument)
+	discarded := nodes
+	duplicateCount := len(s.Duplicates)
+	if b.keepIfPreferred(d) {
+		discarded = s.Nodes
+		s.Nodes = nodes
+	}
+	if len(s.Duplicates) > duplicateCount {
+		s.Duplicates[duplicateCount].ClusterNames = [2]text.Untrusted{s.Nodes.ClusterName, discarded.ClusterName}
+	}
+}
+
+// keepIfPreferred adds d to the snapshot unless an equal or better document with the same key was
+// read before, and reports whether d was added. The other document is recorded in Duplicates.
+func (b *Builder) keepIfPreferred(d *PendingDocument) bool {
+	s := b.snapshot
+	old := s.documentsByKey[d.Key()]
+	if old == nil {
+		b.keep(d)
+		return true
+	}
+	if !isPreferred(d.Document, old) {
+		b.addDuplicate(old, d.Document)
+		b.addGapsOf(d)
+		return false
+	}
+	s.Documents = slices.DeleteFunc(s.Documents, func(other *documents.Document) bool { return other == old })
+	s.Anomalies = slices.DeleteFunc(s.Anomalies, func(anomaly Anomaly) bool { return anomaly.Document == old })
+	b.addDuplicate(d.Document, old)
+	b.keep(d)
+	return true
+}
+
+// isPreferred reports whether d should replace old. A complete document is better than an
+// incomplete one. Otherwise the higher version is better.
+func isPreferred(d, old *documents.Document) bool {
+	if d.Complete != old.Complete {
+		return d.Complete
+	}
+	return d.Version > old.Version
+}
+
+func (b *Builder) addDuplicate(kept, discarded *documents.Document) {
+	if s := b.snapshot; len(s.Duplicates) < text.MaxElements {
+		s.Duplicates = append(s.Duplicates, DuplicateDocument{Kept: kept, Discarded: discarded})
+	}
+}
+
+// keep adds d to the snapshot, together with its anomalies and gaps.
+func (b *Builder) keep(d *PendingDocument) {
+	s := b.snapshot
+	s.Documents = append(s.Documents, d.Document)
+	s.documentsByKey[d.Key()] = d.Document
+	for _, anomaly := range d.Anomalies {
+		if len(s.Anomalies) >= text.MaxAnomalies {
+			break
+		}
+		s.Anomalies = append(s.Anomalies, Anomaly{anomaly, d.Document})
+	}
+	b.addGapsOf(d)
+}
+
+// addGapsOf records the unreadable parts of d. They are no sign of damage if a limit of
+// restate-lint ended the reading.
+func (b *Builder) addGapsOf(d *PendingDocument) {
+	cause := documents.CauseOf(d.ReadErr)
+	for _, reason := range d.Gaps {
+		b.snapshot.Gaps = append(b.snapshot.Gaps, documents.Gap{
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: reason, Damaged: cause == "", Cause: cause,
+		})
+	}
+}
+
+// A Supplement is what the other evidence in a capture adds to its documents. The zero value adds
+// nothing.
+type Supplement struct {
+	// Tables holds the query results from which Snapshot.Cached is built.
+	Tables []*CachedTable
+	// CompleteStore is the name of a metadata store that was read completely, or "". A key that
+	// such a store lacks does not exist.
+	CompleteStore text.Untrusted
+	// NodesAtEnd lists the nodes that were registered at the end of a capture during which the
+	// nodes configuration changed.
+	NodesAtEnd []cluster.NodeID
+}
+
+// Finish sorts and cross-references the documents, adds a gap for each missing one, and returns the
+// snapshot. Call it once, after the last document.
+func (b *Builder) Finish(supplement Supplement) *Snapshot {
+	s := b.snapshot
+	b.sortDocuments()
+	s.Size = sizeOfSources(s.Documents)
+	if !s.Origin.ExpectsMetadata() {
+		return s
+	}
+	s.addMissingDocumentGaps(supplement.CompleteStore)
+	s.Cached = buildCachedMetadata(supplement.Tables)
+	s.fillFromCachedMetadata()
+	s.addUndecodableLogsGap()
+	if s.Nodes != nil {
+		s.release = s.Nodes.OldestRelease()
+		s.Nodes.recordJoinedNodes(supplement.NodesAtEnd)
+	}
+	s.Logs.countMembers(s.Nodes)
+	return s
+}
+
+// sortDocuments makes the order of the documents independent of the order of the files.
+func (b *Builder) sortDocuments() {
+	slices.SortFunc(b.snapshot.Documents, func(x, y *documents.Document) int {
+		return cmp.Or(
+			cmp.Compare(x.Kind, y.Kind),
+			cmp.Compare(x.Partition, y.Partition),
+			cmp.Compare(x.Source.Name, y.Source.Name), // a table may be captured twice
+			cmp.Compare(x.Offset, y.Offset),
+		)
+	})
+	b.snapshot.Epochs = slices.SortedFunc(maps.Values(b.epochs), compareEpochs)
+}
+
+// sizeOfSources returns the total size in bytes of the distinct sources of all documents.
+func sizeOfSources(all []*documents.Document) (size int64) {
+	counted := make(map[*text.Source]bool)
+	for _, d := range all {
+		if !counted[d.Source] {
+			counted[d.Source] = true
+			size += d.Source.Size
+		}
+	}
+	return size
+}
+
+// addMissingDocumentGaps adds a gap for each expected document that is absent and has no gap yet.
+// completeStore is Supplement.CompleteStore.
+func (s *Snapshot) addMissingDocumentGaps(completeStore text.Untrusted) {
+	hasGap := make(map[string]bool)
+	for _, gap := range s.Gaps {
+		hasGap[gap.Key] = true
+	}
+	addGap := func(key string, kind documents.Kind) {
+		gap := documents.Gap{Key: key, Kind: kind, Reason: "not captured"}
+		if completeStore != "" {
+			gap.Source = completeStore
+			gap.Reason = documents.ReasonKeyNotFound
+			gap.KeyNotFound = true
+		}
+		s.Gaps = append(s.Gaps, gap)
+	}
+	for _, kind := range documents.ExpectedKinds {
+		if kind == documents.EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
+			absent := slices.DeleteFunc(s.partitionsWithoutEpoch(), func(id cluster.PartitionID) bool {
+				return hasGap[fmt.Sprintf("pp_epoch_%d", id)]
+			})
+			if len(absent) > 0 { // a single gap, because a tiny table can declare 65,536 partitions
+				addGap("pp_epoch_"+wording.IDRanges(absent), kind)
+			}
+		} else if s.Document(kind) == nil && !hasGap[string(kind)] {
+			addGap(string(kind), kind)
+		}
+	}
+}
+
+// addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded.
+func (s *Snapshot) addUndecodableLogsGap() {
+	var ids []cluster.LogID
+	for log := range s.Logs.All() {
+		if !log.isDecoded() {
+			ids = append(ids, log.ID)
+		}
+	}
+	if len(ids) > 0 {
+		d := s.Logs.Document
+		s.Gaps = append(s.Gaps, documents.Gap{
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable,
+			Reason: "segments of " + wording.NounWithIDs("log", slices.Compact(ids)) + " are malformed, or come from a later Restate release",
+		})
+	}
+}

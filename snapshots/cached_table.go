@@ -1,0 +1,150 @@
+package snapshots
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/sorted"
+	"restate-lint/snapshots/text"
+)
+
+// A CachedTable collects the rows of one result of the SQL table nodes, logs or partitions. These
+// tables mirror the queried node's copy of a metadata document, so rows and documents share their
+// decoders. A row is passed as an object whose text.ColumnMap translates the names of the fields.
+type CachedTable struct {
+	// Result describes the query result. Its Kind identifies the table.
+	Result *documents.Document
+	// Version is the highest metadata version that any row reports.
+	Version cluster.Version
+
+	nodes      []*Node
+	segments   []logSegment
+	partitions []*Partition
+	epochs     []*Epoch
+}
+
+type logSegment struct {
+	log cluster.LogID
+	Segment
+}
+
+// AddNode decodes the row of node id in the table nodes. pos is the position of the row.
+func (t *CachedTable) AddNode(id cluster.GenerationalNodeID, row *text.Row, pos text.Position) {
+	node := newNode(id.ID, pos)
+	node.decode(&row.Object)
+	node.Generation = id
+	if node.MetadataServerState == "" && !node.HasRole(cluster.RoleMetadataServer) {
+		node.MetadataServerState = cluster.MetadataProvisioning
+	}
+	t.nodes = append(t.nodes, node)
+}
+
+// AddSegment decodes a row of the table logs, which has the given zero-based index and byte offset.
+// If the row cannot be decoded, it adds an undecodable segment and returns the reason.
+func (t *CachedTable) AddSegment(row *text.Row, index int, offset int64) error {
+	log := text.Uint[cluster.LogID](row.Cell("log_id"))
+	segment := Segment{BaseLSN: text.Uint[cluster.LSN](row.Cell("base_lsn")), offset: offset, row: int32(index)}
+	err := segment.decode(&row.Object, nil)
+	t.segments = append(t.segments, logSegment{log, segment})
+	return err
+}
+
+// AddPartition decodes the row of partition id in the table partitions, which also has the epoch
+// metadata.
+func (t *CachedTable) AddPartition(id cluster.PartitionID, row *text.Row) {
+	partition, _ := decodePartition(id, &row.Object)
+	t.partitions = append(t.partitions, partition)
+	epoch := &Epoch{Partition: id}
+	epoch.decode(&row.Object)
+	t.epochs = append(t.epochs, epoch)
+}
+
+func (t *CachedTable) rowCount() int { return len(t.nodes) + len(t.segments) + len(t.partitions) }
+
+// buildCachedMetadata reconstructs the queried node's metadata from query results. If a table was
+// captured more than once, the result with the most rows wins, because the view logs_tail_segments
+// has only the last segments. The higher version breaks ties.
+func buildCachedMetadata(tables []*CachedTable) (cached CachedMetadata) {
+	bestLast := func(a, b *CachedTable) int {
+		return cmp.Or(
+			cmp.Compare(a.rowCount(), b.rowCount()),
+			cmp.Compare(a.Version, b.Version),
+			cmp.Compare(b.Result.Source.Name, a.Result.Source.Name),
+		)
+	}
+	for _, t := range slices.SortedFunc(slices.Values(tables), bestLast) {
+		switch t.Result.Kind {
+		case documents.LiveNodes:
+			cached.Nodes = t.buildNodes()
+		case documents.LiveLogs:
+			cached.Logs = t.buildLogs()
+		case documents.LivePartitions:
+			cached.Partitions = t.buildPartitions()
+			cached.Epochs = t.buildEpochs()
+		}
+	}
+	return cached
+}
+
+// document returns a document with the given version for the cached metadata. It keeps the kind of
+// the table, which shows that the data came from a node and not from the store.
+func (t *CachedTable) document(version cluster.Version) *documents.Document {
+	d := *t.Result
+	d.Version = version
+	return &d
+}
+
+func (t *CachedTable) buildNodes() *NodesConfiguration {
+	d := t.document(t.Version)
+	pos := d.Pos(d.Offset, "")
+	n := &NodesConfiguration{Document: d, FingerprintPos: pos, FeaturesPos: pos, allListed: d.Complete}
+	n.setNodes(t.nodes)
+	for _, node := range n.nodes {
+		n.NameLookup = append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
+	}
+	return n
+}
+
+func (t *CachedTable) buildLogs() *Logs {
+	d := t.document(t.Version)
+	segments := sorted.Unique(t.segments, func(a, b logSegment) int {
+		return cmp.Or(
+			cmp.Compare(a.log, b.log),
+			cmp.Compare(a.BaseLSN, b.BaseLSN),
+			cmp.Compare(a.Index, b.Index),
+			cmp.Compare(a.Kind, b.Kind),
+		)
+	})
+	logs := &Logs{Document: d}
+	var log *Log
+	for _, segment := range segments {
+		if log == nil || log.ID != segment.log {
+			log = &Log{ID: segment.log, document: d, fromTable: true, offset: segment.offset, index: int(segment.row)}
+			logs.logs = append(logs.logs, log)
+		}
+		log.Segments = append(log.Segments, segment.Segment)
+	}
+	// One segment for each log may be the view logs_tail_segments, which omits the rest of the chains.
+	if len(segments) > 0 && len(segments) == logs.Len() && segments[0].BaseLSN != cluster.OldestLSN {
+		d.Complete = false
+	}
+	return logs
+}
+
+func (t *CachedTable) buildPartitions() *Partitions {
+	d := t.document(t.Version)
+	p := &Partitions{Document: d, Count: uint64(len(t.partitions)), ReplicationPos: d.Pos(d.Offset, "")}
+	p.partitions = sorted.Unique(t.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
+	p.buildIndex()
+	return p
+}
+
+func (t *CachedTable) buildEpochs() []*Epoch {
+	epochs := sorted.Unique(t.epochs, compareEpochs)
+	for _, epoch := range epochs {
+		epoch.Document = t.document(0) // no table reports the version of epoch metadata
+	}
+	return epochs
+}

@@ -1,0 +1,71 @@
+package documents
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/text"
+)
+
+// KeyFromFileName returns the base name of a file without its extension, which for exported
+// metadata is the key.
+func KeyFromFileName(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
+
+// IsDocumentFileName reports whether a file is named after one of ExpectedKinds or the cluster
+// marker.
+func IsDocumentFileName(name string) bool {
+	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
+}
+
+// SniffSize is the number of leading bytes of a file that Reader.Identify needs.
+const SniffSize = 64 << 10
+
+// TextFileKind returns the kind of a non-JSON file, based on the path at which `restate-lint
+// capture` stores it, or "" for any other path.
+func TextFileKind(name string) Kind {
+	dir, base := path.Split(name)
+	dir = path.Base(dir)
+	switch {
+	case dir == "snapshots" && path.Ext(base) == ".txt":
+		return SnapshotRepository
+	case dir == "restatectl" && (base == StatusFile || base == MetadataServersFile):
+		return StatusOutput
+	case dir == "config" && path.Ext(base) == ".toml":
+		return ServerConfigs
+	}
+	return ""
+}
+
+// TableForFile returns the kind of SQL table that `restate-lint capture` stores under the given
+// file name (sql-TABLE.json), or "" for any other name.
+func TableForFile(name string) Kind {
+	rest, hasPrefix := strings.CutPrefix(path.Base(name), "sql-")
+	table, hasSuffix := strings.CutSuffix(rest, ".json")
+	if kind := Kind(LivePrefix + table); hasPrefix && hasSuffix && slices.Contains(liveKinds, kind) {
+		return kind
+	}
+	return ""
+}
+
+// GapForFile returns a gap for an unreadable file. The key and kind of the gap are inferred from
+// the file name.
+func GapForFile(name, reason string) Gap {
+	key, kind := KeyFromFileName(name), TextFileKind(name)
+	switch {
+	case KindOf(key) != "":
+		return Gap{Key: key, Kind: KindOf(key), Source: text.Untrusted(name), Reason: reason}
+	case path.Base(name) == MarkerFile:
+		kind = ClusterMarker
+	case IsRepositoryPath(name):
+		kind = SnapshotRepository
+	}
+	return Gap{Key: string(kind), Kind: kind, Source: text.Untrusted(name), Reason: reason}
+}
+
+// The names under which the capture script saves the output of requests that are not tables.
+const (
+	StatusFile          = "status.txt"
+	MetadataServersFile = "metadata-servers.txt"
+	LivenessProbePrefix = "seen-by-"
+)

@@ -1,0 +1,247 @@
+package evidence
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/pasted"
+	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/schema"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
+)
+
+// A Capture is all that was recorded about one cluster at one point in time: its metadata, and the
+// evidence beyond it. A field is nil if its data was not captured, which implies nothing about the
+// cluster.
+type Capture struct {
+	*snapshots.Snapshot
+
+	// MetadataStore is the store that the cluster uses. It is meaningful only if Nodes is set, or its
+	// Type is known.
+	MetadataStore MetadataStore
+	// CompactSchema is set if the schema registry is stored in the compact encoding of Restate 1.8,
+	// which older releases cannot read.
+	CompactSchema bool
+	// Markers lists the cluster markers of data directories, sorted by source name.
+	Markers []*disks.Marker
+	// Configs lists the server configurations, and Listings the listings of data directories, both
+	// in the order in which they were read. Neither appears in Documents.
+	Configs  []*serverconfig.Server
+	Listings []*disks.Listing
+	// EnvOverrides lists the settings that are known to be overridden by environment variables.
+	EnvOverrides []string
+	// DeploymentFiles lists the compose files and Kubernetes manifests that were read, including
+	// those that start no Restate server.
+	DeploymentFiles []*text.Source
+	// Stores lists the copied stores in the capture, including those that could not be read.
+	Stores []*stores.Store
+	// Registry is the decoded schema registry, whose document is Schema.
+	Registry *schema.Registry
+	// Repository is the captured part of the partition snapshot repository.
+	Repository *repository.Repository
+	// Live holds the results of `restatectl sql` queries, or is nil if none was captured.
+	Live *LiveState
+	// Progress holds the progress samples and the ingress reads, or is nil if there are none.
+	Progress *Progress
+	// IngressReadsFailed is true if the capture tried ingress reads, and none of them got a response
+	// from a leader or timed out.
+	IngressReadsFailed bool
+	// Observations combines the liveness observations from all files of the capture.
+	Observations Observations
+	// Manifest records how the capture was taken, or is nil if the capture has no manifest.
+	Manifest *Manifest
+	// Pasted holds the facts from restatectl's human-readable output. It is nil if there are none,
+	// or if both Nodes and Logs are set, which supersede them.
+	Pasted *pasted.Output
+	// ServerLogs holds the recognized messages from the servers' log files.
+	ServerLogs []*serverlog.Log
+	// UnresolvedErrors lists the logged errors that are still in effect at the end of ServerLogs.
+	UnresolvedErrors []serverlog.Message
+
+	storeBySource  map[*text.Source]*stores.Store // the store behind each in-memory source
+	emptyTables    []documents.Kind               // tables whose file has no rows
+	failedRequests []FailedRequest
+	lostRows       map[lostRows]bool // see LacksRows
+}
+
+// FromMetadata returns a capture that has no evidence beyond the metadata in snapshot.
+func FromMetadata(snapshot *snapshots.Snapshot) *Capture { return &Capture{Snapshot: snapshot} }
+
+func (s *Capture) ensureRepository() *repository.Repository {
+	if s.Repository == nil {
+		s.Repository = repository.New()
+	}
+	return s.Repository
+}
+
+// IsUndecodable reports whether the stored document of the given kind is one that Restate cannot
+// decode, so that the nodes keep using an older cached copy.
+func (s *Capture) IsUndecodable(kind documents.Kind) bool {
+	d, view := s.Document(kind), s.Live.ReportedVersion(kind)
+	if d == nil || view != nil && view.Version >= d.Version {
+		return false
+	}
+	// a newer release may write unfamiliar values, so they count only if the nodes did not adopt
+	// the document
+	isRejected := func(o snapshots.Anomaly) bool {
+		return view != nil && o.Document == d && (o.Kind == text.InvalidValue || o.Kind == text.UnknownValue)
+	}
+	found := slices.ContainsFunc(s.Anomalies, isRejected)
+	switch kind {
+	case documents.PartitionTable:
+		partitions := slices.SortedFunc(s.Partitions.All(), func(a, b *snapshots.Partition) int { return cmp.Compare(a.Start, b.Start) })
+		for i := 1; i < len(partitions); i++ {
+			found = found || partitions[i].Start <= partitions[i-1].End
+		}
+	case documents.BifrostConfig:
+		for log := range s.Logs.All() {
+			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Anomalies, isRejected)
+		}
+	}
+	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.
+	return found && !slices.ContainsFunc(s.Anomalies, func(o snapshots.Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
+}
+
+// reasonsBySpecificity orders the reasons for which no node responded, most informative first.
+var reasonsBySpecificity = []FailureReason{Unprovisioned, Joining, NotReady, TLSMismatch, WrongPort, TimedOut,
+	ConnectionClosed, ConnectionRefused,
+	ShutDown, Unreachable, ConnectFailed, UnknownHost, UnknownReason}
+
+// NoResponseReason returns why the capture got no metadata and no table from any node. It returns
+// "" if the capture got some, or if no node was queried.
+func (s *Capture) NoResponseReason() FailureReason {
+	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
+		return d.Kind.IsStored() || d.Kind.IsLive()
+	}) {
+		return ""
+	}
+	seen := make(map[FailureReason]bool)
+	for i := range s.Observations {
+		// only a node that has no id yet counts
+		seen[s.Observations[i].Reason] = s.Observations[i].Target.ID == 0
+	}
+	if s.Manifest != nil && !s.Manifest.anySucceeded {
+		maps.Copy(seen, s.Manifest.failureReasons)
+	}
+	for _, reason := range reasonsBySpecificity {
+		if seen[reason] {
+			return reason
+		}
+	}
+	if s.Manifest.MetadataStoreUnresponsive() && !slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return !r.Failed }) {
+		return NoControlPlane
+	}
+	return ""
+}
+
+// HasOnlySettings reports whether the capture consists solely of server configurations and
+// deployment files, which can be checked before a cluster exists.
+func (s *Capture) HasOnlySettings() bool {
+	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0 &&
+		!s.HasPastedEvidence()
+}
+
+// HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
+// repository.
+func (s *Capture) HasOnlyRepository() bool {
+	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
+		return d.Kind != documents.SnapshotRepository
+	})
+}
+
+// CanReadSchema reports whether servers of the given release can decode the stored schema registry.
+// It returns true unless the capture shows otherwise.
+func (s *Capture) CanReadSchema(release cluster.Release) bool {
+	return !s.CompactSchema || release.MayHave(cluster.ReadsCompactSchema)
+}
+
+// NoDocumentsError returns an error that explains why the snapshot has no documents, listing each
+// reason once. The message omits the name of the snapshot and, if oneFile is set, that of its only
+// file. livenessSummary is the caller's summary of Observations, or "".
+func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
+	var reasons []string
+	seen := make(map[string]bool)
+	needsHint := len(s.Stores) == 0 // the hint is no help with a store or a server configuration
+	for _, gap := range s.Gaps {
+		needsHint = needsHint && !hasConfigExtension(string(gap.Source))
+		key := string(gap.Source) + gap.Reason
+		switch {
+		case gap.Source == "" || seen[key]:
+		case string(gap.Source) == path.Base(string(s.Name)) && (oneFile || gap.Key == ""):
+			reasons = append(reasons, gap.Reason)
+		default:
+			reasons = append(reasons, gap.String())
+		}
+		seen[key] = true
+	}
+	if s.Pasted != nil && s.Pasted.HasEffectiveNodesets {
+		reasons = append(reasons, reasonEffectiveNodesets)
+	}
+	if len(s.Observations) > 0 || s.Pasted != nil && !s.Pasted.HasEffectiveNodesets {
+		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
+	}
+	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
+		return errors.New("contains server logs but no capture: try restate-lint timeline")
+	}
+	message := cmp.Or(strings.Join(reasons, "; "), "contains no Restate metadata")
+	if needsHint && s.Pasted.HasAllNodes() {
+		message += ". " + wording.Capitalize(missingLogsHint)
+	} else if needsHint {
+		message += ". " + wording.Capitalize(snapshots.ExportHint)
+	}
+	return errors.New(message)
+}
+
+// StoreName returns the display name of store: its path relative to the capture, or the capture's
+// base name if the store is the capture's root directory.
+func (s *Capture) StoreName(store *stores.Store) text.Untrusted {
+	if store.Name == "." {
+		return text.Untrusted(path.Base(string(s.Name)))
+	}
+	return text.Untrusted(store.Name)
+}
+
+// storeValueName returns the source name for the value of key in store: "STORE#KEY".
+func (s *Capture) storeValueName(store *stores.Store, key string) string {
+	return string(s.StoreName(store)) + "#" + key
+}
+
+// StoreOf returns the store that source was read from, or nil if source is an ordinary file.
+func (s *Capture) StoreOf(source *text.Source) *stores.Store {
+	for _, store := range s.Stores {
+		if s.storeBySource[source] == store || store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name {
+			return store
+		}
+	}
+	return nil
+}
+
+// ProblemPos returns the position at which to report a problem of store: the document with the
+// problem's key if there is one, and otherwise the affected file, without an excerpt.
+func (s *Capture) ProblemPos(store *stores.Store, problem stores.Problem) text.Position {
+	if d := s.DocumentByKey(problem.Key); d != nil && d.Kind.IsStored() {
+		return d.Pos(d.Offset, "")
+	}
+	return text.Position{File: s.ProblemFile(store, problem), Line: 1, Column: 1}
+}
+
+// ProblemFile returns the name of the file that a problem of store concerns, or the store's name if
+// the problem names no file.
+func (s *Capture) ProblemFile(store *stores.Store, problem stores.Problem) text.Untrusted {
+	if problem.Source == "" || problem.Source == store.Name {
+		return s.StoreName(store)
+	}
+	return text.Untrusted(problem.Source)
+}

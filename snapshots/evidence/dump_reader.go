@@ -1,0 +1,267 @@
+package evidence
+
+import (
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/text"
+)
+
+// A dumpReader parses the file that `restatectl status --dump` writes in releases after Restate
+// 1.8.1. The file contains metadata documents, SQL tables and a few samples of fast-changing state.
+type dumpReader struct {
+	documents    []*snapshots.PendingDocument
+	manifest     Manifest
+	observations []Observation
+	gaps         []documents.Gap
+
+	scanner *text.Scanner
+	source  *text.Source
+	tables  *resultReader
+	sampled *resultReader // holds each table from the first sample that contains it
+}
+
+// nextIsDump reports whether the scanner's next JSON object is a status dump. The fields of a dump
+// may come in any order.
+func nextIsDump(scanner *text.Scanner) bool {
+	return nextHasAnyField(scanner, "written_by", "idents", "dialed", "nodes_probed")
+}
+
+// readDump parses the status dump at the position of the scanner of tables, and adds the dump's SQL
+// tables to tables. After an error, the rest of the source cannot be read.
+func readDump(tables *resultReader) (*dumpReader, error) {
+	d := &dumpReader{scanner: tables.scanner, source: tables.source, tables: tables, sampled: &resultReader{live: newLiveState()}}
+	err := d.readFields(map[string]func() error{
+		"format": d.valueHandler(func(v gjson.Result, _ int64) {
+			if v.Int() > 1 {
+				d.addGap(documents.StatusOutput, fmt.Sprintf("the dump has format %d, but restate-lint supports format 1: data may be missing", v.Int()))
+			}
+		}),
+		"nodes_config":     d.documentHandler(documents.NodesConfig),
+		"partition_table":  d.documentHandler(documents.PartitionTable),
+		"logs":             d.documentHandler(documents.BifrostConfig),
+		"idents":           func() error { return d.eachNode(d.addIdent) },
+		"metadata_servers": func() error { return d.eachNode(d.addMetadataServerError) },
+		"tables":           func() error { return d.readTables(tables) },
+		"warnings":         d.valueHandler(d.addWarnings),
+		"samples":          func() error { return d.scanner.EachElement('[', text.MaxElements, d.readSample) },
+	})
+	tables.addMissingTables(d.sampled)
+	d.gaps = append(d.gaps, d.manifest.gaps(d.source.Name)...)
+	return d, err
+}
+
+func (d *dumpReader) addGap(kind documents.Kind, reason string) {
+	if len(d.gaps) < documents.MaxGaps {
+		d.gaps = append(d.gaps, documents.Gap{Key: string(kind), Kind: kind, Source: d.source.Name, Reason: reason})
+	}
+}
+
+// readFields reads the next JSON object, calling the handler registered for each field. Fields
+// without a handler are skipped.
+func (d *dumpReader) readFields(handlers map[string]func() error) error {
+	return d.scanner.EachField(func(name string, _ int64) error {
+		if handlers[name] == nil {
+			return d.scanner.Skip()
+		}
+		return handlers[name]()
+	})
+}
+
+// valueHandler returns a field handler that reads the whole value and passes it to use, with its
+// byte offset. Invalid JSON is ignored.
+func (d *dumpReader) valueHandler(use func(v gjson.Result, at int64)) func() error {
+	return func() error {
+		raw, at, err := d.scanner.ReadValue()
+		if err == nil && gjson.ValidBytes(raw) {
+			use(gjson.ParseBytes(raw), at)
+		}
+		return err
+	}
+}
+
+func (d *dumpReader) documentHandler(kind documents.Kind) func() error {
+	return func() error {
+		if c, _ := d.scanner.Peek(); c != '{' {
+			d.addGap(kind, "restatectl could not retrieve it")
+			return d.scanner.Skip()
+		}
+		document := snapshots.ReadDocument(d.scanner, d.source, "")
+		d.documents = append(d.documents, document)
+		return document.ReadErr
+	}
+}
+
+// readTables reads an object that maps table names to query results, each either {"Ok": rows} or
+// {"Err": text}.
+func (d *dumpReader) readTables(tables *resultReader) error {
+	return d.scanner.EachField(func(name string, _ int64) error {
+		return d.readFields(map[string]func() error{
+			"Ok": func() error { _, err := tables.readArray(); return err },
+			"Err": d.valueHandler(func(v gjson.Result, at int64) {
+				problem := v.String()
+				d.observations = append(d.observations, parsePartialResults(d.source, at, problem)...)
+				key := documents.LivePrefix + text.Untrusted(name).String()
+				request := Request{
+					Key: key, Kind: documents.Kind(key), Failed: true, NotFound: notFoundPattern().MatchString(problem),
+					ErrorText: text.Truncate(problem, 80),
+				}
+				d.manifest.Requests = append(d.manifest.Requests, request)
+				d.manifest.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
+			}),
+		})
+	})
+}
+
+// eachNode reads an object keyed by node id and calls use for each entry with a valid id.
+func (d *dumpReader) eachNode(use func(id cluster.NodeID, v gjson.Result, at rowRef)) error {
+	document, n := &documents.Document{Kind: documents.StatusOutput, Source: d.source, Complete: true}, -1
+	return d.scanner.EachField(func(name string, _ int64) error {
+		n++
+		id, parseErr := cluster.ParseNodeID("N" + strings.TrimPrefix(name, "N"))
+		return d.valueHandler(func(v gjson.Result, at int64) {
+			if parseErr == nil {
+				use(id, v, rowRef{document: document, offset: at, number: n})
+			}
+		})()
+	})
+}
+
+// decodeBase64 returns the bytes of a protobuf message that the dump stores as a base64 string.
+func decodeBase64(v gjson.Result) []byte {
+	content, _ := base64.StdEncoding.DecodeString(v.Str) // keep the prefix that can be decoded
+	return content
+}
+
+// addIdent records a node's report about itself, a protobuf IdentResponse, as an observation.
+func (d *dumpReader) addIdent(id cluster.NodeID, v gjson.Result, at rowRef) {
+	ident := wire.Protobuf(decodeBase64(v))
+	observation := Observation{
+		rowRef:     at,
+		Target:     cluster.GenerationalNodeID{ID: id, Generation: uint32(ident.Message(2).Number(2))},
+		State:      Alive,
+		Direct:     true,
+		FromClient: true,
+	}
+	if ident.Number(1) == 3 {
+		observation.State = FailingOver
+	}
+	observation.Uptime = time.Duration(min(ident.Number(5), 1<<32)) * time.Second
+	d.observations = append(d.observations, observation)
+}
+
+// addMetadataServerError records why the metadata server of node id did not respond. It ignores
+// successful responses and nodes that run no metadata server.
+func (d *dumpReader) addMetadataServerError(id cluster.NodeID, v gjson.Result, at rowRef) {
+	problem := v.Get("Err").String()
+	if problem == "" || strings.Contains(problem, "not a replicated metadata server") {
+		return
+	}
+	observation := failedRequestObservation(at, id, problem)
+	observation.State = MetadataServerUnresponsive
+	d.observations = append(d.observations, observation)
+	d.addGap(documents.StatusOutput, fmt.Sprintf("the metadata server of %v did not respond: %v", id, text.Untrusted(problem)))
+}
+
+// addWarnings records restatectl's warnings about data that it could not fetch, as gaps and
+// observations.
+func (d *dumpReader) addWarnings(v gjson.Result, at int64) {
+	v.ForEach(func(_, warning gjson.Result) bool {
+		d.observations = append(d.observations, parsePartialResults(d.source, at, warning.String())...)
+		d.addGap(documents.StatusOutput, fmt.Sprintf("restatectl warns: %v", text.Untrusted(warning.String())))
+		return len(d.gaps) < documents.MaxGaps
+	})
+}
+
+// readSample reads the n-th sample of fast-changing state: the cluster state, loglet tails and
+// applied LSNs.
+func (d *dumpReader) readSample(n int) error {
+	progress := d.tables.live.progress.sample(0, uint64(n))
+	if progress == nil {
+		return d.scanner.Skip()
+	}
+	sample := &resultReader{scanner: d.scanner, source: d.source, live: newLiveState()}
+	err := d.readFields(map[string]func() error{
+		"captured_at": d.valueHandler(func(v gjson.Result, _ int64) {
+			progress.time, _ = time.Parse(time.RFC3339, v.Str) // zero if invalid
+			if d.manifest.CapturedAt.IsZero() {
+				d.manifest.CapturedAt = progress.time
+			}
+		}),
+		"cluster_state": d.valueHandler(func(v gjson.Result, at int64) { sample.addClusterState(decodeBase64(v), at) }),
+		"tables":        func() error { return d.readTables(sample) },
+		"warnings":      d.valueHandler(d.addWarnings),
+	})
+	progress.addTables(sample.live)
+	d.sampled.addMissingTables(sample)
+	return err
+}
+
+// runModes and replayStates map protobuf enum values to their spellings in the SQL tables.
+var (
+	runModes     = map[uint64]cluster.ProcessorMode{1: "leader", 2: "follower"}
+	replayStates = map[uint64]cluster.ReplayStatus{1: "starting", 2: "active", 3: "catching_up"}
+)
+
+// addClusterState decodes a protobuf ClusterState, the cluster controller's view of nodes and
+// partition processors, into rows of the tables nodes and partition_state. It fills only some of
+// their columns.
+func (r *resultReader) addClusterState(encoded []byte, at int64) {
+	state := wire.Protobuf(encoded)
+	for _, entry := range state.Messages(4) {
+		res, nodeState := r.resultFor(tableOfKind(documents.LiveNodes), at), entry.Message(2)
+		alive, node := nodeState.Message(1), NodeStatus{
+			rowRef: rowRef{document: res.Document, offset: at},
+			ID:     cluster.NodeID(entry.Number(1)),
+		}
+		if r.live.rowCount() >= maxRows {
+			res.addError("the cluster state has too many nodes")
+			break
+		}
+		switch {
+		case nodeState.Bytes(1) != nil:
+			node.State, node.Generation = Alive, uint32(alive.Message(1).Number(2))
+		case nodeState.Bytes(2) != nil:
+			node.State = Dead
+		}
+		r.live.Nodes = append(r.live.Nodes, node)
+		for _, entry := range alive.Messages(3) {
+			res, status := r.resultFor(tableOfKind(documents.LiveProcessors), at), entry.Message(2)
+			if r.live.rowCount() >= maxRows {
+				res.addError("the cluster state has too many partitions")
+				break
+			}
+			r.live.Processors = append(r.live.Processors, ProcessorStatus{
+				rowRef:         rowRef{document: res.Document, offset: at},
+				Partition:      cluster.PartitionID(entry.Number(1)),
+				Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
+				EffectiveMode:  runModes[status.Number(3)],
+				ReplayStatus:   replayStates[status.Number(9)],
+				LeaderEpoch:    cluster.LeaderEpoch(status.Message(4).Number(1)),
+				LastAppliedLSN: cluster.LSN(status.Message(6).Number(1)),
+				ArchivedLSN:    cluster.LSN(status.Message(12).Number(1)),
+				ReportTime:     decodeTimestamp(status.Message(1)),
+				IdleDuration:   r.live.recordReport(decodeTimestamp(status.Message(1)), decodeTimestamp(status.Message(7))),
+			})
+		}
+	}
+	if state.Err() != nil && len(r.live.Nodes) > 0 {
+		r.resultFor(tableOfKind(documents.LiveNodes), at).addError("the cluster state is damaged")
+	}
+}
+
+// decodeTimestamp decodes a google.protobuf.Timestamp. It returns the zero time for an absent one.
+func decodeTimestamp(m wire.Message) time.Time {
+	if m.Number(1) == 0 {
+		return time.Time{}
+	}
+	return time.Unix(int64(m.Number(1)), int64(m.Number(2))).UTC()
+}

@@ -1,0 +1,274 @@
+package evidence
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// The kinds of requests whose output is not a document. All other requests have the kind of the
+// document or table that they return.
+const (
+	// StatusRequest is `restatectl status`.
+	StatusRequest = documents.StatusOutput
+	// MetadataServersRequest is `restatectl metadata-server list-servers`.
+	MetadataServersRequest documents.Kind = "metadata-servers"
+	// LivenessProbe asks one node which peers it considers alive.
+	LivenessProbe documents.Kind = "liveness-probe"
+	// LinkProbe makes one node contact all of its peers.
+	LinkProbe documents.Kind = "link-probe"
+	// StoreProbe reads from the metadata store through one node.
+	StoreProbe documents.Kind = "store-probe"
+	// FinalVersionRequest reads a document again at the end of the capture. It counts as failed
+	// only if the nodes use a newer version than the first read returned.
+	FinalVersionRequest documents.Kind = "final-version"
+)
+
+// A FailedRequest is a request of a capture that returned no result, or a result without the rows
+// of some nodes. A response that a key, table or column does not exist is not a failure.
+type FailedRequest struct {
+	Kind documents.Kind
+	// Key is the metadata key. It is empty unless Kind.IsStored or Kind is FinalVersionRequest.
+	Key string
+	// Through is the node to which a probe was sent, or 0 for other requests.
+	Through cluster.NodeID
+	// MissingNodes are the nodes whose rows the result lacks, in ascending order. It is empty if
+	// the whole request failed.
+	MissingNodes []cluster.NodeID
+	// Reason classifies the error of a request that failed as a whole.
+	Reason FailureReason
+	// ErrorText is the beginning of the error output.
+	ErrorText string
+	// OutputLost is set if the request reported no error, but its output is missing from the input
+	// or damaged.
+	OutputLost bool
+
+	readsNodeTable bool // see nodeTablePattern
+}
+
+// LacksRowsOf reports whether the result lacks the rows of node id, which is true of every node if
+// the whole request failed.
+func (r *FailedRequest) LacksRowsOf(id cluster.NodeID) bool {
+	_, missing := slices.BinarySearch(r.MissingNodes, id)
+	return missing || len(r.MissingNodes) == 0
+}
+
+// FailedRequests returns the requests that the manifest records as failed, in its order, followed
+// by those whose output is missing or damaged. The caller must not modify the result.
+func (s *Capture) FailedRequests() []FailedRequest { return s.failedRequests }
+
+// LacksRows reports whether a query of table is among the FailedRequests, and lacks the rows of
+// node id.
+func (s *Capture) LacksRows(table documents.Kind, id cluster.NodeID) bool {
+	return s.lostRows[lostRows{table, 0}] || s.lostRows[lostRows{table, id}]
+}
+
+// addFailedRequest adds failed to the FailedRequests.
+func (s *Capture) addFailedRequest(failed FailedRequest) {
+	s.failedRequests = append(s.failedRequests, failed)
+	if s.lostRows == nil {
+		s.lostRows = make(map[lostRows]bool)
+	}
+	if len(failed.MissingNodes) == 0 {
+		s.lostRows[lostRows{failed.Kind, 0}] = true
+	}
+	for _, id := range failed.MissingNodes {
+		s.lostRows[lostRows{failed.Kind, id}] = true
+	}
+}
+
+// lostRows identifies the rows of one node in a table, or those of all nodes if node is 0.
+type lostRows struct {
+	table documents.Kind
+	node  cluster.NodeID
+}
+
+// WasRequested reports whether the capture asked for the document or table of the given kind,
+// successfully or not.
+func (s *Capture) WasRequested(kind documents.Kind) bool {
+	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Manifest != nil &&
+		slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind })
+}
+
+// HasQueryResult reports whether the input contains an undamaged result of a query of table, which
+// may have no rows.
+func (s *Capture) HasQueryResult(table documents.Kind) bool {
+	d := s.Document(table)
+	return d != nil && d.Complete || slices.Contains(s.emptyTables, table)
+}
+
+// emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.
+const emptyResultSize = 16
+
+// recordEmptyTable notes if f is the result of a query without rows. Only the file name then
+// identifies the table.
+func (s *Capture) recordEmptyTable(f *inputFile) {
+	if f.Size > emptyResultSize || strings.Join(strings.Fields(string(f.Head(emptyResultSize))), "") != "[]" {
+		return
+	}
+	if table, ok := strings.CutPrefix(path.Base(string(f.Name)), "sql-"); ok {
+		s.emptyTables = append(s.emptyTables, documents.Kind(documents.LivePrefix+strings.TrimSuffix(table, ".json")))
+	}
+}
+
+// unknownColumnError is part of the error for a query that uses a column of a newer release.
+const unknownColumnError = "No field named"
+
+// recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
+// if it failed or its result is partial, and to the answered requests if it had output.
+func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
+	command, problem := entry.Get("command").String(), entry.Get("error").String()
+	failed := FailedRequest{}
+	through, _ := cluster.ParseNodeID(entry.Get("through").String()) // 0 if missing
+	switch probe, key := nodeProbePattern().FindStringSubmatch(command), metadataGetPattern().FindStringSubmatch(command); {
+	case probe != nil:
+		failed.Kind = LinkProbe
+		if probe[2] == seenByColumn {
+			failed.Kind = LivenessProbe
+		}
+		failed.Through, _ = cluster.ParseNodeID(probe[1])
+	case sampleQueryPattern().MatchString(command):
+		failed.Kind, failed.Through = documents.ProgressSample, through
+	case key != nil && through != 0:
+		failed.Kind, failed.Through = StoreProbe, through
+	case key != nil:
+		failed.Kind, failed.Key = documents.KindOf(key[1]), key[1]
+	case strings.HasPrefix(command, selectAllPrefix):
+		table, _, _ := strings.Cut(strings.TrimPrefix(command, selectAllPrefix), " ")
+		failed.Kind = documents.Kind(documents.LivePrefix + table)
+	case strings.HasPrefix(command, "restatectl ") && strings.HasSuffix(command, " status"):
+		failed.Kind = StatusRequest
+	case strings.HasPrefix(command, "restatectl ") && strings.HasSuffix(command, " metadata-server list-servers"):
+		failed.Kind = MetadataServersRequest
+	// aws exits with 1 and no message if there are no files
+	case strings.HasPrefix(command, "aws s3 ") && problem != "", strings.HasPrefix(command, "find "):
+		failed.Kind = documents.SnapshotRepository
+	}
+	m.addFailure(failed, request, problem)
+	if strings.HasPrefix(command, "aws s3 ls ") {
+		failed.Kind = documents.SnapshotRepository
+	}
+	if failed.Kind != "" && !request.Failed && !entry.Get("empty").Bool() && len(m.answered) < text.MaxElements {
+		m.answered = append(m.answered, failed)
+	}
+}
+
+// addFailure completes failed from the outcome of request and its error output problem, and adds it
+// to the failed requests. It does nothing if the request returned its whole result.
+func (m *Manifest) addFailure(failed FailedRequest, request Request, problem string) {
+	answered := request.NotFound && failed.Kind != documents.SnapshotRepository ||
+		strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
+	switch {
+	case failed.Kind == "" || len(m.failedRequests) >= text.MaxElements:
+		return
+	case request.Failed && !answered:
+		_, failed.Reason = classifyError(problem)
+	case request.Failed || !strings.Contains(problem, partialResultsPrefix):
+		return
+	default:
+		// MissingNodes stays empty if no warning can be parsed, because any node may then be
+		// missing.
+		for _, observation := range parsePartialResults(nil, 0, problem) {
+			failed.MissingNodes = append(failed.MissingNodes, observation.Target.ID)
+		}
+		slices.Sort(failed.MissingNodes)
+		failed.MissingNodes = slices.Compact(failed.MissingNodes)
+	}
+	failed.ErrorText, failed.readsNodeTable = request.ErrorText, request.readsNodeTable
+	m.failedRequests = append(m.failedRequests, failed)
+}
+
+// nodeTablePattern matches a query of a table that nodes have only with the feature
+// cluster.NodeTables.
+var nodeTablePattern = text.LazyRegexp(`FROM (config|loglet_workers)\b`)
+
+// excuseOlderReleases removes the failures that only show that a node's release lacks the queried
+// table. In a cluster with mixed releases, a newer node warns of partial results for each older
+// one. Nodes that did not respond at all are not excused.
+func (s *Capture) excuseOlderReleases() {
+	m := s.Manifest
+	if m == nil || m.Source == nil || s.Nodes == nil {
+		return
+	}
+	lacksTables := func(id cluster.NodeID) bool {
+		node := s.Nodes.Get(id)
+		return node != nil && !node.Release.MayHave(cluster.NodeTables) && m.nodeFailures[id] == ""
+	}
+	remaining := m.failedRequests[:0]
+	for _, failed := range m.failedRequests {
+		if failed.readsNodeTable && len(failed.MissingNodes) > 0 {
+			if failed.MissingNodes = slices.DeleteFunc(failed.MissingNodes, lacksTables); len(failed.MissingNodes) == 0 {
+				continue
+			}
+		}
+		remaining = append(remaining, failed)
+	}
+	m.failedRequests = remaining
+	// the new reason of the gap of each table, or "" if nothing is missing after all
+	reasons := make(map[documents.Kind]string)
+	for i := range m.Requests {
+		r := &m.Requests[i]
+		if r.Failed || !r.readsNodeTable || !slices.ContainsFunc(r.failingNodes, lacksTables) {
+			continue
+		}
+		if r.failingNodes = slices.DeleteFunc(r.failingNodes, lacksTables); len(r.failingNodes)+len(r.missingNodes) > 0 {
+			reasons[r.Kind] = m.describePartialResult(r)
+		} else {
+			reasons[r.Kind], r.ErrorText = "", ""
+		}
+	}
+	gaps := s.Gaps[:0]
+	for _, gap := range s.Gaps {
+		if reason, ok := reasons[gap.Kind]; ok && gap.Source == m.Source.Name && gap.Cause == "" {
+			if gap.Reason = reason; reason == "" {
+				continue
+			}
+		}
+		gaps = append(gaps, gap)
+	}
+	s.Gaps = gaps
+}
+
+// dropTransientFailures removes the observations that a node is offline which rest on a single
+// query, if other sources show the node as running and no link probe confirms the failure. The
+// missing rows are then lost evidence, and no proof of a broken link.
+func (s *Capture) dropTransientFailures() {
+	if s.Manifest == nil || s.Live == nil {
+		return
+	}
+	failures := make(map[cluster.NodeID]int)
+	for _, failed := range s.Manifest.failedRequests {
+		for _, id := range failed.MissingNodes {
+			if failed.Kind.IsLive() {
+				failures[id]++
+			} else if failed.Through == s.Manifest.Node || s.Manifest.Node == 0 {
+				failures[id] += 2 // the probe confirms the failure
+			}
+		}
+	}
+	if len(failures) == 0 {
+		return
+	}
+	reached := make(map[cluster.NodeID]bool)
+	for i := range s.Live.Settings {
+		reached[s.Live.Settings[i].Node] = true
+	}
+	for i := range s.Live.Loglets {
+		reached[s.Live.Loglets[i].Node.ID] = true
+	}
+	for i := range s.Live.Processors {
+		reached[s.Live.Processors[i].Node.ID] = true
+	}
+	for _, o := range s.Observations {
+		reached[o.Target.ID] = reached[o.Target.ID] || o.State.IsRunning()
+	}
+	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
+		return o.document.Kind == kindWarnings && o.State == Offline && failures[o.Target.ID] == 1 && reached[o.Target.ID]
+	})
+}

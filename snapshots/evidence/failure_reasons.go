@@ -1,0 +1,136 @@
+package evidence
+
+import "strings"
+
+// NodeState is the liveness of a node according to an observer.
+type NodeState string
+
+// The known node states. Unrecognized spellings are preserved, and "" means that no state was
+// reported.
+const (
+	Alive NodeState = "alive"
+	// Dead is the verdict of a failure detector. A node that has just started considers all peers
+	// dead until it receives their gossip.
+	Dead NodeState = "dead"
+	// FailingOver means that the node is shutting down but still responds.
+	FailingOver NodeState = "failing-over"
+	// Offline means that a direct request to the node got no response. The node may still be
+	// running, behind a wrong address or a network partition.
+	Offline NodeState = "offline"
+	// MetadataServerUnresponsive means that the node's metadata server did not respond to
+	// restatectl. The node itself may have responded.
+	MetadataServerUnresponsive NodeState = "no-metadata"
+)
+
+// IsRunning reports whether the state shows a running process: Alive or FailingOver.
+func (l NodeState) IsRunning() bool { return l == Alive || l == FailingOver }
+
+// A FailureReason classifies the error of a failed request to a node.
+type FailureReason string
+
+// The failure reasons, derived from the errors of restatectl 1.7 and 1.8. Only ShutDown and
+// ConnectionRefused show that the process has exited.
+const (
+	// ShutDown means that the process exited gracefully, at an operator's request or on its own.
+	ShutDown FailureReason = "shut down"
+	// ConnectionRefused means that the host is up but no process listens on the port.
+	ConnectionRefused FailureReason = "connection refused"
+	// Unreachable means that connecting timed out or found no route: the host is down or the
+	// network is partitioned.
+	Unreachable FailureReason = "not reachable"
+	// ConnectFailed means that connecting failed for an unspecified reason. Errors between nodes do
+	// not show whether the connection was refused.
+	ConnectFailed FailureReason = "no connection"
+	// TimedOut means that the node accepted the connection but did not respond in time: it is hung,
+	// or the network drops packets.
+	TimedOut FailureReason = "timeout"
+	// CaptureTimedOut means that the capture script stopped waiting. Whether a connection was
+	// established is unknown.
+	CaptureTimedOut FailureReason = "capture timed out"
+	// ConnectionClosed means that the connection was closed before a response arrived.
+	ConnectionClosed FailureReason = "connection closed"
+	// NotReady means that the process is running but does not serve requests yet.
+	NotReady FailureReason = "not ready"
+	// NoLeader is the response of a metadata server that has no quorum or cannot reach it.
+	NoLeader FailureReason = "no leader"
+	// Throttled means that a connection attempt failed a few seconds ago and the retry is not due
+	// yet.
+	Throttled FailureReason = "throttled"
+	// UnknownHost means that the host name did not resolve on the machine that took the capture.
+	UnknownHost FailureReason = "no such host"
+	// TLSMismatch means that the server requires TLS and restatectl did not use it.
+	TLSMismatch FailureReason = "TLS"
+	// WrongPort means that a different service listens at the address, such as a node's ingress.
+	WrongPort FailureReason = "no node"
+	// Unprovisioned means that the server has never been part of a cluster.
+	Unprovisioned FailureReason = "not provisioned"
+	// Joining means that the server cannot reach enough peers to join the cluster. It has been a
+	// member before, or it stores no metadata.
+	Joining FailureReason = "joining"
+	// NoControlPlane means that some nodes respond, but neither a metadata server nor an admin node
+	// does.
+	NoControlPlane FailureReason = "headless"
+	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
+	// liveness.
+	UnknownReason FailureReason = "unknown reason"
+)
+
+// isConnectFailure reports whether r means that no connection was established, so that the request
+// never reached the node.
+func (r FailureReason) isConnectFailure() bool {
+	return r == UnknownHost || r == Unreachable || r == ConnectFailed || r == ConnectionRefused
+}
+
+// errorFragments maps lower-case substrings of restatectl's errors to the node state and failure
+// reason that they imply. The first match wins.
+var errorFragments = []struct {
+	part   string
+	state  NodeState
+	reason FailureReason
+}{
+	{"was shut down or removed", Offline, ShutDown},
+	{"without tls enabled", "", TLSMismatch}, {"frame_size_error", "", TLSMismatch},
+	{"connect throttled", Offline, Throttled},
+	{"connection refused", Offline, ConnectionRefused}, {"code: 111,", Offline, ConnectionRefused},
+	{"kind: connectionrefused", Offline, ConnectionRefused},
+	{"kind: timedout", Offline, Unreachable}, {"unreachable", Offline, Unreachable},
+	{"tcp connect error", Offline, ConnectFailed}, {"dns error", Offline, UnknownHost},
+	{"http2 error", Offline, TimedOut}, {"timed out", Offline, TimedOut}, {"timeout expired", Offline, TimedOut},
+	{"handshake timeout", Offline, TimedOut},
+	{"exceeded deadline", Offline, TimedOut}, {"no answer within", Offline, CaptureTimedOut},
+	{"connection closed", Offline, ConnectionClosed}, {"connection lost", Offline, ConnectionClosed},
+	{"connection reset", Offline, ConnectionClosed},
+	{"svc is not ready yet", Alive, NotReady}, {"has not started serving requests", Alive, NotReady},
+	{"cluster been provisioned yet", Alive, NotReady}, {"appears to not be provisioned", Alive, NotReady},
+	{"not leader", Alive, NoLeader},
+	// These errors come from the node itself, so it is alive. A node without the admin role serves
+	// no queries.
+	{"no such scanner", Alive, ""}, {"the peer dropped the reply port", Alive, ""}, {"404 not found", Alive, ""},
+	// The node's release is too old for a table or a column of the query (seen with Restate 1.3.2,
+	// and with 1.6.2 behind a node on 1.7.12).
+	{"error during planning", Alive, ""}, {"schema error: no field named", Alive, ""}, {"unable to open a remote scanner", Alive, ""},
+	{"not implemented or not supported", "", WrongPort},
+}
+
+// ErrorFragment returns a substring of a restatectl error that is classified as r, or "" if there
+// is none.
+func (r FailureReason) ErrorFragment() string {
+	for _, known := range errorFragments {
+		if known.reason == r && r != "" {
+			return known.part
+		}
+	}
+	return ""
+}
+
+// classifyError returns the state of the target node and the failure reason that a restatectl error
+// implies.
+func classifyError(errorText string) (NodeState, FailureReason) {
+	errorText = strings.ToLower(errorText)
+	for _, known := range errorFragments {
+		if strings.Contains(errorText, known.part) {
+			return known.state, known.reason
+		}
+	}
+	return "", UnknownReason
+}

@@ -1,0 +1,193 @@
+package evidence
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/evidence/stores/valuejson"
+	"restate-lint/snapshots/text"
+)
+
+// Capture sorts and cross-references everything that was read, and returns the result. Call it
+// once, after the last read.
+func (r *Reader) Capture() *Capture {
+	s := r.capture
+	s.Progress = r.live.progress.finalize()
+	s.IngressReadsFailed = r.live.hasIngressReads && len(s.Progress.Reads()) == 0
+	s.finalizeEvidence()
+
+	s.Origin.HasOnlySettings = s.HasOnlySettings()
+	s.Origin.NoNodeResponded = s.NoResponseReason() != ""
+	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
+	if s.Live != nil {
+		supplement.Tables = slices.Collect(maps.Values(s.Live.cachedResults))
+	}
+	r.metadata.Finish(supplement)
+
+	if s.Nodes != nil && s.Logs != nil {
+		s.Pasted = nil
+	}
+	s.setPartialMetadata()
+	s.describeOrigin()
+	s.setTrimPoints()
+	if s.Origin.ExpectsMetadata() {
+		s.setMetadataStore()
+	}
+	return s
+}
+
+// finalizeEvidence sorts and merges the evidence from all files, and decides which gaps remain.
+func (s *Capture) finalizeEvidence() {
+	slices.SortFunc(s.Markers, func(a, b *disks.Marker) int {
+		return cmp.Or(cmp.Compare(a.Document.Source.Name, b.Document.Source.Name), cmp.Compare(a.Document.Offset, b.Document.Offset))
+	})
+	s.Configs = serverconfig.MergeMountedFiles(s.Configs)
+	s.ServerLogs = serverlog.Merge(s.ServerLogs)
+	s.UnresolvedErrors = serverlog.UnresolvedErrors(s.ServerLogs)
+	var queriedNode cluster.NodeID
+	if s.Manifest != nil {
+		queriedNode = s.Manifest.Node
+	}
+	if s.Live != nil {
+		s.Observations = append(s.Observations, s.Live.collectObservations()...)
+		s.Live.finalize()
+	}
+	s.excuseOlderReleases()
+	s.dropTransientFailures()
+	s.Observations.finalize(queriedNode)
+	if s.Manifest != nil && s.Manifest.NoSnapshots {
+		s.ensureRepository() // creates an empty repository
+	}
+	if s.Repository != nil {
+		s.Repository.Finalize(s.findClusterName())
+	}
+	s.pruneGaps()
+	s.collectFailedRequests()
+}
+
+// completeStoreName returns the name of the first store that was read completely, or "".
+func (s *Capture) completeStoreName() text.Untrusted {
+	for _, store := range s.Stores {
+		if store.IsComplete() {
+			return s.StoreName(store)
+		}
+	}
+	return ""
+}
+
+// describeOrigin summarizes the evidence in s.Origin, for the packages that know only the metadata.
+func (s *Capture) describeOrigin() {
+	origin := &s.Origin
+	origin.ClusterName = s.findClusterName()
+	origin.HasStore = len(s.Stores) > 0
+	origin.HasLiveState = s.Live != nil
+	origin.ShowsNodesDown = len(s.ReportedDown()) > 0
+	if reported := s.Live.ReportedVersion(documents.NodesConfig); reported != nil {
+		origin.NodesVersionInUse = reported.Version
+	}
+	if len(s.Configs) > 0 {
+		origin.OtherKinds = append(origin.OtherKinds, documents.ServerConfigs)
+	}
+	if s.Manifest == nil {
+		return
+	}
+	origin.HasCaptureRecord = true
+	origin.CapturedAt = s.Manifest.CapturedAt
+	if s.Manifest.NoSnapshots {
+		origin.OtherKinds = append(origin.OtherKinds, documents.SnapshotRepository)
+	}
+}
+
+// setTrimPoints gives each log the trim point that the log servers report.
+func (s *Capture) setTrimPoints() {
+	for _, logs := range []*snapshots.Logs{s.Logs, s.Cached.Logs} {
+		for log := range logs.All() {
+			log.TrimPoint = s.Live.trimPoint(log)
+		}
+	}
+}
+
+// findClusterName returns the name of the cluster, or "" if unknown. The name comes from the nodes
+// configuration or the nodes' settings. For a capture of only server configurations it is the name
+// that all of them agree on, and for a capture of only a snapshot repository the name in
+// latest.json.
+func (s *Capture) findClusterName() (name text.Untrusted) {
+	if s.HasOnlyRepository() && len(s.Repository.Latest) > 0 {
+		return s.Repository.Latest[0].ClusterName
+	}
+	if s.Nodes == nil {
+		for i, config := range s.Configs {
+			name = config.ClusterName
+			if !s.HasOnlySettings() || i > 0 && name != s.Configs[0].ClusterName {
+				return ""
+			}
+		}
+		return name
+	}
+	// cached metadata lacks the cluster name
+	if settings := s.Live.SettingsOf("cluster-name"); s.Nodes.ClusterName == "" && len(settings) > 0 {
+		return text.Untrusted(settings[0].Value)
+	}
+	return s.Nodes.ClusterName
+}
+
+// pruneGaps removes the gaps that are consequences of another gap, and sets CompactSchema.
+func (s *Capture) pruneGaps() {
+	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.CompactEncoding })
+	if s.CompactSchema { // report the encoding once, and only if no store provided the document
+		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
+			return gap.Kind == documents.SchemaRegistry && (gap.Empty || s.Schema != nil)
+		})
+	}
+	for _, store := range s.Stores {
+		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
+			// only the schema registry uses this codec
+			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecCompactSchema})
+		})
+	}
+	s.excuseEmptyFiles()
+	s.excuseUnsupportedFiles()
+	if s.NoResponseReason() != "" { // one cause explains all missing documents
+		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
+	}
+}
+
+// excuseEmptyFiles keeps files that are empty because a command had no output from counting as
+// damaged. In a manual capture, an unresponsive metadata store leaves empty files, and so does
+// listing an empty bucket.
+func (s *Capture) excuseEmptyFiles() {
+	empty := func(kind documents.Kind) bool {
+		return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
+	}
+	unresponsive := empty(documents.NodesConfig) && empty(documents.BifrostConfig) && empty(documents.PartitionTable)
+	manual := s.Manifest == nil || len(s.Manifest.Requests) == 0
+	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
+		textKind := documents.TextFileKind(string(gap.Source))
+		return gap.Empty && textKind != "" && (manual && textKind == documents.SnapshotRepository || !manual && s.Manifest.hasEmptyOutput)
+	})
+	for i := range s.Gaps {
+		gap := &s.Gaps[i]
+		gap.Damaged = gap.Damaged && !(unresponsive && gap.Kind.IsStored() && gap.Empty)
+	}
+}
+
+// excuseUnsupportedFiles removes the gaps that report damage in a file that was cut off by a limit
+// of restate-lint, such as the extraction limit of its archive.
+func (s *Capture) excuseUnsupportedFiles() {
+	unsupported := make(map[text.Untrusted]bool)
+	for _, gap := range s.Gaps {
+		if gap.Cause == documents.Unsupported {
+			unsupported[gap.Source] = true
+		}
+	}
+	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged && unsupported[gap.Source] })
+}

@@ -1,0 +1,104 @@
+package gather
+
+import (
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/internal/storescan"
+	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
+)
+
+// Find locates the captures at the given paths, in all Formats. See load.Loader.Find.
+func Find(paths ...string) ([]load.Capture, error) {
+	return load.Loader{Formats: Formats{}}.Find(paths...)
+}
+
+// Open finds and reads one capture: a directory, an archive, or loose files. The errors are those
+// of load.Loader.FindOne and Read.
+func Open(paths ...string) (*evidence.Capture, error) {
+	found, err := load.Loader{Formats: Formats{}}.FindOne(paths...)
+	if err != nil {
+		return nil, err
+	}
+	capture, err := Read(found)
+	if err != nil {
+		return capture, fmt.Errorf("%s: %w", strings.Join(paths, " "), err)
+	}
+	return capture, nil
+}
+
+// ReadFS parses the given files of fsys as one capture called name. See Read for the error.
+func ReadFS(name string, fsys fs.FS, files ...string) (*evidence.Capture, error) {
+	return Read(load.Capture{Name: name, FS: fsys, Files: files})
+}
+
+// Read parses the files of a capture that was found with Formats. Unreadable and unrecognized files
+// are recorded as gaps.
+//
+// Read returns an error only if it finds no document, no server configuration, no pasted evidence
+// and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
+// the name of the capture, nor that of its only file if the two are equal.
+func Read(c load.Capture) (*evidence.Capture, error) { return read(c, func(*text.Source) {}) }
+
+const reasonBadSummary = "damaged, or written by an older restate-lint: " +
+	"run `restate-lint redact` on the original capture again"
+
+// read is Read, and calls onText with each file that is neither part of a store nor snapshot data.
+func read(c load.Capture, onText func(*text.Source)) (*evidence.Capture, error) {
+	r := evidence.NewReader(c.Name)
+	metadata := r.Metadata()
+	if c.IsLoose() {
+		r.ListInputs()
+	}
+	onlyFile := len(c.Files) == 1
+	named := c.IsLoose() || onlyFile
+	var storeFiles []string
+	var summarized []*stores.Store // stores that are known only from a store summary
+	for file := range c.Contents(Formats{}, metadata) {
+		if file.Role.IsStored() {
+			storeFiles = append(storeFiles, file.Name)
+			continue
+		}
+		onText(file.Source)
+		switch file.Role {
+		case load.RoleLFSPointer: // has a gap already
+		case load.RoleStoreSummary:
+			databases := parseStoreSummary(file.Source)
+			if databases == nil {
+				metadata.AddGap(documents.Gap{Source: file.Source.Name, Reason: reasonBadSummary})
+			}
+			summarized = append(summarized, databases...)
+		default:
+			r.ReadFile(file.Source, "", named)
+		}
+	}
+	r.ReadMounts(c.SiblingFS())
+	if c.HasIncompleteArchive(storeFiles) {
+		storeFiles = nil // the stores would seem damaged, and yield outdated values
+	}
+	scanned := storescan.Read(c.FS, storeFiles...)
+	for _, name := range scanned.OtherFiles {
+		r.ReadFile(text.NewSource(c.FS, name), "", named)
+	}
+	for _, problem := range scanned.Unreadable {
+		metadata.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Cause: problem.Cause, Reason: problem.Reason})
+	}
+	r.ReadStores(scanned.Stores, summarized)
+	r.AddRepositoryCopies(repository.ListCopies(c.FS, c.Files))
+	for _, gap := range c.Gaps() {
+		metadata.AddGap(gap)
+	}
+	s := r.Capture()
+	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
+	// error output of a cluster that did not respond, and pasted tables.
+	if len(s.Documents) == 0 && s.Origin.ExpectsMetadata() && !s.HasPastedEvidence() {
+		return s, s.NoDocumentsError(onlyFile, "")
+	}
+	return s, nil
+}

@@ -1,0 +1,72 @@
+package gather
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
+)
+
+// A storeSummary describes the stores that a capture was extracted from, so that the extracted
+// documents can be analyzed without the stores. Extract writes it as JSON.
+type storeSummary struct {
+	SchemaVersion int
+	Databases     []*stores.Store
+}
+
+// storeSummaryPrefix is the text with which every encoded storeSummary begins.
+const storeSummaryPrefix = `{"SchemaVersion":2,"Databases":[`
+
+// outdatedSummaryPrefix begins a store summary of schema version 1, which had no version field.
+const outdatedSummaryPrefix = `{"Databases":[`
+
+// isStoreSummary reports whether head is the start of a store summary of any schema version.
+func isStoreSummary(head []byte) bool {
+	return bytes.HasPrefix(head, []byte(storeSummaryPrefix)) || bytes.HasPrefix(head, []byte(outdatedSummaryPrefix))
+}
+
+// encodeStoreSummary returns the JSON summary of databases. It omits the history and truncates each
+// value to its codec byte.
+func encodeStoreSummary(databases []*stores.Store) []byte {
+	d := storeSummary{SchemaVersion: 2}
+	for _, store := range databases {
+		stripped := *store
+		stripped.Values = truncatePayloads(store.Values)
+		stripped.Deleted = truncatePayloads(store.Deleted)
+		stripped.History = nil
+		d.Databases = append(d.Databases, &stripped)
+	}
+	printed, _ := json.Marshal(d) // cannot fail: only strings and numbers
+	return printed
+}
+
+// truncatePayloads returns a copy of values in which each payload is cut to its first byte, which
+// identifies the codec.
+func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
+	for _, v := range values {
+		v.Size, v.Payload = v.PayloadSize(), v.Payload[:min(len(v.Payload), 1)]
+		truncated = append(truncated, v)
+	}
+	return truncated
+}
+
+// parseStoreSummary returns the stores that source describes, or nil if source is not a valid store
+// summary.
+func parseStoreSummary(source *text.Source) []*stores.Store {
+	var d storeSummary
+	if source.Size > maxStoreSummarySize ||
+		!bytes.HasPrefix(source.Head(int64(len(storeSummaryPrefix))), []byte(storeSummaryPrefix)) ||
+		json.Unmarshal(source.Head(maxStoreSummarySize), &d) != nil {
+		return nil
+	}
+	for _, store := range d.Databases {
+		if store == nil || store.Raft != nil && !store.Raft.HasValidMemberIndexes() {
+			return nil
+		}
+	}
+	return d.Databases
+}
+
+// maxStoreSummarySize is the largest store summary that is parsed, in bytes.
+const maxStoreSummarySize = 4 << 20

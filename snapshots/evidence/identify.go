@@ -1,0 +1,93 @@
+package evidence
+
+import (
+	"bytes"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/text"
+)
+
+// A FileClass is the most significant sort of content in a text file.
+type FileClass int
+
+// The classes of text files.
+const (
+	// UnrelatedFile has no content that a Reader recognizes.
+	UnrelatedFile FileClass = iota
+	// DumpFile was written by `restatectl status --dump`, and is a capture by itself.
+	DumpFile
+	// DocumentFile identifies a capture. It has a metadata document, a table that is derived from
+	// one, or the results of the capture script's requests.
+	DocumentFile
+	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
+	ListingFile
+	// OutputFile has another part of a capture, such as a SQL table or a failed export.
+	OutputFile
+	// ConfigFile configures or deploys a server. In a directory, it needs the extension of TOML or
+	// YAML; a configuration under another name is read with the compose file that mounts it.
+	ConfigFile
+	// LogFile is the log of a server.
+	LogFile
+)
+
+// Identify returns the class of source by reading head, its first SniffSize bytes, as ReadFile
+// would with the same value of named. keys identifies the documents in head that a capture can
+// contain only once. Identify discards everything that r has read.
+func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class FileClass, keys []string) {
+	if r.scanner.Reset(bytes.NewReader(head)); nextIsDump(&r.scanner) {
+		return DumpFile, nil
+	} else if isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
+		return DocumentFile, nil
+	}
+	name, isCut := path.Base(string(source.Name)), source.Size > int64(len(head))
+	if isCut && hasConfigExtension(name) { // a part of a configuration cannot be parsed
+		head = source.Head(maxAuxiliaryFileSize)
+	} else if isCut && !named {
+		head = repository.ListingHead(source.Head)
+	}
+	if head == nil { // the file cannot be opened
+		head = []byte{}
+	}
+	r.reset("")
+	r.ReadFile(text.FromBytes(name, head), "", named)
+	s := r.capture
+	for _, d := range s.Documents {
+		if d.Kind.IsStored() {
+			keys = append(keys, d.Key())
+		} else if d.Kind.IsLive() { // different queries may return rows of the same table
+			keys = append(keys, string(d.Kind)+" as "+name)
+		}
+	}
+	switch {
+	case slices.ContainsFunc(s.Documents, identifiesCapture):
+		return DocumentFile, keys
+	case s.Repository != nil, slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped }):
+		return ListingFile, keys
+	case len(s.Documents)+len(s.Observations) > 0, s.Manifest != nil, s.Pasted != nil,
+		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }),
+		named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence(): // a long text, or a wrapper's long string
+		return OutputFile, keys
+	case len(s.Configs) > 0 && hasConfigExtension(name), named && len(s.Configs)+len(s.DeploymentFiles) > 0:
+		return ConfigFile, nil
+	case len(s.ServerLogs) > 0:
+		return LogFile, nil
+	case documents.KindOf(documents.KeyFromFileName(name)) != "", strings.HasPrefix(name, "sql-"):
+		return OutputFile, nil // a failed export leaves an empty file, and a table may have no rows
+	}
+	return UnrelatedFile, nil
+}
+
+// identifiesCapture reports whether d is a metadata document, or a table that is derived from one.
+func identifiesCapture(d *documents.Document) bool {
+	return d.Kind.IsStored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
+}
+
+// hasConfigExtension reports whether name has the extension of a TOML or YAML file, and so may be a
+// server configuration.
+func hasConfigExtension(name string) bool {
+	return slices.Contains([]string{".toml", ".yml", ".yaml"}, path.Ext(name))
+}

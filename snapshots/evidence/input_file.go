@@ -1,0 +1,225 @@
+package evidence
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/text"
+)
+
+// maxAuxiliaryFileSize is the size limit, in bytes, for files that are parsed as a whole:
+// configurations, listings, manifests and status output. A configuration has a few hundred lines.
+const maxAuxiliaryFileSize = 4 << 20
+
+// explainUnrecognizedFile returns the gap reason for a file in which no document was found.
+func explainUnrecognizedFile(f *inputFile) string {
+	if f.key != "" {
+		return reasonNotJSON
+	}
+	start := f.Head(512)
+	kind := documents.GapForFile(string(f.Name), "").Kind
+	switch base := path.Base(string(f.Name)); {
+	case isUTF16(start):
+		return reasonUTF16
+	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
+		return "a single file of a RocksDB database: pass the database directory instead"
+	case restatectlHeadingPattern().Match(text.StripColors(start)):
+		return reasonPartialOutput
+	case path.Ext(base) == ".toml" && f.Size <= maxAuxiliaryFileSize:
+		return serverconfig.RejectionReason(f.Source.Head(maxAuxiliaryFileSize))
+	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
+		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", start[:min(len(start), 8)])
+	case kind == "" && path.Ext(base) != ".json":
+		return cmp.Or(resemblance(f.Source), "not Restate metadata, restatectl output or a server configuration")
+	}
+	return reasonNotJSON
+}
+
+// reasonUTF16 is the reason of a gap for a file in UTF-16.
+const reasonUTF16 = "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
+
+// isUTF16 reports whether head, the start of a file, is a byte order mark of UTF-16.
+func isUTF16(head []byte) bool {
+	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
+}
+
+// resemblance returns the reason of a gap if source, an unrecognized file, looks like evidence in
+// an unsupported format, and otherwise "".
+func resemblance(source *text.Source) string {
+	head := repository.ListingHead(source.Head)
+	if !isUTF16(head) {
+		return textResemblance(head)
+	}
+	// without its zero bytes, ASCII text in UTF-16 is ASCII
+	if textResemblance(bytes.ReplaceAll(head, []byte{0}, nil)) != "" {
+		return reasonUTF16
+	}
+	return ""
+}
+
+// textResemblance is resemblance for the start of a file in UTF-8.
+func textResemblance(head []byte) string {
+	switch {
+	case repository.MentionsSnapshotFiles(head):
+		return "it seems to list the snapshot repository in an unsupported format. Create the list with `aws s3 ls --recursive` or `rclone lsjson -R`"
+	case bytes.Contains(head, []byte("_config::version")):
+		return "it seems to list the keys of etcd in an unsupported format. Export them with `etcdctl get --prefix \"\" -w json`"
+	}
+	return ""
+}
+
+// missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.
+const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, or take a full capture with `restate-lint capture`"
+
+// reasonEffectiveNodesets describes output of `restatectl logs describe` that lacks PARAMS.
+const reasonEffectiveNodesets = "without --extra, `restatectl logs describe` omits removed nodes, so its nodesets cannot be checked"
+
+// restatectlHeadingPattern matches the headings of restatectl's human-readable tables. It is
+// unanchored because a shell prompt or color codes may precede a heading.
+var restatectlHeadingPattern = text.LazyRegexp(
+	`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
+
+// reasonNotJSON is the reason of a gap for a file that does not start like a JSON document.
+const reasonNotJSON = "not JSON"
+
+// The contents that are neither documents nor tables of restatectl.
+const (
+	contentManifest       snapshots.Content = "capture manifest"
+	contentDump           snapshots.Content = "status dump"
+	contentEmptyResult    snapshots.Content = "empty result"
+	contentWarnings       snapshots.Content = "restatectl warnings"
+	contentServerLog      snapshots.Content = "server log"
+	contentServerConfig   snapshots.Content = "server configuration"
+	contentDeployment     snapshots.Content = "deployment manifest"
+	contentVariables      snapshots.Content = "environment variables"
+	contentDataDirListing snapshots.Content = "data directory listing"
+)
+
+// An inputFile is a source that is being read, with what was found in it.
+type inputFile struct {
+	*text.Source
+	// scanner reads the file from its start. Detectors only look ahead.
+	scanner *text.Scanner
+	whole   []byte // see content
+	// key is the metadata key if the source is a value from a metadata store, and "" for a file.
+	key string
+	// named is set if the user named the file, and mounted if a compose file did. The format of a
+	// named file depends on its content alone. Other files were found in a directory, where names
+	// decide which formats are worth trying.
+	named, mounted bool
+	// expected is set if the source should contain a document, because the user named it or its
+	// name suggests one. Other unrecognized files are skipped silently, since exports contain many.
+	expected bool
+
+	contents   []snapshots.Content
+	valueCount int // JSON values other than rows
+	// hasNull, hasEmptyArray and hasOtherJSON are set for JSON values that are not documents.
+	hasNull, hasEmptyArray, hasOtherJSON bool
+	// rejection is why the first JSON value that may have been meant as a document is none.
+	rejection *documents.Gap
+	// hasGap is set once a gap was created for the file.
+	hasGap bool
+	// isRepositoryListing is set once the file was read as a text listing of the snapshot
+	// repository.
+	isRepositoryListing bool
+}
+
+func newInputFile(source *text.Source, key string, named bool) *inputFile {
+	name := string(source.Name)
+	return &inputFile{
+		Source:   source,
+		key:      key,
+		named:    named,
+		expected: named || key != "" || documents.IsDocumentFileName(name) || path.Ext(name) == ".json" || documents.TextFileKind(name) != "",
+	}
+}
+
+func (f *inputFile) addContent(content snapshots.Content) {
+	if !slices.Contains(f.contents, content) {
+		f.contents = append(f.contents, content)
+	}
+}
+
+// isJSON reports whether the file starts like JSON.
+func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(manifestSniffSize)) }
+
+// mayBeText reports whether the formats other than JSON are worth trying.
+func (f *inputFile) mayBeText() bool {
+	return (f.named || path.Ext(string(f.Name)) != ".json") && !f.isJSON()
+}
+
+// content returns the whole file, which is read at most once. It returns nil if the file has more
+// than limit bytes.
+func (f *inputFile) content(limit int64) []byte {
+	if f.Size > limit {
+		return nil
+	} else if f.whole == nil {
+		f.whole = f.Head(f.Size)
+	}
+	return f.whole
+}
+
+// smallText returns the content of a file that may be text and can be parsed as a whole, or nil.
+func (f *inputFile) smallText() []byte {
+	if !f.mayBeText() {
+		return nil
+	}
+	return f.content(maxAuxiliaryFileSize)
+}
+
+// isCapturedOutput reports whether the file is a JSON file in one of the directories in which
+// `restate-lint capture` stores the output of restatectl. Such a file is not a server log.
+func (f *inputFile) isCapturedOutput() bool {
+	dir := path.Base(path.Dir(string(f.Name)))
+	return !f.named && (dir == "metadata" || dir == "restatectl") && path.Ext(string(f.Name)) == ".json"
+}
+
+// shouldHaveRows reports whether it is an error that no rows were found in the file. Most tables
+// may be empty, but a responding node always lists itself.
+func (f *inputFile) shouldHaveRows() bool {
+	kind := documents.TableForFile(string(f.Name))
+	empty := string(bytes.Join(bytes.Fields(f.Head(64)), nil)) == "[]"
+	return kind == documents.LiveNodes || kind != "" && !empty || documents.TextFileKind(string(f.Name)) == documents.StatusOutput
+}
+
+// isTruncatedText reports whether a listing of the snapshot repository, or a text file written by
+// the capture script, ends in the middle of a line.
+func (f *inputFile) isTruncatedText() bool {
+	if (f.named || documents.TextFileKind(string(f.Name)) == "") && !f.isRepositoryListing || f.Size == 0 {
+		return false
+	}
+	end, err := f.Open(f.Size - 1)
+	if err != nil {
+		return false
+	}
+	defer end.Close()
+	last, err := io.ReadAll(end)
+	return err == nil && string(last) != "\n"
+}
+
+// newGap returns a gap for the file with the given reason, and marks the file as having one.
+func (f *inputFile) newGap(reason string) documents.Gap {
+	f.hasGap = true
+	return f.describeGap(reason)
+}
+
+// describeGap returns a gap for the file with the given reason.
+func (f *inputFile) describeGap(reason string) documents.Gap {
+	if f.key != "" {
+		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
+	}
+	if kind := documents.SnapshotRepository; f.isRepositoryListing {
+		return documents.Gap{Key: string(kind), Kind: kind, Source: f.Name, Reason: reason}
+	}
+	return documents.GapForFile(string(f.Name), reason)
+}

@@ -1,0 +1,243 @@
+// Package etcd reads Restate's metadata from an etcd backend, for package storescan. It accepts a
+// bbolt database file, either written by `etcdctl snapshot save` or copied from a member's data
+// directory (member/snap/db), and the output of `etcdctl get --prefix "" -w json`.
+//
+// Restate stores each metadata key as two etcd keys, written in one transaction: <key> holds the
+// value and, since Restate 1.2, <key>::version holds its version as a little-endian uint32. Restate
+// treats a key without the version key as missing. The two keys may have different revisions,
+// because `etcdctl make-mirror` copies them one by one. Behind `etcd grpc-proxy --namespace`, all
+// keys of a cluster have a common prefix.
+package etcd
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/evidence/stores"
+)
+
+// SniffSize is the number of leading bytes of a file that IsDatabase needs.
+const SniffSize = 16<<10 + pageHeaderSize + metaSize
+
+// IsDatabase reports whether head, the start of a file, contains a bbolt meta page. The database
+// may still be corrupt.
+func IsDatabase(head []byte) bool {
+	isMeta := func(at int64) bool {
+		return int64(len(head)) >= at+pageHeaderSize+metaSize && parseMeta(head[at+pageHeaderSize:]).hasMagic &&
+			binary.LittleEndian.Uint16(head[at+8:]) == metaPageFlag
+	}
+	return isMeta(0) || slices.ContainsFunc(candidatePageSizes, isMeta)
+}
+
+// maxProblems is the maximum number of parse problems recorded for one file.
+const maxProblems = 100
+
+// alarmNoSpace is the value of NOSPACE in etcdserverpb.AlarmType.
+const alarmNoSpace = 1
+
+// ReadDatabase reads the metadata from an etcd database file of size bytes. name identifies the
+// file in the result. Partial corruption is reported in Store.Problems; an error means that nothing
+// could be read.
+func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error) {
+	s := &stores.Store{Kind: stores.EtcdSnapshot, Name: name, Size: size}
+	replay := newReplayer(s)
+	f, err := openBoltFile(r, size, replay.addProblem)
+	if err != nil {
+		return nil, err
+	}
+	s.MaybeStale = size%512 != sha256.Size
+	if !s.MaybeStale {
+		if err := verifySnapshotHash(r, size-sha256.Size); err != nil {
+			replay.addProblem(size-sha256.Size, err)
+		}
+	}
+	buckets := make(map[string][]byte)
+	f.walkTree(f.rootPage, 0, func(key, value []byte, flags uint32) {
+		if name := string(key); flags&bucketLeafFlag != 0 && (name == "key" || name == "meta" || name == "alarm") {
+			buckets[name] = value
+		}
+	})
+	keys, meta := buckets["key"], buckets["meta"]
+	if keys == nil {
+		if n := len(s.Problems); n > 0 {
+			return nil, &stores.Problem{Cause: s.Problems[n-1].Cause, Reason: s.Problems[n-1].Reason}
+		}
+		return nil, errors.New("a bbolt database, but not from etcd: it has no bucket named key")
+	}
+	storage := ""
+	if meta != nil {
+		f.walkBucket(meta, func(key, value []byte, _ uint32) {
+			if string(key) == "storageVersion" && len(value) < 32 {
+				storage = fmt.Sprintf(", etcd storage version %s", value)
+			}
+		})
+	}
+	f.walkBucket(keys, replay.applyBucketEntry)
+	if alarms := buckets["alarm"]; alarms != nil {
+		// each key is an etcdserverpb.AlarmMember, whose field 2 is the type of alarm
+		f.walkBucket(alarms, func(key, _ []byte, _ uint32) { s.NoSpace = s.NoSpace || wire.Protobuf(key).Number(2) == alarmNoSpace })
+	}
+	if err := replay.finalize(); err != nil {
+		return nil, err
+	}
+	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s%s", f.pageSize, replay.revision, storage, replay.prefixNote)
+	if s.MaybeStale { // a killed member may have its last writes only in its WAL
+		s.Format += ", may lack the last writes"
+	}
+	return s, nil
+}
+
+// verifySnapshotHash checks the first size bytes of r against the SHA-256 hash that follows them,
+// which `etcdctl snapshot save` appends.
+func verifySnapshotHash(r io.ReaderAt, size int64) error {
+	hash, want := sha256.New(), make([]byte, sha256.Size)
+	if _, err := io.Copy(hash, io.NewSectionReader(r, 0, size)); err != nil {
+		return err
+	}
+	if _, err := r.ReadAt(want, size); err != nil {
+		return err
+	}
+	if string(hash.Sum(nil)) != string(want) {
+		return errors.New("the trailing checksum is wrong: the file is damaged, or was modified after etcdctl saved it")
+	}
+	return nil
+}
+
+// A replayer applies etcd writes in revision order to compute the contents of a stores.Store.
+type replayer struct {
+	store         *stores.Store
+	namespaces    map[string]*namespace // by key prefix
+	unrelatedKeys map[string]bool
+	revision      uint64
+	// names the key prefix for Store.Format; set by finalize, and empty without one
+	prefixNote string
+}
+
+func newReplayer(s *stores.Store) *replayer {
+	return &replayer{store: s, namespaces: make(map[string]*namespace), unrelatedKeys: make(map[string]bool)}
+}
+
+func (replay *replayer) addProblem(offset int64, err error) {
+	if s := replay.store; len(s.Problems) < maxProblems {
+		s.Problems = append(s.Problems, stores.Problem{Source: s.Name, Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()})
+	}
+}
+
+// A keyState is the state of the two etcd keys of one metadata key, at the revision replayed so
+// far.
+type keyState struct {
+	value           stores.Value // Payload is nil while the key does not exist
+	etcdVersion     int64        // etcd's version of <key>, which counts its writes
+	versionValue    []byte       // value of <key>::version
+	versionRevision uint64       // revision of <key>::version; 0 while that key does not exist
+}
+
+const versionKeySuffix = "::version"
+
+// applyBucketEntry applies one entry of etcd's "key" bucket. The entry's key is an 8-byte main
+// revision, '_', an 8-byte sub-revision and, for a tombstone, 't'. Its value is an mvccpb.KeyValue.
+func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
+	if (len(key) != 17 && len(key) != 18) || key[8] != '_' || len(key) == 18 && key[17] != 't' {
+		replay.addProblem(0, fmt.Errorf("%.40q is not a key revision", key))
+		return
+	}
+	revision := binary.BigEndian.Uint64(key)
+	if revision < replay.revision {
+		replay.addProblem(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
+		return
+	}
+	m := wire.Protobuf(value) // field 1 is the key, 4 the etcd version, 5 the value
+	switch {
+	case m.Err() != nil:
+		replay.addProblem(0, fmt.Errorf("the value of revision %d: %w", revision, m.Err()))
+	case m.Bytes(1) == nil:
+		replay.addProblem(0, fmt.Errorf("the value of revision %d: it has no key", revision))
+	case len(key) == 18:
+		replay.applyWrite(revision, m.Bytes(1), nil, int64(m.Number(4)))
+	default:
+		replay.applyWrite(revision, m.Bytes(1), append([]byte{}, m.Bytes(5)...), int64(m.Number(4)))
+	}
+}
+
+// applyWrite applies a write of the etcd key name. Revisions must not decrease between calls. A nil
+// payload is a deletion.
+func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVersion int64) {
+	replay.revision = revision
+	prefixed, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
+	ns, key := replay.namespaceOf(prefixed)
+	if ns == nil {
+		if len(replay.unrelatedKeys) < 1<<16 {
+			replay.unrelatedKeys[prefixed] = true
+		}
+		return
+	}
+	st := ns.keys[key]
+	if st == nil {
+		st = &keyState{}
+		ns.keys[key] = st
+	}
+	if isVersion {
+		st.versionValue, st.versionRevision = payload, revision
+		if payload == nil {
+			st.versionRevision = 0
+		}
+		return
+	}
+	next := stores.Value{Key: key, Payload: payload, Revision: revision}
+	ns.history.RecordWrite(st.value, next)
+	st.value, st.etcdVersion = next, etcdVersion
+}
+
+// finalize adds the last state of each metadata key to the store, and reports keys whose version
+// key is missing or malformed. It returns an error if the store has several clusters to choose
+// from.
+func (replay *replayer) finalize() error {
+	s := replay.store
+	ns, err := replay.selectNamespace()
+	if err != nil {
+		return err
+	}
+	s.History, s.Deleted, s.SupersededCount = ns.history.History, ns.history.Deleted, ns.history.SupersededCount
+	hasVersionKeys := false // true for stores written by Restate 1.2 or later
+	for _, st := range ns.keys {
+		hasVersionKeys = hasVersionKeys || st.versionRevision != 0
+	}
+	for _, key := range slices.Sorted(maps.Keys(ns.keys)) {
+		st := ns.keys[key]
+		problem := func(format string, arguments ...any) {
+			s.Problems = append(s.Problems, stores.Problem{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
+		}
+		switch {
+		case st.value.Payload == nil:
+			if st.versionRevision != 0 {
+				problem("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
+			}
+			continue
+		case st.versionRevision == 0: // Restate 1.1 used etcd's version as the metadata version
+			st.value.Version = uint32(max(st.etcdVersion, 0))
+			if hasVersionKeys {
+				problem("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
+			}
+		case len(st.versionValue) != 4:
+			problem("%s%s is not a 4-byte number", key, versionKeySuffix)
+		default:
+			st.value.Version = binary.LittleEndian.Uint32(st.versionValue)
+		}
+		s.Values = append(s.Values, st.value)
+	}
+	s.UnrelatedKeyCount = len(replay.unrelatedKeys)
+	for _, other := range replay.namespaces {
+		if other != ns {
+			s.UnrelatedKeyCount += len(other.keys)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,178 @@
+// Package objectstore reads metadata values that are stored one per file, for package storescan:
+// objects copied from an object store bucket (Restate 1.2), and raw values as printed by `etcdctl
+// get --print-value-only`.
+//
+// The first byte of an object is 'e' if its key exists. The object of a deleted key is the single
+// byte 'd'. After 'e' comes an envelope with the version and the value, in CBOR up to Restate 1.5
+// and in Bilrost since. The bucket records the encoding as the object's Content-Encoding, which a
+// copy lacks, so the encoding is detected from the content. The metadata key is stored only as the
+// last element of the object's name.
+package objectstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"path"
+	"strings"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
+)
+
+// SniffSize is the number of leading bytes of a file that DetectEncoding needs.
+const SniffSize = 128
+
+// maxObjectBytes limits the size of one object.
+const maxObjectBytes = 256 << 20
+
+// An Encoding is the way in which a file stores a metadata value.
+type Encoding uint8
+
+// The encodings. UnknownEncoding means that a file holds no metadata value.
+const (
+	UnknownEncoding Encoding = iota
+	CBOR                     // an object with a CBOR envelope
+	Bilrost                  // an object with a Bilrost envelope
+	Tombstone                // the object of a deleted key
+	RawValue                 // a value without an envelope
+)
+
+// String returns the name of the encoding for reports. It is empty for UnknownEncoding.
+func (f Encoding) String() string {
+	return [...]string{"", "CBOR", "Bilrost", "deleted", "bare values"}[f]
+}
+
+const (
+	existsMarker  = 'e'
+	deletedMarker = 'd'
+
+	codecFlexBuffers = 2 // the storage codec of most metadata values
+	maxCodecID       = 8
+
+	compactSchemaPrefix = "\x08\x28\xb5\x2f\xfd" // codec 8, followed by the Zstandard magic number
+)
+
+// KeyFromFileName returns the metadata key that file is named after, with or without an extension.
+// It returns "" if the name is not a metadata key.
+func KeyFromFileName(file string) string {
+	name := path.Base(file)
+	for _, key := range []string{name, strings.TrimSuffix(name, path.Ext(name))} {
+		if stores.IsMetadataKey(key) {
+			return key
+		}
+	}
+	return ""
+}
+
+// DetectEncoding determines the encoding of a file from its first SniffSize bytes and its size in
+// bytes. It uses the file name only if these are ambiguous.
+func DetectEncoding(file string, head []byte, size int64) Encoding {
+	switch {
+	case len(head) == 0:
+		return UnknownEncoding
+	case head[0] == deletedMarker && size == 1 && KeyFromFileName(file) != "":
+		return Tombstone
+	case head[0] == existsMarker && isCBOREnvelope(head[1:]):
+		return CBOR
+	case head[0] == existsMarker && isBilrostEnvelope(head[1:]):
+		return Bilrost
+	case bytes.HasPrefix(head, []byte(compactSchemaPrefix)):
+		return RawValue
+	case head[0] == codecFlexBuffers && len(head) > 5:
+		length := int64(binary.LittleEndian.Uint32(head[1:]))
+		// etcdctl appends a newline to the value. A truncated value is recognized by its file name.
+		if size-length == 5 || size-length == 6 || length > size-5 && KeyFromFileName(file) != "" && head[4] == 0 {
+			return RawValue
+		}
+	}
+	return UnknownEncoding
+}
+
+// isCBOREnvelope reports whether b starts like a small CBOR map whose first key is "version" or
+// "value".
+func isCBOREnvelope(b []byte) bool {
+	return len(b) > 0 && b[0] > 0xa0 && b[0] <= 0xb0 &&
+		(bytes.HasPrefix(b[1:], []byte("\x67version")) || bytes.HasPrefix(b[1:], []byte("\x65value")))
+}
+
+// isBilrostEnvelope reports whether b starts like the Bilrost message {1: salt, 2: {1: version, 2:
+// value}}.
+func isBilrostEnvelope(b []byte) bool {
+	consumeField := func(key byte) bool {
+		if len(b) == 0 || b[0] != key {
+			return false
+		}
+		_, rest, err := wire.BilrostVarint(b[1:])
+		b = rest
+		return err == nil
+	}
+	const varintKey, delimitedKey = 1 << 2, 1<<2 | 1 // field keys with a tag delta of 1
+	return consumeField(varintKey) && consumeField(delimitedKey) && consumeField(varintKey) &&
+		consumeField(delimitedKey) && len(b) > 0 && b[0] >= 1 && b[0] <= maxCodecID
+}
+
+// Read decodes a file with the given encoding. The caller must set the Key of the result. Version
+// is 0 for a RawValue, and Payload is nil for a Tombstone.
+func Read(encoding Encoding, r io.Reader) (stores.Value, error) {
+	v := stores.Value{}
+	body, err := io.ReadAll(io.LimitReader(r, maxObjectBytes+1))
+	switch {
+	case err != nil:
+		return v, err
+	case len(body) > maxObjectBytes:
+		return v, text.Unsupportedf("larger than restate-lint's limit of %d MiB", maxObjectBytes>>20)
+	case len(body) == 0:
+		return v, errors.New("empty")
+	}
+	switch encoding {
+	case CBOR:
+		v.Version, v.Payload, err = decodeCBOREnvelope(body[1:])
+	case Bilrost:
+		v.Version, v.Payload, err = decodeBilrostEnvelope(body[1:])
+	case RawValue:
+		v.Payload = body
+		if length := uint64(len(body)); length > 5 && uint64(binary.LittleEndian.Uint32(body[1:])) == length-6 && body[length-1] == '\n' {
+			v.Payload = body[:length-1]
+		}
+	}
+	return v, err
+}
+
+// decodeBilrostEnvelope decodes the Bilrost message {1: salt, 2: {1: version, 2: value}}.
+func decodeBilrostEnvelope(b []byte) (version uint32, payload []byte, err error) {
+	value := wire.Bilrost(b).Message(2)
+	if value.Err() == nil && value.Bytes(2) == nil {
+		return 0, nil, errors.New("the object has no value")
+	}
+	return uint32(min(value.Number(1), math.MaxUint32)), value.Bytes(2), value.Err()
+}
+
+// decodeCBOREnvelope decodes the CBOR map {"version": "V1", "value": [{"version": number, "value":
+// bytes}, salt]}.
+func decodeCBOREnvelope(b []byte) (version uint32, payload []byte, err error) {
+	var envelope struct {
+		Version string
+		Value   [1]struct {
+			Version uint32
+			Value   []byte
+		}
+	}
+	_, err = cbor.UnmarshalFirst(b, &envelope)
+	switch value := envelope.Value[0]; {
+	case envelope.Version != "V1" && envelope.Version != "":
+		return 0, nil, fmt.Errorf("the object's envelope has version %.20q, but only \"V1\" is supported", envelope.Version)
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return 0, nil, errors.New("the object is truncated within its envelope")
+	case err != nil || value.Value == nil:
+		return 0, nil, errors.New("the envelope is malformed")
+	default:
+		return value.Version, value.Value, nil
+	}
+}

@@ -1,0 +1,407 @@
+// Package rocksdb is a read-only parser for RocksDB directories: the manifest, SST files, blob
+// files and write-ahead logs (WALs), as left by a stopped or killed process or by a file copy.
+// Package datadir uses it to read the data directories of Restate nodes. It takes no lock, and
+// needs the OPTIONS file only to find WALs in another directory.
+//
+// Every checksum is verified. Corrupt, truncated, missing and unsupported parts are reported by
+// DB.Problems, and the rest of the database is still read. All input is untrusted: lengths are
+// checked before allocation, and a database may decompress to at most 255 times its size. Memory
+// use depends on the number of keys and on the largest value, not on the size of the database.
+//
+// The package supports the features that Restate uses: block-based tables of format versions 5 and
+// 6 with XXH3 checksums and a single-level index, with uncompressed, LZ4 or ZSTD blocks and blobs.
+package rocksdb
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
+)
+
+// A ColumnFamily is the id and name of a RocksDB column family.
+type ColumnFamily struct {
+	ID   uint32
+	Name string
+}
+
+// A DB is a RocksDB directory opened for reading. It keeps no file open between calls, and is not
+// safe for concurrent use.
+type DB struct {
+	fsys fs.FS
+	dir  string
+	// walDir is the directory of the WALs, which is dir unless the options name another.
+	walDir string
+	manifest
+	budget  readBudget // of the current pass
+	buffers blockBuffers
+
+	size           int64           // total size of the files, in bytes
+	walNumbers     []uint64        // file numbers of the live WALs, ascending
+	tableNumbers   []uint64        // file numbers of the SST files in the directory
+	formatVersions map[uint32]bool // format versions of the SST files opened so far
+	problems       []stores.Problem
+	reported       map[stores.Problem]bool
+}
+
+// fileNamePattern matches the names that RocksDB gives to the files in a database directory.
+var fileNamePattern = text.LazyRegexp(`^(?:(?:[0-9]{6}|[1-9][0-9]{6,18})\.(?:sst|log|blob)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
+
+// IsDBFileName reports whether name is one that RocksDB gives to a file in a database directory. No
+// such name starts with a lower-case letter, which avoids the regexp for most other files.
+func IsDBFileName(name string) bool { return name < "a" && fileNamePattern().MatchString(name) }
+
+// numberedFile returns the path of the SST file, blob file or WAL with the given number.
+func numberedFile(dir string, number uint64, extension string) string {
+	return path.Join(dir, fmt.Sprintf("%06d.%s", number, extension))
+}
+
+func isManifestName(name string) bool {
+	return strings.HasPrefix(name, "MANIFEST-") && IsDBFileName(name)
+}
+
+// errNoDatabase is returned by Open for a directory without a manifest, SST file or WAL.
+var errNoDatabase = errors.New("not a RocksDB database: no manifest, table or write-ahead log")
+
+// Open reads CURRENT and the manifest of the database in dir. Errors in these files are reported by
+// Problems. Without a readable manifest, every SST file and WAL in dir is treated as live.
+// defaultFamilies supplies the names of column families that neither the manifest nor an SST file
+// names.
+//
+// Open fails only if dir cannot be listed or holds no database (errNoDatabase).
+func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) {
+	files, err := listFiles(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	if files.newestManifest == "" && len(files.tables)+len(files.wals) == 0 {
+		return nil, errNoDatabase
+	}
+	db := &DB{
+		fsys: fsys, dir: path.Clean(dir), size: files.size, walNumbers: files.wals, tableNumbers: files.tables,
+		formatVersions: make(map[uint32]bool), reported: make(map[stores.Problem]bool),
+	}
+	db.families, db.walDir = make(map[uint32]*familyState), db.dir
+	configured := configuredWALDir(fsys, db.dir)
+	if copied := findCopiedWALDir(fsys, db.dir, configured); copied != "" {
+		wals, _ := listFiles(fsys, copied) // findCopiedWALDir has listed it
+		db.walDir, db.walNumbers, db.size = copied, wals.wals, db.size+wals.size
+	}
+	db.budget = newReadBudget(db.size)
+	manifestComplete := db.loadManifest(db.currentManifest(files.newestManifest))
+	for _, a := range defaultFamilies {
+		if f := db.families[a.ID]; db.familyByName(a.Name) == nil && (f == nil || f.name == "") {
+			db.ensureFamily(a.ID).name = a.Name
+		}
+	}
+	if manifestComplete {
+		db.checkBlobFiles()
+	}
+	if err := db.selectLiveWALs(manifestComplete); err != nil && configured != "" && db.walDir == db.dir {
+		db.addProblem(db.dir, walDirNotCopied(db.dir, configured))
+	} else if err != nil {
+		db.addProblem(db.dir, err)
+	}
+	return db, nil
+}
+
+// A fileList describes the files of a database directory.
+type fileList struct {
+	size           int64    // of all regular files, in bytes
+	wals, tables   []uint64 // file numbers, ascending
+	newestManifest string   // file name; empty if there is none
+}
+
+// listFiles lists dir. It fails only if no entry can be read.
+func listFiles(fsys fs.FS, dir string) (files fileList, err error) {
+	entries, err := fs.ReadDir(fsys, dir)
+	if err != nil && len(entries) == 0 {
+		return files, text.UnwrapPathError(err)
+	}
+	for _, entry := range entries {
+		size, _ := text.RegularSize(fs.Stat(fsys, path.Join(dir, entry.Name()))) // 0 for other files
+		files.size += size
+		number, extension, _ := strings.Cut(entry.Name(), ".")
+		// cannot overflow: IsDBFileName limits the number of digits
+		n, _ := strconv.ParseUint(number, 10, 64)
+		switch {
+		case !IsDBFileName(entry.Name()):
+		case isManifestName(entry.Name()):
+			files.newestManifest = newerName(files.newestManifest, entry.Name())
+		case extension == "log":
+			files.wals = append(files.wals, n)
+		case extension == "sst":
+			files.tables = append(files.tables, n)
+		}
+	}
+	slices.Sort(files.wals)
+	slices.Sort(files.tables)
+	return files, nil
+}
+
+// newerName returns the one of two file names, such as MANIFEST-000005, that has the higher number.
+// Numbers are padded to six digits, so a longer name has a higher number.
+func newerName(a, b string) string {
+	if cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) > 0 {
+		return a
+	}
+	return b
+}
+
+// loadManifest applies the named manifest, adds the SST files that it does not cover, and reports
+// whether the whole manifest was read. An empty name means that there is no manifest.
+func (db *DB) loadManifest(name string) bool {
+	if name == "" {
+		db.addProblem(db.dir, errors.New("no manifest: all tables are read, so deleted keys may reappear"))
+	} else {
+		f, _, err := stores.Open(db.fsys, db.path(name))
+		if err == nil {
+			defer f.Close()
+			err = db.applyEdits(f, &db.budget)
+		}
+		if err != nil {
+			db.addProblem(db.path(name), err)
+			// any SST file may be listed in the unread part of the manifest
+			name, db.nextFileNumber = "", 0
+		}
+	}
+	// In a copy of a running database, SST files can be newer than the manifest.
+	for _, table := range db.addUnlistedTables(db.nextFileNumber) {
+		if name != "" {
+			db.addProblem(table, errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
+		}
+	}
+	return name != ""
+}
+
+// currentManifest returns the manifest file name that CURRENT points to. It falls back to newest if
+// CURRENT is unreadable or invalid, or points to a missing file.
+func (db *DB) currentManifest(newest string) string {
+	f, _, err := stores.Open(db.fsys, db.path("CURRENT"))
+	if err != nil {
+		if newest != "" {
+			db.addProblem(db.path("CURRENT"), err)
+		}
+		return newest
+	}
+	defer f.Close()
+	content, _ := io.ReadAll(io.LimitReader(f, 256))
+	name := strings.TrimSuffix(string(content), "\n")
+	if !isManifestName(name) {
+		db.addProblem(db.path("CURRENT"), errors.New("does not name a manifest"))
+		return newest
+	}
+	if _, err := fs.Stat(db.fsys, db.path(name)); err != nil && newest != "" {
+		db.addProblem(db.path(name), errors.New("is missing: "+newest+" is used as the manifest"))
+		return newest
+	}
+	return name
+}
+
+// addUnlistedTables adds each SST file that the manifest does not list, and whose file number is at
+// least minNumber, to the column family in its table properties. It returns the paths of the added
+// files.
+func (db *DB) addUnlistedTables(minNumber uint64) (added []string) {
+	listed := make(map[uint64]bool)
+	for _, f := range db.families {
+		for n := range f.tables {
+			listed[n] = true
+		}
+	}
+	for _, n := range db.tableNumbers {
+		if n < minNumber || listed[n] {
+			continue
+		}
+		// Restate 1.8.1 can leave an empty SST file after a graceful shutdown, if it was about to
+		// write that file.
+		if info, err := fs.Stat(db.fsys, numberedFile(db.dir, n, "sst")); err == nil && info.Size() == 0 {
+			continue
+		}
+		if t := db.openTable(n, 0); t != nil {
+			_ = t.file.Close() // opened read-only
+			// an imported SST file has the column family id of its source database
+			f := db.familyByName(t.familyName)
+			if f == nil || t.familyName == "" {
+				f = db.ensureFamily(t.familyID)
+			}
+			f.tables[n] = tableFile{}
+			f.name = cmp.Or(f.name, t.familyName)
+			added = append(added, t.name)
+		}
+	}
+	return added
+}
+
+// selectLiveWALs drops the WALs whose writes have been flushed in all column families, and returns
+// an error if the newest WAL is missing. All WALs are kept unless manifestComplete is set.
+func (db *DB) selectLiveWALs(manifestComplete bool) error {
+	if !manifestComplete {
+		if len(db.walNumbers) == 0 {
+			return errors.New("no write-ahead log: the newest writes may be missing")
+		}
+		return nil
+	}
+	first, current := ^uint64(0), uint64(0)
+	for _, f := range db.families {
+		first, current = min(first, f.logNumber), max(current, f.logNumber)
+	}
+	db.walNumbers = slices.DeleteFunc(db.walNumbers, func(n uint64) bool { return n < first })
+	if n := len(db.walNumbers); n == 0 || db.walNumbers[n-1] < current {
+		return fmt.Errorf("no write-ahead log from number %d on: the newest writes are missing", current)
+	}
+	return nil
+}
+
+// ColumnFamilies returns the sorted names of the column families, omitting those whose name is
+// unknown.
+func (db *DB) ColumnFamilies() (names []string) {
+	for _, f := range db.families {
+		if f.name != "" {
+			names = append(names, f.name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Size returns the total size of the regular files in the directory and in that of its WALs, in
+// bytes.
+func (db *DB) Size() int64 { return db.size }
+
+// FormatVersions returns the format versions of the SST files opened so far, in ascending order.
+func (db *DB) FormatVersions() []uint32 { return slices.Sorted(maps.Keys(db.formatVersions)) }
+
+// Problems returns the problems found so far, without duplicates. Reading data can add more.
+func (db *DB) Problems() []stores.Problem { return db.problems }
+
+// maxProblems is the maximum number of problems recorded for one database.
+const maxProblems = 1000
+
+// addProblem records err as a problem of source, which is the path of a file or db.dir.
+func (db *DB) addProblem(source string, err error) {
+	p := *stores.NewProblem(0, text.UnwrapPathError(err))
+	if wrapped, ok := errors.AsType[*stores.Problem](err); ok {
+		p = *wrapped
+	}
+	p.Source = source
+	// A reader must learn that the database is unsupported, however much damage precedes that.
+	if !db.reported[p] && (len(db.problems) < maxProblems || p.Cause != "" && db.problems[len(db.problems)-1].Cause == "") {
+		db.reported[p] = true
+		db.problems = append(db.problems, p)
+	}
+}
+
+// path returns the path of the named file in the database directory.
+func (db *DB) path(name string) string { return path.Join(db.dir, name) }
+
+// openListedFile opens a file that the database refers to, and returns its size in bytes. If that
+// fails, it records a problem and returns nil. listedSize is the size according to the manifest, or
+// 0 if unknown.
+func (db *DB) openListedFile(name string, listedSize uint64) (stores.RandomAccessFile, int64) {
+	f, size, err := stores.OpenRandomAccess(db.fsys, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = errors.New("is listed in the manifest but missing: its content is unknown")
+	}
+	if err != nil {
+		db.addProblem(name, err)
+		return nil, 0
+	}
+	if listedSize != 0 && listedSize != uint64(size) {
+		db.addProblem(name, fmt.Errorf("has %d bytes, but the manifest records %d", size, listedSize))
+	}
+	return f, size
+}
+
+// openTable opens the SST file with the given file number, as openListedFile does.
+func (db *DB) openTable(number, listedSize uint64) *table {
+	name := numberedFile(db.dir, number, "sst")
+	f, size := db.openListedFile(name, listedSize)
+	if f == nil {
+		return nil
+	}
+	t, err := readTable(name, f, size, &db.budget, &db.buffers)
+	if err != nil {
+		_ = f.Close() // opened read-only
+		db.addProblem(name, err)
+		return nil
+	}
+	db.formatVersions[t.formatVersion] = true
+	return t
+}
+
+// visitTables calls visit for the writes in the SST files of column family f, and opens no further
+// file once wantsMore returns false. See table.visitVersions for prefixLen. An imported SST file has
+// the column family id of its source database, so a matching column family name is accepted too.
+func (db *DB) visitTables(f *familyState, prefixLen int, wantsMore func() bool, visit func(keyVersion)) {
+	for _, n := range slices.Sorted(maps.Keys(f.tables)) {
+		if !wantsMore() {
+			return
+		}
+		t := db.openTable(n, f.tables[n].size)
+		if t == nil {
+			continue
+		}
+		if t.familyID == f.id || !t.hasFamilyID || t.familyName != "" && t.familyName == f.name {
+			for _, err := range t.visitVersions(prefixLen, visit) {
+				db.addProblem(t.name, err)
+			}
+		} else {
+			db.addProblem(t.name, fmt.Errorf("belongs to column family %d, but the manifest records %d", t.familyID, f.id))
+		}
+		_ = t.file.Close() // opened read-only
+	}
+}
+
+// familyByName returns the column family with the given name, or nil if there is none.
+func (db *DB) familyByName(name string) *familyState {
+	for _, id := range slices.Sorted(maps.Keys(db.families)) {
+		if db.families[id].name == name {
+			return db.families[id]
+		}
+	}
+	return nil
+}
+
+// replayWALs calls visit for the unflushed writes of a column family, oldest first, until visit
+// returns false. It stops at the first corrupt record, because later writes may depend on the lost
+// ones.
+func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
+	more := true
+	for i, number := range db.walNumbers {
+		name := numberedFile(db.walDir, number, "log")
+		f, _, err := stores.Open(db.fsys, name)
+		if err == nil {
+			records := newLogReader(f, number, &db.budget)
+			var record []byte
+			for more && err == nil {
+				if record, err = records.next(); err == nil {
+					at := blockHandle{offset: uint64(records.recordOffset)}
+					batch := &container{file: name, block: at, compressedWAL: records.compressed}
+					err = decodeWriteBatch(record, func(familyID uint32, v keyVersion) {
+						v.container = batch
+						more = more && (familyID != family.id || number < family.logNumber || visit(v))
+					})
+				}
+				if err != nil && !errors.Is(err, io.EOF) {
+					problem := stores.NewProblem(records.recordOffset, fmt.Errorf("%w: the rest was not read", err))
+					problem.TornWrite = errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1
+					err = problem
+				}
+			}
+			_ = f.Close() // opened read-only
+		}
+		if err != nil && !errors.Is(err, io.EOF) {
+			db.addProblem(name, err)
+			return
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package rocksdb
+
+import (
+	"cmp"
+	"errors"
+	"io"
+
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/text"
+)
+
+// A familyState is the state of one column family according to the manifest.
+type familyState struct {
+	id        uint32
+	name      string
+	logNumber uint64               // WALs with a lower number have been flushed to SST files
+	tables    map[uint64]tableFile // by file number
+	blobFiles map[uint64]blobFile  // by file number, including files that are no longer in use
+}
+
+// A tableFile is the state of one SST file according to the manifest.
+type tableFile struct {
+	size           uint64 // in bytes; 0 if unknown
+	oldestBlobFile uint64 // lowest number of a blob file that the table refers to; 0 if none
+}
+
+// A manifest is the result of applying the version edits of a MANIFEST file.
+type manifest struct {
+	families map[uint32]*familyState
+	// nextFileNumber is greater than every file number that the manifest mentions.
+	nextFileNumber uint64
+}
+
+// ensureFamily returns the column family with the given id, creating an unnamed one if no version
+// edit has added it.
+func (m *manifest) ensureFamily(id uint32) *familyState {
+	if m.families[id] == nil {
+		m.families[id] = &familyState{id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile)}
+	}
+	return m.families[id]
+}
+
+// The field tags of a RocksDB VersionEdit.
+const (
+	tagComparator         = 1
+	tagLogNumber          = 2
+	tagNextFileNumber     = 3
+	tagLastSequence       = 4
+	tagCompactCursor      = 5
+	tagDeletedFile        = 6
+	tagPrevLogNumber      = 9
+	tagMinLogNumberToKeep = 10
+	tagNewFile            = 103
+	tagColumnFamily       = 200
+	tagColumnFamilyAdd    = 201
+	tagColumnFamilyDrop   = 202
+	tagMaxColumnFamily    = 203
+	tagInAtomicGroup      = 300
+	tagBlobFileAddition   = 400
+	tagBlobFileGarbage    = 401
+	tagIgnorable          = 1 << 13 // tags with this bit are length-prefixed and safe to skip
+)
+
+// The tags of the optional fields in a new-file entry of a VersionEdit.
+const (
+	fileTagEnd            = 1
+	fileTagOldestBlobFile = 4
+	fileTagNotIgnorable   = 1 << 6
+	fileTagPath           = 65
+)
+
+// applyEdits applies all version edits of the MANIFEST file in r. Edits that precede an error
+// remain applied.
+func (m *manifest) applyEdits(r io.Reader, budget *readBudget) error {
+	m.ensureFamily(0).name = "default"
+	records := newLogReader(r, 0, budget)
+	for empty := true; ; empty = false {
+		record, err := records.next()
+		switch {
+		case errors.Is(err, io.EOF) && empty:
+			return errors.New("is empty")
+		case errors.Is(err, io.EOF):
+			return nil
+		case err == nil:
+			err = m.applyEdit(record)
+		}
+		if err != nil {
+			return stores.NewProblem(records.recordOffset, err)
+		}
+	}
+}
+
+// applyEdit applies one encoded VersionEdit.
+func (m *manifest) applyEdit(record []byte) error {
+	var (
+		id          uint32
+		name        string
+		add, drop   bool
+		logNumber   uint64
+		deleted     []uint64
+		tables      = make(map[uint64]tableFile)
+		blobChanges = make(map[uint64]blobFile) // what to add to the state of each blob file
+	)
+	r := cursor{rest: record}
+	for len(r.rest) > 0 && !r.failed {
+		switch tag := r.uint32(); tag {
+		case tagLogNumber:
+			logNumber = r.uint64()
+		case tagNextFileNumber:
+			m.nextFileNumber = max(m.nextFileNumber, r.uint64())
+		case tagLastSequence, tagPrevLogNumber, tagMaxColumnFamily, tagMinLogNumberToKeep, tagInAtomicGroup:
+			r.uint64()
+		case tagCompactCursor:
+			r.uint32()
+			r.bytes()
+		case tagDeletedFile:
+			r.uint32()
+			deleted = append(deleted, r.uint64())
+		case tagNewFile:
+			number, table, err := parseNewFile(&r)
+			if err != nil {
+				return err
+			}
+			tables[number] = table
+		case tagBlobFileAddition, tagBlobFileGarbage:
+			number, change, err := parseBlobFileChange(&r, tag)
+			if err != nil {
+				return err
+			}
+			blobChanges[number] = blobChanges[number].plus(change)
+		case tagColumnFamily:
+			id = r.uint32()
+		case tagColumnFamilyAdd:
+			add, name = true, string(r.bytes())
+		case tagColumnFamilyDrop:
+			drop = true
+		default:
+			if tag != tagComparator && tag&tagIgnorable == 0 {
+				return text.Unsupportedf("a change of unknown kind %d: a newer RocksDB may have written it", tag)
+			}
+			r.bytes()
+		}
+	}
+	if r.failed {
+		return errors.New("a truncated change")
+	}
+	if add || drop {
+		delete(m.families, id)
+	}
+	if drop {
+		return nil
+	}
+	f := m.ensureFamily(id)
+	f.name = cmp.Or(name, f.name)
+	f.logNumber = max(f.logNumber, logNumber)
+	for _, number := range deleted {
+		delete(f.tables, number)
+	}
+	for number, table := range tables {
+		f.tables[number] = table
+		m.nextFileNumber = max(m.nextFileNumber, number+1)
+	}
+	for number, change := range blobChanges {
+		f.blobFiles[number] = f.blobFiles[number].plus(change)
+	}
+	return nil
+}
+
+// parseNewFile parses a new-file entry of a VersionEdit, and returns the number and state of the
+// SST file.
+func parseNewFile(r *cursor) (number uint64, f tableFile, err error) {
+	r.uint32() // level; unused, because sequence numbers order the writes
+	number, f.size = r.uint64(), r.uint64()
+	r.bytes() // smallest and largest key
+	r.bytes()
+	r.uint64() // smallest and largest sequence number
+	r.uint64()
+	for !r.failed {
+		kind := r.uint32()
+		if kind == fileTagEnd {
+			break
+		}
+		field := r.bytes()
+		switch {
+		case r.failed:
+		case kind == fileTagOldestBlobFile:
+			f.oldestBlobFile = (&cursor{rest: field}).uint64()
+		case kind == fileTagPath && (len(field) != 1 || field[0] != 0):
+			return 0, f, text.Unsupportedf("a table outside the directory")
+		case kind&fileTagNotIgnorable != 0 && kind != fileTagPath:
+			return 0, f, text.Unsupportedf("a table with a field of unknown kind %d: a newer RocksDB may have written it", kind)
+		}
+	}
+	return number, f, nil
+}
+
+// parseBlobFileChange parses the entry of a VersionEdit that adds a blob file or declares some of
+// its records garbage. It returns the file number, and what to add to the file's state.
+func parseBlobFileChange(r *cursor, tag uint32) (number uint64, change blobFile, err error) {
+	number, records, size := r.uint64(), int64(r.uint64()), r.uint64()
+	change = blobFile{liveRecords: -records}
+	if tag == tagBlobFileAddition {
+		change = blobFile{size: size + blobFileOverhead, liveRecords: records}
+		r.bytes() // method and value of the file checksum
+		r.bytes()
+	}
+	for kind := r.uint32(); kind != 0 && !r.failed; kind = r.uint32() {
+		if kind&fileTagNotIgnorable != 0 {
+			return 0, change, text.Unsupportedf("a blob file with a field of unknown kind %d: a newer RocksDB may have written it", kind)
+		}
+		r.bytes()
+	}
+	return number, change, nil
+}

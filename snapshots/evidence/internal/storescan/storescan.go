@@ -1,0 +1,215 @@
+// Package storescan detects metadata stores among the files of a capture, and passes them to the
+// matching reader: package etcd, objectstore or datadir.
+package storescan
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/internal/etcd"
+	"restate-lint/snapshots/evidence/internal/objectstore"
+	"restate-lint/snapshots/evidence/internal/rocksdb"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/evidence/stores/datadir"
+	"restate-lint/snapshots/text"
+)
+
+// SniffSize is the number of leading bytes of a file that IsStore needs.
+const SniffSize = max(etcd.SniffSize, objectstore.SniffSize)
+
+// A Result is the classification of the files passed to Read, with the stores read from them.
+type Result struct {
+	Stores []*stores.Store
+	// Unreadable has the reasons why other stores could not be read at all.
+	Unreadable []stores.Problem
+	// OtherFiles are the names of the files that belong to no store.
+	OtherFiles []string
+}
+
+// IsStore reports whether a file is a store other than RocksDB, or an object of one, judging by its
+// name, its first SniffSize bytes and its size in bytes. Read can still reject the file.
+func IsStore(name string, head []byte, size int64) bool {
+	return etcd.IsDatabase(head) || etcd.IsRangeResponse(head) || isDynamoDBExport(head) ||
+		objectstore.DetectEncoding(name, head, size) != objectstore.UnknownEncoding
+}
+
+// Read reads the stores among the named files. The RocksDB databases of all metadata servers are
+// combined into one store, and so are the objects in one directory.
+func Read(fsys fs.FS, files ...string) Result {
+	r := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
+	if len(files) == 1 && path.Ext(files[0]) != ".log" && IndicatesRocksDB(fsys, files[0]) {
+		r.Unreadable = []stores.Problem{{
+			Source: files[0],
+			Reason: "a single file of a RocksDB database: pass the database directory instead",
+		}}
+		return r.Result
+	}
+	databases := make(map[string]bool) // directories that hold a RocksDB database
+	for _, file := range files {
+		if !databases[path.Dir(file)] && IndicatesRocksDB(fsys, file) {
+			databases[path.Dir(file)] = true
+		}
+	}
+	walDirs := make(map[string]bool)
+	for dir := range databases {
+		walDirs[rocksdb.WALDir(fsys, dir)] = true
+	}
+	var dirs []string
+	for _, file := range files {
+		switch dir := path.Dir(file); {
+		case walDirs[dir] && rocksdb.IsDBFileName(path.Base(file)): // read with their database
+		case !databases[dir] || !rocksdb.IsDBFileName(path.Base(file)):
+			r.catchPanic(file, func() { r.readFile(file) })
+		case !slices.Contains(dirs, dir):
+			dirs = append(dirs, dir)
+		}
+	}
+	if len(dirs) > 0 {
+		slices.Sort(dirs)
+		r.catchPanic(dirs[0], func() {
+			found, unread := datadir.Read(fsys, dirs...)
+			r.Stores, r.Unreadable = append(found, r.Stores...), append(r.Unreadable, unread...)
+		})
+	}
+	// What precedes an unsupported part of a store is an outdated state, which must not pass for
+	// the current one. A damaged store is different: no better reader will get more out of it.
+	r.Stores = slices.DeleteFunc(r.Stores, func(s *stores.Store) bool {
+		obstacles := stores.Obstacles(s.Problems)
+		r.Unreadable = append(r.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
+		return len(obstacles) > 0
+	})
+	for _, s := range r.Stores {
+		slices.SortFunc(s.Values, func(a, b stores.Value) int { return cmp.Compare(a.Key, b.Key) })
+	}
+	return r.Result
+}
+
+// maxObstacles is how many reasons are reported for a store that is not supported.
+const maxObstacles = 3
+
+type reader struct {
+	Result
+	fsys      fs.FS
+	encodings map[*stores.Store][]objectstore.Encoding // encodings of the objects in each store
+}
+
+// catchPanic calls read, and records a panic as an unreadable store with the given name.
+func (r *reader) catchPanic(name string, read func()) {
+	defer func() {
+		if crash := recover(); crash != nil {
+			r.Unreadable = append(r.Unreadable, stores.Problem{
+				Source: name,
+				Reason: fmt.Sprintf("internal error while reading: %v", crash),
+			})
+		}
+	}()
+	read()
+}
+
+// compressedWALPrefix follows the checksum at the start of Restate's WALs. It is a 4-byte record
+// that selects Zstandard compression. Recognizing WALs matters because a new server may have no SST
+// files yet.
+const compressedWALPrefix = "\x04\x00\x09\x07\x00\x00\x00"
+
+// IndicatesRocksDB reports whether file identifies its directory as a RocksDB database. SST files
+// next to a metadata.json, or in a snapshot repository, are a partition snapshot instead.
+func IndicatesRocksDB(fsys fs.FS, file string) bool {
+	name := path.Base(file)
+	if !rocksdb.IsDBFileName(name) {
+		return false
+	} else if path.Ext(name) == ".sst" {
+		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
+		return err != nil && !documents.IsSnapshotDataPath(file)
+	}
+	source := text.NewSource(fsys, file)
+	if path.Ext(name) == ".log" {
+		head := source.Head(128)
+		return len(head) > 4 && bytes.HasPrefix(head[4:], []byte(compressedWALPrefix))
+	}
+	return name == "CURRENT" && bytes.HasPrefix(source.Head(128), []byte("MANIFEST-")) ||
+		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(source.Head(128), []byte("leveldb.BytewiseComparator"))
+}
+
+// dynamoDBItemsPattern matches the start of DynamoDB items in an S3 export or in the output of `aws
+// dynamodb scan`.
+var dynamoDBItemsPattern = text.LazyRegexp(`\A\s*\{\s*"Items?"\s*:[\s\[]*\{\s*"(?:pk|version|data)"\s*:\s*\{\s*"[SNB]"\s*:`)
+
+func isDynamoDBExport(head []byte) bool {
+	return bytes.Contains(head[:min(len(head), 64)], []byte(`"Item`)) && dynamoDBItemsPattern().Match(head)
+}
+
+// readFile reads the named file as an etcd store or as one object of an object store. Any other
+// file is added to OtherFiles.
+func (r *reader) readFile(name string) {
+	f, size, err := stores.Open(r.fsys, name)
+	if err != nil { // the next reader of the file reports the error
+		r.OtherFiles = append(r.OtherFiles, name)
+		return
+	}
+	defer f.Close()
+	var store *stores.Store
+	head, _ := io.ReadAll(io.LimitReader(f, SniffSize)) // a read error recurs when the rest is read
+	whole := io.MultiReader(bytes.NewReader(head), f)
+	switch encoding := objectstore.DetectEncoding(name, head, size); {
+	case etcd.IsDatabase(head):
+		var database stores.RandomAccessFile
+		if database, size, err = stores.OpenRandomAccess(r.fsys, name); err == nil {
+			defer database.Close()
+			store, err = etcd.ReadDatabase(name, database, size)
+		}
+	case etcd.IsRangeResponse(head):
+		store, err = etcd.ReadRangeResponse(name, whole, size)
+	case isDynamoDBExport(head):
+		err = text.Unsupportedf("items of a DynamoDB table, which are not supported: " +
+			"use the output of `restatectl metadata get` from a running cluster")
+	case encoding != objectstore.UnknownEncoding:
+		r.readObject(name, encoding, whole, size)
+	default:
+		r.OtherFiles = append(r.OtherFiles, name)
+	}
+	if err != nil {
+		r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
+	} else if store != nil {
+		r.Stores = append(r.Stores, store)
+	}
+}
+
+// readObject adds the value in a single-value file to the store of its directory. Raw values and
+// enveloped objects form separate stores.
+func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.Reader, size int64) {
+	i := slices.IndexFunc(r.Stores, func(s *stores.Store) bool {
+		return s.Kind == stores.ObjectStore && s.Name == path.Dir(name) &&
+			slices.Contains(r.encodings[s], objectstore.RawValue) == (encoding == objectstore.RawValue)
+	})
+	if i < 0 {
+		i = len(r.Stores)
+		r.Stores = append(r.Stores, &stores.Store{Kind: stores.ObjectStore, Name: path.Dir(name)})
+	}
+	s := r.Stores[i]
+	if !slices.Contains(r.encodings[s], encoding) {
+		r.encodings[s] = append(r.encodings[s], encoding)
+		s.Format = wording.Join(r.encodings[s], " and ")
+	}
+	s.Size += size
+	value, err := objectstore.Read(encoding, body)
+	value.Key = objectstore.KeyFromFileName(name)
+	if value.Key == "" { // the key is inferred from the content later
+		value.File = name
+	}
+	switch {
+	case err != nil:
+		s.Problems = append(s.Problems, stores.Problem{Key: value.Key, Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
+	case encoding == objectstore.Tombstone:
+		s.Deleted = append(s.Deleted, value)
+	default:
+		s.Values = append(s.Values, value)
+	}
+}

@@ -1,0 +1,563 @@
+package evidence
+
+import (
+	"cmp"
+	"hash/fnv"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/internal/sorted"
+	"restate-lint/snapshots/text"
+)
+
+// LiveState holds the results of the SQL queries in a capture: what the running nodes reported at
+// capture time. A slice is empty if its table was not captured or had no rows. Unresponsive nodes
+// contribute no rows, and duplicate rows are merged.
+//
+// Each query is served by one node, the queried node. The metadata and the liveness of peers in the
+// results are that node's own view.
+type LiveState struct {
+	// Nodes is sorted by node id.
+	Nodes []NodeStatus
+	// Processors is sorted by partition, then by node.
+	Processors []ProcessorStatus
+	// Loglets is sorted by loglet, then by node.
+	Loglets []LogletWorker
+	// Settings is sorted by key, then by node.
+	Settings []Setting
+	// Time approximates when the queries ran: it is the latest report time of any partition
+	// processor, or the zero time if there is none.
+	Time time.Time
+
+	observations    []Observation           // from rows that name their observer
+	lastRequestTime time.Time               // the latest request time that any log server reports
+	rejectingWrites map[cluster.NodeID]bool // log servers that reject writes
+	versions        map[documents.Kind]*ReportedVersion
+	cachedResults   map[*documents.Document]*snapshots.CachedTable
+	otherRowCount   int                      // rows of cached metadata and settings
+	settingGroups   map[string]*settingGroup // by setting name; shared by all nodes
+	progress        Progress                 // becomes Snapshot.Progress
+	hasIngressReads bool                     // including those that progress does not keep
+}
+
+// emptyLiveState substitutes for a nil *LiveState in methods that accept a nil receiver.
+var emptyLiveState = new(LiveState)
+
+func newLiveState() *LiveState {
+	return &LiveState{
+		versions:      make(map[documents.Kind]*ReportedVersion),
+		cachedResults: make(map[*documents.Document]*snapshots.CachedTable),
+	}
+}
+
+// recordReport advances l.Time to a partition processor's report time, and returns how long the
+// processor had applied no record by then. It returns 0 if either time is unknown.
+func (l *LiveState) recordReport(reported, applied time.Time) time.Duration {
+	if reported.After(l.Time) {
+		l.Time = reported
+	}
+	if reported.IsZero() || applied.IsZero() {
+		return 0
+	}
+	return max(reported.Sub(applied), 1)
+}
+
+// A NodeStatus is a row of the table nodes: the queried node's view of one node (since Restate
+// 1.3).
+type NodeStatus struct {
+	rowRef
+	ID cluster.NodeID
+	// Generation is the generation that State refers to, according to the queried node's nodes
+	// configuration. It is 0 if it was not reported.
+	Generation uint32
+	State      NodeState
+
+	configVersion cluster.Version
+}
+
+// A ProcessorStatus is a row of the table partition_state: the status of one partition processor,
+// as reported by the node that runs it.
+type ProcessorStatus struct {
+	rowRef
+	Partition     cluster.PartitionID
+	Node          cluster.GenerationalNodeID
+	EffectiveMode cluster.ProcessorMode
+	ReplayStatus  cluster.ReplayStatus
+	// BrokenReason is why the processor was parked, such as "ahead_of_log", or "" if it was not
+	// (since Restate 1.7.3).
+	BrokenReason string
+	// Features lists the features that the partition was migrated to, such as "vqueues" (since
+	// Restate 1.7).
+	Features []string
+	// StorageFeatures lists the migrations of the partition's local store, such as
+	// "scoped-state-table". Early patches of Restate 1.7 report a storage version instead, which is
+	// listed as "storage-version-N" unless it is 0.
+	StorageFeatures []string
+	// ReportsFeatures and ReportsStorageFeatures are set if the row has the respective column,
+	// which tells an empty list from one that was not captured.
+	ReportsFeatures, ReportsStorageFeatures bool
+	// LeaderEpoch is the latest leader epoch that the processor has observed, or 0 if none.
+	LeaderEpoch cluster.LeaderEpoch
+	// LastAppliedLSN is the last record applied. DurableLSN is the last record whose effects are on
+	// the node's disk. ArchivedLSN is the last record in the oldest retained snapshot; only the
+	// leader knows it, and after a restart only once it has taken another snapshot. Each is
+	// cluster.InvalidLSN if it was not reported.
+	LastAppliedLSN, DurableLSN, ArchivedLSN cluster.LSN
+	// SampledLSN is the highest applied LSN in the progress samples, which are newer than this row.
+	// It is cluster.InvalidLSN unless the processor was sampled as the leader.
+	SampledLSN cluster.LSN
+	// EarlierArchivedLSN is the highest archived LSN that was read before the status with SampledLSN
+	// was produced, or cluster.InvalidLSN. Only this archived LSN is comparable with an applied LSN:
+	// within one row, the applied LSN is up to 2 s older (Restate 1.8.1).
+	EarlierArchivedLSN cluster.LSN
+	// ReportTime is when the processor reported this status, by the clock of its node.
+	ReportTime time.Time
+	// IdleDuration is the time since the processor last applied a record, or 0 if unknown.
+	IdleDuration time.Duration
+	// RuleBookVersion and SchemaVersion are the versions of the rule book and of the schema
+	// registry that the processor has applied, or 0 if none (since Restate 1.7).
+	RuleBookVersion, SchemaVersion cluster.Version
+}
+
+// IsAheadOfLog reports whether the processor is parked because it has applied records that its log
+// does not contain.
+func (p *ProcessorStatus) IsAheadOfLog() bool { return p.BrokenReason == "ahead_of_log" }
+
+// A flush counts as recent while the processor is still applying records, and has applied few since.
+const (
+	maxRecordsSinceFlush = 100
+	maxIdleSinceFlush    = 3 * time.Second
+)
+
+// MayBeUploadingSnapshot reports whether the processor is a leader that has just flushed its store.
+// A snapshot advances DurableLSN when it begins, and ArchivedLSN only when it ends: 6 of 100
+// captures of a busy cluster fell in between (Restate 1.8.1).
+func (p *ProcessorStatus) MayBeUploadingSnapshot() bool {
+	return p.EffectiveMode == cluster.Leader && p.DurableLSN > p.ArchivedLSN &&
+		p.IdleDuration > 0 && p.IdleDuration < maxIdleSinceFlush && p.LastAppliedLSN-min(p.DurableLSN, p.LastAppliedLSN) < maxRecordsSinceFlush
+}
+
+// A LogletWorker is a row of the table loglet_workers: the state of one loglet on one log server
+// (since Restate 1.7). Log servers also report loglets that are no longer in any chain.
+type LogletWorker struct {
+	rowRef
+	Loglet cluster.LogletID
+	Node   cluster.GenerationalNodeID
+	// LocalTail is the first offset that this log server does not hold. GlobalTail is the first
+	// offset that no log server holds, as far as this one knows.
+	LocalTail, GlobalTail LogletOffset
+	// TrimPoint is the last trimmed offset, or 0 if nothing was trimmed.
+	TrimPoint LogletOffset
+	Sealed    bool
+	// RejectsWrites is set if the node's log store has stopped accepting writes because its disk
+	// was full or failed. The condition lasts until the server restarts (since Restate 1.8).
+	RejectsWrites bool
+	// Sequencer is the node that orders the loglet's records, or the zero value if unknown.
+	Sequencer cluster.GenerationalNodeID
+	// LastRequestTime is when the log server last received a request for this loglet, or the zero
+	// time if unknown (since Restate 1.8).
+	LastRequestTime time.Time
+}
+
+// A Setting is a row of the table config: the effective value of one setting on one node, whether
+// it comes from a file, a flag, the environment or the default (since Restate 1.7).
+type Setting struct {
+	rowRef
+	Node cluster.NodeID
+	Key  string
+	// Value is the value without possible secrets. URLs lose their user, password and query; a
+	// value that may be secret as a whole is replaced by "".
+	Value string
+	Hash  uint64 // of the full value, for comparing secrets too
+}
+
+// A settingGroup collects the values that the nodes reported for one setting.
+type settingGroup struct {
+	name     string // sanitized for printing
+	secret   bool   // the name suggests secret values
+	settings []Setting
+}
+
+// typicalSettingCount is about the number of settings that a node of Restate 1.8 reports.
+const typicalSettingCount = 300
+
+// settingGroupFor returns the group for the setting with the unsanitized name rawName, creating it
+// if needed. All HTTP headers are treated as secrets.
+func (l *LiveState) settingGroupFor(rawName string) *settingGroup {
+	if key := l.settingGroups[rawName]; key != nil {
+		return key
+	}
+	name := text.CloneUntrusted(rawName).String()
+	if key := l.settingGroups[name]; key != nil {
+		return key
+	}
+	if l.settingGroups == nil {
+		l.settingGroups = make(map[string]*settingGroup, typicalSettingCount)
+	}
+	key := &settingGroup{name, documents.IsSecretName(name) || strings.Contains(name, "headers."), make([]Setting, 0, 3)}
+	l.settingGroups[name] = key
+	return key
+}
+
+// shouldRedact reports whether the whole value must be withheld. JSON objects, such as the
+// properties of Kafka clusters, always are, because their own keys may name secrets.
+func (k *settingGroup) shouldRedact(value string) bool {
+	return (k.secret || strings.Contains(value, `{"`)) && !slices.Contains([]string{"null", "true", "false"}, value)
+}
+
+func hashSettingValue(value string) uint64 {
+	hash := fnv.New64a()
+	_, _ = hash.Write([]byte(strings.TrimSpace(value))) // writing to a hash never fails
+	return hash.Sum64()
+}
+
+// HasValue reports whether the setting equals value, ignoring surrounding white space. It compares
+// hashes, so it also works for redacted values.
+func (s *Setting) HasValue(value string) bool { return s.Hash == hashSettingValue(value) }
+
+// IsDisabled reports whether the setting is false or null.
+func (s *Setting) IsDisabled() bool { return s.Value == "false" || s.Value == "null" }
+
+// SettingsOf returns each node's value of the setting key, sorted by node. The receiver may be nil.
+func (l *LiveState) SettingsOf(key string) []*Setting {
+	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, func(s *Setting) int { return strings.Compare(s.Key, key) }))
+}
+
+// EnabledSettings is like SettingsOf, but omits values that are false or null.
+func (l *LiveState) EnabledSettings(key string) []*Setting {
+	return slices.DeleteFunc(l.SettingsOf(key), (*Setting).IsDisabled)
+}
+
+// Keys of the settings that describe a node's snapshot repository and metadata store.
+const (
+	// URL of the snapshot repository
+	SettingSnapshotDestination = "worker.snapshots.destination"
+	// URL of the S3 server that has the snapshot repository; absent for AWS
+	SettingSnapshotEndpoint = "worker.snapshots.aws-endpoint-url"
+	// records between snapshots
+	SettingSnapshotIntervalRecords = "worker.snapshots.snapshot-interval-num-records"
+	// time between snapshots, if also set
+	SettingSnapshotIntervalTime = "worker.snapshots.snapshot-interval"
+	// how far logs are trimmed; absent from the table config unless it is set
+	SettingDurabilityMode = "worker.durability-mode"
+	// number of snapshots to keep
+	SettingSnapshotsRetained  = "worker.snapshots.num-retained"
+	SettingMetadataClientType = "metadata-client.type" // "replicated", "etcd" or "object-store"
+	// JSON list of metadata store addresses
+	SettingMetadataAddresses = "metadata-client.addresses"
+)
+
+// SettingDisableScheduler is the key of the maintenance option that keeps the partitions that a
+// node leads from running invocations (since Restate 1.7.6).
+const SettingDisableScheduler = "worker.disable-scheduler"
+
+// StringList returns the elements of a setting whose value is a JSON array, or nil for any other
+// value.
+func (s *Setting) StringList() (texts []string) {
+	if list := gjson.Parse(s.Value); list.IsArray() && gjson.Valid(s.Value) {
+		for _, element := range list.Array() {
+			texts = append(texts, element.String())
+		}
+	}
+	return texts
+}
+
+// MinUintSetting returns the smallest value of the integer setting key on any node, or 0 if no node
+// reports an integer. The receiver may be nil.
+func (l *LiveState) MinUintSetting(key string) (least uint64) {
+	for _, setting := range l.SettingsOf(key) {
+		if n, err := strconv.ParseUint(setting.Value, 10, 64); err == nil && (least == 0 || n < least) {
+			least = n
+		}
+	}
+	return least
+}
+
+// MaxDurationSetting returns the largest value of the duration setting key (such as "1m 30s") on
+// any node, or 0 if no node sets it. ok is false if a value cannot be parsed. The receiver may be
+// nil.
+func (l *LiveState) MaxDurationSetting(key string) (longest time.Duration, ok bool) {
+	for _, setting := range l.EnabledSettings(key) {
+		value, ok := serverconfig.ParseDuration(cmp.Or(setting.Value, "0s"))
+		if !ok {
+			return 0, false
+		}
+		longest = max(longest, value)
+	}
+	return longest, true
+}
+
+// A ReportedVersion is the version of a metadata document that the queried node was using.
+type ReportedVersion struct {
+	rowRef
+	Version cluster.Version
+}
+
+// Node returns the status of node id, or nil if the table nodes has no row for it. The receiver may
+// be nil.
+func (l *LiveState) Node(id cluster.NodeID) *NodeStatus {
+	if rows := sorted.EqualRange(cmp.Or(l, emptyLiveState).Nodes, func(n *NodeStatus) int { return cmp.Compare(n.ID, id) }); len(rows) > 0 {
+		return &rows[0]
+	}
+	return nil
+}
+
+// ProcessorsOf returns the statuses of the processors of partition id, sorted by node. The receiver
+// may be nil.
+func (l *LiveState) ProcessorsOf(id cluster.PartitionID) []ProcessorStatus {
+	return sorted.EqualRange(cmp.Or(l, emptyLiveState).Processors, func(p *ProcessorStatus) int { return cmp.Compare(p.Partition, id) })
+}
+
+// LatestArchived returns the processor of partition id with the highest ArchivedLSN, or nil if none
+// reports a snapshot. The receiver may be nil.
+func (l *LiveState) LatestArchived(id cluster.PartitionID) (newest *ProcessorStatus) {
+	for _, p := range elementPointers(l.ProcessorsOf(id)) {
+		if p.ArchivedLSN > 0 && (newest == nil || p.ArchivedLSN > newest.ArchivedLSN) {
+			newest = p
+		}
+	}
+	return newest
+}
+
+// lastRecordLSN returns the LSN of the last record that any log server reports for the tail segment
+// of log, or 0 if none does. The receiver may be nil.
+func (l *LiveState) lastRecordLSN(log *snapshots.Log) (last cluster.LSN) {
+	for _, worker := range l.LogletWorkers(log.Tail()) {
+		if worker.GlobalTail > 1 {
+			last = max(last, worker.GlobalTail.LSN(log.Tail().BaseLSN)-1)
+		}
+	}
+	return last
+}
+
+// StalledLeader returns the leader of partition id and its backlog in records if the leader has
+// stopped applying records, and otherwise nil and 0. log is the partition's log, or nil if unknown.
+// It uses a single sample, in which a busy leader can lag by a few hundred records, so it misses a
+// short backlog. Progress.OfLeader does not. The receiver may be nil.
+func (l *LiveState) StalledLeader(id cluster.PartitionID, log *snapshots.Log) (leader *ProcessorStatus, backlog cluster.LSN) {
+	processors, last := l.ProcessorsOf(id), cluster.LSN(0)
+	for i := range processors {
+		if p := &processors[i]; p.EffectiveMode == cluster.Leader && p.BrokenReason == "" &&
+			(leader == nil || p.LeaderEpoch >= leader.LeaderEpoch) {
+			leader = p
+		}
+		last = max(last, processors[i].LastAppliedLSN)
+	}
+	if leader == nil || leader.LastAppliedLSN == cluster.InvalidLSN {
+		return nil, 0
+	}
+	// Log servers are queried a few seconds after processors, so their tail includes some newer
+	// records.
+	behind := last - leader.LastAppliedLSN
+	if log != nil {
+		last = max(last, l.lastRecordLSN(log))
+	}
+	backlog = last - leader.LastAppliedLSN
+	if backlog >= 100_000 || leader.IdleDuration >= time.Minute && (backlog >= 1_000 || behind >= 10) {
+		return leader, backlog
+	}
+	return nil, 0
+}
+
+// ReportedVersion returns the highest version of a metadata document that a queried node was using,
+// or nil if no table reports it. kind is documents.NodesConfig, BifrostConfig or PartitionTable.
+// The receiver may be nil.
+func (l *LiveState) ReportedVersion(kind documents.Kind) *ReportedVersion {
+	return cmp.Or(l, emptyLiveState).versions[kind]
+}
+
+// trimPoint returns the highest trim point of log that any log server reported, or the zero value
+// if none reported on the log. The receiver may be nil.
+//
+// One log server is sufficient evidence. Restate (1.2 to 1.7) uses the highest trim point of all
+// servers, and trims segments in order, so a trim point in one segment implies that all earlier
+// segments were trimmed.
+func (l *LiveState) trimPoint(log *snapshots.Log) (point snapshots.TrimPoint) {
+	if l == nil || len(l.Loglets) == 0 {
+		return point
+	}
+	var reporter *LogletWorker
+	for i := len(log.Segments) - 1; i >= 0 && point.LSN == 0; i-- {
+		segment := &log.Segments[i]
+		for _, worker := range l.LogletWorkers(segment) {
+			lsn := worker.TrimPoint.LSN(segment.BaseLSN)
+			if i+1 < len(log.Segments) && log.Segments[i+1].BaseLSN >= segment.BaseLSN {
+				// a loglet may hold records past the end of its segment
+				lsn = min(lsn, log.Segments[i+1].BaseLSN-1)
+			}
+			switch {
+			case worker.TrimPoint > 0 && lsn > point.LSN:
+				point.LSN = lsn
+				reporter = worker
+			case point.LSN == 0 && (reporter == nil || reporter.Loglet != worker.Loglet):
+				reporter = worker
+			}
+		}
+	}
+	if reporter != nil {
+		point.Report = &snapshots.TrimReport{Server: reporter.SourceLabel(), Loglet: reporter.Loglet, Pos: reporter.Pos()}
+	}
+	return point
+}
+
+// LogletWorkers returns the log servers' rows for the loglet of segment, sorted by node. It returns
+// nil if the receiver or segment is nil, or if the segment has no nodeset.
+func (l *LiveState) LogletWorkers(segment *snapshots.Segment) []*LogletWorker {
+	if l == nil || segment == nil || segment.Placement == nil {
+		return nil
+	}
+	return elementPointers(sorted.EqualRange(l.Loglets, func(w *LogletWorker) int { return cmp.Compare(w.Loglet, segment.Loglet) }))
+}
+
+func elementPointers[T any](rows []T) (list []*T) {
+	for i := range rows {
+		list = append(list, &rows[i])
+	}
+	return list
+}
+
+// NodeObservations returns the liveness observations in all results of the table nodes. The caller
+// must not modify them.
+func (l *LiveState) NodeObservations() []Observation { return l.observations }
+
+// collectObservations returns the liveness observations in the table nodes. It must run before
+// finalize, which keeps only one row per node. `restate-lint capture` queries every node first and
+// one node again at the end, so rows without an observer are marked AtCaptureEnd if others have
+// one.
+func (l *LiveState) collectObservations() Observations {
+	probedEarlier := len(l.observations) > 0
+	for _, n := range l.Nodes {
+		l.observations = append(l.observations, Observation{
+			rowRef:       n.rowRef,
+			Target:       cluster.GenerationalNodeID{ID: n.ID, Generation: n.Generation},
+			State:        n.State,
+			AtCaptureEnd: probedEarlier,
+		})
+	}
+	return l.observations
+}
+
+// finalize sorts the rows and keeps the newest one for each node, processor, loglet worker and
+// setting. Most counters only grow, so the row with the highest counters is taken as the newest.
+func (l *LiveState) finalize() {
+	l.Nodes = sorted.MergeDuplicates(l.Nodes, func(a, b NodeStatus) int { return cmp.Compare(a.ID, b.ID) },
+		func(a, b NodeStatus) int {
+			return cmp.Or(cmp.Compare(boolToInt(a.State != ""), boolToInt(b.State != "")),
+				cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.configVersion, b.configVersion),
+				cmp.Compare(a.State, b.State), b.comparePos(&a.rowRef))
+		},
+		func(kept *NodeStatus, other NodeStatus) { kept.Generation = max(kept.Generation, other.Generation) })
+	l.Processors = sorted.MergeDuplicates(l.Processors, func(a, b ProcessorStatus) int {
+		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Node.ID, b.Node.ID))
+	}, func(a, b ProcessorStatus) int {
+		return cmp.Or(cmp.Compare(a.Node.Generation, b.Node.Generation), cmp.Compare(a.LeaderEpoch, b.LeaderEpoch),
+			cmp.Compare(a.LastAppliedLSN, b.LastAppliedLSN), b.comparePos(&a.rowRef))
+	}, nil)
+	l.adoptSampledLSNs()
+	l.Loglets = sorted.MergeDuplicates(l.Loglets, func(a, b LogletWorker) int {
+		return cmp.Or(cmp.Compare(a.Loglet, b.Loglet), cmp.Compare(a.Node.ID, b.Node.ID))
+	}, func(a, b LogletWorker) int {
+		return cmp.Or(cmp.Compare(a.TrimPoint, b.TrimPoint), cmp.Compare(a.Node.Generation, b.Node.Generation), b.comparePos(&a.rowRef))
+	}, func(kept *LogletWorker, other LogletWorker) {
+		kept.LocalTail, kept.GlobalTail = max(kept.LocalTail, other.LocalTail), max(kept.GlobalTail, other.GlobalTail)
+		kept.Sealed, kept.RejectsWrites = kept.Sealed || other.Sealed, kept.RejectsWrites || other.RejectsWrites
+		kept.Node.Generation = max(kept.Node.Generation, other.Node.Generation)
+	})
+	count := 0
+	for _, group := range l.settingGroups {
+		count += len(group.settings)
+	}
+	l.Settings = make([]Setting, 0, count)
+	for _, name := range slices.Sorted(maps.Keys(l.settingGroups)) {
+		settings := sorted.MergeDuplicates(l.settingGroups[name].settings,
+			func(a, b Setting) int { return cmp.Compare(a.Node, b.Node) }, func(a, b Setting) int { return b.comparePos(&a.rowRef) }, nil)
+		l.Settings = append(l.Settings, settings...)
+	}
+	l.settingGroups = nil
+	l.rejectingWrites = make(map[cluster.NodeID]bool)
+	generations := make(map[cluster.NodeID]uint32)
+	for i := range l.Loglets {
+		worker := &l.Loglets[i]
+		if worker.LastRequestTime.After(l.lastRequestTime) {
+			l.lastRequestTime = worker.LastRequestTime
+		}
+		// ignore reports from an earlier generation
+		if node := worker.Node; node.Generation >= generations[node.ID] {
+			l.rejectingWrites[node.ID] = worker.RejectsWrites || l.rejectingWrites[node.ID] && node.Generation == generations[node.ID]
+			generations[node.ID] = node.Generation
+		}
+	}
+}
+
+// SourceLabel names the origin of the row for messages: "N1" for a running log server, or "the disk
+// of N1" for a copy of its log store.
+func (w *LogletWorker) SourceLabel() string {
+	if w.document.Kind == documents.LogStore {
+		return "the disk of " + w.Node.ID.String()
+	}
+	return w.Node.ID.String()
+}
+
+// minBackoffSilence is how long a sequencer must have sent no request to count as backing off. Its
+// first retries are only milliseconds apart.
+const minBackoffSilence = 3 * time.Second
+
+// SequencerInBackoff reports whether the sequencer of log is waiting to retry a record that missed
+// its write quorum. After an outage the backoff lasts a minute, and blocks all other appends to the
+// log. standalone is set if the sequencer's node runs no log server. isWriteQuorum reports whether
+// the nodes selected by its argument form a write quorum. The receiver may be nil.
+func (l *LiveState) SequencerInBackoff(log *snapshots.Log, standalone bool, isWriteQuorum func(has func(cluster.NodeID) bool) bool) bool {
+	tail := log.Tail()
+	workers := l.LogletWorkers(tail)
+	if len(workers) == 0 || tail.Placement.Replication.Copies() == 0 || len(workers) < tail.Placement.Replication.Copies() {
+		return false
+	}
+	var ahead *LogletWorker    // the log server that has the pending record
+	lastAttempt := time.Time{} // when the sequencer last tried to store the record
+	if i := slices.IndexFunc(workers, func(w *LogletWorker) bool { return w.Node == tail.Sequencer }); i >= 0 {
+		ahead, lastAttempt = workers[i], workers[i].LastRequestTime
+		// one log server has the newest record; check when the others last got a request
+	} else if standalone {
+		ahead = slices.MaxFunc(workers, func(a, b *LogletWorker) int { return cmp.Compare(a.LocalTail, b.LocalTail) })
+		for _, worker := range workers {
+			if worker != ahead && worker.LastRequestTime.After(lastAttempt) {
+				lastAttempt = worker.LastRequestTime
+			}
+		}
+	}
+	if lastAttempt.IsZero() || l.lastRequestTime.Sub(lastAttempt) < minBackoffSilence {
+		return false
+	}
+	tails := make(map[cluster.NodeID]LogletOffset)
+	for _, worker := range workers {
+		if worker.GlobalTail >= ahead.LocalTail {
+			return false // every record was acknowledged, wherever its log servers are located now
+		}
+		tails[worker.Node.ID] = worker.LocalTail
+	}
+	return !isWriteQuorum(func(id cluster.NodeID) bool { return tails[id] >= ahead.LocalTail })
+}
+
+// NodesWithSealedTail returns the log servers that have sealed the tail segment of log, which shows
+// that a reconfiguration has begun. The receiver may be nil.
+func (l *LiveState) NodesWithSealedTail(log *snapshots.Log) (nodes []cluster.NodeID) {
+	for _, worker := range l.LogletWorkers(log.Tail()) {
+		if worker.Sealed {
+			nodes = append(nodes, worker.Node.ID)
+		}
+	}
+	return nodes
+}
+
+// RejectsWrites reports whether the log store of node id rejects writes until the server restarts.
+// The receiver may be nil.
+func (l *LiveState) RejectsWrites(id cluster.NodeID) bool { return l != nil && l.rejectingWrites[id] }

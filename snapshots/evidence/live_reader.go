@@ -1,0 +1,211 @@
+package evidence
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// maxRows limits the rows kept from all SQL tables together. Restate has at most 65,536 partitions.
+const maxRows = 1 << 18
+
+// maxRowErrors limits how many damaged rows of a table are reported individually.
+const maxRowErrors = 10
+
+// A queryResult describes the rows of one SQL table in one source, and their errors.
+type queryResult struct {
+	*documents.Document
+	table      *tableSpec
+	gaps       []string
+	errorCount int
+}
+
+func (res *queryResult) addError(reason string) {
+	res.Complete = false
+	res.errorCount++
+	if res.errorCount <= maxRowErrors {
+		res.gaps = append(res.gaps, reason)
+	}
+}
+
+// A resultReader parses the output of `restatectl sql` in one source: JSON arrays of rows, or one
+// row per line.
+type resultReader struct {
+	scanner      *text.Scanner
+	source       *text.Source
+	live         *LiveState
+	results      []*queryResult
+	cells        rowCells   // the current row; reused
+	table        *tableSpec // the table of the current row
+	lineRowCount int        // rows read outside of an array
+	// unattributedErrors describes damaged rows that were read before their table was identified.
+	unattributedErrors []string
+}
+
+// rowSniffSize is the number of bytes inspected to recognize a JSON object as a row.
+const rowSniffSize = 4 << 10
+
+// nextHasAnyField reports whether the scanner's next value is an object with one of the named
+// fields in its first rowSniffSize bytes. A damaged object ends with the line of its first syntax
+// error, because gjson would otherwise find the fields of the values that follow it.
+func nextHasAnyField(scanner *text.Scanner, names ...string) bool {
+	c, _ := scanner.Peek()
+	head := scanner.Lookahead(rowSniffSize)
+	head = head[:min(len(head), rowSniffSize)]
+	return c == '{' && slices.ContainsFunc(names, func(name string) bool {
+		if !bytes.Contains(head, []byte(name)) { // a fast prefilter
+			return false
+		}
+		field := gjson.GetBytes(head, name)
+		lineStart := bytes.LastIndexByte(head[:field.Index], '\n')
+		return field.Exists() && (lineStart < 0 || isIncompleteJSON(head[:lineStart+1]))
+	})
+}
+
+// isIncompleteJSON reports whether prefix is the start of a JSON value, without a syntax error.
+func isIncompleteJSON(prefix []byte) bool {
+	return errors.Is(json.NewDecoder(bytes.NewReader(prefix)).Decode(new(json.RawMessage)), io.ErrUnexpectedEOF)
+}
+
+// nextIsRow reports whether the scanner's next object is a table row: it has a partition, log or
+// node id, and lacks the fields of snapshot repository files, which also have such ids.
+func nextIsRow(scanner *text.Scanner) bool {
+	return !nextHasAnyField(scanner, "version", "cluster_name") && nextHasAnyField(scanner, "plain_node_id", "partition_id", "log_id")
+}
+
+// readArray reads the next JSON array and reports whether it contained rows of a known table. After
+// an error, the rest of the source cannot be read.
+func (r *resultReader) readArray() (ok bool, err error) {
+	var res *queryResult
+	start := r.scanner.Offset()
+	rows := true
+	next := 0
+	err = r.scanner.EachElement('[', math.MaxInt, func(n int) error {
+		rows = rows && (n > 0 || nextIsRow(r.scanner))
+		if !rows {
+			return r.scanner.Skip()
+		}
+		err := r.scanRow(n)
+		if err == nil {
+			res, rows = r.addRow(res, start)
+			next = n + 1
+		}
+		return err
+	})
+	if err != nil && res != nil {
+		res.addError(fmt.Sprintf("unreadable from row %d on: %v", next, err))
+	}
+	return res != nil, err
+}
+
+// readLine reads one row in the format of `restatectl sql --jsonl`. If the next object is a
+// document instead, ok is false and nothing is consumed. kept is false for a row of an unknown
+// table.
+func (r *resultReader) readLine() (kept, ok bool) {
+	var last *queryResult
+	if len(r.results) > 0 {
+		last = r.results[len(r.results)-1]
+	}
+	at := r.scanner.Offset()
+	if err := r.scanRow(r.lineRowCount); err != nil {
+		r.scanner.ReadLine() // resume at the next line
+	} else if r.cells.Cell("version").Exists() { // every document has this field, and no table
+		r.scanner.Advance(int(at - r.scanner.Offset()))
+		return false, false
+	}
+	res, _ := r.addRow(last, at)
+	r.lineRowCount++
+	return res != nil, true
+}
+
+// scanRow reads the next JSON value as the current row, whose zero-based index is number.
+func (r *resultReader) scanRow(number int) error {
+	same, err := r.cells.Read(r.scanner, r.source, number)
+	r.cells.rowRef = rowRef{offset: int64(r.cells.Index), number: number}
+	if !same {
+		r.table = detectTable(&r.cells)
+	}
+	return err
+}
+
+// addRow adds the current row to the result for its table, and returns that result. res is the
+// result of the previous row, or nil. known is false if the row belongs to no known table and res
+// is nil.
+func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResult, known bool) {
+	locate := func(reason string) string {
+		return fmt.Sprintf("row %d (byte %d): %s", r.cells.number, r.cells.offset, reason)
+	}
+	if !r.cells.Found {
+		if res != nil {
+			res.addError(locate(text.ErrNotJSON.Error()))
+		} else if len(r.unattributedErrors) < maxRowErrors {
+			r.unattributedErrors = append(r.unattributedErrors, locate(text.ErrNotJSON.Error()))
+		}
+		return res, true
+	}
+	t := r.table
+	if t == nil {
+		return res, res != nil
+	}
+	if res == nil || res.table != t || res.Source != r.source {
+		res = r.resultFor(t, start)
+	}
+	r.cells.document, r.cells.Columns = res.Document, t.columns
+	if r.live.rowCount() >= maxRows {
+		r.cells.addProblem(fmt.Sprintf("the tables have more than %d rows", maxRows))
+	} else if !t.add(r.live, &r.cells) {
+		r.cells.addProblem("the row has no valid id")
+	}
+	for _, reason := range slices.Compact(r.cells.Problems) {
+		res.addError(locate(reason))
+	}
+	return res, true
+}
+
+func (r *resultReader) resultFor(t *tableSpec, start int64) *queryResult {
+	i := slices.IndexFunc(r.results, func(known *queryResult) bool { return known.table == t && known.Source == r.source })
+	if i < 0 {
+		i = len(r.results)
+		r.results = append(r.results, &queryResult{
+			Document: &documents.Document{Kind: t.kind, Source: r.source, Offset: start, Complete: true},
+			table:    t,
+		})
+	}
+	for _, reason := range r.unattributedErrors {
+		r.results[i].addError(reason)
+	}
+	r.unattributedErrors = nil
+	return r.results[i]
+}
+
+// addMissingTables copies the tables nodes, partition_state and loglet_workers from other, unless r
+// already has them.
+func (r *resultReader) addMissingTables(other *resultReader) {
+	for _, res := range other.results {
+		if slices.ContainsFunc(r.results, func(known *queryResult) bool { return known.table == res.table }) {
+			continue
+		}
+		switch res.Kind {
+		case documents.LiveNodes:
+			r.live.Nodes = append(r.live.Nodes, other.live.Nodes...)
+		case documents.LiveProcessors:
+			r.live.Processors = append(r.live.Processors, other.live.Processors...)
+			r.live.recordReport(other.live.Time, time.Time{})
+		case documents.LiveLoglets:
+			r.live.Loglets = append(r.live.Loglets, other.live.Loglets...)
+		default:
+			continue
+		}
+		r.results = append(r.results, res)
+	}
+}

@@ -1,0 +1,347 @@
+package evidence
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// A tableSpec describes how to recognize and decode the rows of one table that `restatectl sql`
+// prints. Columns vary between releases and null columns are omitted, so a table is recognized by
+// any of several columns that are unique to it.
+type tableSpec struct {
+	kind documents.Kind
+	// A row belongs to the table if it has all columns in allOf, at least one in anyOf, and none in
+	// noneOf.
+	allOf, anyOf, noneOf []string
+	// columns maps fields of the corresponding metadata document to differently named columns.
+	columns text.ColumnMap
+	// add stores a row in the LiveState. It returns false if the row lacks a valid id.
+	add func(*LiveState, *rowCells) bool
+}
+
+var tableSpecs = []tableSpec{
+	{kind: documents.ProgressSample, anyOf: []string{sampledByColumn}, add: (*LiveState).addSampleRow},
+	{kind: documents.IngressReads, anyOf: []string{ingressReadColumn}, add: (*LiveState).addIngressRead},
+	{
+		kind:    documents.LiveNodes,
+		allOf:   []string{"plain_node_id"},
+		anyOf:   []string{"has_worker_role", "has_log_server_role", "has_admin_role", "nodes_configuration_version", "state", "status"},
+		noneOf:  []string{"log_id", "loglet_id", "partition_id"},
+		columns: nodeColumns,
+		add:     (*LiveState).addNode,
+	},
+	{
+		kind:  documents.LiveProcessors,
+		allOf: []string{"partition_id", "plain_node_id"},
+		anyOf: []string{"effective_mode", "replay_status", "applied_log_lsn", "broken_reason"},
+		add:   (*LiveState).addProcessor,
+	},
+	{
+		kind:  documents.LiveReplicaSets,
+		allOf: []string{"partition_id", "plain_node_id"},
+		anyOf: []string{"membership", "membership_version"},
+		add:   func(_ *LiveState, c *rowCells) bool { _, ok := c.partitionID(); return ok },
+	},
+	{
+		kind:  documents.LiveLoglets,
+		allOf: []string{"plain_node_id", "loglet_id"},
+		anyOf: []string{"trim_point", "local_tail", "known_global_tail"},
+		add:   (*LiveState).addLogletWorker,
+	},
+	{
+		kind:  documents.LiveConfig,
+		allOf: []string{"plain_node_id", "key", "value"},
+		anyOf: []string{"gen_node_id"},
+		add:   (*LiveState).addSetting,
+	},
+	{
+		kind:    documents.LiveLogs,
+		allOf:   []string{"log_id"},
+		anyOf:   []string{"logs_metadata_version", "base_lsn"},
+		columns: segmentColumns,
+		add:     (*LiveState).addSegment,
+	},
+	{
+		kind:    documents.LivePartitions,
+		allOf:   []string{"partition_id"},
+		anyOf:   []string{"partition_table_version", "start_key"},
+		columns: partitionColumns,
+		add:     (*LiveState).addPartition,
+	},
+}
+
+// nodeColumns maps the fields of a node entry to the columns of the table nodes.
+var nodeColumns = text.ColumnMap{
+	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role",
+	{"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
+	{"roles", "log-server"}: "has_log_server_role", {"roles", "metadata-server"}: "has_metadata_server_role",
+}
+
+// segmentColumns maps the fields of a segment to the columns of the table logs.
+var segmentColumns = text.ColumnMap{{"", "index"}: "segment_index", {"", "params"}: "loglet_id"}
+
+// partitionColumns maps the fields of partitions and of epoch metadata to the columns of the table
+// partitions, which combines both.
+var partitionColumns = text.ColumnMap{
+	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch",
+	{"leader_metadata", "node_id"}: "leader_gen_node_id",
+	{"", "current"}:                "current_replica_set", {"current", "replica_set"}: "current_replica_set",
+	{"current", "version"}: "v_current",
+	{"", "next"}:           "next_replica_set", {"next", "replica_set"}: "next_replica_set", {"next", "version"}: "v_next",
+}
+
+// detectTable returns the table that the row belongs to, or nil for an unknown table.
+func detectTable(c *rowCells) *tableSpec {
+	has := func(name string) bool { return c.Cell(name).Exists() }
+	for i := range tableSpecs {
+		if t := &tableSpecs[i]; !slices.ContainsFunc(t.noneOf, has) && slices.ContainsFunc(t.anyOf, has) &&
+			!slices.ContainsFunc(t.allOf, func(key string) bool { return !has(key) }) {
+			return t
+		}
+	}
+	return nil
+}
+
+func tableOfKind(kind documents.Kind) *tableSpec {
+	return &tableSpecs[slices.IndexFunc(tableSpecs, func(t tableSpec) bool { return t.kind == kind })]
+}
+
+func (l *LiveState) addProcessor(c *rowCells) bool {
+	node, isNode := c.nodeID()
+	partition, isPartition := c.partitionID()
+	if !isNode || !isPartition {
+		return false
+	}
+	reported, storageFeatures := c.time("updated_at"), c.stringList("enabled_storage_features")
+	if version := text.Uint[uint64](c.Cell("storage_version")); version > 0 {
+		storageFeatures = append(storageFeatures, "storage-version-"+strconv.FormatUint(version, 10))
+	}
+	l.Processors = append(l.Processors, ProcessorStatus{
+		rowRef:          c.rowRef,
+		Partition:       partition,
+		Node:            node,
+		EffectiveMode:   cluster.ProcessorMode(c.Cell("effective_mode").LowerWord()),
+		ReplayStatus:    cluster.ReplayStatus(c.Cell("replay_status").LowerWord()),
+		BrokenReason:    c.Cell("broken_reason").LowerWord(),
+		Features:        c.stringList("enabled_features"),
+		StorageFeatures: storageFeatures,
+		LeaderEpoch:     documents.DecodeLeaderEpoch(c.Cell("leader_epoch")),
+		LastAppliedLSN:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
+		DurableLSN:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
+		ArchivedLSN:     text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
+		ReportTime:      reported,
+		IdleDuration:    l.recordReport(reported, c.time("last_record_applied_at")),
+		RuleBookVersion: text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
+		SchemaVersion:   text.Uint[cluster.Version](c.Cell("applied_schema_version")),
+
+		ReportsFeatures:        c.hasColumn("enabled_features"),
+		ReportsStorageFeatures: c.hasColumn("enabled_storage_features") || c.hasColumn("storage_version"),
+	})
+	return true
+}
+
+func (l *LiveState) addLogletWorker(c *rowCells) bool {
+	node, isNode := c.nodeID()
+	id, err := cluster.ParseLogletID(c.Cell("loglet_id").Str)
+	if !isNode || err != nil {
+		return false
+	}
+	sequencer, _ := documents.DecodeGenerationalNodeID(c.Cell("sequencer"))
+	l.Loglets = append(l.Loglets, LogletWorker{
+		rowRef:          c.rowRef,
+		Loglet:          id,
+		Node:            node,
+		LocalTail:       text.Uint[LogletOffset](c.Cell("local_tail")),
+		GlobalTail:      text.Uint[LogletOffset](c.Cell("known_global_tail")),
+		TrimPoint:       text.Uint[LogletOffset](c.Cell("trim_point")),
+		Sealed:          c.Cell("is_sealed").CheckedBool(),
+		RejectsWrites:   c.hasColumn("accepting_writes") && !c.Cell("accepting_writes").CheckedBool(),
+		Sequencer:       sequencer,
+		LastRequestTime: c.time("last_request_at"),
+	})
+	return true
+}
+
+// urlCredentialsPattern matches the user info and the query of a URL, including URLs in a JSON
+// array.
+var urlCredentialsPattern = text.LazyRegexp(`((?:^|")(?:[\w+.-]+://)?)[^"\s?]*@|\?[^"\s]*`)
+
+// StripURLCredentials removes the user, the password and the query from a URL, or from each URL in
+// a JSON array.
+func StripURLCredentials(urls string) string {
+	if !strings.ContainsAny(urls, "@?") {
+		return urls
+	}
+	return urlCredentialsPattern().ReplaceAllString(urls, "$1")
+}
+
+func (l *LiveState) addSetting(c *rowCells) bool {
+	node, ok := c.nodeID()
+	if !ok {
+		return false
+	}
+	value := cmp.Or(c.Cell("value").Str, "null")
+	key := l.settingGroupFor(c.Cell("key").Str)
+	setting := Setting{rowRef: c.rowRef, Node: node.ID, Key: key.name, Hash: hashSettingValue(value)}
+	if len(key.settings) > 0 && key.settings[0].Value == value { // most nodes agree
+		setting.Value = key.settings[0].Value
+	} else if !key.shouldRedact(value) {
+		setting.Value = string(text.CloneUntrusted(StripURLCredentials(value)))
+	}
+	key.settings = append(key.settings, setting)
+	l.otherRowCount++
+	return true
+}
+
+// rowCount returns the number of rows stored so far, for comparison with maxRows.
+func (l *LiveState) rowCount() int {
+	return len(l.Nodes) + len(l.observations) + len(l.Processors) + len(l.Loglets) + l.otherRowCount + l.progress.rowCount
+}
+
+// recordVersion records the version of a metadata document that a row reports, if it is the highest
+// so far.
+func (l *LiveState) recordVersion(kind documents.Kind, c *rowCells, version cluster.Version) {
+	known := l.versions[kind]
+	if version > 0 && (known == nil || version > known.Version || version == known.Version && c.comparePos(&known.rowRef) < 0) {
+		l.versions[kind] = &ReportedVersion{rowRef: c.rowRef, Version: version}
+	}
+}
+
+// cachedTableFor returns the accumulator for the query result that the row belongs to, creating it
+// if needed, and counts the row.
+func (l *LiveState) cachedTableFor(c *rowCells, version cluster.Version) *snapshots.CachedTable {
+	m := l.cachedResults[c.document]
+	if m == nil {
+		m = &snapshots.CachedTable{Result: c.document}
+		l.cachedResults[c.document] = m
+	}
+	m.Version = max(m.Version, version)
+	l.otherRowCount++
+	return m
+}
+
+// seenByColumn is the column that `restate-lint capture` adds to the table nodes to identify the
+// queried node.
+const seenByColumn = "seen_by"
+
+func (l *LiveState) addNode(c *rowCells) bool {
+	id, ok := c.nodeID()
+	if !ok {
+		return false
+	}
+	// the table node_state of Restate 1.3 calls it status
+	state := NodeState(cmp.Or(c.Cell("state").LowerWord(), c.Cell("status").LowerWord()))
+	if c.hasColumn(seenByColumn) {
+		observer, err := cluster.ParseNodeID(c.Cell(seenByColumn).Str)
+		l.observations = append(l.observations, Observation{rowRef: c.rowRef, Observer: observer, Target: id, State: state})
+		return err == nil
+	}
+	version := c.metadataVersion("nodes_configuration_version")
+	l.recordVersion(documents.NodesConfig, c, version)
+	l.Nodes = append(l.Nodes, NodeStatus{rowRef: c.rowRef, ID: id.ID, Generation: id.Generation, State: state, configVersion: version})
+	if c.hasColumn("has_worker_role") { // the table node_state has no metadata columns
+		l.cachedTableFor(c, version).AddNode(id, &c.Row, c.Pos())
+	}
+	return true
+}
+
+func (l *LiveState) addSegment(c *rowCells) bool {
+	version := c.metadataVersion("logs_metadata_version")
+	l.recordVersion(documents.BifrostConfig, c, version)
+	if !c.hasColumn("base_lsn") || !c.hasColumn("kind") {
+		return true
+	}
+	if err := l.cachedTableFor(c, version).AddSegment(&c.Row, c.number, c.offset); err != nil {
+		c.addProblem(text.Truncate(err.Error(), 200))
+	}
+	return true
+}
+
+func (l *LiveState) addPartition(c *rowCells) bool {
+	version := c.metadataVersion("partition_table_version")
+	l.recordVersion(documents.PartitionTable, c, version)
+	id, ok := c.partitionID()
+	if !ok || !c.hasColumn("end_key") {
+		return ok
+	}
+	l.cachedTableFor(c, version).AddPartition(id, &c.Row)
+	return true
+}
+
+// rowCells holds the values of one table row. A missing or null column decodes to the zero value;
+// an invalid value is added to Problems.
+type rowCells struct {
+	rowRef
+	text.Row
+	// lastNode is the last valid gen_node_id, and lastNodeText its text. Most rows repeat it.
+	lastNode     cluster.GenerationalNodeID
+	lastNodeText string
+}
+
+func (c *rowCells) hasColumn(column string) bool { return !c.Cell(column).IsNull() }
+
+func (c *rowCells) addProblem(reason string) { c.Problems = append(c.Problems, reason) }
+
+// metadataVersion returns the version of the metadata document that the row was derived from. It
+// falls back to metadata_ver, the name that older releases use for column in every table.
+func (c *rowCells) metadataVersion(column string) cluster.Version {
+	if !c.hasColumn(column) {
+		column = "metadata_ver"
+	}
+	return text.Uint[cluster.Version](c.Cell(column))
+}
+
+// stringList returns up to 100 sanitized strings from an array column.
+func (c *rowCells) stringList(column string) (list []string) {
+	c.Cell(column).ForEach(func(_, word gjson.Result) bool {
+		if word.Type == gjson.String {
+			list = append(list, text.CloneUntrusted(text.Truncate(word.Str, 80)).String())
+		}
+		return len(list) < 100
+	})
+	return list
+}
+
+// time parses an RFC 3339 column. It returns the zero time if the column is missing or invalid.
+func (c *rowCells) time(column string) (at time.Time) {
+	if written := c.Cell(column).Str; written != "" {
+		at, _ = time.Parse(time.RFC3339Nano, written)
+	}
+	return at
+}
+
+// partitionID returns the row's partition id, and whether it is present and valid.
+func (c *rowCells) partitionID() (cluster.PartitionID, bool) {
+	id, ok := c.Cell("partition_id").UintUpTo(math.MaxUint16)
+	return cluster.PartitionID(id), ok
+}
+
+// nodeID returns the row's node id. It prefers the generational id, and returns generation 0 for
+// rows that have only the plain id.
+func (c *rowCells) nodeID() (node cluster.GenerationalNodeID, ok bool) {
+	cell := c.Cell("gen_node_id")
+	if cell.Str != "" && cell.Str == c.lastNodeText {
+		return c.lastNode, true
+	}
+	if node, ok := documents.DecodeGenerationalNodeID(cell); ok {
+		c.lastNode, c.lastNodeText = node, cell.Str
+		return node, true
+	}
+	plain := c.Cell("plain_node_id")
+	id, err := cluster.ParseNodeID(plain.Str)
+	if err != nil {
+		plain.ReportInvalid("a node id")
+	}
+	return cluster.GenerationalNodeID{ID: id}, err == nil
+}

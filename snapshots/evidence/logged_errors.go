@@ -1,0 +1,61 @@
+package evidence
+
+import (
+	"slices"
+	"time"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// WriterOf returns the node that logged m, or 0 if it is not known. A server that exits before it
+// joins the cluster never logs its id, and is identified by its node name.
+func (s *Capture) WriterOf(m *serverlog.Message) cluster.NodeID {
+	if m.Process.Node.ID != 0 || m.Process.Name == "" {
+		return m.Process.Node.ID
+	}
+	named := s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return n.Name.String() == m.Process.Name })
+	if len(named) != 1 {
+		return 0
+	}
+	return named[0].ID
+}
+
+// LoggedError returns the first of UnresolvedErrors for which match is true, or nil if there is
+// none.
+func (s *Capture) LoggedError(match func(*serverlog.Message) bool) *serverlog.Message {
+	if i := slices.IndexFunc(s.UnresolvedErrors, func(m serverlog.Message) bool { return match(&m) }); i >= 0 {
+		return &s.UnresolvedErrors[i]
+	}
+	return nil
+}
+
+// ExitError returns the fatal error with which the captured log of a node ends, or nil if there is
+// none. The log may be older than the node's current process, so the caller must check that the
+// node is not running.
+func (s *Capture) ExitError(id cluster.NodeID) *serverlog.Message {
+	return s.LoggedError(func(m *serverlog.Message) bool { return m.Kind == serverlog.FatalError && s.WriterOf(m) == id })
+}
+
+// ProcessorError returns the logged error that keeps a replica of a partition from starting on
+// node, or on any node if node is 0. It returns nil if there is none.
+func (s *Capture) ProcessorError(id cluster.PartitionID, node cluster.NodeID) *serverlog.Message {
+	return s.LoggedError(func(m *serverlog.Message) bool {
+		return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && (node == 0 || s.WriterOf(m) == node)
+	})
+}
+
+// maxRejectedWriteAge is how long before a capture a server log may end, and still show the present
+// state of the metadata store. The capture script copies logs after it has begun.
+const maxRejectedWriteAge = time.Minute
+
+// RejectedWrite returns the logged error that shows that the metadata store rejects the writes for
+// a new segment of one of logs, or of any log if none is given. It returns nil if there is none, or
+// if the error is older than the capture.
+func (s *Capture) RejectedWrite(logs ...cluster.LogID) *serverlog.Message {
+	return s.LoggedError(func(m *serverlog.Message) bool {
+		return m.IsRejectedWrite() && (len(logs) == 0 || slices.Contains(logs, cluster.LogID(m.ID))) &&
+			(s.Manifest == nil || s.Manifest.CapturedAt.Before(m.LastTime.UTC().Add(maxRejectedWriteAge)))
+	})
+}

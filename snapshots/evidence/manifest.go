@@ -1,0 +1,461 @@
+package evidence
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// A Manifest records how a capture was taken (capture.json). `restate-lint capture` writes it; a
+// handwritten manifest may contain only the time.
+type Manifest struct {
+	// Source is the file.
+	Source *text.Source
+	// CapturedAt is when the capture began, or the zero time if unknown.
+	CapturedAt time.Time
+	// Node is the node that served the SQL queries, or 0 if unknown.
+	Node cluster.NodeID
+	// Addresses lists the node addresses that were passed to restatectl.
+	Addresses []text.Untrusted
+	// Requests lists the documents and tables that were requested from restatectl.
+	Requests []Request
+	// StoreResponses holds the results of reading a small document from the metadata store through
+	// each node.
+	StoreResponses []StoreResponse
+	// NoSnapshots is set if the snapshot repository was listed and found empty.
+	NoSnapshots bool
+	// EtcdConnectFailures lists the reads that failed because the node could not connect to a
+	// member of etcd, including those that succeeded when the capture script repeated them.
+	EtcdConnectFailures []EtcdConnectFailure
+
+	finalVersions map[string]cluster.Version // see FinalVersion
+	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
+
+	lostEncoding documents.Kind // see FirstWithLostEncoding
+
+	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
+	storeSlow    bool                             // a metadata store request was slow
+	// some command had no output, so its file is empty
+	hasEmptyOutput bool
+	anySucceeded   bool // at least one restatectl command succeeded
+	relayingNodes  []cluster.NodeID
+	failureReasons map[FailureReason]bool
+	// restatectl could connect to no advertised address, so no request reached the metadata store
+	storeNotReached bool
+	failedRequests  []FailedRequest
+	// answered identifies the requests that succeeded and had output. See findLostOutputs.
+	answered []FailedRequest
+}
+
+// A Request is the outcome of asking restatectl for one document or table.
+type Request struct {
+	// Key is the metadata key, or "sql/" followed by the table name.
+	Key    string
+	Kind   documents.Kind
+	Failed bool
+	// NotFound is set if the key or table does not exist.
+	NotFound bool
+	// ErrorText is restatectl's error output, truncated. It can be set for a successful query that
+	// lacks the rows of some nodes.
+	ErrorText string
+	// TooLarge is set if the node could not read the document because of its size.
+	TooLarge bool
+	// The request began no earlier than Start, and ended no later than LatestEnd. Each is zero if
+	// unknown.
+	Start, LatestEnd time.Time
+
+	missingNodes   []cluster.NodeID // unresponsive nodes, whose rows are missing
+	failingNodes   []cluster.NodeID // nodes that returned an error instead of their rows
+	readsNodeTable bool             // see nodeTablePattern
+}
+
+// A StoreResponse is the result of reading from the metadata store through one node.
+type StoreResponse struct {
+	Node      cluster.NodeID
+	Succeeded bool
+	Latency   time.Duration // in whole seconds; high if the node cannot reach the store
+}
+
+// An EtcdConnectFailure is a request that a node could not pass on to one member of etcd.
+type EtcdConnectFailure struct {
+	// Address is the IP address and port of the member, or "" if the error does not name them.
+	Address text.Untrusted
+	// Pos is the error in the manifest.
+	Pos text.Position
+}
+
+// etcdConnectErrorPattern matches the error of a node's etcd client that could not connect, and
+// captures the address if it follows. Observed with Restate 1.8.1.
+var etcdConnectErrorPattern = text.LazyRegexp(`grpc request error.*tcp connect error(?:", ([^\s",}]{1,60}))?`)
+
+// recordEtcdConnectFailures adds the errors of the manifest's entry to EtcdConnectFailures.
+func (m *Manifest) recordEtcdConnectFailures(source *text.Source, entry gjson.Result) {
+	for _, problem := range []gjson.Result{entry.Get("repeated_after"), entry.Get("error")} {
+		if problem.Str == "" || len(m.EtcdConnectFailures) == text.MaxElements {
+			continue
+		}
+		if match := etcdConnectErrorPattern().FindStringSubmatch(problem.Str); match != nil {
+			m.EtcdConnectFailures = append(m.EtcdConnectFailures,
+				EtcdConnectFailure{Address: text.Untrusted(match[1]), Pos: source.Pos(int64(problem.Index), "")})
+		}
+	}
+}
+
+// manifestSniffSize is the number of bytes inspected to recognize a file as a manifest.
+const manifestSniffSize = 512
+
+func isManifest(head []byte) bool {
+	return bytes.HasPrefix(head, []byte("{")) && bytes.Contains(head, []byte(`"captured_at"`))
+}
+
+// notFoundPattern matches restatectl's error for a key or table that does not exist. Before Restate
+// 1.8, restatectl printed null for a missing key.
+var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
+
+// storeReadTooLargePattern matches the error of a node whose own request to the metadata store
+// exceeded its message size limit. restatectl reports its own limit without "grpc request error".
+var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
+
+// lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because
+// the object has no Content-Encoding. Observed with Restate 1.8.1.
+var lostEncodingPattern = text.LazyRegexp(`codec error.*expected map`)
+
+// metadataGetPattern matches a command that reads from the metadata store, and captures the key.
+var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
+
+// selectAllPrefix begins a command that queries a whole table.
+const selectAllPrefix = "restatectl sql --json SELECT * FROM "
+
+// nodeProbePattern matches the two queries that `restate-lint capture` sends to each node, and
+// captures the node id and the marker column. The seen_by query asks for the node's view of
+// liveness; the reached_by query makes the node contact all of its peers.
+var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `|reached_by)`)
+
+// LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
+// output. Their manifests are recognizable by the lack of request durations.
+const LegacyErrorLength = 250
+
+// parseManifest parses capture.json, and returns the liveness observations that its command results
+// imply. It returns nil if the text is not a manifest.
+func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observations []Observation) {
+	if !gjson.ValidBytes(manifest) || !gjson.GetBytes(manifest, "captured_at").Exists() {
+		return nil, nil
+	}
+	m = &Manifest{Source: source, nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
+	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(manifest, "address").String(), 300), ",") {
+		if address != "" {
+			m.Addresses = append(m.Addresses, text.Untrusted(address))
+		}
+	}
+	statusDocument := &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
+	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 if missing
+	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
+	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
+	var storeRequestTimes []time.Time
+	for _, entry := range gjson.GetBytes(manifest, "asked").ForEach {
+		command, problem := entry.Get("command").String(), entry.Get("error").String()
+		latency := time.Duration(min(entry.Get("seconds").Uint(), 3600)) * time.Second
+		request := Request{
+			Failed:    entry.Get("exit").Int() != 0,
+			NotFound:  notFoundPattern().MatchString(problem),
+			ErrorText: text.Truncate(problem, 80),
+		}
+		request.recordTimes(entry, latency)
+		request.readsNodeTable = problem != "" && nodeTablePattern().MatchString(command)
+		request.TooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
+		if request.Failed {
+			_, reason := classifyError(problem)
+			m.failureReasons[reason] = true
+			if reason == TLSMismatch {
+				continue // the request never reached a node
+			}
+		} else {
+			// other commands only read files
+			m.anySucceeded = m.anySucceeded || problem == "" && strings.HasPrefix(command, "restatectl ")
+		}
+		m.recordFailure(request, entry)
+		m.recordEtcdConnectFailures(source, entry)
+		if sampleQueryPattern().MatchString(command) {
+			continue // its warnings repeat those of the observer's link probe
+		}
+		if len(observations) < text.MaxElements {
+			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
+		}
+		if key := metadataGetPattern().FindStringSubmatch(command); key != nil {
+			if request.Failed && m.lostEncoding == "" && lostEncodingPattern().MatchString(problem) {
+				m.lostEncoding = documents.KindOf(key[1])
+			}
+			if by, err := cluster.ParseNodeID(entry.Get("through").String()); err == nil && len(m.StoreResponses) < text.MaxElements {
+				m.StoreResponses = append(m.StoreResponses, StoreResponse{Node: by, Succeeded: !request.Failed, Latency: latency})
+				if !request.Failed && strings.Contains(command, " --single-address ") {
+					m.relayingNodes = append(m.relayingNodes, by)
+				}
+				continue
+			}
+			request.Key, request.Kind = key[1], documents.KindOf(key[1])
+		} else if query, ok := strings.CutPrefix(command, selectAllPrefix); ok {
+			table, _, _ := strings.Cut(query, " ")
+			request.Key, request.Kind = documents.LivePrefix+table, documents.Kind(documents.LivePrefix+table)
+		}
+		// aws exits with 1 and no message if there are no files. Real errors have a message or
+		// another exit code.
+		if strings.HasPrefix(command, "aws s3 ls ") && entry.Get("exit").Int() == 1 && problem == "" ||
+			strings.HasPrefix(command, "find ") && !request.Failed && entry.Get("empty").Bool() {
+			m.NoSnapshots = true
+		}
+		m.hasEmptyOutput = m.hasEmptyOutput || entry.Get("empty").Bool()
+		if at, err := time.Parse(time.RFC3339, entry.Get("at").String()); err == nil && request.Kind.IsStored() {
+			m.storeSlow = m.storeSlow || latency >= slowStoreLatency
+			if !entry.Get("seconds").Exists() {
+				storeRequestTimes = append(storeRequestTimes, at)
+			}
+		}
+		if request.Kind != "" {
+			m.Requests = append(m.Requests, request)
+		}
+	}
+	m.discardUndeliveredStoreRequests(observations)
+	slices.SortFunc(storeRequestTimes, time.Time.Compare)
+	// older captures record only the start times of sequential requests
+	for i := range storeRequestTimes[min(len(storeRequestTimes), 1):] {
+		m.storeSlow = m.storeSlow || storeRequestTimes[i+1].Sub(storeRequestTimes[i]) >= slowStoreLatency
+	}
+	return m, observations
+}
+
+// discardUndeliveredStoreRequests clears StoreResponses if restatectl could connect to none of the
+// nodes that it tried to read through, as happens behind a forwarded port. These failures describe
+// the capturing machine, not the metadata store.
+func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
+	unconnected := make(map[cluster.NodeID]bool)
+	for i := range observations {
+		if observations[i].FromClient && observations[i].Reason.isConnectFailure() {
+			unconnected[observations[i].Target.ID] = true
+		}
+	}
+	wasDelivered := func(r StoreResponse) bool { return r.Succeeded || !unconnected[r.Node] }
+	if len(m.StoreResponses) > 0 && !slices.ContainsFunc(m.StoreResponses, wasDelivered) {
+		m.StoreResponses, m.storeNotReached = nil, true
+	}
+}
+
+// recordTimes sets the bounds of the time in which the request ran, from its entry in the manifest.
+// The start time and the latency are each truncated to whole seconds.
+func (r *Request) recordTimes(entry gjson.Result, latency time.Duration) {
+	r.Start, _ = time.Parse(time.RFC3339, entry.Get("at").String())
+	if !r.Start.IsZero() && entry.Get("seconds").Exists() {
+		r.LatestEnd = r.Start.Add(latency + 2*time.Second)
+	}
+}
+
+// parseFinalVersions parses the versions that the store returned at the end of the capture, by
+// metadata key. failed lists the keys whose value is null or otherwise not a version.
+func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Version, failed []string) {
+	versions = make(map[string]cluster.Version)
+	for _, kind := range []documents.Kind{documents.SchemaRegistry, documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
+		value := object.Get(string(kind))
+		if version, err := strconv.ParseUint(value.Raw, 10, 32); err == nil {
+			versions[string(kind)] = cluster.Version(version)
+		} else if value.Exists() {
+			failed = append(failed, string(kind))
+		}
+	}
+	return versions, failed
+}
+
+// extractObservations returns the liveness observations implied by one command result, and adds the
+// unresponsive nodes to request. Throttled is not recorded as a node's failure reason: for a few
+// seconds after a failed connection attempt, Restate reports only that it will not retry yet.
+func (m *Manifest) extractObservations(request *Request, entry gjson.Result, statusDocument *documents.Document) []Observation {
+	problem := entry.Get("error").String()
+	at := rowRef{document: statusDocument, offset: int64(entry.Get("error").Index)}
+	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
+	for _, observation := range observations {
+		if observation.State != Alive {
+			request.missingNodes = append(request.missingNodes, observation.Target.ID)
+			if m.nodeFailures[observation.Target.ID] == "" && observation.Reason != Throttled {
+				m.nodeFailures[observation.Target.ID] = observation.Reason
+			}
+		} else {
+			request.failingNodes = append(request.failingNodes, observation.Target.ID)
+		}
+	}
+	node := nodeProbePattern().FindStringSubmatch(entry.Get("command").String())
+	if node == nil {
+		return observations
+	}
+	id, _ := cluster.ParseNodeID(node[1])
+	for i := range observations {
+		observations[i].document, observations[i].Observer = statusDocument, id
+	}
+	if request.Failed && node[2] == seenByColumn && id > 0 {
+		observations = append(observations, failedRequestObservation(at, id, problem))
+	} else if !request.Failed && node[2] != seenByColumn {
+		// a truncated error may have named more nodes
+		complete := len(problem) < LegacyErrorLength || entry.Get("seconds").Exists()
+		// and so may an error in an unknown format
+		complete = complete && (problem == "" || len(observations) > 0)
+		observations = append(observations, Observation{
+			rowRef:   at,
+			Observer: id,
+			Target:   cluster.GenerationalNodeID{ID: id},
+			State:    Alive,
+			Direct:   complete,
+		})
+	}
+	return observations
+}
+
+// describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
+func (m *Manifest) describePartialResult(request *Request) string {
+	var nodes []string
+	slices.Sort(request.missingNodes)
+	for _, id := range slices.Compact(request.missingNodes) {
+		node := id.String()
+		if why := m.nodeFailures[id]; why != "" && why != UnknownReason {
+			node += " (" + string(why) + ")"
+		}
+		nodes = append(nodes, node)
+	}
+	if len(nodes) == 0 && len(request.failingNodes) > 0 {
+		slices.Sort(request.failingNodes)
+		return "a query failed on " + wording.JoinAnd(slices.Compact(request.failingNodes))
+	}
+	if len(nodes) == 0 {
+		return "restatectl warns: " + strings.TrimPrefix(request.ErrorText, partialResultsPrefix+" ")
+	}
+	return "no response from " + wording.JoinAnd(nodes)
+}
+
+// reasonStoreUnresponsive is the reason of a gap for a document that is missing because the
+// metadata store did not respond.
+const reasonStoreUnresponsive = "the metadata store did not respond"
+
+// reasonStoreNotReached is the reason of a gap for a document that is missing because no request
+// got from the capturing machine to a node.
+const reasonStoreNotReached = "the capturing machine cannot connect to the advertised addresses of the nodes"
+
+// slowStoreLatency is the latency of a metadata store request in which the node first tries an
+// unreachable server. A normal request takes a tenth of a second.
+const slowStoreLatency = 4 * time.Second
+
+// FirstWithLostEncoding returns the kind of the first document that a node could not decode because
+// its object lost the Content-Encoding header, or "". The receiver may be nil.
+func (m *Manifest) FirstWithLostEncoding() documents.Kind {
+	if m == nil {
+		return ""
+	}
+	return m.lostEncoding
+}
+
+// IsMetadataStoreSlow reports whether a metadata store request was slow, which indicates broken
+// links or packet loss. The receiver may be nil.
+func (m *Manifest) IsMetadataStoreSlow() bool { return m != nil && m.storeSlow }
+
+// NodesWithoutStoreAccess returns the nodes through which reading from the metadata store failed or
+// was slow. It returns nil unless some other node got a prompt response. The receiver may be nil.
+func (m *Manifest) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
+	if m == nil || !slices.ContainsFunc(m.StoreResponses, StoreResponse.isPrompt) {
+		return nil
+	}
+	for _, response := range m.StoreResponses {
+		if !response.isPrompt() {
+			nodes = append(nodes, response.Node)
+		}
+	}
+	return nodes
+}
+
+// RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
+// addressed with --single-address. The receiver may be nil.
+func (m *Manifest) RelayingNodes() []cluster.NodeID {
+	if m == nil {
+		return nil
+	}
+	return m.relayingNodes
+}
+
+// QueriedStoreThrough reports whether the capture tried to read from the metadata store through
+// node id. The receiver may be nil.
+func (m *Manifest) QueriedStoreThrough(id cluster.NodeID) bool {
+	return m != nil && slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Node == id })
+}
+
+func (a StoreResponse) isPrompt() bool { return a.Succeeded && a.Latency < slowStoreLatency }
+
+// MetadataStoreUnresponsive reports whether the capture queried the metadata store and every
+// request failed. The receiver may be nil.
+func (m *Manifest) MetadataStoreUnresponsive() bool {
+	return m != nil && !m.MetadataStoreResponded() &&
+		(len(m.StoreResponses) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() }))
+}
+
+// MetadataStoreResponded reports whether the metadata store returned a document or reported a
+// missing key. Either proves that it had a quorum at that time. The receiver may be nil.
+func (m *Manifest) MetadataStoreResponded() bool {
+	return m != nil && (slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Succeeded }) ||
+		slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() && (!r.Failed || r.NotFound) }))
+}
+
+// gaps returns a gap for each requested document that is missing or partial. Reasons omit details
+// that vary between captures, such as addresses.
+func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
+	unresponsive, storeReason := m.MetadataStoreUnresponsive(), reasonStoreUnresponsive
+	if m.lostEncoding != "" {
+		storeReason = "the nodes cannot decode the objects in the metadata store"
+	}
+	for _, request := range m.Requests {
+		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
+		switch {
+		case !request.Failed && (request.ErrorText == "" || request.Kind.IsStored()):
+			continue
+		case request.NotFound && request.Kind.IsLive(): // older releases have fewer tables
+			continue
+		case request.NotFound:
+			gap.Reason, gap.KeyNotFound = documents.ReasonKeyNotFound, true
+		case !request.Failed:
+			gap.Reason = m.describePartialResult(&request)
+		case request.Kind.IsStored() && unresponsive:
+			gap.Reason, gap.Cause = storeReason, documents.StoreUnresponsive
+		case strings.Contains(request.ErrorText, compactEncodingError):
+			gap.Reason, gap.CompactEncoding = reasonCompactEncoding, true
+		default:
+			gap.Reason, gap.Cause = "restatectl failed: "+request.ErrorText, documents.FailedRequest
+		}
+		gaps = append(gaps, gap)
+	}
+	for _, failed := range m.failedRequests {
+		if failed.Kind == StatusRequest && m.anySucceeded {
+			gaps = append(gaps, documents.Gap{
+				Key: "restatectl status", Kind: documents.StatusOutput, Source: source,
+				Reason: "restatectl failed: " + failed.ErrorText, Cause: documents.FailedRequest,
+			})
+			break
+		}
+	}
+	// the capture stops querying a store that is unresponsive or out of reach
+	for _, kind := range documents.ExpectedKinds {
+		gap := documents.Gap{Key: string(kind), Kind: kind, Source: source}
+		switch {
+		case slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }):
+			continue
+		case unresponsive:
+			gap.Reason, gap.Cause = storeReason, documents.StoreUnresponsive
+		case m.storeNotReached:
+			gap.Reason, gap.Cause = reasonStoreNotReached, documents.FailedRequest
+		default:
+			continue
+		}
+		gaps = append(gaps, gap)
+	}
+	return gaps
+}

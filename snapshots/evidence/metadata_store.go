@@ -1,0 +1,124 @@
+package evidence
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/stores"
+)
+
+// A MetadataStore says where a cluster keeps its metadata. The zero value is Restate's replicated
+// store, which runs on the nodes with the metadata-server role.
+type MetadataStore struct {
+	// IsExternal is true for etcd, an object store or DynamoDB. No node is a member of such a store,
+	// although the former members keep the state member after `restatectl metadata migrate`
+	// (Restate 1.7.12 and 1.8.1).
+	IsExternal bool
+	// IsAssumed is true if the only evidence for IsExternal is that no member has the
+	// metadata-server role. The members may also have lost the role by mistake, which is an outage.
+	IsAssumed bool
+	// Type is the type of an external store, or "" if the capture does not show it.
+	Type ExternalStoreType
+}
+
+// An ExternalStoreType is a value of metadata-client.type that selects an external store.
+type ExternalStoreType string
+
+// The values of ExternalStoreType.
+const (
+	Etcd        ExternalStoreType = "etcd"
+	ObjectStore ExternalStoreType = "object-store"
+	DynamoDB    ExternalStoreType = "dynamo-db"
+)
+
+var externalStoreNames = map[ExternalStoreType]string{Etcd: "etcd", ObjectStore: "an object store", DynamoDB: "DynamoDB"}
+
+// Name returns the name of the store for use in a sentence, or "" if t is none of the constants.
+func (t ExternalStoreType) Name() string { return externalStoreNames[t] }
+
+// setMetadataStore sets s.MetadataStore, and ends the membership of all nodes if it is external.
+func (s *Capture) setMetadataStore() {
+	s.MetadataStore = s.identifyMetadataStore()
+	for _, nodes := range []*snapshots.NodesConfiguration{s.Nodes, s.EffectiveMetadata().Nodes} {
+		for _, node := range nodes.Registered(func(*snapshots.Node) bool { return true }) {
+			node.UsesExternalStore = s.MetadataStore.IsExternal
+		}
+	}
+}
+
+// identifyMetadataStore decides from the best evidence: the settings of the running nodes, then the
+// responses of the metadata servers and the store, and last the roles.
+func (s *Capture) identifyMetadataStore() MetadataStore {
+	reported := s.Live.SettingsOf(SettingMetadataClientType)
+	if slices.ContainsFunc(reported, func(setting *Setting) bool { return setting.HasValue("replicated") }) {
+		return MetadataStore{}
+	}
+	for _, setting := range reported {
+		if t := ExternalStoreType(setting.Value); t.Name() != "" {
+			return MetadataStore{IsExternal: true, Type: t}
+		}
+	}
+	if slices.ContainsFunc(s.Observations, func(o Observation) bool { return o.State.IsRunning() && (o.IsMetadataMember || o.IsStandby) }) {
+		return MetadataStore{}
+	}
+
+	external := MetadataStore{IsExternal: true, Type: cmp.Or(s.copiedStoreType(), s.configuredStoreType())}
+	hasRole := func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleMetadataServer) }
+	nodes := s.Nodes
+	if used := s.EffectiveMetadata().Nodes; used != nodes && used.Document.Version > nodes.Document.Version {
+		nodes = used // the export may predate the migration
+	}
+	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
+	switch {
+	case len(members) == 0 && len(nodes.Registered(hasRole)) == 0, len(members) > 0 && s.storeRespondedWithout(members):
+		return external
+	case len(members) > 0 && !slices.ContainsFunc(members, hasRole) && s.IsFullyCaptured(documents.NodesConfig):
+		external.IsAssumed = s.copiedStoreType() == "" // a configuration file need not be in use
+		return external
+	}
+	return MetadataStore{}
+}
+
+// storeRespondedWithout reports whether the metadata store responded although none of members ran
+// a metadata server: each lacks the role, or refused connections before the last read of the store
+// and was never seen running.
+func (s *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
+	_, respondedAtEnd := s.Manifest.FinalVersion(string(documents.NodesConfig))
+	return s.Manifest.MetadataStoreResponded() && s.IsFullyCaptured(documents.NodesConfig) &&
+		!slices.ContainsFunc(members, func(node *snapshots.Node) bool {
+			seen := s.Observations.ForTarget(node.ID)
+			isStopped := slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason == ConnectionRefused }) &&
+				slices.ContainsFunc(seen, func(o Observation) bool { return o.AtCaptureEnd && o.State == Dead }) &&
+				!slices.ContainsFunc(seen, func(o Observation) bool { return o.State.IsRunning() })
+			return node.HasRole(cluster.RoleMetadataServer) && !(isStopped && respondedAtEnd)
+		})
+}
+
+// copiedStoreType returns the type of the external store of which the capture has a copy, or "".
+func (s *Capture) copiedStoreType() ExternalStoreType {
+	for _, store := range s.Stores {
+		if store.IsEtcd() {
+			return Etcd
+		} else if store.Kind == stores.ObjectStore {
+			return ObjectStore
+		}
+	}
+	return ""
+}
+
+// configuredStoreType returns the type of the external store that a server configuration of the
+// cluster selects, or "".
+func (s *Capture) configuredStoreType() ExternalStoreType {
+	for _, config := range s.Configs {
+		if config.ClusterName != "" && config.ClusterName != s.ClusterName() {
+			continue
+		}
+		if value, _ := config.Get(SettingMetadataClientType).(string); ExternalStoreType(value).Name() != "" {
+			return ExternalStoreType(value)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,221 @@
+package evidence
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/sorted"
+	"restate-lint/snapshots/text"
+)
+
+// A rowRef locates one row of a query result in its source.
+type rowRef struct {
+	document *documents.Document
+	offset   int64
+	number   int
+}
+
+// Pos returns the source position of the row. Its JSON pointer is the zero-based row index, even if
+// the result is not a JSON array.
+func (r *rowRef) Pos() text.Position { return r.document.Pos(r.offset, "/"+strconv.Itoa(r.number)) }
+
+// comparePos orders rows by source name, then by byte offset.
+func (r *rowRef) comparePos(other *rowRef) int {
+	return cmp.Or(cmp.Compare(r.document.Source.Name, other.document.Source.Name), cmp.Compare(r.offset, other.offset))
+}
+
+// An Observation is the result of one check of a node's liveness, by a node or by restatectl. Its
+// method Pos locates the evidence in the capture.
+type Observation struct {
+	rowRef
+	// Observer is the node that made the observation, or 0 if unknown.
+	Observer cluster.NodeID
+	// Target is the observed node. Its generation is 0 if unknown.
+	Target cluster.GenerationalNodeID
+	// State is the observed state: Offline if the target did not respond, "" if unknown.
+	State NodeState
+	// Reason is why the request to the target failed, or "" if it succeeded or no reason was given.
+	Reason FailureReason
+	// FromClient is set if restatectl contacted the target from the machine that took the capture.
+	// Nodes may be able to reach a target that restatectl cannot.
+	FromClient bool
+	// Direct is set if the target was contacted. Otherwise the state came by gossip, and the
+	// observer may be unable to reach the target.
+	//
+	// A direct observation of a node by itself records a query that fanned out to all nodes: the
+	// observer reached every node that it does not report as Offline.
+	Direct bool
+	// FromOwnAddress is set for a gossip state that was queried at the target's own address. It is
+	// the target's view of itself, unless that address leads to a different node.
+	FromOwnAddress bool
+	// IsMetadataMember is set if the target reports being a member of the metadata cluster. For an
+	// offline target it is inferred from the metadata-server role.
+	IsMetadataMember bool
+	// MetadataMembers lists the members of the metadata cluster according to the target's metadata
+	// server.
+	MetadataMembers []cluster.NodeID
+	membersVersion  uint64 // configuration version of MetadataMembers
+	// IsStandby is set if the target's metadata server reports that it is not a voter.
+	IsStandby bool
+	// AtCaptureEnd is set for an observation made at the end of the capture.
+	AtCaptureEnd bool
+	// Uptime is the uptime of the target's process, or 0 if unknown. It may be rounded to its
+	// largest unit.
+	Uptime time.Duration
+}
+
+// kindWarnings is the document kind for restatectl's warnings about nodes whose rows are missing
+// from a query result.
+const kindWarnings documents.Kind = "warnings"
+
+// Observations is a list of liveness observations, sorted by target, then by observer.
+type Observations []Observation
+
+// ForTarget returns the observations of node id.
+func (s Observations) ForTarget(id cluster.NodeID) Observations {
+	return sorted.EqualRange(s, func(observation *Observation) int { return cmp.Compare(observation.Target.ID, id) })
+}
+
+// Uptime returns the uptime of node id at capture time, or 0 if no observation reports it.
+func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
+	for _, observation := range s.ForTarget(id) {
+		uptime = max(uptime, observation.Uptime)
+	}
+	return uptime
+}
+
+// IsMetadataServerUnresponsive reports whether node id responded to restatectl while its metadata
+// server did not.
+func (s Observations) IsMetadataServerUnresponsive(id cluster.NodeID) bool {
+	responded, unresponsive := false, false
+	for _, observation := range s.ForTarget(id) {
+		responded = responded || observation.FromClient && observation.State.IsRunning()
+		unresponsive = unresponsive || observation.State == MetadataServerUnresponsive
+	}
+	return responded && unresponsive
+}
+
+// MetadataMembers returns the newest membership of the metadata cluster that any metadata server
+// reported, or nil if none did. It can include nodes that were removed from the nodes
+// configuration.
+func (s Observations) MetadataMembers() (members []cluster.NodeID) {
+	newest := uint64(0)
+	for i := range s {
+		if s[i].membersVersion > newest {
+			newest, members = s[i].membersVersion, s[i].MetadataMembers
+		}
+	}
+	return members
+}
+
+// IsStandby reports whether the metadata server of node id reports that it is not a voter. Its
+// peers may still consider it a member.
+func (s Observations) IsStandby(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
+}
+
+// ShowsMetadataRole reports whether the metadata server of node id reported that it is a voter or
+// on standby.
+func (s Observations) ShowsMetadataRole(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool {
+		return observation.State.IsRunning() && (observation.IsMetadataMember || observation.IsStandby)
+	})
+}
+
+// HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
+// shows the node as a metadata member. The row may have reported it as a standby.
+func (s Observations) HasUnparsedStatus(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool {
+		return observation.document.Kind == documents.StatusOutput && observation.State == ""
+	}) &&
+		!slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsMetadataMember })
+}
+
+// RestartedDuringCapture reports whether the generation of node id increased between the start and
+// the end of the capture.
+func (s Observations) RestartedDuringCapture(id cluster.NodeID) bool {
+	var first, last uint32
+	for i := range s {
+		switch {
+		case s[i].Target.ID != id:
+		case s[i].AtCaptureEnd:
+			last = max(last, s[i].Target.Generation)
+		default:
+			first = max(first, s[i].Target.Generation)
+		}
+	}
+	return first > 0 && last > first
+}
+
+// finalize infers missing observers and sorts the observations. queriedNode is the node that served
+// the SQL queries, or 0 if the manifest does not name it.
+func (s Observations) finalize(queriedNode cluster.NodeID) {
+	s.inferObservers(queriedNode)
+	slices.SortFunc(s, func(a, b Observation) int {
+		return cmp.Or(cmp.Compare(a.Target.ID, b.Target.ID), cmp.Compare(a.Observer, b.Observer),
+			cmp.Compare(boolToInt(a.AtCaptureEnd), boolToInt(b.AtCaptureEnd)), a.comparePos(&b.rowRef))
+	})
+}
+
+// inferObservers fills in Observer for rows of the table nodes and for query warnings, neither of
+// which names the node that produced it. A node considers itself alive and can reach itself, so the
+// observer is known if exactly one node meets both conditions.
+func (s Observations) inferObservers(queriedNode cluster.NodeID) {
+	type view struct {
+		document *documents.Document
+		by       cluster.NodeID
+	}
+	aliveNodes, unreached := make(map[view][]cluster.NodeID), make(map[cluster.NodeID]bool)
+	unnamed := 0 // views without an observer
+	for i := range s {
+		switch observation := &s[i]; {
+		case observation.document.Kind == kindWarnings:
+			unreached[observation.Target.ID] = unreached[observation.Target.ID] || observation.State == Offline
+		case observation.document.Kind == documents.LiveNodes && observation.State.IsRunning():
+			key := view{observation.document, observation.Observer}
+			if aliveNodes[key] == nil && key.by == 0 {
+				unnamed++
+			}
+			aliveNodes[key] = append(aliveNodes[key], observation.Target.ID)
+		}
+	}
+	observers := make(map[view]cluster.NodeID)
+	for key, nodes := range aliveNodes {
+		by, only := key.by, key.by == 0 && unnamed == 1
+		if only {
+			by = queriedNode
+			nodes = slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })
+		}
+		// no observer is named, or its address leads to a different node
+		if !slices.Contains(nodes, by) {
+			by = 0
+			if len(nodes) == 1 {
+				by = nodes[0]
+			}
+		}
+		observers[key] = by
+		if only {
+			queriedNode = by
+		}
+	}
+	for i := range s {
+		switch observation := &s[i]; observation.document.Kind {
+		case documents.LiveNodes:
+			observation.FromOwnAddress = observation.Observer == observation.Target.ID
+			observation.Observer = observers[view{observation.document, observation.Observer}]
+		case kindWarnings:
+			observation.Observer = queriedNode
+		}
+	}
+}
+
+func boolToInt(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,229 @@
+// Package pasted parses text as operators paste it from a terminal into issues and change records:
+// several commands in one text, with prompts, color codes or quote markers.
+//
+// JSONValues finds the JSON in such a text, and ReadTables the tables of restatectl. An Output
+// collects what the rows prove, which is less than the metadata does:
+//
+//   - `status`, `nodes list` and the SQL table nodes show the registered nodes and omit tombstones.
+//     A node that they do not list is either removed or unknown.
+//   - `logs list` shows the whole nodeset of each log's open segment, and no sealed segment.
+//   - `logs describe --extra` and the SQL table logs show the whole nodesets of some or all
+//     segments. Without --extra, `logs describe` omits removed nodes, so it proves nothing.
+//   - `replicated-loglet info` shows the whole nodeset of one loglet. It reports a removed
+//     sequencer. It panics on an unknown member, and in Restate 1.2 also on a removed one.
+//
+// The formats are those of restatectl 1.5 to 1.7.
+package pasted
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// maxEntries limits both the loglets and the nodes that an Output keeps.
+const maxEntries = 1 << 14
+
+// A Node is a registered node that a table lists.
+type Node struct {
+	ID cluster.NodeID
+	// StorageState is "" if no table shows it. StorageStatePos is its position.
+	StorageState    cluster.StorageState
+	StorageStatePos text.Position
+}
+
+// An Output accumulates the facts in tables. The zero value is empty and ready for Add.
+type Output struct {
+	// Truncated is set if the tables have more loglets or nodes than are kept.
+	Truncated bool
+	// LacksNodesets is set if a table of loglets was shortened, or has a nodeset that is unreadable.
+	LacksNodesets bool
+	// HasEffectiveNodesets is set if a table of LogsDescribe was ignored.
+	HasEffectiveNodesets bool
+
+	loglets map[cluster.LogletID]*snapshots.Loglet
+	absent  map[cluster.NodeID]snapshots.Presence // nodes that restatectl itself reported as absent
+
+	// nodes holds the rows of the tables that show nodesVersion, the highest version of the nodes
+	// configuration. hasAllNodes is set if one of these tables lists every registered node.
+	nodes        map[cluster.NodeID]Node
+	nodesVersion uint64
+	hasAllNodes  bool
+}
+
+// Loglets returns the loglets, sorted by id.
+func (o *Output) Loglets() []*snapshots.Loglet {
+	loglets := slices.SortedFunc(maps.Values(o.loglets), func(a, b *snapshots.Loglet) int { return cmp.Compare(a.ID, b.ID) })
+	for i := 1; i < len(loglets); i++ {
+		if previous := loglets[i-1]; previous.ID.Log() == loglets[i].ID.Log() {
+			previous.Sealed = true
+		}
+	}
+	return loglets
+}
+
+// NodesWithLostData returns the nodes in the storage state data-loss, sorted by id. The receiver
+// may be nil.
+func (o *Output) NodesWithLostData() (nodes []Node) {
+	if o == nil {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(o.nodes)) {
+		if o.nodes[id].StorageState.AwaitsRepair() {
+			nodes = append(nodes, o.nodes[id])
+		}
+	}
+	return nodes
+}
+
+// HasAllNodes reports whether the tables list every registered node. The receiver may be nil.
+func (o *Output) HasAllNodes() bool { return o != nil && o.hasAllNodes }
+
+// Presence returns what the text proves about the node id. It never returns Unknown.
+func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
+	switch _, listed := o.nodes[id]; {
+	case o.absent[id] != "":
+		return o.absent[id]
+	case listed:
+		return snapshots.Registered
+	case o.hasAllNodes:
+		return snapshots.RemovedOrUnknown
+	}
+	return snapshots.Unverified
+}
+
+// Add adds the facts in t.
+func (o *Output) Add(t *Table) {
+	if o.loglets == nil {
+		o.loglets, o.absent, o.nodes = map[cluster.LogletID]*snapshots.Loglet{}, map[cluster.NodeID]snapshots.Presence{}, map[cluster.NodeID]Node{}
+	}
+	switch t.Command {
+	case Status, NodesList, SQLNodes, LogServers:
+		o.addNodes(t)
+	case LogsList, LogsDescribeExtra, SQLLogs, LogletInfo:
+		o.LacksNodesets = o.LacksNodesets || t.Partial && t.Command != LogletInfo
+		for _, row := range t.Rows {
+			o.addLogletRow(t.Source, row)
+		}
+	case LogsDescribe:
+		o.HasEffectiveNodesets = true
+	}
+}
+
+// addNodes adds a table of registered nodes, unless one of a newer nodes configuration was added.
+func (o *Output) addNodes(t *Table) {
+	if len(t.Rows) == 0 {
+		return
+	}
+	version, err := strconv.ParseUint(t.Rows[0].Cell("NODES_CONFIGURATION_VERSION"), 10, 32)
+	if err != nil {
+		version = cmp.Or(t.NodesVersion, o.nodesVersion)
+	}
+	if version < o.nodesVersion {
+		return
+	} else if version > o.nodesVersion {
+		o.nodes, o.nodesVersion, o.hasAllNodes = map[cluster.NodeID]Node{}, version, false
+	}
+	// Tables without names list only the log servers, or what a query or redaction left.
+	hasAll := !t.Partial && slices.Contains(t.Columns, "NAME")
+	for _, row := range t.Rows {
+		name, _, _ := strings.Cut(row.Cell("NODE", "NODE-ID", "PLAIN_NODE_ID"), ":")
+		id, err := cluster.ParseNodeID(name)
+		if full := len(o.nodes) == maxEntries; err != nil || full {
+			hasAll, o.Truncated = false, o.Truncated || full
+			continue
+		}
+		node := o.nodes[id]
+		node.ID = id
+		columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
+		if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
+			node.StorageState, node.StorageStatePos = state, t.Source.Pos(row.Offset(columns...), "")
+		}
+		o.nodes[id] = node
+		if o.absent[id] == snapshots.RemovedOrUnknown {
+			delete(o.absent, id) // the node joined after restatectl missed it
+		}
+	}
+	o.hasAllNodes = o.hasAllNodes || hasAll
+}
+
+// addAbsent records that restatectl reported the named node as absent. Removed is final.
+func (o *Output) addAbsent(name string, presence snapshots.Presence) {
+	switch id, err := cluster.ParseNodeID(name); {
+	case err != nil || o.absent[id] == snapshots.Removed:
+	case len(o.absent) == maxEntries:
+		o.Truncated = true
+	default:
+		o.absent[id] = presence
+	}
+}
+
+// deletedNodePattern matches the remark on a removed sequencer, without its spaces.
+var deletedNodePattern = text.LazyRegexp(`node(N\d{1,9})hasbeenpermanentlydeleted`)
+
+// addLogletRow adds a row that describes a loglet or a segment.
+func (o *Output) addLogletRow(source *text.Source, row Row) {
+	if missing := row.Cell(missingNodeColumn); missing != "" {
+		o.addAbsent(missing, snapshots.RemovedOrUnknown)
+		return
+	}
+	switch strings.ToLower(row.Cell("KIND")) {
+	case "sealed", "local", "memory", "in-memory", "inmemory":
+		return // the segment has no nodeset
+	}
+	// Wrapping makes spaces unreliable, and none of these values needs them.
+	cell := func(columns ...string) string { return strings.ReplaceAll(row.Cell(columns...), " ", "") }
+	sequencer, remark, _ := strings.Cut(cell("SEQUENCER", "Sequencer"), "(")
+	if match := deletedNodePattern().FindStringSubmatch(remark); match != nil {
+		o.addAbsent(match[1], snapshots.Removed)
+	}
+	nodesetColumns := []string{"NODESET", "Nodeset", "PARAMS"}
+	nodeset := cell(nodesetColumns...)
+	if strings.HasPrefix(nodeset, "{") {
+		nodeset = strings.ReplaceAll(gjson.Get(nodeset, "nodeset").Raw, `"`, "")
+	}
+	name, _, _ := strings.Cut(cmp.Or(cell("LOGLET-ID", "LOGLET_ID", logletIDField), cell("LOG_ID")+"_"+cell("SEGMENT_INDEX")), "(")
+	id, err := cluster.ParseLogletID(name)
+	loglet := &snapshots.Loglet{
+		ID: id, Sealed: strings.Contains(cell("Used in"), "SEALED"),
+		Nodeset: parseNodeset(nodeset), Pos: source.Pos(row.Offset(nodesetColumns...), ""),
+	}
+	// both stay zero if they are malformed
+	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
+	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
+	switch known := o.loglets[id]; {
+	case err != nil || loglet.Nodeset == nil:
+		o.LacksNodesets = true
+	case known != nil: // a nodeset never changes
+		known.Sealed = known.Sealed || loglet.Sealed
+	case len(o.loglets) == maxEntries:
+		o.Truncated = true
+	default:
+		o.loglets[id] = loglet
+	}
+}
+
+// parseNodeset parses "[N1,N2]" or "[1,2]". It returns nil if list is malformed or truncated.
+func parseNodeset(list string) (nodeset []cluster.NodeID) {
+	list, hasStart := strings.CutPrefix(list, "[")
+	list, hasEnd := strings.CutSuffix(list, "]")
+	if !hasStart || !hasEnd || strings.Count(list, ",") >= cluster.MaxNodesetSize {
+		return nil
+	}
+	for member := range strings.SplitSeq(list, ",") {
+		id, err := cluster.ParseNodeID(member)
+		if err != nil || slices.Contains(nodeset, id) {
+			return nil
+		}
+		nodeset = append(nodeset, id)
+	}
+	return nodeset
+}

@@ -1,0 +1,322 @@
+package evidence
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/internal/sorted"
+)
+
+// A LogletOffset is the position of a record within its loglet. The first record has offset 1.
+type LogletOffset uint32
+
+// LSN converts the offset to an LSN, given the base LSN of the loglet's segment.
+func (o LogletOffset) LSN(base cluster.LSN) cluster.LSN { return base + cluster.LSN(o) - 1 }
+
+// Progress holds what a capture observed of the partitions at work: samples of the applied LSNs of
+// their leaders, and reads through the ingresses. All methods accept a nil receiver.
+type Progress struct {
+	// series holds the samples of each observer by their number, which increases with time. The
+	// observer is 0 if it is unknown.
+	series    map[cluster.NodeID]map[uint8]*progressSample
+	observers []cluster.NodeID // the keys of series, in ascending order
+	reads     []IngressRead    // sorted by partition, then by node
+	rowCount  int
+}
+
+// A progressSample holds the state of the leaders and logs, as one observer saw it at one time.
+type progressSample struct {
+	time    time.Time // by the observer's clock; zero if unknown
+	leaders map[cluster.PartitionID]leaderSample
+	tails   map[cluster.LogletID]LogletOffset // the highest local tail of any log server
+}
+
+// A leaderSample is the status of a partition's leader in a progressSample.
+type leaderSample struct {
+	rowRef
+	node    cluster.GenerationalNodeID
+	epoch   cluster.LeaderEpoch
+	applied cluster.LSN
+	// reported is when the leader reported this status, by its own clock, or zero if unknown. The
+	// observer caches statuses: with Restate 1.7.12 on a busy machine they were up to 4 s old.
+	reported time.Time
+	archived cluster.LSN // 0 if the leader knows of no snapshot, or the sample lacks the column
+}
+
+// Limits of the samples that are kept. The capture script takes 2 samples through at most 3
+// observers, and a status dump has 5 samples.
+const (
+	maxSamples   = 16
+	maxObservers = 16
+)
+
+// sample returns the sample of observer with the given number, creating it if needed. It returns
+// nil if that would exceed maxSamples or maxObservers.
+func (p *Progress) sample(observer cluster.NodeID, number uint64) *progressSample {
+	if number >= maxSamples || p.series[observer] == nil && len(p.series) == maxObservers {
+		return nil
+	}
+	if p.series == nil {
+		p.series = make(map[cluster.NodeID]map[uint8]*progressSample)
+	}
+	if p.series[observer] == nil {
+		p.series[observer] = make(map[uint8]*progressSample)
+	}
+	samples := p.series[observer]
+	if samples[uint8(number)] == nil {
+		samples[uint8(number)] = &progressSample{
+			leaders: make(map[cluster.PartitionID]leaderSample), tails: make(map[cluster.LogletID]LogletOffset),
+		}
+	}
+	return samples[uint8(number)]
+}
+
+// addLeader records a leader of partition id. Of two leaders, the one with the newer epoch is kept.
+func (s *progressSample) addLeader(id cluster.PartitionID, leader leaderSample) {
+	known, exists := s.leaders[id]
+	if !exists || cmp.Or(cmp.Compare(leader.epoch, known.epoch), cmp.Compare(leader.applied, known.applied)) > 0 {
+		s.leaders[id] = leader
+	}
+}
+
+func (s *progressSample) addTail(id cluster.LogletID, tail LogletOffset) {
+	s.tails[id] = max(s.tails[id], tail)
+}
+
+// lastStoredLSN returns the LSN of the last record that any log server had stored in the open
+// segment of log, or 0 if none had. log may be nil.
+func (s *progressSample) lastStoredLSN(log *snapshots.Log) cluster.LSN {
+	if log == nil {
+		return 0
+	}
+	if tail := log.Tail(); tail != nil && tail.Placement != nil && s.tails[tail.Loglet] > 1 {
+		return s.tails[tail.Loglet].LSN(tail.BaseLSN) - 1
+	}
+	return 0
+}
+
+// finalize sorts the observers and the reads. It returns p, or nil if p is empty.
+func (p *Progress) finalize() *Progress {
+	if len(p.series)+len(p.reads) == 0 {
+		return nil
+	}
+	p.observers = slices.Sorted(maps.Keys(p.series))
+	p.reads = sorted.MergeDuplicates(p.reads, func(a, b IngressRead) int {
+		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Node, b.Node))
+	}, func(a, b IngressRead) int { return b.comparePos(&a.rowRef) }, nil)
+	return p
+}
+
+// CompleteObservers returns the nodes that took at least two samples of leaders, in ascending
+// order. With withTails, a sample must also have the tails of loglets. An unknown observer is 0.
+func (p *Progress) CompleteObservers(withTails bool) (observers []cluster.NodeID) {
+	if p == nil {
+		return nil
+	}
+	for _, observer := range p.observers {
+		withLeaders, hasTails := 0, false
+		for _, sample := range p.series[observer] {
+			withLeaders += min(len(sample.leaders), 1)
+			hasTails = hasTails || len(sample.tails) > 0
+		}
+		if withLeaders >= 2 && (hasTails || !withTails) {
+			observers = append(observers, observer)
+		}
+	}
+	return observers
+}
+
+// Leadership describes who led a partition while a capture sampled and read it.
+type Leadership struct {
+	// Node is the node whose process leads in all samples, even if it was elected again between
+	// them, or 0 if the samples disagree. Without samples, it is the leader in the epoch metadata.
+	Node cluster.NodeID
+	// IsSampled is true if some sample shows a leader.
+	IsSampled bool
+	// HasChanged is true if a leader was elected during the capture: one observer saw that, or the
+	// epoch metadata names another node than all samples. Observers that merely disagree, as they do
+	// across a network partition, show no change.
+	HasChanged bool
+}
+
+// Leadership returns who led partition id during the capture.
+func (s *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
+	var common cluster.GenerationalNodeID
+	for _, samples := range cmp.Or(s.Progress, new(Progress)).series {
+		terms := splitByLeader(samples, id)
+		result.HasChanged = result.HasChanged || len(terms) > 1
+		for _, term := range terms {
+			if process := term[0].leaders[id].node; !result.IsSampled {
+				common, result.IsSampled = process, true
+			} else if process != common {
+				common = cluster.GenerationalNodeID{}
+			}
+		}
+	}
+	result.Node = common.ID
+	if epoch := s.Epoch(id); epoch != nil && epoch.Leader != nil {
+		if !result.IsSampled {
+			result.Node = epoch.Leader.Node.ID
+		}
+		result.HasChanged = result.HasChanged || result.Node != 0 && result.Node != epoch.Leader.Node.ID
+	}
+	return result
+}
+
+// splitByLeader returns the samples of one observer that show a leader of partition id, in order of
+// time, and split at each change of leader: another process, or the same one in another epoch.
+func splitByLeader(samples map[uint8]*progressSample, id cluster.PartitionID) (terms [][]*progressSample) {
+	var previous leaderSample
+	for _, number := range slices.Sorted(maps.Keys(samples)) {
+		leader, ok := samples[number].leaders[id]
+		if !ok {
+			continue
+		}
+		if terms == nil || leader.node != previous.node || leader.epoch != previous.epoch {
+			terms = append(terms, nil)
+		}
+		terms[len(terms)-1], previous = append(terms[len(terms)-1], samples[number]), leader
+	}
+	return terms
+}
+
+// A Trend is the result of comparing two samples of a partition's leader.
+type Trend int8
+
+// The values of Trend. If observers disagree, the last one listed wins.
+const (
+	// NotCompared means that no observer has two samples of the partition's newest leader.
+	NotCompared Trend = iota
+	// Idle means that the leader applied no record, and that no record is known to have waited.
+	Idle
+	// Stalled means that the leader applied no record, although one was stored before the earlier
+	// sample.
+	Stalled
+	// Advancing means that the leader applied records, so its log accepted and delivered them.
+	Advancing
+)
+
+// LeaderProgress is what the samples show of a partition's leader. Its method Pos locates the later
+// sample, unless Trend is NotCompared.
+type LeaderProgress struct {
+	rowRef
+	Trend  Trend
+	Leader cluster.NodeID
+	// Applied is the last LSN that the leader had applied in the later sample.
+	Applied cluster.LSN
+	// Backlog is the number of records that waited. It is 0 unless Trend is Stalled.
+	Backlog cluster.LSN
+}
+
+// minSampleInterval is the shortest time between two samples that are compared.
+const minSampleInterval = 3 * time.Second
+
+// minStallTime is how long a stored record must have waited when the leader reports that it has not
+// applied the record. It is shorter than minSampleInterval because statuses are cached: on a
+// healthy cluster of Restate 1.8.1, they were up to 1.4 s old.
+const minStallTime = time.Second
+
+// OfLeader compares the samples of the leader of partition id, whose log is log or nil if unknown.
+// It uses the observers for which isTrusted is true. Observers lag by different amounts, so it
+// compares only samples of the same observer, and only those of the newest leader epoch: a change
+// of leader appends records even if no request succeeds.
+func (p *Progress) OfLeader(id cluster.PartitionID, log *snapshots.Log, isTrusted func(observer cluster.NodeID) bool) (result LeaderProgress) {
+	if p == nil {
+		return result
+	}
+	var newest cluster.LeaderEpoch
+	for _, samples := range p.series {
+		for _, sample := range samples {
+			newest = max(newest, sample.leaders[id].epoch)
+		}
+	}
+	for _, observer := range p.observers {
+		for _, term := range splitByLeader(p.series[observer], id) {
+			if found := progressDuring(term, id, log); term[0].leaders[id].epoch == newest && found.Trend > result.Trend && isTrusted(observer) {
+				result = found
+			}
+		}
+	}
+	return result
+}
+
+// progressDuring compares the last usable sample of one leader of partition id with the last one
+// that is minSampleInterval older.
+func progressDuring(term []*progressSample, id cluster.PartitionID, log *snapshots.Log) LeaderProgress {
+	var later *progressSample
+	for _, sample := range slices.Backward(term) {
+		switch {
+		case sample.time.IsZero() || sample.leaders[id].applied == cluster.InvalidLSN:
+		case later == nil:
+			later = sample
+		case later.time.Sub(sample.time) >= minSampleInterval:
+			return compareSamples(sample, later, id, log)
+		}
+	}
+	return LeaderProgress{}
+}
+
+// compareSamples returns the progress of the leader of partition id between two samples.
+func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log *snapshots.Log) LeaderProgress {
+	before, after := earlier.leaders[id], later.leaders[id]
+	progress := LeaderProgress{rowRef: after.rowRef, Trend: Idle, Leader: after.node.ID, Applied: after.applied}
+	// The second condition holds whatever the skew between the clocks of observer and leader.
+	isFresh := after.reported.IsZero() ||
+		after.reported.Sub(earlier.time) >= minStallTime && after.reported.Sub(before.reported) >= minStallTime
+	switch stored := earlier.lastStoredLSN(log); {
+	case after.applied > before.applied:
+		progress.Trend = Advancing
+	case !isFresh || after.applied < before.applied:
+		return LeaderProgress{}
+	// A slow query can read the tails long after it began, but not within minSampleInterval of the
+	// later sample. An older status may predate the record.
+	case stored > after.applied && !after.reported.IsZero() && later.time.Sub(after.reported) >= minSampleInterval:
+		return LeaderProgress{}
+	case stored > after.applied:
+		progress.Trend, progress.Backlog = Stalled, stored-after.applied
+	}
+	return progress
+}
+
+// A ReadResult is the outcome of an IngressRead.
+type ReadResult string
+
+// The values of ReadResult, as the capture script writes them. A read that could not connect to the
+// ingress, got an unexpected response or was cut off by the time limit of all reads, shows nothing about the partition and is not kept.
+const (
+	// ReadResponded means that a processor responded which considers itself the leader. It does not
+	// show that the log is writable, and an isolated leader still responds. Before Restate 1.7 a
+	// follower responds too.
+	ReadResponded ReadResult = "responded"
+	// ReadTimedOut means that the ingress accepted the request, and no response came within 2 s.
+	ReadTimedOut ReadResult = "timed-out"
+	// ReadSkipped means that the read was not sent, because one through the same ingress to the
+	// same leader had timed out.
+	ReadSkipped ReadResult = "skipped"
+)
+
+// An IngressRead is a request to one partition through the ingress of one node, for the output of
+// an invocation that does not exist. It takes the route of a real request, and writes nothing.
+type IngressRead struct {
+	rowRef
+	Partition cluster.PartitionID
+	Node      cluster.NodeID
+	Result    ReadResult
+}
+
+// Reads returns all reads, sorted by partition, then by node. The caller must not modify them.
+func (p *Progress) Reads() []IngressRead {
+	if p == nil {
+		return nil
+	}
+	return p.reads
+}
+
+// ReadsOf returns the reads of partition id, sorted by node. The caller must not modify them.
+func (p *Progress) ReadsOf(id cluster.PartitionID) []IngressRead {
+	return sorted.EqualRange(p.Reads(), func(read *IngressRead) int { return cmp.Compare(read.Partition, id) })
+}

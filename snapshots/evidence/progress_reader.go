@@ -1,0 +1,137 @@
+package evidence
+
+import (
+	"slices"
+	"time"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// Columns that only the rows of `restate-lint capture` have.
+const (
+	// sampledByColumn holds the observer of a progress sample, or "" if the script did not know it.
+	sampledByColumn = "sampled_by"
+	// ingressReadColumn holds the result of a read through an ingress.
+	ingressReadColumn = "ingress_read"
+)
+
+// sampleQueryPattern matches a query for a progress sample, and captures the observer, if any.
+var sampleQueryPattern = text.LazyRegexp(`SELECT '(N\d+)?' AS ` + sampledByColumn)
+
+// addSampleRow adds a row of a progress sample: either the status of a leader or the tail of a
+// loglet.
+func (l *LiveState) addSampleRow(c *rowCells) bool {
+	observer, err := cluster.ParseNodeID(c.Cell(sampledByColumn).Str)
+	if err != nil && c.Cell(sampledByColumn).Str != "" {
+		return false
+	}
+	loglet, logletErr := cluster.ParseLogletID(c.Cell("loglet_id").Str)
+	var partition cluster.PartitionID
+	leader, isLeader := documents.DecodeGenerationalNodeID(c.Cell("gen_node_id"))
+	if isLeader {
+		partition, isLeader = c.partitionID()
+	}
+	if logletErr != nil && !isLeader {
+		return false
+	}
+	sample := l.progress.sample(observer, text.Uint[uint64](c.Cell("sample")))
+	if sample == nil {
+		c.addProblem("there are too many progress samples")
+		return true
+	}
+	l.progress.rowCount++
+	// a sample consists of two queries
+	if at := c.sampleTime(); at.After(sample.time) {
+		sample.time = at
+	}
+	if !isLeader {
+		sample.addTail(loglet, text.Uint[LogletOffset](c.Cell("local_tail")))
+		return true
+	}
+	sample.addLeader(partition, leaderSample{
+		rowRef:   c.rowRef,
+		node:     leader,
+		epoch:    documents.DecodeLeaderEpoch(c.Cell("leader_epoch")),
+		applied:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
+		reported: c.time("updated_at"),
+		archived: text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
+	})
+	return true
+}
+
+// adoptSampledLSNs completes the status of each leader from the progress samples.
+func (l *LiveState) adoptSampledLSNs() {
+	var samples []leaderSample
+	for i := range l.Processors {
+		p := &l.Processors[i]
+		samples = samples[:0]
+		for _, series := range l.progress.series {
+			for _, sample := range series {
+				if leader, sampled := sample.leaders[p.Partition]; sampled && leader.node == p.Node {
+					samples = append(samples, leader)
+				}
+			}
+		}
+		if len(samples) > 0 {
+			p.adoptSamples(samples)
+		}
+	}
+}
+
+// adoptSamples sets the fields that come from samples of the processor, of which there must be at
+// least one. It also raises ArchivedLSN: statuses are cached for seconds, so the table
+// partition_state can miss a snapshot although loglet_workers already shows the trim that followed
+// it (seen with Restate 1.8.1).
+func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
+	last := slices.MaxFunc(samples, func(a, b leaderSample) int { return a.reported.Compare(b.reported) }).reported
+	for _, sample := range append(samples, leaderSample{reported: p.ReportTime, archived: p.ArchivedLSN}) {
+		p.SampledLSN, p.ArchivedLSN = max(p.SampledLSN, sample.applied), max(p.ArchivedLSN, sample.archived)
+		if !sample.reported.IsZero() && sample.reported.Before(last) {
+			p.EarlierArchivedLSN = max(p.EarlierArchivedLSN, sample.archived)
+		}
+	}
+}
+
+// sampleTime returns the column sampled_at, or the zero time if it is missing or invalid. The SQL
+// function now() returns UTC, which Restate 1.8.1 prints without a time zone.
+func (c *rowCells) sampleTime() time.Time {
+	const column = "sampled_at"
+	if at, err := time.Parse("2006-01-02T15:04:05.999999999", c.Cell(column).Str); err == nil {
+		return at
+	}
+	return c.time(column)
+}
+
+// addTables fills the sample from the tables partition_state and loglet_workers in tables.
+func (s *progressSample) addTables(tables *LiveState) {
+	for i := range tables.Loglets {
+		s.addTail(tables.Loglets[i].Loglet, tables.Loglets[i].LocalTail)
+	}
+	for i := range tables.Processors {
+		if p := &tables.Processors[i]; p.EffectiveMode == cluster.Leader {
+			s.addLeader(p.Partition, leaderSample{
+				rowRef: p.rowRef, node: p.Node, epoch: p.LeaderEpoch, applied: p.LastAppliedLSN, reported: p.ReportTime,
+			})
+		}
+	}
+}
+
+// addIngressRead adds the result of a read through an ingress, if it shows anything about the
+// partition.
+func (l *LiveState) addIngressRead(c *rowCells) bool {
+	node, isNode := c.nodeID()
+	partition, isPartition := c.partitionID()
+	if !isNode || !isPartition {
+		return false
+	}
+	l.hasIngressReads = true
+	for _, result := range []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped} {
+		if c.Cell(ingressReadColumn).Str == string(result) {
+			l.progress.reads = append(l.progress.reads, IngressRead{c.rowRef, partition, node.ID, result})
+			l.progress.rowCount++
+		}
+	}
+	return true
+}

@@ -1,0 +1,213 @@
+package evidence
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/evidence/stores/valuejson"
+	"restate-lint/snapshots/text"
+)
+
+// A Reader builds a Capture from the files and stores of one capture. Its methods return no
+// errors: whatever cannot be read is recorded in Snapshot.Gaps.
+type Reader struct {
+	capture     *Capture
+	metadata    *snapshots.Builder // builds capture.Snapshot
+	live        *LiveState         // becomes snapshot.Live once a table has been read
+	scanner     text.Scanner
+	listsInputs bool
+	hasDump     bool // a status dump was read
+}
+
+// NewReader returns a Reader for an empty snapshot with the given name.
+func NewReader(name string) *Reader {
+	r := new(Reader)
+	r.reset(name)
+	return r
+}
+
+// reset discards everything read so far and starts an empty snapshot.
+func (r *Reader) reset(name string) {
+	r.metadata = snapshots.NewBuilder(name)
+	r.capture = FromMetadata(r.metadata.Snapshot())
+	r.live = newLiveState()
+	r.hasDump = false
+}
+
+// ListInputs makes r record in Snapshot.Inputs what it finds in each file. Call it before the first
+// read, for a capture of loose files.
+func (r *Reader) ListInputs() { r.listsInputs = true }
+
+// ReadMounts reads the configuration files that the compose files refer to and that have not been
+// read yet, as far as fsys has them. Call it after all other files have been read.
+func (r *Reader) ReadMounts(fsys fs.FS) {
+	var names []string
+	for _, config := range r.capture.Configs {
+		for _, name := range config.MountedFiles() {
+			read := slices.ContainsFunc(r.capture.Configs, func(c *serverconfig.Server) bool { return string(c.Source.Name) == name })
+			if fs.ValidPath(name) && !read && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	for _, name := range names {
+		if info, err := fs.Stat(fsys, name); err == nil && info.Mode().IsRegular() {
+			f := newInputFile(text.NewSource(fsys, name), "", false)
+			f.mounted = true
+			r.read(f)
+		}
+	}
+}
+
+// Metadata returns the builder of the capture's metadata, to which the caller may add gaps and the
+// names of input files.
+func (r *Reader) Metadata() *snapshots.Builder { return r.metadata }
+
+// ReadFile detects the format of source and adds its contents to the snapshot. key is the metadata
+// key if source is a value from a metadata store, and otherwise "". named is set if the user named
+// this file, which makes unrecognized content a gap.
+func (r *Reader) ReadFile(source *text.Source, key string, named bool) {
+	r.read(newInputFile(source, key, named))
+}
+
+func (r *Reader) read(f *inputFile) {
+	r.metadata.AddInputFile(string(f.Name))
+	defer func() {
+		if crash := recover(); crash != nil {
+			r.addFileGap(f, fmt.Sprintf("internal error while reading: %v", crash))
+		}
+		if r.listsInputs && f.key == "" && len(f.contents) > 0 {
+			r.capture.Inputs = append(r.capture.Inputs, snapshots.Input{Source: f.Name, Contents: f.contents})
+		}
+	}()
+	content, err := f.OpenRegular()
+	if err != nil {
+		r.addFileGap(f, text.UnwrapPathError(err).Error())
+		return
+	}
+	defer content.Close()
+	r.capture.recordEmptyTable(f)
+	r.scanner.Reset(content)
+	f.scanner = &r.scanner
+	detectFormat(f)(r)
+}
+
+func (r *Reader) addFileGap(f *inputFile, reason string) { r.metadata.AddGap(f.newGap(reason)) }
+
+// AddRepositoryCopies records the files in full copies of the snapshot repository. listing is the
+// result of repository.ListCopies, and may be nil. Call it after all files have been read.
+func (r *Reader) AddRepositoryCopies(listing []byte) {
+	if listing != nil {
+		r.capture.ensureRepository().AddCopies(listing)
+	}
+}
+
+// ReadStores adds the values of the stores in found as documents, as if they had been exported from
+// the running cluster. The stores in described are only recorded, because their documents exist as
+// separate files. The problems of all stores become gaps.
+func (r *Reader) ReadStores(found, described []*stores.Store) {
+	s := r.capture
+	s.Stores, s.storeBySource = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
+	for i, store := range s.Stores {
+		if i < len(found) {
+			r.readStoreValues(store)
+		}
+		for _, prefix := range store.SkippedPrefixes {
+			r.metadata.AddGap(documents.SkippedInput(s.StoreName(store),
+				fmt.Sprintf("the keys with the prefix %.80q belong to another cluster: export them with `etcdctl get --prefix`", prefix)))
+		}
+		for _, problem := range store.Problems {
+			if problem.Offset > 0 {
+				problem.Reason = fmt.Sprintf("byte %d: %s", problem.Offset, problem.Reason)
+			}
+			r.addKeyGap(problem.Key, s.ProblemFile(store, problem), problem.Cause, problem.Reason)
+		}
+	}
+	if s.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers
+		r.readLogStores()
+	}
+}
+
+func (r *Reader) addKeyGap(key string, source text.Untrusted, cause documents.GapCause, reason string) {
+	r.metadata.AddGap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Cause: cause, Reason: reason})
+}
+
+// readStoreValues converts each value of store to JSON and reads it as a document.
+func (r *Reader) readStoreValues(store *stores.Store) {
+	for _, value := range store.Values {
+		name := cmp.Or(value.File, r.capture.storeValueName(store, value.Key))
+		printed, err := valuejson.Render(value.Key, value.Payload)
+		if err == nil {
+			source := text.FromBytes(name, printed.Text)
+			r.capture.storeBySource[source] = store
+			r.ReadStoreValue(source, value.Key, cluster.Version(value.Version))
+			err = printed.Err
+		}
+		if err != nil {
+			r.addKeyGap(value.Key, text.Untrusted(name), documents.CauseOf(err), err.Error())
+		}
+	}
+}
+
+// readLogStores reads the loglets in copied log stores as if they were rows of the table
+// loglet_workers, and gives the resulting documents the kind LogStore.
+func (r *Reader) readLogStores() {
+	s := r.capture
+	for _, store := range s.Stores {
+		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
+			source := text.FromBytes(s.storeValueName(store, "loglet_workers"), formatLogletWorkers(l))
+			s.storeBySource[source] = store
+			r.ReadFile(source, "", true)
+		}
+	}
+	for _, d := range s.Documents {
+		if d.Kind == documents.LiveLoglets {
+			d.Kind = documents.LogStore
+		}
+	}
+}
+
+// formatLogletWorkers formats the loglets of a log store as JSON rows of the table loglet_workers.
+func formatLogletWorkers(l *stores.LogServerState) []byte {
+	rows := make([]string, len(l.Loglets))
+	for i, loglet := range l.Loglets {
+		sequencer := cluster.GenerationalNodeID{ID: cluster.NodeID(loglet.Sequencer.Node), Generation: loglet.Sequencer.Generation}
+		rows[i] = fmt.Sprintf(`{"plain_node_id":"%v","loglet_id":"%v","local_tail":%d,"known_global_tail":%d,"is_sealed":%t,"trim_point":%d,"sequencer":"%v"}`,
+			cluster.NodeID(l.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32),
+			loglet.KnownGlobalTail, loglet.Sealed, loglet.TrimPoint, sequencer)
+	}
+	return []byte("[" + strings.Join(rows, ",\n") + "]\n")
+}
+
+// ReadStoreValue reads source, the JSON form of the metadata store's value for key. storedVersion
+// is the version that the store keeps next to the value, or 0 if it keeps none. A different version
+// inside the value is recorded as an anomaly.
+func (r *Reader) ReadStoreValue(source *text.Source, key string, storedVersion cluster.Version) {
+	s := r.capture
+	r.ReadFile(source, key, false)
+	i := slices.IndexFunc(s.Documents, func(d *documents.Document) bool { return d.Source == source })
+	if i < 0 {
+		return // unreadable, or superseded by a newer document
+	}
+	d := s.Documents[i]
+	if key != "" && d.Key() != key {
+		r.addKeyGap(key, source.Name, "", "the value is a "+d.Key())
+	}
+	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Anomalies) < text.MaxAnomalies {
+		s.Anomalies = append(s.Anomalies, snapshots.Anomaly{Document: d, Anomaly: text.Anomaly{
+			Kind: text.InvalidValue, Pos: d.Pos(d.Offset, "").WithinField("version", ""),
+			Subject: "version stored alongside the value",
+			Value:   strconv.FormatUint(uint64(storedVersion), 10), Expected: fmt.Sprintf("%d, which is the version in the value", stated),
+		}})
+	}
+}

@@ -1,0 +1,101 @@
+package repository
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// Limits on the path prefixes and snapshot folders that are kept of all listings together.
+const (
+	maxListedRoots   = 256
+	maxListedFolders = 16 * text.MaxElements
+)
+
+// A listedRoot holds the files that listings show under one path prefix. Prefixes are kept apart,
+// so that a backup of the repository cannot hide a file that the repository itself lacks.
+type listedRoot struct {
+	folders map[folderKey]*SnapshotFolder
+	// hasLatest and hasSnapshot hold the partitions with a latest.json and with any metadata.json.
+	hasLatest, hasSnapshot map[cluster.PartitionID]bool
+	// listsFiles is set if any file in a snapshot's folder is listed, and listsDataFiles if one of
+	// them is not metadata.json.
+	listsFiles, listsDataFiles bool
+}
+
+// hasDanglingLatest reports whether the root has a latest.json for partition but no snapshot. The
+// latest snapshot is then missing, no matter when the listing was made.
+func (root *listedRoot) hasDanglingLatest(partition cluster.PartitionID) bool {
+	return root.listsFiles && root.hasLatest[partition] && !root.hasSnapshot[partition]
+}
+
+// addListedFile records a file that a listing shows. size is in bytes, or nil if unknown.
+func (r *Repository) addListedFile(file documents.RepositoryPath, size *uint64) {
+	r.partitions[file.Partition] = true
+	r.HasListing = r.HasListing || file.Folder != ""
+	root := r.roots[file.Root]
+	if r.folderCount >= maxListedFolders || root == nil && len(r.roots) == maxListedRoots {
+		r.overflowed = true
+		return
+	}
+	if root == nil {
+		root = &listedRoot{
+			folders:   make(map[folderKey]*SnapshotFolder),
+			hasLatest: make(map[cluster.PartitionID]bool), hasSnapshot: make(map[cluster.PartitionID]bool),
+		}
+		r.roots[strings.Clone(file.Root)] = root
+	}
+	if file.Folder == "" {
+		root.hasLatest[file.Partition] = true
+		return
+	}
+	folder := root.folders[folderKey{file.Partition, file.Folder}]
+	if folder == nil {
+		folder = &SnapshotFolder{}
+		root.folders[folderKey{file.Partition, strings.Clone(file.Folder)}] = folder
+		r.folderCount++
+	}
+	switch file.Name {
+	case "":
+	case "metadata.json":
+		root.listsFiles, root.hasSnapshot[file.Partition], folder.HasMetadata = true, true, true
+	default:
+		root.listsFiles, root.listsDataFiles = true, true
+		folder.FileCount++
+		if folder.FileCount <= maxSnapshotFiles {
+			if folder.Sizes == nil {
+				folder.Sizes = make(map[string]*uint64)
+			}
+			folder.Sizes[strings.Clone(file.Name)] = size
+		}
+	}
+}
+
+// selectOwnRoots sets ownRoots to the roots that have a snapshot that the captured files refer to,
+// or to the only root. Snapshot ids are unique, so the others may belong to other clusters.
+func (r *Repository) selectOwnRoots() {
+	referenced := make(map[folderKey]bool)
+	for _, stored := range r.Stored {
+		referenced[folderKey{stored.Partition, stored.Path}] = true
+	}
+	for _, latest := range r.Latest {
+		referenced[folderKey{latest.Partition, latest.Path}] = true
+		for _, retained := range latest.Retained {
+			referenced[folderKey{latest.Partition, retained.Path}] = true
+		}
+	}
+	r.ownRoots = nil
+	for _, prefix := range slices.Sorted(maps.Keys(r.roots)) {
+		root := r.roots[prefix]
+		for key := range root.folders {
+			if referenced[key] || len(r.roots) == 1 {
+				r.ownRoots = append(r.ownRoots, root)
+				break
+			}
+		}
+	}
+}

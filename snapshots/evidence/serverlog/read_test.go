@@ -1,0 +1,378 @@
+package serverlog
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/text"
+)
+
+// readIncidentLogs returns the contents of an incident's log files, by file name.
+func readIncidentLogs(t testing.TB, incident string) map[string][]byte {
+	t.Helper()
+	tree := archives.NewFS(os.DirFS("../../../internal/testing/testdata/server-logs/incidents/"+incident), new(archives.Cache))
+	logs := make(map[string][]byte)
+	for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
+		content, err := fs.ReadFile(tree, "logs.tar.gz/"+name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		logs[name] = content
+	}
+	return logs
+}
+
+func readMerged(t testing.TB, content []byte) []*Log {
+	t.Helper()
+	logs, err := Read(text.FromBytes("server.log", content))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Merge(logs)
+}
+
+// withoutPositions returns a copy of log without its source, labels and byte offsets.
+func withoutPositions(log *Log) Log {
+	result := *log
+	result.Source, result.Labels, result.Messages = nil, "", slices.Clone(log.Messages)
+	for i := range result.Messages {
+		result.Messages[i].Source, result.Messages[i].Offset = nil, 0
+	}
+	return result
+}
+
+// lineWrappers wrap line i of a log the way kubectl, docker, container runtimes, journalctl and
+// other tools do.
+var lineWrappers = map[string]func(i int, line string) string{
+	"kubectl --prefix": func(_ int, line string) string { return "[pod/restate-2/restate] " + line },
+	"kubectl --prefix --timestamps": func(i int, line string) string {
+		return fmt.Sprintf("[pod/restate-2/restate] 2026-12-22T07:19:37.%dZ %s", 1+i%1000, line)
+	},
+	"docker compose": func(_ int, line string) string { return "restate-2-1  | " + line },
+	"docker compose -t": func(_ int, line string) string {
+		return "\x1b[36mrestate-2-1  |\x1b[0m 2026-12-22T07:19:37.307692101Z " + line
+	},
+	"docker logs -t": func(_ int, line string) string { return "2026-12-22T07:19:37.307692101Z " + line },
+	"CRI": func(i int, line string) string {
+		return fmt.Sprintf("2026-12-22T08:19:37.%d+01:00 stderr F %s", 1+i%1000, line)
+	},
+	"journalctl": func(_ int, line string) string { return "Dec 22 07:19:37 host2 restate-server[4711]: " + line },
+	"journalctl -o short-iso": func(_ int, line string) string {
+		return "2026-12-22T07:19:37+0000 host2 restate-server[4711]: " + line
+	},
+	"journalctl -o with-unit": func(_ int, line string) string {
+		return "Tue 2026-12-22 07:19:37 UTC host2 restate.service[4711]: " + line
+	},
+	"journalctl -o short-unix": func(_ int, line string) string { return "1797923977.307692 host2 restate-server[4711]: " + line },
+	"journalctl -o json": func(_ int, line string) string {
+		var message any = line
+		if strings.Contains(line, "\x1b") {
+			var bytes []int
+			for i := range len(line) {
+				bytes = append(bytes, int(line[i]))
+			}
+			message = bytes
+		}
+		wrapped, _ := json.Marshal(map[string]any{"MESSAGE": message, "_HOSTNAME": "host2", "PRIORITY": "6"})
+		return string(wrapped)
+	},
+	"docker's file": func(_ int, line string) string {
+		wrapped, _ := json.Marshal(map[string]string{"log": line + "\n", "stream": "stdout", "time": "2026-12-22T07:19:37Z"})
+		return string(wrapped)
+	},
+	"a collector": func(_ int, line string) string {
+		wrapped, _ := json.Marshal(map[string]any{"message": line, "kubernetes": map[string]string{"pod_name": "restate-2"}})
+		return string(wrapped)
+	},
+	// Some collectors parse JSON messages and sort their fields.
+	"a collector that reads JSON": func(_ int, line string) string {
+		var fields map[string]any
+		if json.Unmarshal([]byte(line), &fields) != nil {
+			return line
+		}
+		fields["kubernetes"] = map[string]string{"pod_name": "restate-2"}
+		sorted, _ := json.Marshal(fields)
+		return string(sorted)
+	},
+	"a table in CSV": func(i int, line string) string {
+		row := fmt.Sprintf(`"Dec 22, 2026 @ 07:19:37.307","restate-2","%s"`, strings.ReplaceAll(line, `"`, `""`))
+		if i == 0 {
+			return "\"@timestamp\",\"kubernetes.pod.name\",message\n" + row
+		}
+		return row
+	},
+	"Fluent Bit on standard output": func(i int, line string) string {
+		text, _ := json.Marshal(line)
+		return fmt.Sprintf(`[%d] kube.restate-2: [[1797923977.307692101, {}], {"log"=>%s, "stream"=>"stdout"}]`, i%9, text)
+	},
+	"Windows": func(_ int, line string) string { return line + "\r" },
+	"a byte order mark": func(i int, line string) string {
+		if i == 0 {
+			return "\xef\xbb\xbf" + line
+		}
+		return line
+	},
+}
+
+func TestRead_IgnoresCollectorWrapping(t *testing.T) {
+	for _, incident := range []string{"orders", "orders-1.7.12"} {
+		for name, content := range readIncidentLogs(t, incident) {
+			want := readMerged(t, content)
+			if len(want) != 1 || len(want[0].Messages) < 40 {
+				t.Fatalf("%s: found %d logs", name, len(want))
+			}
+			for how, wrap := range lineWrappers {
+				t.Run(incident+"/"+name+"/"+how, func(t *testing.T) {
+					lines := strings.Split(strings.TrimSuffix(string(content), "\n"), "\n")
+					for i := range lines {
+						lines[i] = wrap(i, lines[i])
+					}
+					wrapped := []byte(strings.Join(lines, "\n"))
+					if !IsLog(wrapped) {
+						t.Error("IsLog returned false")
+					}
+					got := readMerged(t, wrapped)
+					if len(got) != 1 || !reflect.DeepEqual(withoutPositions(got[0]), withoutPositions(want[0])) {
+						t.Errorf("differs: %d logs with %+v, want %+v", len(got), got[0], want[0])
+					}
+				})
+			}
+		}
+	}
+}
+
+// Truncation by logrotate leaves as many NULs as the file had bytes. A crash leaves NULs in the
+// middle of a line.
+func TestRead_SkipsNULBytes(t *testing.T) {
+	content := readIncidentLogs(t, "orders")["n2.log"]
+	want := withoutPositions(readMerged(t, content)[0])
+	for name, before := range map[string]string{
+		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*sniffLength+1),
+		"a line without its end": "2026-12-22T07" + strings.Repeat("\x00", 4096),
+	} {
+		got := readMerged(t, slices.Concat([]byte(before), content))[0]
+		if !reflect.DeepEqual(withoutPositions(got), want) {
+			t.Errorf("%s: got %d lines and %d messages, want %d and %d", name, got.Lines, len(got.Messages), want.Lines, len(want.Messages))
+		}
+		if at := got.Messages[0].Offset; at != int64(len(before)) {
+			t.Errorf("%s: the first message is at %d, want %d", name, at, len(before))
+		}
+	}
+}
+
+// One file may interleave the lines of all servers.
+func TestRead_SeparatesServersInOneFile(t *testing.T) {
+	rest := make(map[string][]string)
+	want := make(map[string]Log)
+	for name, content := range readIncidentLogs(t, "orders") {
+		rest[name] = strings.SplitAfter(string(content), "\n")
+		want[name] = withoutPositions(readMerged(t, content)[0])
+	}
+	var prefixed, below strings.Builder // in the styles of docker compose and of tail
+	for i := 0; len(rest) > 0; i++ {
+		for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
+			if lines := rest[name]; len(lines) > 0 && lines[0] != "" {
+				prefixed.WriteString(name + "  | " + lines[0])
+				below.WriteString("\n==> " + name + " <==\n" + lines[0])
+				rest[name] = lines[1:]
+			} else {
+				delete(rest, name)
+			}
+		}
+	}
+	for _, all := range []string{prefixed.String(), below.String()} {
+		got := readMerged(t, []byte(all))
+		if len(got) != 3 {
+			t.Fatalf("found %d servers", len(got))
+		}
+		for _, log := range got {
+			if !reflect.DeepEqual(withoutPositions(log), want[strings.TrimSpace(log.Labels)]) {
+				t.Errorf("%s differs", log.Labels)
+			}
+		}
+	}
+}
+
+func TestRead_CollapsesRepeatedMessages(t *testing.T) {
+	var log bytes.Buffer
+	start := time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
+	count := 100_000
+	for i := range count {
+		at := start.Add(time.Duration(i) * 100 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
+		fmt.Fprintf(&log, "%s  WARN restate_bifrost::appender: Append wave failed, retrying with a new wave after 1s 5ms. Status is [N1(COMMITTED), N2(ERROR(attempts=5, last_err='x'))] log_id=7\n", at)
+	}
+	logs := readMerged(t, log.Bytes())
+	if len(logs) != 1 || len(logs[0].Messages) != 1 {
+		t.Fatalf("kept %d messages", len(logs[0].Messages))
+	}
+	m := logs[0].Messages[0]
+	if m.Kind != AppendWaveFailed || m.ID != 7 || int(m.Count) != count || m.LastTime-m.Time != Time(count-1)*100*Millisecond ||
+		m.Duration != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
+		t.Errorf("got %+v", m)
+	}
+}
+
+// The prefilter must find each known text at any alignment, while skipping most other lines.
+func TestPrefilter_KeepsKnownMessages(t *testing.T) {
+	const start = "2026-12-22T07:19:38.364189Z  INFO restate_node: "
+	noise := strings.Repeat(start+"Rebalancing the memory budget\n", 2000)
+	for _, f := range slices.Concat(patternsByFirstByte[:]...) {
+		message := f.prefix + "1 " + f.infix + " " + f.requiredText
+		for shift := range probeStride {
+			if at := indexKnownText([]byte(noise[:1000+shift] + message + noise[:1000])); at < 1000 || at > 1010+len(message) {
+				t.Errorf("%q is found at %d", message, at)
+			}
+		}
+	}
+	log := readMerged(t, []byte(strings.Repeat(noise+start+"Won metadata cluster leadership\n", 100)+noise))[0]
+	if len(log.Messages) != 100 || log.Messages[99].Offset != int64(100*len(noise)+
+		99*len(start+"Won metadata cluster leadership\n")) || log.Lines > 70_000 {
+		t.Errorf("read %d lines, and found %d messages", log.Lines, len(log.Messages))
+	}
+}
+
+// Total allocation reveals whether the parser copies data repeatedly.
+func TestRead_AllocatesLinearly(t *testing.T) {
+	const message = `{"timestamp":"2026-12-23T02:39:15.123456Z","level":"INFO","fields":{"message":"Starting Restate Server"},"target":"restate_server"}` + "\n"
+	var hosts, lines strings.Builder
+	for i := range 2000 {
+		fmt.Fprintf(&hosts, `"host%d":"x%d",`, i, i)
+		fmt.Fprintf(&lines, `"log%d":%q,`, i, message)
+	}
+	for name, log := range map[string]string{
+		"many fields with lines":               "{" + hosts.String() + lines.String() + `"end":""}`,
+		"a field of a journal with many lines": "__CURSOR=s=1\nMESSAGE=several lines\n" + strings.Repeat("a\n", 50_000),
+		"an object with a long name":           `{"` + strings.Repeat("a", 10_000) + `":{` + strings.Repeat(`"a":1,`, 5000) + `"a":1}}`,
+		"a name with many dots": `{"time":"2026-12-23T02:39:15.123456Z","severity":"INFO","message":"Starting Restate Server 1.8.1","target":"restate_server","` +
+			strings.Repeat("a.", 10_000) + `":"x"}`,
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		readMerged(t, []byte(message+log))
+		runtime.ReadMemStats(&after)
+		if times := (after.TotalAlloc - before.TotalAlloc) / uint64(len(log)); times > 100 {
+			t.Errorf("%s: allocates %d times its size", name, times)
+		}
+	}
+}
+
+func TestIsLog_RejectsOtherFiles(t *testing.T) {
+	for _, head := range []string{
+		"", "restate_", `{"version": 3, "cluster_name": "restate_orders"}`, "[worker]\nlog-filter = \"warn,restate_node=info\"\n",
+		"2026-12-22T07:19:37Z INFO starting another program\n", "2026-12-22 07:19:37 starting restate_node: text\n",
+	} {
+		if IsLog([]byte(head)) {
+			t.Errorf("IsLog(%q) returned true", head)
+		}
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	for _, incident := range []string{"orders", "orders-1.7.12"} {
+		for _, content := range readIncidentLogs(f, incident) {
+			lines := bytes.SplitAfter(content, []byte("\n"))
+			for i := 0; i+40 < len(lines); i += 400 {
+				f.Add(bytes.Join(lines[i:i+40], nil))
+			}
+		}
+	}
+	for _, wrap := range lineWrappers {
+		f.Add([]byte(wrap(1, "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2 node_name=n1") + "\n"))
+	}
+	f.Fuzz(func(t *testing.T, content []byte) {
+		logs := readMerged(t, bytes.Clone(content))
+		lines := bytes.Count(content, []byte("\n")) + 1
+		for _, log := range logs {
+			if log.Lines > lines || log.Warnings > log.Lines || len(log.Processes) > log.Lines || len(log.Messages) > 64*len(content) {
+				t.Errorf("%d lines have %+v", lines, log)
+			}
+			for _, m := range log.Messages {
+				if m.Time <= 0 || m.LastTime < m.Time || m.Duration < 0 || m.Count < 1 || m.Process == nil ||
+					len(m.Nodes) > maxNodesPerMessage {
+					t.Errorf("got %+v", m)
+				}
+			}
+		}
+	})
+}
+
+// The message limit applies to all files together, and the newest messages are kept.
+func TestDropOldMessages_BoundsTotal(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
+	var logs []*Log
+	for file := range 50 {
+		log := &Log{Messages: []Message{{Kind: JoinedCluster, Time: Time(file + 1)}}}
+		for i := range 10_000 {
+			log.Messages = append(log.Messages, Message{Kind: BecameLeader, Time: Time(file+1)*Hour + Time(i)})
+		}
+		logs = append(logs, log)
+		DropOldMessages(logs)
+	}
+	kept := 0
+	for _, log := range logs {
+		kept += len(log.Messages)
+	}
+	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].DroppedBefore < 40*Hour {
+		t.Errorf("kept %d messages, since %v", kept, logs[0].DroppedBefore)
+	}
+}
+
+// An overlong line is cut, and the log goes on after it. The cut is an error only if it loses
+// messages.
+func TestRead_CutsOverlongLine(t *testing.T) {
+	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2 "
+	long := message + strings.Repeat("x", maxLineLength)
+	for name, test := range map[string]struct {
+		end      string
+		messages int
+		lost     bool
+	}{
+		"at the end":         {"", 1, false},
+		"before a message":   {"\n" + message, 2, false},
+		"before NUL bytes":   {"\x00\x00" + message, 2, false},
+		"containing another": {message + "\n" + message, 2, true},
+	} {
+		logs, err := Read(text.FromBytes("n1.log", []byte(long+test.end)))
+		if len(logs) != 1 || len(logs[0].Messages) != test.messages || errors.Is(err, errors.ErrUnsupported) != test.lost ||
+			err != nil && !test.lost {
+			t.Fatalf("%s: %d logs, %v", name, len(logs), err)
+		}
+		if want := int64(len(long+test.end) - len(message)); test.messages == 2 && logs[0].Messages[1].Offset != want {
+			t.Errorf("%s: the last message is at %d, want %d", name, logs[0].Messages[1].Offset, want)
+		}
+	}
+}
+
+// A log without warnings is assumed to lack standard error, so the prefilter must not skip the only
+// warning.
+func TestPrefilter_KeepsFirstWarning(t *testing.T) {
+	noise := strings.Repeat("2026-12-22T07:19:38.364189Z  INFO restate_node: Rebalancing the memory budget\n", 5000)
+	log := readMerged(t, []byte(noise+"2026-12-22T07:19:38.364189Z  WARN restate_node: Something new\n"+noise))[0]
+	if log.Warnings != 1 || log.Lines > 5000 {
+		t.Errorf("read %d lines, and %d of them warn", log.Lines, log.Warnings)
+	}
+}
+
+// Some collectors store lines separately and reorder them, which separates a message from its
+// fields.
+func TestRead_IgnoresSealWithoutLogletID(t *testing.T) {
+	const seal = "2026-12-22T07:19:38.364189Z  INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name=\"replicated_loglet: seal\""
+	for want, fields := range []string{"\n", " loglet_id=1_0\n"} {
+		if got := readMerged(t, []byte(seal+fields))[0].Messages; len(got) != want {
+			t.Errorf("with %q, the messages are %+v", fields, got)
+		}
+	}
+}

@@ -1,0 +1,180 @@
+package evidence
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/pasted"
+	"restate-lint/snapshots/text"
+)
+
+// partialResultsPrefix is what restatectl 1.7 and 1.8 print before each node whose rows are missing
+// from a query result.
+const partialResultsPrefix = "WARNING (partial results):"
+
+// parsePartialResults returns an observation for each node named in restatectl's partial results
+// warnings. offset is the byte offset of stderr in source.
+func parsePartialResults(source *text.Source, offset int64, stderr string) (observations []Observation) {
+	document := &documents.Document{Kind: kindWarnings, Source: source, Complete: true}
+	for part := range strings.SplitSeq(stderr, partialResultsPrefix) {
+		name, problem, _ := strings.Cut(strings.TrimSpace(part), ":")
+		if id, err := cluster.ParseNodeID(name); err == nil && len(observations) < text.MaxElements {
+			observation := failedRequestObservation(rowRef{document: document, offset: offset}, id, problem)
+			observation.FromClient = false // the queried node made the request
+			observations = append(observations, observation)
+		}
+	}
+	return observations
+}
+
+// failedRequestObservation returns the observation implied by errorText, the error of a request
+// from restatectl to node id.
+func failedRequestObservation(ref rowRef, id cluster.NodeID, errorText string) Observation {
+	state, reason := classifyError(errorText)
+	return Observation{
+		rowRef:     ref,
+		Target:     cluster.GenerationalNodeID{ID: id},
+		State:      state,
+		Reason:     reason,
+		Direct:     true,
+		FromClient: true,
+	}
+}
+
+// tableObservations returns the observations in the rows of a table of restatectl. A row whose
+// uptime cannot be parsed yields an observation with an empty State.
+func tableObservations(t *pasted.Table, document *documents.Document) (observations []Observation) {
+	showsLiveness := t.Command == pasted.SQLNodes || strings.HasPrefix(t.Columns[0], "NODE") &&
+		slices.ContainsFunc(t.Columns, func(name string) bool { return slices.Contains(livenessColumns, name) })
+	if !showsLiveness {
+		return nil
+	}
+	for _, row := range t.Rows {
+		if observation, ok := parseStatusRow(t, row); ok {
+			observation.rowRef = rowRef{document: document, offset: row.Offset(nodeIDColumns...)}
+			observations = append(observations, observation)
+		}
+	}
+	return observations
+}
+
+// Columns that identify a table of nodes. LAST-SEEN marks the dead nodes in `restatectl partitions
+// list`. In `restatectl metadata-server list-servers`, MEMBERS marks the servers that responded and
+// REASON those that did not.
+const (
+	lastSeenColumn = "LAST-SEEN"
+	membersColumn  = "MEMBERS"
+	reasonColumn   = "REASON"
+)
+
+var (
+	// livenessColumns lists the columns of which a status table needs at least one.
+	livenessColumns = []string{"UPTIME", lastSeenColumn, membersColumn, reasonColumn}
+	// nodeIDColumns lists the columns that identify the node of a row.
+	nodeIDColumns = []string{"NODE-ID", "NODE", "GEN_NODE_ID", "PLAIN_NODE_ID"}
+)
+
+// parseStatusRow converts a row of t to an observation. ok is false if the row has none.
+func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, ok bool) {
+	cell := row.Cell
+	id, _, _ := strings.Cut(cell(nodeIDColumns...), " ")
+	if metadata := cell("META"); metadata != "" && cell("NODE") == "n/a" {
+		observation = Observation{Reason: Joining}
+		if metadata == "AwaitingProvisioning" {
+			observation.Reason = Unprovisioned
+		}
+		return observation, true
+	}
+	if !strings.Contains(id, ":") {
+		generation, _ := strconv.ParseUint(cmp.Or(cell("GEN"), "0"), 10, 32) // 0 if missing
+		id += ":" + strconv.FormatUint(generation, 10)
+	}
+	node, _ := cluster.ParseGenerationalNodeID(id)
+	if node.ID == 0 {
+		return observation, false
+	}
+	switch {
+	case t.Command == pasted.SQLNodes:
+		// The text does not name the queried node, so it cannot show who reaches a node that is alive.
+		return Observation{Target: node, State: Dead}, NodeState(cell("STATE")) == Dead
+	case cell(lastSeenColumn) != "":
+		return Observation{Target: node, State: Dead}, true
+	case cell(reasonColumn) != "":
+		return failedRequestObservation(rowRef{}, node.ID, cell(reasonColumn)), true
+	case cell(membersColumn) != "":
+		observation = Observation{
+			Target:           node,
+			State:            Alive,
+			Direct:           true,
+			FromClient:       true,
+			IsMetadataMember: cell("STATUS") == "Member",
+			IsStandby:        cell("STATUS") == "Standby",
+		}
+		observation.membersVersion, _ = strconv.ParseUint(strings.TrimPrefix(cell("VERSION"), "v"), 10, 64)
+		for name := range strings.SplitSeq(strings.Trim(cell(membersColumn), "[]"), ",") {
+			if member, err := cluster.ParseNodeID(strings.TrimSpace(name)); err == nil {
+				observation.MetadataMembers = append(observation.MetadataMembers, member)
+			}
+		}
+		return observation, true
+	}
+	member := cell("METADATA", "META") // META in `restatectl nodes list`
+	observation = Observation{
+		Target:           node,
+		State:            Alive,
+		Direct:           true,
+		FromClient:       t.Columns[0] == "NODE",
+		IsMetadataMember: member == "Member",
+		IsStandby:        member == "Standby",
+	}
+	switch uptime := cell("UPTIME"); uptime {
+	case "offline", "N/A":
+		observation.State, observation.IsMetadataMember = Offline, strings.Contains(cell("ROLES"), "metadata-server")
+	case "n/a", "now": // up for less than a second
+	default:
+		observation.Uptime, ok = parseUptime(uptime)
+		if !ok {
+			observation.State = "" // the node may be offline
+		}
+	}
+	return observation, true
+}
+
+// reasonPartialOutput describes restatectl output that is too little to analyze.
+const reasonPartialOutput = "this restatectl output has no nodeset to check"
+
+// uptimeUnits maps the units in uptimes such as "1h 2m 3s" or "2 hours" to their durations.
+var uptimeUnits = map[string]time.Duration{
+	"ms": time.Millisecond, "s": time.Second, "second": time.Second, "m": time.Minute, "minute": time.Minute,
+	"h": time.Hour, "hour": time.Hour,
+	"d": day, "day": day, "w": 7 * day, "week": 7 * day, "mo": 30 * day, "month": 30 * day, "y": 365 * day, "year": 365 * day,
+}
+
+const day = 24 * time.Hour
+
+var uptimePartPattern = text.LazyRegexp(`^(\d{1,4}|an?) ?([a-z]+) ?`)
+
+func parseUptime(printed string) (uptime time.Duration, ok bool) {
+	for printed != "" {
+		part := uptimePartPattern().FindStringSubmatch(printed)
+		if part == nil {
+			return 0, false
+		}
+		unit := cmp.Or(uptimeUnits[part[2]], uptimeUnits[strings.TrimSuffix(part[2], "s")])
+		if unit == 0 {
+			return 0, false
+		}
+		count, err := strconv.Atoi(part[1])
+		if err != nil { // "an hour"
+			count = 1
+		}
+		uptime += time.Duration(count) * unit
+		printed = printed[len(part[0]):]
+	}
+	return uptime, uptime > 0
+}

@@ -1,0 +1,270 @@
+package datadir
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/tidwall/gjson"
+	"github.com/zeebo/xxh3"
+
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/internal/flexbuffers"
+	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/evidence/stores/valuejson"
+	"restate-lint/snapshots/text"
+)
+
+// The keys in a metadata server's "metadata" column family.
+const (
+	raftSnapshotKey    = "snapshot"
+	raftHardStateKey   = "hard-state"
+	raftConfStateKey   = "conf-state"
+	raftServerStateKey = "raft-server-state"
+	storageMarkerKey   = "storage-marker"
+)
+
+// The key of a Raft log entry in the "data" column family is raftLogPrefix followed by the 8-byte
+// index.
+const (
+	raftLogPrefix  = 'l'
+	raftLogKeySize = 9
+)
+
+// A replica is the state of one metadata server after replaying its Raft snapshot and log.
+type replica struct {
+	stores.Member
+	store     stores.Store // collects problems and superseded values
+	values    map[string]stores.Value
+	stateHash uint64        // hash of all current keys and their versions
+	digests   []entryDigest // one per log index, starting at the snapshot's index
+}
+
+// An entryDigest summarizes one Raft log index for comparison between members: the term, a hash of
+// the entry, and a hash of all keys and versions after applying the entry.
+type entryDigest struct {
+	term                 uint64
+	entryHash, stateHash uint64
+	compacted            bool // the entry was compacted into the snapshot, so entryHash is unknown
+}
+
+func (m *replica) digestAt(index uint64) (entryDigest, bool) {
+	i := index - m.Snapshot.Index
+	if index < m.Snapshot.Index || i >= uint64(len(m.digests)) {
+		return entryDigest{}, false
+	}
+	return m.digests[i], true
+}
+
+func (m *replica) addProblem(key string, err error) {
+	if len(m.store.Problems) < maxProblems {
+		m.store.Problems = append(m.store.Problems,
+			stores.Problem{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
+	}
+}
+
+// readReplica loads a metadata server's Raft snapshot and replays its log, including uncommitted
+// entries, up to the first missing or unreadable entry.
+func readReplica(dir dbDir) *replica {
+	m := &replica{Member: stores.Member{Directory: dir.name, Size: dir.db.Size()}, values: make(map[string]stores.Value)}
+	for entry := range dir.db.Scan("metadata") {
+		m.loadRaftMetadata(string(entry.Key), entry.Value)
+	}
+	m.LastEntry = m.Snapshot
+	m.digests = append(m.digests, entryDigest{term: m.Snapshot.Term, stateHash: m.stateHash, compacted: true})
+	unapplied := 0
+	for entry := range dir.db.Scan("data") {
+		if len(entry.Key) != raftLogKeySize || entry.Key[0] != raftLogPrefix {
+			continue
+		}
+		index := binary.BigEndian.Uint64(entry.Key[1:])
+		if index <= m.Snapshot.Index { // included in the snapshot
+			continue
+		}
+		if unapplied > 0 || index != m.LastEntry.Index+1 {
+			unapplied++
+		} else if err := m.applyEntry(index, entry.Value); err != nil {
+			m.addProblem("", err)
+			unapplied++
+		}
+	}
+	if unapplied > 0 {
+		m.addProblem("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
+			m.LastEntry.Index+1, unapplied))
+	}
+	m.ClusterName, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
+	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)
+	if i := slices.IndexFunc(m.store.Problems, func(p stores.Problem) bool { return p.TornWrite }); i >= 0 {
+		m.TornWrite = &m.store.Problems[i]
+	}
+	return m
+}
+
+// loadRaftMetadata parses one entry of the "metadata" column family into m. It ignores unknown
+// keys.
+func (m *replica) loadRaftMetadata(key string, value []byte) {
+	var err error
+	switch key {
+	case raftSnapshotKey:
+		err = m.restoreSnapshot(value)
+	case raftHardStateKey:
+		state := wire.Protobuf(value)
+		m.CommitIndex, err = state.Number(3), state.Err()
+	case raftConfStateKey:
+		state := wire.Protobuf(value)
+		m.Voters, err = state.Numbers(1), state.Err()
+	case raftServerStateKey:
+		m.NodeID, m.Standby, err = parseServerState(value)
+	case storageMarkerKey:
+		m.NodeName, _, err = parseStorageMarker(value)
+	}
+	if err != nil {
+		m.addProblem("", fmt.Errorf("%s of the raft storage: %w", key, err))
+	}
+}
+
+// restoreSnapshot loads the values, position and voters from an encoded Raft snapshot.
+func (m *replica) restoreSnapshot(b []byte) error {
+	snapshot := wire.Protobuf(b)
+	data, metadata := snapshot.Message(1), snapshot.Message(2)
+	if m.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
+		m.Voters = metadata.Message(1).Numbers(1)
+	}
+	m.Snapshot = stores.EntryID{Index: metadata.Number(2), Term: metadata.Number(3)}
+	for _, entry := range data.Messages(2) {
+		v := decodeVersionedValue(entry.Message(2))
+		v.Key, v.Revision = string(entry.Bytes(1)), m.Snapshot.Index
+		m.put(v)
+	}
+	return snapshot.Err()
+}
+
+// decodeVersionedValue returns the version and payload in a versioned value message.
+func decodeVersionedValue(m wire.Message) stores.Value {
+	return stores.Value{Version: uint32(m.Message(1).Number(1)), Payload: append([]byte{}, m.Bytes(2)...)}
+}
+
+// The lowest and highest Raft entry type. The types above entryNormal are configuration changes.
+const (
+	entryNormal       = 0
+	entryConfChangeV2 = 2
+)
+
+// applyEntry applies the encoded Raft log entry at index. It returns an error if the entry is
+// malformed.
+func (m *replica) applyEntry(index uint64, b []byte) error {
+	entry := wire.Protobuf(b)
+	kind, term := entry.Number(1), entry.Number(2)
+	switch storedIndex := entry.Number(3); {
+	case entry.Err() != nil:
+		return fmt.Errorf("entry %d of the raft log: %w", index, entry.Err())
+	case storedIndex != index:
+		return fmt.Errorf("entry %d of the raft log has the index %d", index, storedIndex)
+	case kind > entryConfChangeV2:
+		return text.Unsupportedf("entry %d of the raft log is of unknown kind %d", index, kind)
+	// skip a new leader's empty entry, and configuration changes, which conf-state reflects
+	case kind == entryNormal && len(entry.Bytes(4)) > 0:
+		m.applyWrite(index, entry.Bytes(4))
+	}
+	m.LastEntry = stores.EntryID{Index: index, Term: term}
+	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(b), stateHash: m.stateHash})
+	return nil
+}
+
+// The kinds of metadata write requests, and of their preconditions.
+const (
+	writePut    = 1
+	writeDelete = 2
+
+	preconditionNone           = 1
+	preconditionDoesNotExist   = 2
+	preconditionMatchesVersion = 3
+)
+
+// applyWrite applies the metadata write request in the log entry at index. A write whose
+// precondition fails has no effect: every server evaluates the precondition when it applies the
+// entry, with the same result.
+func (m *replica) applyWrite(index uint64, b []byte) {
+	write := wire.Protobuf(b)
+	kind, precondition := write.Number(2), write.Message(4)
+	v := stores.Value{}
+	if write.Bytes(7) != nil {
+		v = decodeVersionedValue(write.Message(7))
+	}
+	v.Key, v.Revision = string(write.Bytes(3)), index
+	expected, version := precondition.Number(1), precondition.Message(2).Number(1)
+	if err := write.Err(); err != nil {
+		m.addProblem(v.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
+		return
+	}
+	switch current, exists := m.values[v.Key]; {
+	case expected == preconditionNone, expected == preconditionDoesNotExist && !exists,
+		expected == preconditionMatchesVersion && exists && uint64(current.Version) == version:
+	case expected == preconditionDoesNotExist, expected == preconditionMatchesVersion:
+		return // the precondition failed
+	default:
+		m.addProblem("", text.Unsupportedf("the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
+		return
+	}
+	switch {
+	case kind == writePut && v.Payload != nil:
+		m.put(v)
+	case kind == writeDelete:
+		m.put(stores.Value{Key: v.Key, Revision: index})
+	case kind == writePut:
+		m.addProblem(v.Key, fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
+	default:
+		m.addProblem("", text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
+	}
+}
+
+// put sets the current value of v.Key, or deletes the key if v.Payload is nil.
+func (m *replica) put(v stores.Value) {
+	old := m.values[v.Key]
+	m.store.RecordWrite(old, v)
+	m.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(v)
+	m.values[v.Key] = v
+	if v.Payload == nil {
+		delete(m.values, v.Key)
+	}
+}
+
+// hashKeyVersion hashes the key and version of v, for combining with XOR. It returns 0 for a
+// deletion. The payload is excluded because each member re-encodes the nodes configuration with its
+// own order of nodes.
+func hashKeyVersion(v stores.Value) uint64 {
+	if v.Payload == nil {
+		return 0
+	}
+	return xxh3.HashStringSeed(v.Key, uint64(v.Version))
+}
+
+// parseClusterIdentity returns the cluster name and fingerprint in a nodes_config payload, or zero
+// values if they are absent or unreadable.
+func parseClusterIdentity(payload []byte) (name string, fingerprint uint64) {
+	value, err := valuejson.Render("nodes_config", payload)
+	if err != nil {
+		return "", 0
+	}
+	return gjson.GetBytes(value.Text, "cluster_name").String(), gjson.GetBytes(value.Text, "cluster_fingerprint").Uint()
+}
+
+// parseServerState parses the FlexBuffers value of raft-server-state: either the string "Standby",
+// or a map whose "Member" entry holds the node id.
+func parseServerState(b []byte) (node uint32, standby bool, err error) {
+	root, err := flexbuffers.Root(b)
+	if err != nil {
+		return 0, false, err
+	}
+	if root.Kind() == flexbuffers.String {
+		return 0, string(root.Bytes()) == "Standby", nil
+	}
+	id := root.Field("Member").Field("my_member_id").Field("node_id")
+	if id.Kind() == flexbuffers.Null || id.Uint() > math.MaxUint32 {
+		return 0, false, errors.New("has no node_id")
+	}
+	return uint32(id.Uint()), false, nil
+}

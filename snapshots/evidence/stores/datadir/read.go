@@ -1,0 +1,101 @@
+// Package datadir reads the RocksDB databases in the data directory of a stopped or killed Restate
+// node. Read returns the stores of replicated metadata servers and log servers for a capture.
+package datadir
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/snapshots/evidence/stores"
+)
+
+// Read reads the RocksDB databases in dirs and classifies them by content. All metadata servers are
+// combined into the first store, because they replicate one Raft log. One store per log server
+// follows, except for log servers on nodes whose metadata server belongs to another cluster.
+//
+// unreadable has the reason for each directory that cannot be opened or is of neither kind.
+func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []stores.Problem) {
+	byKind := make(map[stores.Kind][]dbDir)
+	var obstacles []stores.Problem // of the databases whose kind they hide
+	for _, name := range dirs {
+		dir, err := openDBDir(fsys, name)
+		if err != nil {
+			unreadable = append(unreadable, stores.Problem{Source: name, Reason: err.Error()})
+		} else if kind := dir.detectKind(); kind != "" {
+			byKind[kind] = append(byKind[kind], dir)
+		} else if hiding := stores.Obstacles(dir.db.Problems()); len(hiding) > 0 {
+			obstacles = append(obstacles, hiding...)
+		} else { // corruption may be why the kind is unknown, so report it too
+			unreadable = append(append(unreadable, dir.db.Problems()...), stores.Problem{Source: name, Reason: dir.describeUnsupported()})
+		}
+	}
+	var servers []*stores.Store
+	recordCounts := make(map[string]uint64) // log records ever stored, by node directory
+	for _, dir := range byKind[stores.LogServer] {
+		server := readLogServer(dir)
+		servers = append(servers, server)
+		recordCounts[path.Dir(dir.name)] += server.LogServer.RecordCount()
+	}
+	if members := byKind[stores.MetadataServer]; len(members) > 0 {
+		found = append(found, readMetadataServers(members, recordCounts))
+		// any of those databases may be the metadata server with the newest log
+		found[0].Problems, obstacles = append(found[0].Problems, obstacles...), nil
+		raft := found[0].Raft
+		for _, conflict := range raft.Conflicts {
+			node := path.Dir(raft.Members[conflict.Member].Directory)
+			servers = slices.DeleteFunc(servers, func(server *stores.Store) bool {
+				return conflict.OtherCluster && path.Dir(server.Name) == node
+			})
+		}
+	}
+	return append(found, servers...), append(unreadable, obstacles...)
+}
+
+// detectKind infers from its keys whether the database belongs to a metadata server or a log
+// server. It returns "" for any other database.
+func (d dbDir) detectKind() stores.Kind {
+	for entry := range d.db.Scan("metadata") {
+		switch key := string(entry.Key); {
+		case key == storageMarkerKey: // the only key of a newly started server
+			if name, id, _ := parseStorageMarker(entry.Value); name != "" {
+				return stores.MetadataServer
+			} else if id > 0 {
+				return stores.LogServer
+			}
+		case key == raftSnapshotKey, key == raftHardStateKey, key == raftConfStateKey, key == raftServerStateKey:
+			return stores.MetadataServer
+		case isLogletKey(entry.Key):
+			return stores.LogServer
+		}
+	}
+	for key := range d.db.MaxKeyPerPrefix("data", 1) {
+		switch {
+		case len(key) == raftLogKeySize && key[0] == raftLogPrefix:
+			return stores.MetadataServer
+		case len(key) == logletKeySize+8 && key[0] == recordPrefix:
+			return stores.LogServer
+		}
+	}
+	return ""
+}
+
+// partitionFamilyPrefix, followed by the partition id, is the name of a partition store's column
+// family.
+const partitionFamilyPrefix = "data-"
+
+// describeUnsupported returns the reason to report for a database that detectKind does not
+// recognize.
+func (d dbDir) describeUnsupported() string {
+	families := d.db.ColumnFamilies()
+	if slices.ContainsFunc(families, func(name string) bool { return strings.HasPrefix(name, partitionFamilyPrefix) }) {
+		return "a partition store: this RocksDB database contains no cluster metadata, and is not read"
+	}
+	text := "a RocksDB database whose readable part belongs to neither a metadata server nor a log server"
+	if len(families) > 0 {
+		names := strings.Join(families, ", ")
+		text += " (its column families: " + names[:min(len(names), maxFamilyListBytes)] + ")"
+	}
+	return text
+}

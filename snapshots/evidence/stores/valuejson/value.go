@@ -1,0 +1,145 @@
+// Package valuejson renders the binary values of a metadata store as JSON, so that they can be
+// parsed like exported documents. The output matches `restatectl metadata get` byte for byte:
+// "version" first, other keys in bytewise order, two-space indentation, and numbers and strings
+// formatted as by Rust's serde_json.
+package valuejson
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strconv"
+	"unicode/utf8"
+
+	"restate-lint/snapshots/evidence/internal/flexbuffers"
+	"restate-lint/snapshots/text"
+)
+
+// The ids of Restate's storage codecs that are used for metadata. The id is the first byte of a
+// payload.
+const (
+	codecFlexBuffers = 2
+	codecJSON        = 5
+	codecBilrost     = 6
+)
+
+// ruleBookKey is the metadata key of the rule book, the only value in the plain Bilrost codec.
+// `restatectl metadata get` fails on it, so this package defines its own JSON layout.
+const ruleBookKey = "rule_book"
+
+// Render converts the stored payload of a metadata key, a codec byte followed by the encoded data,
+// to JSON. It returns an error only if nothing can be rendered; a partial rendering has Value.Err
+// set.
+func Render(key string, payload []byte) (*Value, error) {
+	if len(payload) == 0 {
+		return nil, errors.New("the value is empty")
+	}
+	body := payload[1:]
+	switch codec := payload[0]; {
+	case codec == codecFlexBuffers:
+		return renderFlexBuffers(body)
+	case codec == codecJSON:
+		return FromJSON(body)
+	case codec == CodecCompactSchema:
+		return renderCompactSchema(body)
+	case codec == codecBilrost && key == ruleBookKey:
+		return renderRuleBook(body)
+	case codec == codecBilrost:
+		return nil, fmt.Errorf("the value is encoded in bilrost, which Restate uses only for %s", ruleBookKey)
+	default:
+		return nil, text.Unsupportedf(
+			"the value is in codec %d, which restate-lint cannot decode: a newer Restate may have written it", codec)
+	}
+}
+
+// renderFlexBuffers renders a FlexBuffers map that is prefixed by its length as a little-endian
+// uint32.
+func renderFlexBuffers(body []byte) (*Value, error) {
+	if len(body) < 4 {
+		return nil, errors.New("the value is truncated within its length prefix")
+	}
+	length, body := binary.LittleEndian.Uint32(body), body[4:]
+	switch {
+	case uint64(length) > uint64(len(body)):
+		return nil, fmt.Errorf("the value is truncated: %d of %d bytes are present", len(body), length)
+	case uint64(length) < uint64(len(body)):
+		return nil, fmt.Errorf("%d unexpected bytes follow the value", uint64(len(body))-uint64(length))
+	}
+	root, err := flexbuffers.Root(body)
+	if err != nil {
+		return nil, err
+	}
+	if root.Kind() != flexbuffers.Map {
+		return nil, errors.New("the value is not a map of fields")
+	}
+	p := printer{maxBytes: maxOutputSize(len(body))}
+	err = p.writeFlexValue(root, 0)
+	return &Value{Text: append(p.out, '\n'), Err: err}, nil
+}
+
+func (p *printer) writeFlexValue(v flexbuffers.Value, depth int) error {
+	switch v.Kind() {
+	case flexbuffers.Null:
+		p.out = append(p.out, "null"...)
+	case flexbuffers.Int:
+		p.out = strconv.AppendInt(p.out, v.Int(), 10)
+	case flexbuffers.Uint:
+		p.out = strconv.AppendUint(p.out, v.Uint(), 10)
+	case flexbuffers.Float:
+		p.out = appendFloat(p.out, v.Float())
+	case flexbuffers.Bool:
+		p.out = strconv.AppendBool(p.out, v.Bool())
+	case flexbuffers.String:
+		return p.writeString(v.Bytes())
+	case flexbuffers.Map, flexbuffers.Vector:
+		return p.writeFlexContainer(v, depth)
+	default:
+		return errors.New("the value contains raw bytes, which JSON cannot represent")
+	}
+	return nil
+}
+
+func (p *printer) writeString(text []byte) error {
+	if !utf8.Valid(text) {
+		return errors.New("the value contains a string that is not UTF-8")
+	}
+	if len(p.out)+len(text) > p.maxBytes {
+		return errOutputTooLarge
+	}
+	p.out = appendString(p.out, text)
+	return nil
+}
+
+// writeFlexContainer writes a FlexBuffers map or vector. Map keys keep their stored order, which
+// encoders sort, except that "version" comes first at the top level.
+func (p *printer) writeFlexContainer(v flexbuffers.Value, depth int) error {
+	brackets, first := "[]", -1
+	if v.Kind() == flexbuffers.Map {
+		brackets = "{}"
+	}
+	if depth == 0 {
+		first = v.IndexOf(versionKey)
+	}
+	return p.writeContainer(brackets, v.Len(), depth, func(i int) error {
+		if i == 0 {
+			i = max(first, 0)
+		} else if i <= first {
+			i--
+		}
+		if v.Kind() == flexbuffers.Map {
+			key, err := v.Key(i)
+			if err == nil {
+				err = p.writeString(key)
+			}
+			if err != nil {
+				return err
+			}
+			p.out = append(p.out, ": "...)
+		}
+		element, err := v.Element(i)
+		if err != nil {
+			return err
+		}
+		return p.writeFlexValue(element, depth+1)
+	})
+}

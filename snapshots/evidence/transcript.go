@@ -1,0 +1,206 @@
+package evidence
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"path"
+	"slices"
+	"sync"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/pasted"
+	"restate-lint/snapshots/text"
+)
+
+const (
+	// maxTextSize is the size limit, in bytes, for a file that is searched for documents between
+	// other text. Bare JSON is streamed, and may be larger.
+	maxTextSize = 64 << 20
+	// maxWrapperDepth limits the nesting of JSON strings that are searched.
+	maxWrapperDepth = 2
+	// maxWrappedTexts limits the JSON strings with output of restatectl in one file.
+	maxWrappedTexts = 1 << 10
+)
+
+// A transcript is the output of restatectl that was found in a text, between prompts, banners and
+// log lines, or in the JSON strings with which a tool for remote commands responds.
+type transcript struct {
+	values   []pastedValue
+	tables   []*pasted.Table
+	warnings []Observation
+	// tooLarge is set if the text exceeds a limit, so that some output may be missing.
+	tooLarge bool
+
+	wrappedTexts int
+}
+
+// A pastedValue is a document, query result or status dump in a text.
+type pastedValue struct {
+	source *text.Source
+	// content is the text of source up to the end of the value, which begins at the offset start.
+	content []byte
+	start   int
+	// isEmpty is set for null and [], which any program may print.
+	isEmpty bool
+}
+
+// hasEvidence reports whether the text has anything that only restatectl prints.
+func (t *transcript) hasEvidence() bool {
+	return len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, func(v pastedValue) bool { return !v.isEmpty })
+}
+
+// mayContainPastedJSON reports whether JSON between other text in f counts as input. In a
+// directory, it may be an example in documentation or in source code.
+func (f *inputFile) mayContainPastedJSON() bool {
+	return f.expected || path.Ext(string(f.Name)) == ".txt"
+}
+
+// searchText returns the output of restatectl in f, from the byte offset from on.
+func searchText(f *inputFile, from int64) *transcript {
+	t := new(transcript)
+	if t.tooLarge = f.Size > maxTextSize || !f.expected && f.Size > maxAuxiliaryFileSize; t.tooLarge {
+		return t
+	}
+	content := f.content(maxTextSize)
+	start := min(int(from), len(content))
+	t.findTables(f.Source, content, start)
+	if f.mayContainPastedJSON() {
+		t.findValues(f.Source, content, start, 0)
+	}
+	return t
+}
+
+// findTables adds the tables and warnings in content, the text of source, from the byte offset from
+// on.
+func (t *transcript) findTables(source *text.Source, content []byte, from int) {
+	tables, complete := pasted.ReadTables(source, content, from)
+	t.tables, t.tooLarge = append(t.tables, tables...), t.tooLarge || !complete
+	for line := range bytes.Lines(content[from:]) {
+		if bytes.HasPrefix(line, []byte(partialResultsPrefix)) && len(t.warnings) < text.MaxElements {
+			t.warnings = append(t.warnings, parsePartialResults(source, int64(from), string(line))...)
+		}
+		from += len(line)
+	}
+}
+
+// findValues adds the JSON from Restate in content, the text of source, from the byte offset from
+// on. depth is the number of JSON strings that enclose content.
+func (t *transcript) findValues(source *text.Source, content []byte, from, depth int) {
+	if !bytes.ContainsAny(content[from:], `"[`) && !bytes.Contains(content[from:], []byte("null")) {
+		return
+	}
+	unmasked := content
+	if masked := pasted.Mask(content); masked != nil {
+		source, content = source.Masked(masked), masked
+	}
+	hasPrompt := sync.OnceValue(func() bool { return pasted.HasPrompt(unmasked) })
+	for span := range pasted.JSONValues(content, from) {
+		switch value := content[span.Start:span.End]; {
+		case len(t.values) == text.MaxElements:
+			t.tooLarge = true
+			return
+		case string(value) == "null" || string(value) == "[]":
+			if hasPrompt() {
+				t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, true})
+			}
+		case isRestateJSON(value):
+			t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, false})
+		case !span.Broken && depth < maxWrapperDepth:
+			for offset, quoted := range pasted.JSONStrings(value) {
+				start := span.Start + offset // masking damages the escaped color codes in a string
+				t.searchString(source, unmasked[start:start+len(quoted)], start, depth+1)
+			}
+		}
+	}
+}
+
+// searchString searches quoted, a JSON string at the given byte offset of source, as a text of its
+// own.
+func (t *transcript) searchString(source *text.Source, quoted []byte, offset, depth int) {
+	if t.wrappedTexts == maxWrappedTexts {
+		t.tooLarge = true
+		return
+	} else if !bytes.Contains(quoted, []byte(`\n`)) && !bytes.Contains(quoted, []byte(`{\"`)) {
+		return
+	}
+	before := len(t.values) + len(t.tables)
+	unquoted := source.Unquoted(string(quoted), int64(offset))
+	content := unquoted.Head(unquoted.Size)
+	t.findTables(unquoted, content, 0)
+	t.findValues(unquoted, content, 0, depth)
+	if len(t.values)+len(t.tables) > before {
+		t.wrappedTexts++
+	}
+}
+
+// identifyingWords holds a part of a field name for each kind of document, row and dump. It spares
+// other JSON the decoder.
+var identifyingWords = []string{"version", "_id", "nodes", "logs", "partitions", "written_by"}
+
+// isRestateJSON reports whether value, which may be truncated, is a document, a status dump, or
+// rows of a known table.
+func isRestateJSON(value []byte) bool {
+	if value[0] == '"' || !slices.ContainsFunc(identifyingWords, func(word string) bool { return bytes.Contains(value, []byte(word)) }) {
+		return false
+	}
+	source, scanner := text.FromBytes("", value), new(text.Scanner)
+	scanner.ResetToBytes(value, 0)
+	isArray := value[0] == '['
+	if isArray {
+		scanner.Advance(1)
+	}
+	if nextIsRow(scanner) {
+		var row rowCells
+		if _, err := row.Read(scanner, source, 0); err != nil || detectTable(&row) != nil {
+			return true
+		}
+		scanner.ResetToBytes(value, 0)
+	}
+	return !isArray && (nextIsDump(scanner) || snapshots.ReadDocument(scanner, source, "").Kind != "")
+}
+
+// readTranscript adds t, which was found in f, to the snapshot.
+func (r *Reader) readTranscript(f *inputFile, t *transcript) {
+	results := &resultReader{scanner: &r.scanner, live: r.live}
+	r.addTranscript(f, t, results)
+	r.addResults(f, results)
+}
+
+// addTranscript is like readTranscript, but leaves the query results in results.
+func (r *Reader) addTranscript(f *inputFile, t *transcript, results *resultReader) {
+	s := r.capture
+	documentBySource := make(map[*text.Source]*documents.Document)
+	rowCount := 0
+	for _, table := range t.tables {
+		f.addContent(snapshots.Content(table.Command))
+		s.Pasted = cmp.Or(s.Pasted, new(pasted.Output))
+		wasTruncated := s.Pasted.Truncated
+		s.Pasted.Add(table)
+		t.tooLarge = t.tooLarge || s.Pasted.Truncated && !wasTruncated
+		document := cmp.Or(documentBySource[table.Source], &documents.Document{Kind: documents.StatusOutput, Source: table.Source, Complete: true})
+		documentBySource[table.Source] = document
+		for _, observation := range tableObservations(table, document) {
+			observation.number = rowCount
+			s.Observations, rowCount = append(s.Observations, observation), rowCount+1
+		}
+	}
+	if len(t.warnings) > 0 {
+		f.addContent(contentWarnings)
+		s.Observations = append(s.Observations, t.warnings...)
+	}
+	for _, value := range t.values {
+		r.scanner.ResetToBytes(value.content, value.start)
+		results.source = value.source
+		// The readers record the errors in what they recognize.
+		if _, err := r.readValue(f, results); errors.Is(err, errTooManyValues) {
+			break
+		}
+	}
+	if t.tooLarge {
+		gap := f.newGap("too large for pasted text: export each document to a file of its own")
+		gap.Cause = documents.Unsupported
+		r.metadata.AddGap(gap)
+	}
+}

@@ -1,0 +1,26 @@
+package load
+
+import "io/fs"
+
+// The tests are in package load_test, so that they can use the Formats of package gather.
+
+const MaxUnrelatedEntries = maxUnrelatedEntries
+
+var (
+	ErrLFSPointer   = errLFSPointer
+	ErrLinkTooLarge = errLinkTooLarge
+	ReadStream      = readStream
+)
+
+// Classify returns the role of the file name in fsys, and why it cannot be read.
+func (l Loader) Classify(fsys fs.FS, name string, named bool) (Role, error) {
+	c := l.newFinder().classify(fsys, name, named)
+	return c.role, c.err
+}
+
+// FindInFS is like Find for the root directory of fsys.
+func (l Loader) FindInFS(fsys fs.FS) ([]Capture, error) {
+	f := l.newFinder()
+	err := f.searchDir(location{fsys: fsys, dir: ".", absPath: "c", namePath: "c"}, false)
+	return f.sortedCaptures(), err
+}

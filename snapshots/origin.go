@@ -1,0 +1,54 @@
+package snapshots
+
+import (
+	"time"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// An Origin summarizes what a capture contains besides the metadata, as far as the interpretation
+// of the metadata depends on it. Package evidence fills it in. The zero value describes exported
+// documents and nothing else.
+type Origin struct {
+	// CapturedAt is when the capture was taken, or the zero time if that was not recorded.
+	CapturedAt time.Time
+	// ClusterName is the name that any part of the capture gives the cluster, or "".
+	ClusterName text.Untrusted
+	// NodesVersionInUse is the highest version of the nodes configuration that a queried node was
+	// using, or 0 if no node reported one.
+	NodesVersionInUse cluster.Version
+	// OtherKinds lists the kinds of evidence that were captured, but may have no entry in
+	// Snapshot.Documents, such as server configurations.
+	OtherKinds []documents.Kind
+
+	// HasCaptureRecord is set if the capture script or a status dump recorded its requests.
+	HasCaptureRecord bool
+	// HasStore is set if the capture has a copy of a metadata store or of a log store.
+	HasStore bool
+	// HasLiveState is set if the capture has results of `restatectl sql`.
+	HasLiveState bool
+	// HasOnlySettings is set if the capture consists of server configurations and deployment
+	// manifests, which can be checked before a cluster exists.
+	HasOnlySettings bool
+	// NoNodeResponded is set if nodes were queried, and none returned metadata or a table.
+	NoNodeResponded bool
+	// ShowsNodesDown is set if some node was seen as offline or dead, and never as running.
+	ShowsNodesDown bool
+}
+
+// ExpectsMetadata reports whether a missing document is a gap. It is not if the capture describes
+// no cluster, or if one cause explains the absence of all documents.
+func (o *Origin) ExpectsMetadata() bool { return !o.HasOnlySettings && !o.NoNodeResponded }
+
+// An Input is a file that was read, with what was recognized in it.
+type Input struct {
+	Source text.Untrusted `json:"source"`
+	// Contents lists each sort of content once, in the order of the file.
+	Contents []Content `json:"contents"`
+}
+
+// A Content is a sort of content in a file: a documents.Kind, or a phrase such as "server log".
+// The values appear in reports.
+type Content string

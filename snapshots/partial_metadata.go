@@ -1,0 +1,89 @@
+package snapshots
+
+import (
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// PartialMetadata is what restatectl's human-readable tables prove about the nodes and the
+// nodesets. That is less than the documents do: the tables omit tombstones and most segments.
+type PartialMetadata struct {
+	// Loglets lists the loglets whose whole nodeset is known, sorted by id.
+	Loglets []*Loglet
+	// Presence returns what the tables prove about a node id.
+	Presence func(cluster.NodeID) Presence
+	// HasAllNodes is set if the tables list every registered node.
+	HasAllNodes bool
+	// LacksNodesets is set if a table of loglets was shortened, or has an unreadable nodeset.
+	LacksNodesets bool
+}
+
+// PastedLoglets returns the loglets to check against Presence. They come from the log metadata if
+// that was captured, and otherwise from the pasted output. The result is nil if s.Partial is nil.
+func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
+	if s.Partial == nil {
+		return nil
+	} else if s.Logs == nil {
+		return s.Partial.Loglets
+	}
+	for log := range s.Logs.All() {
+		for i, segment := range log.Segments {
+			if placement := segment.Placement; placement != nil {
+				loglets = append(loglets, &Loglet{
+					ID: cluster.NewLogletID(log.ID, segment.Index), Sealed: !log.IsOpen(i), Sequencer: segment.Sequencer,
+					Replication: placement.Replication, Nodeset: placement.Nodeset, Pos: log.MemberPos(i, 0),
+				})
+			}
+		}
+	}
+	return loglets
+}
+
+// Presence returns the relation of the node id to the nodes configuration. It uses the pasted
+// output only if the captured nodes configuration does not decide the question.
+func (s *Snapshot) Presence(id cluster.NodeID) Presence {
+	switch class := s.Nodes.Class(id); {
+	case class == cluster.Registered:
+		return Registered
+	case s.IsFromCache(documents.NodesConfig) && s.IsFullyCaptured(documents.NodesConfig):
+		return RemovedOrUnknown // the table nodes omits tombstones
+	case class == cluster.Removed:
+		return Removed
+	case class == cluster.Unknown && s.IsFullyCaptured(documents.NodesConfig):
+		return Unknown
+	case s.Partial != nil:
+		return s.Partial.Presence(id)
+	}
+	return Unverified
+}
+
+// A Loglet is a replicated loglet whose nodeset the text shows.
+type Loglet struct {
+	ID cluster.LogletID
+	// Sealed is set if the loglet's segment is known to be sealed.
+	Sealed bool
+	// Sequencer and Replication are zero if the text does not show them.
+	Sequencer   cluster.GenerationalNodeID
+	Replication cluster.Replication
+	Nodeset     []cluster.NodeID
+	// Pos is the position of the nodeset.
+	Pos text.Position
+}
+
+// A Presence is the relation of a node id to the nodes configuration, as far as it is known.
+type Presence string
+
+// The presences. The values are the labels that reports print.
+const (
+	Unverified Presence = "not captured"
+	Registered Presence = "registered"
+	Removed    Presence = "removed"
+	// Unknown means that there is not even a tombstone. Only the document nodes_config proves that.
+	Unknown Presence = "unknown"
+	// RemovedOrUnknown means that the node is not registered, and the evidence does not show why.
+	RemovedOrUnknown Presence = "removed or unknown"
+)
+
+// IsAbsent reports whether the node is known not to be registered.
+func (p Presence) IsAbsent() bool { return p != Unverified && p != Registered }
