@@ -96,7 +96,7 @@ func printReport(t *testing.T, r *diagnosis.Result, formatName string, options f
 	f := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == formatName })]
 	var out bytes.Buffer
 	var total format.Tally
-	total.Add(r)
+	total.Add(&r.Result)
 	p := f.NewPrinter(&out, format.Options{Text: options})
 	if err := p.Result(r); err != nil {
 		t.Fatal(err)

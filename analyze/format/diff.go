@@ -118,7 +118,7 @@ var changeKindTitles = map[statediff.ChangeKind]string{
 }
 
 func (p *page) addDifference(d *statediff.Difference) {
-	p.omitsPlan = true
+	list := &ProblemList{page: p, OmitsSteps: true}
 	var rows [][2]string
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Significance != statediff.SignificanceGrowth {
@@ -128,8 +128,8 @@ func (p *page) addDifference(d *statediff.Difference) {
 	}
 	p.addPairsSection("Cluster changes", rows)
 	for _, kind := range statediff.ChangeKinds {
-		p.captureDir = textIf(kind != statediff.FindingUndecided, d.Dir) // those are findings of the earlier capture
-		p.addChangedFindings(kind, d.FindingsOfKind(kind))
+		list.CaptureDir = textIf(kind != statediff.FindingUndecided, d.Dir) // those are findings of the earlier capture
+		p.addChangedFindings(list, kind, d.FindingsOfKind(kind))
 	}
 	if len(d.NoLongerCaptured) > 0 {
 		p.addBlankLine()
@@ -169,7 +169,7 @@ func describeUncaptured(keys []string) string {
 
 // addChangedFindings adds a section for the findings with one kind of change. Resolved and
 // superseded findings are listed without positions.
-func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff.Record) {
+func (p *page) addChangedFindings(list *ProblemList, kind statediff.ChangeKind, records []statediff.Record) {
 	if len(records) == 0 {
 		return
 	}
@@ -180,7 +180,7 @@ func (p *page) addChangedFindings(kind statediff.ChangeKind, records []statediff
 	}
 	problems := analyze.GroupProblems(findings)
 	if kind != statediff.FindingResolved && kind != statediff.FindingSuperseded {
-		p.addProblems(problems, TextOptions{ShowSuppressed: true}.visibleSuppressed(findings))
+		list.addProblems(problems, TextOptions{ShowSuppressed: true}.visibleSuppressed(findings))
 		return
 	}
 	for _, problem := range problems {

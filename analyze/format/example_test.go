@@ -28,7 +28,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	var total format.Tally
-	total.Add(result)
+	total.Add(&result.Result)
 	if err := printer.End(&total); err != nil {
 		log.Fatal(err)
 	}

@@ -652,7 +652,7 @@ func enclosingBlockText(out []byte, node ast.Node) string {
 func printAll(p format.Printer, report *checkRun) error {
 	total := format.Tally{Remarks: report.ConfigNotices, Failures: report.Failures}
 	for _, r := range report.Captures {
-		total.Add(r)
+		total.Add(&r.Result)
 		if err := p.Result(r); err != nil {
 			return err
 		}

@@ -67,7 +67,7 @@ func githubLines(options Options, r *diagnosis.Result, notes []captureNote) (all
 			annotate(n.severity, githubUrgencies[n.kind], text.Position{File: n.file}, n.kind.title(), message)
 		}
 	}
-	for _, problem := range options.Text.visibleProblems(r) {
+	for _, problem := range options.Text.visibleProblems(&r.Result) {
 		f, urgency := problem.Causes[0], 0
 		if problem.Outage {
 			urgency = outageUrgency

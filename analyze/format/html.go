@@ -62,7 +62,7 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"has":            slices.Contains[[]cluster.NodeID],
 		"chart":          newTimelineChart,
 		"sentence":       wording.Capitalize,
-		"stateClass":     stateClass,
+		"stateClass":     alertOf,
 		"heading":        actions.Heading,
 		"laterTitle":     laterTitle,
 		"odd":            func(i int) bool { return i%2 == 1 },
@@ -176,12 +176,12 @@ func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
 		if statusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
-			c.StatusRows[i].WorstState, c.StatusRows[i].Detail = "", ""
+			c.StatusRows[i].Alert, c.StatusRows[i].Detail = "", ""
 		}
 	}
 	text := &page{}
 	text.addLine(c.Subtitle).noWrap = true
-	text.addLegend(r.NodeNames, involvedNodes(r))
+	text.addLegend(r.NodeNames, involvedNodes(&r.Result))
 	text.addVerdict(r)
 	text.addPlan(r)
 	c.PlainText = string(renderText(text))
@@ -189,8 +189,8 @@ func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(maxEventsShown))
 	}
 	var tally Tally
-	tally.Add(r)
-	for _, problem := range (TextOptions{}).visibleProblems(r) {
+	tally.Add(&r.Result)
+	for _, problem := range (TextOptions{}).visibleProblems(&r.Result) {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
 	}
 	c.FindingCounts = tally.formatFindings(lint.Note).String()
@@ -225,9 +225,9 @@ func sentenceCase(label string) string {
 // the documents that they need.
 func undecidedBlocks(r *diagnosis.Result) []*block {
 	p := &page{TextOptions: TextOptions{ShowAll: true}}
-	p.addUndecidedRules(r)
+	p.addUndecidedRules(&r.Result)
 	var flags []string
-	for _, absent := range missingDocuments(r) {
+	for _, absent := range missingDocuments(&r.Result) {
 		flags = append(flags, captureFlags[documents.Kind(absent.document)])
 	}
 	if len(flags) > 0 {
@@ -248,7 +248,7 @@ func undecidedBlocks(r *diagnosis.Result) []*block {
 // missing evidence that could change the verdict.
 func caveatBlocks(r *diagnosis.Result) []*block {
 	p := &page{TextOptions: TextOptions{ShowAll: true}}
-	p.addRuleCrashes(r)
+	p.addRuleCrashes(&r.Result)
 	p.addUnreadableSummary(r)
 	p.addUndecidedSummary(r)
 	p.addGaps(slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.Gap) bool { return !isUnreadable(gap) }))

@@ -77,15 +77,6 @@ func (m *htmlMap) IsWide() bool { return len(m.Partitions) > 6 }
 
 const maxPartitionColumns = 24
 
-// stateClass returns the CSS class for a health state, or "" for an available one.
-func stateClass(state health.State) string {
-	return map[health.State]string{
-		health.Unavailable:  "unavailable",
-		health.NoRedundancy: "no-redundancy",
-		health.Unknown:      "unknown",
-	}[state]
-}
-
 // newHTMLMap builds the cluster map of r. It returns nil if the layout is unknown or has fewer than
 // two nodes.
 func newHTMLMap(r *diagnosis.Result) *htmlMap {

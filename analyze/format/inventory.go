@@ -47,7 +47,7 @@ const maxNodeNamesShown = 12
 
 // addLegend adds the result of legend, unless it is empty.
 func (p *page) addLegend(names []analyze.NodeName, involved []cluster.NodeID) {
-	if line := p.legend(names, involved); line != "" {
+	if line := p.TextOptions.legend(names, involved); line != "" {
 		p.addLine(line)
 	}
 }
@@ -65,7 +65,7 @@ func (t TextOptions) legend(names []analyze.NodeName, involved []cluster.NodeID)
 }
 
 // involvedNodes returns the nodes that the findings of r and their steps are about.
-func involvedNodes(r *diagnosis.Result) (nodes []cluster.NodeID) {
+func involvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
 	for f := range r.Unsuppressed {
 		if f.Subject.Node != nil {
 			nodes = append(nodes, *f.Subject.Node)
@@ -194,7 +194,7 @@ func isUnreadable(gap analyze.Gap) bool {
 
 // isPartialResponse reports whether gap affects only some nodes of a live table, because another
 // file has the rows of the nodes that responded.
-func isPartialResponse(r *diagnosis.Result, gap analyze.Gap) bool {
+func isPartialResponse(r *analyze.Result, gap analyze.Gap) bool {
 	return documents.Kind(gap.Kind).IsLive() &&
 		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
 }
@@ -218,7 +218,7 @@ type missingDocument struct {
 
 // missingDocuments returns the documents that undecided rules need, ordered by descending number of
 // rules. A rule that needs several documents is listed under each.
-func missingDocuments(r *diagnosis.Result) (list []missingDocument) {
+func missingDocuments(r *analyze.Result) (list []missingDocument) {
 	absent := make(map[string][]string)
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {

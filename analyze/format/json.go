@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -42,7 +43,7 @@ func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 	p.End = func(total *Tally) error {
 		frame, err := escape.MarshalJSON(report.Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []report.Capture{},
-			Failures:      convertAll(total.Failures, func(f analyze.CaptureFailure) report.Failure { return report.Failure(f) }),
+			Failures:      lists.Map(total.Failures, func(f analyze.CaptureFailure) report.Failure { return report.Failure(f) }),
 			ConfigNotices: total.Remarks, Summary: report.Summary(total.Summary),
 		}, "", "  ")
 		if err != nil {

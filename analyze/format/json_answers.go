@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/lists"
 )
 
 // Each function of this file returns the JSON form of a command's result: the result's own fields,
@@ -38,9 +39,9 @@ func removalJSON(r *whatif.RemovalReport) any {
 		joint = struct {
 			*whatif.JointRemoval
 			Steps []report.Step `json:"steps"`
-		}{r.JointRemoval, convertAll(r.JointRemoval.Steps, stepJSON)}
+		}{r.JointRemoval, lists.Map(r.JointRemoval.Steps, stepJSON)}
 	}
-	nodes := convertAll(r.Nodes, func(n whatif.NodeRemoval) node { return node{n, convertAll(n.Steps, stepJSON)} })
+	nodes := lists.Map(r.Nodes, func(n whatif.NodeRemoval) node { return node{n, lists.Map(n.Steps, stepJSON)} })
 	return struct {
 		*whatif.RemovalReport
 		Health       report.Health `json:"health"`
@@ -62,11 +63,11 @@ func upgradeJSON(r *upgrade.Report) any {
 	if r == nil {
 		return nil
 	}
-	plan := stepIndex{convertAll(r.Steps, stepJSON), make(map[string]int)}
-	findings := convertAll(r.Findings, func(f upgrade.Finding) report.UpgradeFinding {
+	plan := stepIndex{steps: lists.Map(r.Steps, stepJSON)}
+	findings := lists.Map(r.Findings, func(f upgrade.Finding) report.UpgradeFinding {
 		return report.UpgradeFinding{
 			Class: f.Class.String(), Gate: f.Gate, Source: f.Source, Missing: f.Missing,
-			Finding: findingJSON(&f.Finding, convertAll(f.Steps, plan.idOf)),
+			Finding: findingJSON(&f.Finding, lists.Map(f.Steps, plan.idOf)),
 		}
 	})
 	return struct {

@@ -11,31 +11,43 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 )
-
-// convertAll converts each of items. The result is never nil, so it encodes as an array.
-func convertAll[From, To any](items []From, convert func(From) To) []To {
-	converted := make([]To, len(items))
-	for i, item := range items {
-		converted[i] = convert(item)
-	}
-	return converted
-}
 
 // CaptureJSON returns r as the JSON report has it, and shares slices with r. Lines, columns and
 // hashes are absent unless Prepare has been called.
 func CaptureJSON(r *diagnosis.Result) report.Capture {
-	c := report.Capture{
-		Name: r.Name, Path: r.Path, Archive: r.Archive, ClusterName: r.ClusterName, CapturedAt: r.CapturedAt, NodeNames: r.NodeNames,
-		Verdict:   report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text(), Caveats: r.Verdict.Caveats},
-		Health:    healthJSON(r.Health),
+	return report.Capture{
+		Identity: NewIdentity(&r.Result),
+		Verdict:  report.Verdict{Severity: r.Verdict.Severity, Text: r.Verdict.Text(), Caveats: r.Verdict.Caveats},
+		Health:   healthJSON(r.Health),
+		Content:  NewContent(&r.Result, planJSON(r.Steps, r.LaterSteps)),
+	}
+}
+
+// NewIdentity returns the names and the time of the capture that r is about.
+func NewIdentity(r *analyze.Result) report.Identity {
+	return report.Identity{
+		Name:        r.Name,
+		Path:        r.Path,
+		Archive:     r.Archive,
+		ClusterName: r.ClusterName,
+		CapturedAt:  r.CapturedAt,
+		NodeNames:   r.NodeNames,
+	}
+}
+
+// NewContent converts the findings and the gaps of r, and shares slices with r. steps are the
+// numbered steps of the plan, if there is one.
+func NewContent(r *analyze.Result, steps []report.Step) report.Content {
+	c := report.Content{
 		Documents: analyze.OrEmpty(r.Documents),
 		Gaps:      analyze.OrEmpty(r.Gaps),
 		Coverage:  report.Coverage{Nodesets: r.Coverage.Nodesets, Unchecked: r.Coverage.Unchecked},
 		Unchecked: []report.UncheckedRule{},
 	}
-	plan := stepIndex{planJSON(r.Steps, r.LaterSteps), make(map[string]int)}
-	c.Findings = convertAll(r.Findings, func(f lint.Finding) report.Finding { return findingJSON(&f, convertAll(f.Steps, plan.idOf)) })
+	plan := stepIndex{steps: analyze.OrEmpty(steps)}
+	c.Findings = lists.Map(r.Findings, func(f lint.Finding) report.Finding { return findingJSON(&f, lists.Map(f.Steps, plan.idOf)) })
 	c.Plan = plan.steps
 	for _, export := range r.Coverage.Missing {
 		c.Coverage.Missing = append(c.Coverage.Missing, export.Kind)
@@ -82,7 +94,7 @@ func findingJSON(f *lint.Finding, steps []int) report.Finding {
 			Subject:  report.Subject{Log: e.Subject.Log, Segment: e.Subject.Segment, Partition: e.Subject.Partition},
 			Message:  e.Message,
 			Location: report.Location{Source: e.Pos.File, Line: e.Pos.Line, Column: e.Pos.Column, Pointer: e.Pos.Pointer},
-			Nodeset:  convertAll(e.Nodeset, func(m lint.Member) report.Member { return report.Member(m) }),
+			Nodeset:  lists.Map(e.Nodeset, func(m lint.Member) report.Member { return report.Member(m) }),
 		})
 	}
 	return converted
@@ -92,7 +104,7 @@ func setJSON(set lint.Set) report.Set {
 	if set.IsZero() {
 		return report.Set{}
 	}
-	return report.Set{Unit: set.Unit, Count: set.Len(), Ranges: convertAll(set.Ranges, func(r lint.Range) report.Range {
+	return report.Set{Unit: set.Unit, Count: set.Len(), Ranges: lists.Map(set.Ranges, func(r lint.Range) report.Range {
 		converted := report.Range{First: r.First, Last: r.Last, Severity: r.Severity, Suppressed: (*report.Suppression)(r.Suppressed)}
 		if set.Unit == lint.SegmentUnit {
 			converted.Log = new(r.Log)
@@ -103,7 +115,7 @@ func setJSON(set lint.Set) report.Set {
 
 // ChangesJSON returns the changes as the JSON output of diff has them. The result is never nil.
 func ChangesJSON(changes []statediff.FindingChange) []report.Change {
-	return convertAll(changes, func(c statediff.FindingChange) report.Change {
+	return lists.Map(changes, func(c statediff.FindingChange) report.Change {
 		converted := report.Change{
 			Kind: string(c.Kind), Rule: c.Rule, Fingerprint: c.Fingerprint, Severity: c.Severity, Affected: setJSON(c.Affected),
 		}
@@ -129,7 +141,7 @@ func stepJSON(s actions.Step) report.Step {
 
 // planJSON returns the numbered steps of a plan.
 func planJSON(repairs, later []actions.Step) []report.Step {
-	steps := convertAll(slices.Concat(repairs, later), stepJSON)
+	steps := lists.Map(slices.Concat(repairs, later), stepJSON)
 	for i := range steps {
 		if steps[i].Stage = report.Repair; i >= len(repairs) {
 			steps[i].Stage = report.Later
@@ -149,6 +161,9 @@ type stepIndex struct {
 func (index *stepIndex) idOf(s actions.Step) int {
 	if s.Number > 0 {
 		return s.Number
+	}
+	if index.separate == nil {
+		index.separate = make(map[string]int)
 	}
 	step := stepJSON(s)
 	content := fmt.Sprint(step)

@@ -16,7 +16,7 @@ func renderMarkdown(p *page) []byte {
 	var out bytes.Buffer
 	inList := false
 	for i, b := range p.blocks {
-		if b.Kind == blankBlock || b.Kind == eventsBlock && len(b.Events) == 0 {
+		if b.Kind == blankBlock || b.Kind == eventsBlock && len(b.Events.Rows()) == 0 {
 			continue
 		}
 		item := b.Kind == itemBlock || b.IsNested
@@ -58,10 +58,10 @@ func markdownBlock(b *block) (lines []string) {
 		return lines
 	case eventsBlock:
 		var rows [][]string
-		for _, e := range b.Events {
-			rows = append(rows, []string{b.Timeline.FormatTime(e.Time), e.Title, e.Effect})
+		for _, e := range b.Events.Rows() {
+			rows = append(rows, []string{e.Time, e.Title, e.Effect})
 		}
-		return markdownTable([]string{b.Timeline.From.UTC().Format("2 January 2006, UTC"), "", ""}, rows)
+		return markdownTable([]string{b.Events.Day(), "", ""}, rows)
 	}
 	if b.Kind == paragraphBlock && !b.IsNested {
 		return []string{markdownInline(joinSpans(b.Label, " ", b.Body), "**")}

@@ -50,7 +50,7 @@ func (n captureNote) isResult(r *diagnosis.Result) bool {
 func captureNotes(r *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(r.Health)
-	verdict := appendStep(r.Verdict.WithCaveats(), textIf(r.Verdict.Severity > 0, TextOptions{}.legend(r.NodeNames, involvedNodes(r))))
+	verdict := appendStep(r.Verdict.WithCaveats(), textIf(r.Verdict.Severity > 0, TextOptions{}.legend(r.NodeNames, involvedNodes(&r.Result))))
 	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
@@ -71,7 +71,7 @@ func captureNotes(r *diagnosis.Result) []captureNote {
 			notes = append(notes, captureNote{gapNote, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
 		}
 	}
-	for _, absent := range missingDocuments(r) {
+	for _, absent := range missingDocuments(&r.Result) {
 		notes = append(notes, captureNote{undecidedNote, "undecided/" + absent.document, absent.document, 0, "",
 			"not checked, because " + absent.document + " is missing: " + strings.Join(absent.rules, ", ")})
 	}

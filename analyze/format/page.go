@@ -7,10 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
 )
 
@@ -42,19 +40,6 @@ type page struct {
 	blocks []*block
 	// the list item under which further indented blocks are nested, or nil
 	openItem *block
-	// listedNodesets are the segments and logs whose nodesets the page already has. Problems do not
-	// repeat them.
-	listedNodesets nodesetLister
-	// hasPlan is true if the page has a remediation plan for errors or conditions.
-	hasPlan bool
-	// omitsPlan is true if the page lists problems without any steps.
-	omitsPlan bool
-	// captureDir precedes the files in the positions of problems. It may be empty.
-	captureDir string
-	// listedSteps are the steps under the problems so far, by problem.
-	listedSteps [][]actions.Step
-	// listedEffects are the titles of the effects under the problems so far.
-	listedEffects []string
 	// isComment is set for a report that will be posted, for example on a pull request. Such a page
 	// has no source excerpts and at most maxCommentProblems problems.
 	isComment bool
@@ -71,7 +56,7 @@ const (
 	tableBlock     blockKind = "table"     // uses Header and Rows
 	statusBlock    blockKind = "facts"     // uses StatusRows
 	stepsBlock     blockKind = "steps"     // uses Steps and Numbered
-	eventsBlock    blockKind = "events"    // uses Timeline and Events
+	eventsBlock    blockKind = "events"    // uses Events
 )
 
 // A block is one element of a page, such as a heading, paragraph or table.
@@ -88,8 +73,7 @@ type block struct {
 	Steps                []actions.Step
 	Numbered             bool
 	InstructionLabel     string // precedes the instruction of each step; may be empty
-	Timeline             *timeline.Timeline
-	Events               []timeline.Event
+	Events               EventList
 
 	// indent and labelWidth are the block's indentation and the width of its label column, in
 	// terminal columns.
@@ -126,8 +110,43 @@ func (b *block) LabelOf(i int) string {
 // A statusRow summarizes the health of one subsystem: the metadata store, logs, partitions or data.
 type statusRow struct {
 	Name, State, Detail string
-	// WorstState is the worst state within the subsystem. It selects the row's colour.
-	WorstState health.State
+	// Alert selects the row's colour. It is empty for a healthy subsystem.
+	Alert Alert
+}
+
+// An Alert is the worst state within a subsystem. Its value is the CSS class in HTML output.
+type Alert string
+
+// The values of Alert.
+const (
+	AlertUnavailable  Alert = "unavailable"
+	AlertNoRedundancy Alert = "no-redundancy"
+	AlertUnknown      Alert = "unknown"
+)
+
+var alertStyles = map[Alert]textStyle{
+	AlertUnavailable:  boldRedStyle,
+	AlertNoRedundancy: boldMagentaStyle,
+	AlertUnknown:      boldMagentaStyle,
+}
+
+// An EventList is a list of events in the order of time. Text and Markdown print its rows, and
+// HTML draws a chart.
+type EventList interface {
+	// Day returns the date on which the list begins, as a column header.
+	Day() string
+	// Rows returns one row for each event.
+	Rows() []EventRow
+}
+
+// An EventRow is the text of one event.
+type EventRow struct {
+	Time string
+	// Title states the event. Name and Description are its subject and the rest, for two columns.
+	Title, Name, Description string
+	// Effect is the consequence of the event, or "".
+	Effect       string
+	CausedOutage bool
 }
 
 func (p *page) addBlock(b block) *block {

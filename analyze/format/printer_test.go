@@ -74,7 +74,7 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 			_ = p.Result(bad)
 		}()
 		var total format.Tally
-		total.Add(good)
+		total.Add(&good.Result)
 		if err := errors.Join(p.Result(good), p.End(&total)); err != nil {
 			t.Fatal(err)
 		}

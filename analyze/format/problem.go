@@ -20,8 +20,24 @@ const (
 	problemIndent = 11
 )
 
+// A ProblemList adds problems to a page, and does not repeat the nodesets, effects and steps that
+// it has already listed.
+type ProblemList struct {
+	*page
+	// HasPlan is true if the page also has a remediation plan for errors or conditions.
+	HasPlan bool
+	// OmitsSteps lists the problems without any steps.
+	OmitsSteps bool
+	// CaptureDir precedes the files in the positions of problems. It may be empty.
+	CaptureDir string
+
+	listedNodesets nodesetLister
+	listedSteps    [][]actions.Step // by problem
+	listedEffects  []string         // the titles
+}
+
 // addProblems adds the problems, followed by the suppressed findings.
-func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
+func (p *ProblemList) addProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
 	for i, problem := range problems {
 		if p.isComment && i == maxCommentProblems {
 			p.addBullet(2, "… and ", wording.Count(len(problems)-i, "more problem"))
@@ -36,9 +52,9 @@ func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Findi
 
 // addProblem adds a problem's title, rule, position, nodesets, effects and steps. Of the effects,
 // only those about an absent member show their nodesets.
-func (p *page) addProblem(problem *analyze.Problem) {
+func (p *ProblemList) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
-	p.addSeverityItem(severityStyles[problem.Severity], problem.Severity, problem.Title, ruleTag(first))
+	p.page.addSeverityItem(severityStyles[problem.Severity], problem.Severity, problem.Title, ruleTag(first))
 	if first.Suppressed != nil {
 		p.addIndented(problemIndent, "suppressed "+formatSuppression(first.Suppressed))
 	} else if part := suppressedPart(first); part != nil {
@@ -61,19 +77,19 @@ func (p *page) addProblem(problem *analyze.Problem) {
 			p.addNodesets(problemIndent+2, effects.Findings)
 		}
 	}
-	if !p.omitsPlan && first.Suppressed == nil {
+	if !p.OmitsSteps && first.Suppressed == nil {
 		p.addOwnSteps(problem)
 	}
 }
 
 // formatPos is like the function formatPos, and includes the directory of the capture.
-func (p *page) formatPos(at *text.Position) string {
-	return textIf(at.File != "" && p.captureDir != "" && p.captureDir != ".", p.captureDir+"/") + formatPos(at)
+func (p *ProblemList) formatPos(at *text.Position) string {
+	return textIf(at.File != "" && p.CaptureDir != "" && p.CaptureDir != ".", p.CaptureDir+"/") + formatPos(at)
 }
 
 // addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
 // earlier problem that has the same commands.
-func (p *page) addOwnSteps(problem *analyze.Problem) {
+func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
 	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step actions.Step) bool { return step.Number > 0 })
 	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
 	switch {
@@ -147,7 +163,7 @@ func nodesetUnit(findings []*lint.Finding) lint.Unit {
 // addNodesets adds an aligned row with the name, the nodeset and the position of the first segments
 // or logs that findings affect, and the exact number of the others. It skips those that the page
 // already lists, and reports whether it added a row.
-func (p *page) addNodesets(indent int, findings []*lint.Finding) bool {
+func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
 	unit := nodesetUnit(findings)
 	if unit == "" {
 		return false
@@ -193,8 +209,8 @@ func styledNodeset(nodeset lint.Nodeset, space string) (spans richText) {
 
 // fixLabel returns the label of a problem's own step. The step for a warning must not compete with
 // the first step of a remediation plan.
-func (p *page) fixLabel(problem *analyze.Problem) string {
-	if problem.Severity < lint.Error && p.hasPlan {
+func (p *ProblemList) fixLabel(problem *analyze.Problem) string {
+	if problem.Severity < lint.Error && p.HasPlan {
 		return "Later:"
 	}
 	return "Fix:"

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -49,7 +50,7 @@ func Removable(r *whatif.RemovalReport, brief bool) PrintableAnswer {
 			}
 		}
 		p.addUndecidedParts(r.Undecided)
-		p.addGateFooter(&r.Header, r.Gaps, convertAll(r.Nodes, func(n whatif.NodeRemoval) cluster.NodeID { return n.Node }))
+		p.addGateFooter(&r.Header, r.Gaps, lists.Map(r.Nodes, func(n whatif.NodeRemoval) cluster.NodeID { return n.Node }))
 	}).withJSON(func() any { return removalJSON(r) })
 }
 

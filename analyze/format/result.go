@@ -19,7 +19,7 @@ import (
 
 // visibleProblems returns the problems of r of at least MinSeverity, without their effects below
 // MinSeverity.
-func (t TextOptions) visibleProblems(r *diagnosis.Result) (problems []*analyze.Problem) {
+func (t TextOptions) visibleProblems(r *analyze.Result) (problems []*analyze.Problem) {
 	for _, p := range r.Problems {
 		if shown := *p; p.Severity >= t.MinSeverity {
 			shown.Effects = slices.DeleteFunc(slices.Clone(p.Effects), func(g analyze.Group) bool { return g.Findings[0].Severity < t.MinSeverity })
@@ -58,27 +58,27 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 func (p *page) addResult(r *diagnosis.Result) {
 	p.addLine(captureSummary(r.ClusterName, r)).noWrap = p.Width == 0
 	p.addInputs(r.Coverage.Inputs)
-	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r.Findings)
+	problems, suppressed := p.TextOptions.visibleProblems(&r.Result), p.TextOptions.visibleSuppressed(r.Findings)
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Health)+len(r.Steps) > 0
 	if needsAttention || hasFindings || p.ShowAll || len(r.Health.CriticalNodes()) > 0 && r.Inventory.Nodes > 1 {
-		p.addLegend(r.NodeNames, involvedNodes(r))
+		p.addLegend(r.NodeNames, involvedNodes(&r.Result))
 	}
 	if needsAttention || hasFindings {
 		p.addBlankLine()
 	}
 	p.addVerdict(r)
-	p.hasPlan = len(r.Steps) > 0
+	list := &ProblemList{page: p, HasPlan: len(r.Steps) > 0}
 	if isUrgent(r) {
 		p.addPlan(r)
-		p.addFindings(problems, suppressed)
+		list.addFindings(problems, suppressed)
 	} else {
-		p.addFindings(problems, suppressed)
+		list.addFindings(problems, suppressed)
 		p.addPlan(r)
 	}
-	p.addRuleCrashes(r)
+	p.addRuleCrashes(&r.Result)
 	if p.ShowAll {
 		p.addGaps(r.Gaps)
-		p.addUndecidedRules(r)
+		p.addUndecidedRules(&r.Result)
 	}
 	noNodeResponded := r.Health.Service == health.Outage && r.Inventory.Nodes <= 0
 	if (len(r.Documents) == 0 || noNodeResponded) && r.Health.Basis != health.ConfigFilesOnly && !hasFindings {
@@ -119,20 +119,20 @@ func laterTitle(r *diagnosis.Result) string {
 
 // addFindings adds every finding in full if ShowAll is set, and otherwise a section with the
 // problems.
-func (p *page) addFindings(problems []*analyze.Problem, suppressed []*lint.Finding) {
+func (p *ProblemList) addFindings(problems []*analyze.Problem, suppressed []*lint.Finding) {
 	if p.ShowAll {
 		var findings []*lint.Finding
 		for _, problem := range problems {
 			findings = append(findings, problem.Findings()...)
 		}
-		p.addFullFindings(append(findings, suppressed...))
+		p.page.addFullFindings(append(findings, suppressed...))
 	} else if len(problems)+len(suppressed) > 0 {
 		p.addSection("Findings")
 		p.addProblems(problems, suppressed)
 	}
 }
 
-func (p *page) addRuleCrashes(r *diagnosis.Result) {
+func (p *page) addRuleCrashes(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			p.addParagraph(boldRedStyle.span("CRASHED["+o.Rule+"]"),
@@ -146,7 +146,7 @@ func (p *page) addRuleCrashes(r *diagnosis.Result) {
 const maxDocumentsShown = 6
 
 // addUndecidedRules lists the undecided rules, grouped by the missing document.
-func (p *page) addUndecidedRules(r *diagnosis.Result) {
+func (p *page) addUndecidedRules(r *analyze.Result) {
 	list := missingDocuments(r)
 	width := 0
 	for _, absent := range list {
@@ -165,7 +165,7 @@ func (p *page) addUndecidedRules(r *diagnosis.Result) {
 // nodesets that were not checked.
 func (p *page) addFindingCounts(r *diagnosis.Result) {
 	var tally Tally
-	tally.Add(r)
+	tally.Add(&r.Result)
 	switch found := tally.formatFindings(lint.Note); {
 	case p.ShowAll:
 		p.addLine(tally.formatFindings(p.MinSeverity), " · ", joinWithDots(tally.formatGrouping(), tally.formatOutcomes()))
@@ -194,8 +194,8 @@ func (p *page) addUnreadableSummary(r *diagnosis.Result) {
 		case gap.Cause == documents.Skipped:
 			skipped = append(skipped, formatGapSource(gap)+": "+gap.Reason)
 		case gap.IsUnreadable() || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
-		case isPartialResponse(r, gap) && explainsPartialResponses(r.Health):
-		case isPartialResponse(r, gap):
+		case isPartialResponse(&r.Result, gap) && explainsPartialResponses(r.Health):
+		case isPartialResponse(&r.Result, gap):
 			incompleteByReason[reason] = append(incompleteByReason[reason], gap.Kind)
 		case gap.Kind == "status":
 			kindsByReason[reason] = nil
@@ -248,7 +248,7 @@ func (p *page) addUndecidedSummary(r *diagnosis.Result) {
 		return // addMissingMetadata names what matters most
 	}
 	var missing, flags []string
-	for _, absent := range missingDocuments(r) {
+	for _, absent := range missingDocuments(&r.Result) {
 		if kind := documents.Kind(absent.document); p.ShowAllMissingDocuments || couldChangeVerdict(r, kind) {
 			missing, flags = append(missing, cmp.Or(optionalDocumentNames[kind], absent.document)), append(flags, captureFlags[kind])
 		}

@@ -1,12 +1,3 @@
-// Package format renders the results of package analyze and its subpackages as text, Markdown,
-// HTML, JSON and the formats of CI systems.
-//
-// A report of the check command is streamed through the Printer of a Format; see Formats. The
-// result of any other command is wrapped in a PrintableAnswer. The human-readable formats share one
-// intermediate representation, a page of blocks.
-//
-// Captures are untrusted: every string from a capture passes through Sanitize, or the equivalent
-// JSON escaping, before it is printed.
 package format
 
 import (

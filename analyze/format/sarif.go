@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -99,7 +100,7 @@ func sarifFinding(r *diagnosis.Result, f *lint.Finding) sarifObject {
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
 	if len(f.Steps) > 0 {
-		steps := convertAll(f.Steps, stepJSON)
+		steps := lists.Map(f.Steps, stepJSON)
 		for i := range steps { // the arguments can list thousands of logs, which the command has as ranges
 			steps[i].Args = message.Args{}
 		}

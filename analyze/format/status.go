@@ -24,8 +24,17 @@ func statusRank(c *health.Status) int { return int(diagnosis.StatusSeverity(c)) 
 // verdictStyles is indexed by the severity of a verdict.
 var verdictStyles = [...]textStyle{greenStyle, boldMagentaStyle, boldMagentaStyle, boldRedStyle}
 
-var stateStyles = map[health.State]textStyle{
-	health.Unavailable: boldRedStyle, health.NoRedundancy: boldMagentaStyle, health.Unknown: boldMagentaStyle,
+// alertOf returns the highlight of a state, which is empty for an available part of the cluster.
+func alertOf(state health.State) Alert {
+	switch state {
+	case health.Unavailable:
+		return AlertUnavailable
+	case health.NoRedundancy:
+		return AlertNoRedundancy
+	case health.Unknown:
+		return AlertUnknown
+	}
+	return ""
 }
 
 // styledVerdict returns the text of v with its label coloured.
@@ -55,7 +64,7 @@ func (p *page) addVerdict(r *diagnosis.Result) {
 		c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
 	triedToObserve := c.Observed != nil || c.IngressReadsFailed
 	if (statusRank(c) > 0 || p.ShowAll && triedToObserve) && c.Logs.Total+c.Partitions.Total != 0 && informative {
-		p.addStatusRows(p.selectStatusRows(c))
+		p.addStatusRows(p.TextOptions.selectStatusRows(c))
 		p.addUnknownReasons(c.UnknownReasons)
 		if c.IngressReadsFailed {
 			p.addBlankLine()
@@ -118,7 +127,7 @@ func currentStatusRows(c *health.Status) []statusRow {
 			continue
 		}
 		facts[i].State = fmt.Sprint(configured, " configured")
-		if facts[i].WorstState == health.Available {
+		if facts[i].Alert == "" {
 			facts[i].Detail = "not observed"
 		}
 	}
@@ -163,7 +172,7 @@ func describeBasis[ID ~uint32](noun string, g *health.Group[ID], observed []ID) 
 func availabilityRows(before, c *health.Status) []statusRow {
 	state, detail := describeMetadataStore(c)
 	return []statusRow{
-		{"metadata", state, detail, c.Metadata.State},
+		{Name: "metadata", State: state, Detail: detail, Alert: alertOf(c.Metadata.State)},
 		groupStatusRow("log", "writable", "not writable", &before.Logs, &c.Logs),
 		groupStatusRow("partition", "available", "unavailable", &before.Partitions, &c.Partitions),
 	}
@@ -172,9 +181,9 @@ func availabilityRows(before, c *health.Status) []statusRow {
 func dataSafetyRow(c *health.Status) statusRow {
 	switch {
 	case c.Data == health.AtRisk:
-		return statusRow{Name: "data", State: "at risk", WorstState: health.NoRedundancy}
+		return statusRow{Name: "data", State: "at risk", Alert: AlertNoRedundancy}
 	case c.Data == health.Lost:
-		return statusRow{Name: "data", State: "records lost", WorstState: health.Unavailable}
+		return statusRow{Name: "data", State: "records lost", Alert: AlertUnavailable}
 	case c.Data == health.DataUnknown:
 		detail := c.DescribeLostEvidence(health.ClaimDataSafe)
 		if unknown := c.SnapshotCoverage.Unknown; detail == "" && len(unknown) > 0 {
@@ -218,14 +227,14 @@ func describeMetadataStore(c *health.Status) (state, detail string) {
 // others by state. noun is "log" or "partition"; available and unavailable are the words for the
 // two states, as in "3 of 4 writable".
 func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *health.Group[ID]) statusRow {
-	f := statusRow{Name: noun + "s", State: "unknown", WorstState: health.Available}
+	f := statusRow{Name: noun + "s", State: "unknown"}
 	switch {
 	case len(g.Unavailable) > 0:
-		f.WorstState = health.Unavailable
+		f.Alert = AlertUnavailable
 	case len(g.Unknown) > 0:
-		f.WorstState = health.Unknown
+		f.Alert = AlertUnknown
 	case len(g.NoRedundancy) > 0:
-		f.WorstState = health.NoRedundancy
+		f.Alert = AlertNoRedundancy
 	}
 	if len(g.Unknown) != g.Total {
 		stopped := slices.DeleteFunc(slices.Clone(g.Unavailable), func(id ID) bool { return before.State(id) == health.Unavailable })

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 )
@@ -27,8 +26,8 @@ type Tally struct {
 }
 
 // Add adds the findings and rule outcomes of r to the totals.
-func (t *Tally) Add(r *diagnosis.Result) {
-	t.Summary.Add(&r.Result)
+func (t *Tally) Add(r *analyze.Result) {
+	t.Summary.Add(r)
 	for _, problem := range r.Problems {
 		t.problemsBySeverity[problem.Severity]++
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
 )
 
@@ -44,7 +43,7 @@ func (s *terminalWriter) writeBlock(b *block) {
 			s.writeStep(prefix+b.stepNumber(i), b.LabelOf(i), step.Text())
 		}
 	case b.Kind == eventsBlock:
-		s.writeEvents(b.Timeline, b.Events)
+		s.writeEvents(b.Events.Rows())
 	case b.truncate:
 		s.writeLine(prefix + terminalWidths.Truncate(text, max(s.lineWidth()-displayWidth(prefix), 40), "…"))
 	case b.noWrap, b.Kind == headingBlock:
@@ -123,7 +122,7 @@ func (s *terminalWriter) writeStatusRows(list []statusRow) {
 		width = max(width, displayWidth(row.State))
 	}
 	for _, row := range list {
-		prefix := fmt.Sprintf("  %-10s  %s", row.Name, s.Palette.paint(stateStyles[row.WorstState], row.State))
+		prefix := fmt.Sprintf("  %-10s  %s", row.Name, s.Palette.paint(alertStyles[row.Alert], row.State))
 		if row.Detail == "" {
 			s.writeLine(prefix)
 		} else {
@@ -163,14 +162,14 @@ const maxEventNameWidth, maxEventTextWidth = 12, 40
 
 // writeEvents writes one line for each timeline event. If the line is too long, the event's effect
 // moves to the next line.
-func (s *terminalWriter) writeEvents(tl *timeline.Timeline, events []timeline.Event) {
+func (s *terminalWriter) writeEvents(events []EventRow) {
 	nameWidth, textWidth := 0, 0
 	for _, e := range events {
 		nameWidth, textWidth = max(nameWidth, min(displayWidth(e.Name), maxEventNameWidth)), max(textWidth,
 			min(displayWidth(e.Description), maxEventTextWidth))
 	}
 	for _, e := range events {
-		clock, effect := "  "+tl.FormatTime(e.Time)+"  ", e.Effect
+		clock, effect := "  "+e.Time+"  ", e.Effect
 		if e.CausedOutage {
 			effect = s.Palette.paint(boldRedStyle, effect)
 		}

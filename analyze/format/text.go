@@ -70,27 +70,27 @@ type captureEntry struct {
 }
 
 func (p *pagePrinter) printResult(r *diagnosis.Result) error {
-	page := &page{TextOptions: p.TextOptions, isComment: p.isComment}
+	content := &page{TextOptions: p.TextOptions, isComment: p.isComment}
 	if p.MultipleCaptures || p.isComment {
-		page.addBlankLine()
+		content.addBlankLine()
 	}
 	if p.MultipleCaptures {
-		page.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
+		content.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
 	}
-	page.addResult(r)
-	page.addMissingMetadata(r.Coverage)
+	content.addResult(r)
+	content.addMissingMetadata(r.Coverage)
 	if !p.MultipleCaptures && !p.isComment {
-		if p.Width > 0 && bytes.Count(p.render(page), []byte("\n")) > screenLines {
+		if p.Width > 0 && bytes.Count(p.render(content), []byte("\n")) > screenLines {
 			// the first verdict has scrolled out of view
-			page.addParagraph(styledVerdict(r.Verdict))
+			content.addParagraph(styledVerdict(r.Verdict))
 		}
-		_, err := p.w.Write(p.render(page))
+		_, err := p.w.Write(p.render(content))
 		return err
 	}
 	e := captureEntry{name: r.Name.String(), verdict: r.Verdict, statusRank: statusRank(r.Health)}
-	e.Add(r)
-	if !p.MultipleCaptures || p.ShowAll || e.verdict.Severity > 0 || len(p.visibleProblems(r)) > 0 || e.Crashed > 0 {
-		e.report = p.render(page)
+	e.Add(&r.Result)
+	if !p.MultipleCaptures || p.ShowAll || e.verdict.Severity > 0 || len(p.TextOptions.visibleProblems(&r.Result)) > 0 || e.Crashed > 0 {
+		e.report = p.render(content)
 	}
 	p.entries = append(p.entries, e)
 	return nil

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
@@ -45,7 +46,7 @@ func (p *page) addTimeline(tl *timeline.Timeline) {
 	if len(events) > 0 {
 		p.addBlankLine()
 	}
-	p.addBlock(block{Kind: eventsBlock, Timeline: tl, Events: events})
+	p.addBlock(block{Kind: eventsBlock, Events: eventList{Timeline: tl, Shown: events}})
 	p.addMetadataChanges(tl)
 	if len(tl.Caveats) > 0 {
 		p.addBlankLine()
@@ -53,6 +54,28 @@ func (p *page) addTimeline(tl *timeline.Timeline) {
 	for _, hole := range tl.Caveats {
 		p.addLabelled(0, "Incomplete:", hole)
 	}
+}
+
+// An eventList is the page.EventList of a timeline. The HTML template draws its chart from the
+// fields.
+type eventList struct {
+	Timeline *timeline.Timeline
+	Shown    []timeline.Event
+}
+
+func (l eventList) Day() string { return l.Timeline.From.UTC().Format("2 January 2006, UTC") }
+
+func (l eventList) Rows() []EventRow {
+	return lists.Map(l.Shown, func(e timeline.Event) EventRow {
+		return EventRow{
+			Time:         l.Timeline.FormatTime(e.Time),
+			Title:        e.Title,
+			Name:         e.Name,
+			Description:  e.Description,
+			Effect:       e.Effect,
+			CausedOutage: e.CausedOutage,
+		}
+	})
 }
 
 // addMetadataChanges lists the changes in the history of the metadata store. Without ShowAll it

@@ -44,16 +44,26 @@ type Summary struct {
 	Crashed    int `json:"crashed"`
 }
 
-// A Capture is the result of checking one capture. See analyze.Result.
+// A Capture is the JSON form of a Result.
 type Capture struct {
+	Identity
+	Verdict Verdict `json:"verdict"`
+	Health  Health  `json:"health"`
+	Content
+}
+
+// An Identity names a capture and its cluster. analyze.Result documents the fields.
+type Identity struct {
 	Name        text.Untrusted     `json:"name"`
 	Path        string             `json:"path,omitempty"`
 	Archive     string             `json:"archive,omitempty"`
 	ClusterName text.Untrusted     `json:"cluster_name,omitempty"`
 	CapturedAt  time.Time          `json:"captured_at,omitzero"`
 	NodeNames   []analyze.NodeName `json:"node_names,omitempty"`
-	Verdict     Verdict            `json:"verdict"`
-	Health      Health             `json:"health"`
+}
+
+// Content is what the rules found in a capture, and what they could not check.
+type Content struct {
 	// Plan has every step once, in the order of their ids.
 	Plan []Step `json:"plan"`
 	// Findings is sorted by descending severity, then by rule and subject.

@@ -259,7 +259,7 @@ func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
 }
 
 func (r *reportWriter) writeResult(result *diagnosis.Result) {
-	r.Add(result)
+	r.Add(&result.Result)
 	r.invocation.printSummaryIfRedirected(func() string { return format.StatusLine(result) })
 	for _, printer := range r.printers {
 		r.invocation.reportIOError(printer.Result(result))

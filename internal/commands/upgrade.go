@@ -100,7 +100,7 @@ func (c *invocation) writeUpgradeReport(report *upgrade.Report, root string) err
 		result.LocalPath = localPath(c.inputs[0])
 	}
 	var total format.Tally
-	total.Add(result)
+	total.Add(&result.Result)
 	c.printSummaryIfRedirected(answer.Summary)
 	var errs *multierror.Error
 	for _, o := range c.outputs {

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// Map returns the result of applying convert to each item.
+// Map returns the result of applying convert to each item. The result is never nil, so it
+// encodes as an array in JSON.
 func Map[T, R any](items []T, convert func(T) R) []R {
 	list := make([]R, len(items))
 	for i, item := range items {
