@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -90,12 +91,12 @@ func TestReport(t *testing.T) {
 }
 
 // printReport returns the report on r in the named format.
-func printReport(t *testing.T, r *diagnosis.Result, formatName string, options format.TextOptions) string {
+func printReport(t *testing.T, r *diagnosis.Result, formatName string, options page.Options) string {
 	t.Helper()
 	formats := format.Formats()
 	f := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == formatName })]
 	var out bytes.Buffer
-	var total format.Tally
+	var total report.Tally
 	total.Add(&r.Result)
 	p := f.NewPrinter(&out, format.Options{Text: options})
 	if err := p.Result(r); err != nil {
@@ -130,7 +131,7 @@ func checkNoAllClearWithError(t *testing.T, r *diagnosis.Result) bool {
 		t.Errorf("%s has an error, but the verdict is %+v", r.Name, r.Verdict)
 	}
 	for _, f := range format.Formats() {
-		report := printReport(t, r, f.Name, format.TextOptions{})
+		report := printReport(t, r, f.Name, page.Options{})
 		for _, allClear := range allClearTexts {
 			if strings.Contains(report, allClear) {
 				t.Errorf("%s has an error, but the %s report shows %q", r.Name, f.Name, allClear)
@@ -199,7 +200,7 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 	if len(r.Findings) == 0 {
 		return false
 	}
-	report := printReport(t, r, "text", format.TextOptions{})
+	report := printReport(t, r, "text", page.Options{})
 	found := countsPattern.FindAllStringSubmatch(report, -1)
 	if found == nil {
 		t.Errorf("%s: no counts in\n%s", r.Name, report)
@@ -212,10 +213,10 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 			t.Errorf("%s: %d problems are listed as %s, but the counts are %q", r.Name, listed, severity, counts)
 		}
 	}
-	if all := printReport(t, r, "text", format.TextOptions{ShowAll: true}); !strings.Contains(all, "\n"+counts+" · ") {
+	if all := printReport(t, r, "text", page.Options{ShowAll: true}); !strings.Contains(all, "\n"+counts+" · ") {
 		t.Errorf("%s: --all lacks the counts %q", r.Name, counts)
 	}
-	if page := html.UnescapeString(printReport(t, r, "html", format.TextOptions{})); !strings.Contains(page, ">"+counts+"<") {
+	if page := html.UnescapeString(printReport(t, r, "html", page.Options{})); !strings.Contains(page, ">"+counts+"<") {
 		t.Errorf("%s: the HTML report lacks the counts %q", r.Name, counts)
 	}
 	return true
@@ -225,7 +226,7 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+  |Run: .*\n)`)
 
 func checkNothingIsPrintedTwice(t *testing.T, r *diagnosis.Result) bool {
-	report := printReport(t, r, "text", format.TextOptions{})
+	report := printReport(t, r, "text", page.Options{})
 	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for _, f := range r.Findings {
@@ -262,9 +263,9 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *diagnosis.Result) bool 
 
 // unwrappedReport returns the text report on r in one line, as check prints it by default or with --all.
 func unwrappedReport(t *testing.T, r *diagnosis.Result, showAll bool) string {
-	options := format.TextOptions{MinSeverity: lint.Warning}
+	options := page.Options{MinSeverity: lint.Warning}
 	if showAll {
-		options = format.TextOptions{ShowAll: true}
+		options = page.Options{ShowAll: true}
 	}
 	return unwrap(printReport(t, r, "text", options))
 }
@@ -294,7 +295,7 @@ func checkVerdictHasTwoSentences(t *testing.T, r *diagnosis.Result) bool {
 
 // What the default report leaves out is in that of --all, and in JSON.
 func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
-	all, asJSON := unwrappedReport(t, r, true), format.CaptureJSON(r)
+	all, asJSON := unwrappedReport(t, r, true), diagnosis.NewResultJSON(r)
 	var facts []string
 	for _, c := range asJSON.Health.Conditions {
 		if r.Health.Basis == health.Observed && c.Kind.Topic() <= lint.TopicData {
@@ -320,7 +321,7 @@ func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
 
 func checkWarningsOfHarmStay(t *testing.T, r *diagnosis.Result) bool {
 	var warnings []string
-	asJSON := format.CaptureJSON(r)
+	asJSON := diagnosis.NewResultJSON(r)
 	for _, c := range asJSON.Health.Conditions {
 		if r.Health.Basis == health.Observed &&
 			slices.Contains([]health.Kind{health.RestartUnsafe, health.DisksNeeded, health.CriticalNodes, health.ClaimsUnknown}, c.Kind) {

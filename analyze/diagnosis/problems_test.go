@@ -215,7 +215,7 @@ var wantCausesByCapture = map[string]string{
 }
 
 func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
-	all := testcapture.ReadAll(t, "..")
+	all := testcapture.ReadAll(t, "../..")
 	for name, s := range all {
 		t.Run(name, func(t *testing.T) {
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})

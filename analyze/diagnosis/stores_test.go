@@ -14,7 +14,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
@@ -73,7 +72,7 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 					result.Gaps[i].Source = ""
 				}
 			}
-			text, err := json.MarshalIndent(format.CaptureJSON(result), "", " ")
+			text, err := json.MarshalIndent(diagnosis.NewResultJSON(result), "", " ")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -34,21 +33,21 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
-		return writeAnswerJSON(w, format.WhatIf(a))
+		return writeAnswerJSON(w, whatif.Printable(a))
 	}},
 	{"survey", "survey.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewFailureSurvey("1.2.3", s, rules.All(), nil)
 		if err != nil {
 			return err
 		}
-		return writeAnswerJSON(w, format.Survey(a))
+		return writeAnswerJSON(w, whatif.PrintableSurvey(a))
 	}},
 	{"replication", "replication.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewReplicationReport("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
 		if err != nil {
 			return err
 		}
-		return writeAnswerJSON(w, format.Replication(a))
+		return writeAnswerJSON(w, whatif.PrintableReplication(a))
 	}},
 	{"diff", "diff.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		before, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/0-before")
@@ -58,14 +57,14 @@ var jsonAnswerCases = []jsonAnswerCase{
 		check := func(s *evidence.Capture) *diagnosis.Result {
 			return diagnosis.Check(s, rules.All(), analyze.Options{})
 		}
-		return writeAnswerJSON(w, format.Diff(capturediff.NewDiff("1.2.3", check(before), check(s))))
+		return writeAnswerJSON(w, capturediff.Printable(capturediff.NewDiff("1.2.3", check(before), check(s))))
 	}},
 	{"removable", "removable.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		a, err := whatif.NewRemovalReport("1.2.3", s, nil)
 		if err != nil {
 			return err
 		}
-		return writeAnswerJSON(w, format.Removable(a, true))
+		return writeAnswerJSON(w, whatif.PrintableRemoval(a, true))
 	}},
 	{"removable nodes", "removable.schema.json", func(w io.Writer, s *evidence.Capture) error {
 		words := []string{"N1"}
@@ -76,7 +75,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		if err != nil {
 			return err
 		}
-		return writeAnswerJSON(w, format.Removable(a, false))
+		return writeAnswerJSON(w, whatif.PrintableRemoval(a, false))
 	}},
 }
 

@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/describe"
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -27,10 +27,10 @@ func mustDescribe(t *testing.T, s *evidence.Capture, view describe.Options) *des
 	return d
 }
 
-func describeText(t *testing.T, text format.TextOptions, s *evidence.Capture, view describe.Options) []byte {
+func describeText(t *testing.T, text page.Options, s *evidence.Capture, view describe.Options) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	out.WriteString(text.Render(format.Describe(mustDescribe(t, s, view))))
+	out.WriteString(text.Render(describe.Printable(mustDescribe(t, s, view))))
 	return out.Bytes()
 }
 
@@ -74,7 +74,7 @@ func TestDescribe(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.golden, func(t *testing.T) {
-			assertGolden(t, test.golden, describeText(t, format.TextOptions{}, openCapture(t, test.capture), test.view))
+			assertGolden(t, test.golden, describeText(t, page.Options{}, openCapture(t, test.capture), test.view))
 		})
 	}
 }
@@ -99,14 +99,14 @@ func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := describeText(t, format.TextOptions{}, s, viewLog(0))
+	text := describeText(t, page.Options{}, s, viewLog(0))
 	for index := range cluster.SegmentIndex(5) {
-		text = append(text, describeText(t, format.TextOptions{}, s, viewLoglet(0, index))...)
+		text = append(text, describeText(t, page.Options{}, s, viewLoglet(0, index))...)
 	}
 	local, undecodable := cluster.LogletID(1234567890123456789), cluster.NewLogletID(0, 7)
-	text = append(text, describeText(t, format.TextOptions{}, s, describe.Options{Loglet: &local})...)
-	text = append(text, describeText(t, format.TextOptions{}, s, describe.Options{Loglet: &undecodable})...)
-	text = append(text, describeText(t, format.TextOptions{}, s, describe.Options{Logs: true, Nodes: true})...)
+	text = append(text, describeText(t, page.Options{}, s, describe.Options{Loglet: &local})...)
+	text = append(text, describeText(t, page.Options{}, s, describe.Options{Loglet: &undecodable})...)
+	text = append(text, describeText(t, page.Options{}, s, describe.Options{Logs: true, Nodes: true})...)
 	assertGolden(t, "describe-sequencers.txt", text)
 }
 
@@ -115,8 +115,8 @@ func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := describeText(t, format.TextOptions{}, s, fullView)
-	text = append(text, describeText(t, format.TextOptions{}, s, viewLoglet(0, 3))...)
+	text := describeText(t, page.Options{}, s, fullView)
+	text = append(text, describeText(t, page.Options{}, s, viewLoglet(0, 3))...)
 	assertGolden(t, "describe-without-nodes.txt", text)
 }
 
@@ -138,8 +138,8 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	assertGolden(t, "describe-big.txt",
-		append(describeText(t, format.TextOptions{}, s, fullView), describeText(t, format.TextOptions{}, s, viewLog(7))...))
-	all := describeText(t, format.TextOptions{ShowAll: true}, s, fullView)
+		append(describeText(t, page.Options{}, s, fullView), describeText(t, page.Options{}, s, viewLog(7))...))
+	all := describeText(t, page.Options{ShowAll: true}, s, fullView)
 	if n := bytes.Count(all, []byte("replicated  ")); n != 500 {
 		t.Errorf("with All, %d of 500 logs are shown", n)
 	}
@@ -182,7 +182,7 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostileText, hostileText, cluster.Location{Region: hostileText}
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostileText, hostileText
 	var text, json bytes.Buffer
-	text.WriteString(format.TextOptions{}.Render(format.Describe(d)))
+	text.WriteString(page.Options{}.Render(describe.Printable(d)))
 	assertTerminalSafe(t, text.Bytes())
 	if err := escape.EncodeJSON(&json, d); err != nil {
 		t.Fatal(err)

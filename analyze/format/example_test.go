@@ -1,13 +1,13 @@
 package format_test
 
 import (
-	"fmt"
 	"log"
 	"os"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/report"
 	"restate-lint/snapshots/evidence/gather"
 )
 
@@ -27,7 +27,7 @@ func Example() {
 	if err := printer.Result(result); err != nil {
 		log.Fatal(err)
 	}
-	var total format.Tally
+	var total report.Tally
 	total.Add(&result.Result)
 	if err := printer.End(&total); err != nil {
 		log.Fatal(err)
@@ -36,13 +36,4 @@ func Example() {
 	// cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
 	// NO PROBLEMS FOUND in the metadata.
 	// Checked the metadata only. For live state, run: restate-lint capture | sh > capture.tar
-}
-
-func ExampleWrap() {
-	for _, line := range format.Wrap("N3 is the only metadata server.", 16) {
-		fmt.Println(line)
-	}
-	// Output:
-	// N3 is the only
-	// metadata server.
 }

@@ -27,6 +27,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
@@ -135,7 +136,7 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 				Tool:   report.Tool,
 				Rules:  documentedRules,
 				FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning },
-				Text:   format.TextOptions{MultipleCaptures: true},
+				Text:   page.Options{MultipleCaptures: true},
 			}
 			if f.Name == "html" {
 				options.Rules = rules.All() // the HTML page documents the rule of each finding
@@ -303,7 +304,7 @@ func assertNoWorkflowCommand(t *testing.T, out []byte) {
 }
 
 func assertWellFormedJSON(t *testing.T, out []byte, _ *checkRun) {
-	var read report.Report
+	var read format.Report
 	if err := json.Unmarshal(out, &read); err != nil {
 		t.Error(err)
 	}
@@ -649,9 +650,9 @@ func enclosingBlockText(out []byte, node ast.Node) string {
 }
 
 // printAll passes every result of report to p and ends the report. It returns the first error.
-func printAll(p format.Printer, report *checkRun) error {
-	total := format.Tally{Remarks: report.ConfigNotices, Failures: report.Failures}
-	for _, r := range report.Captures {
+func printAll(p format.Printer, input *checkRun) error {
+	total := report.Tally{Remarks: input.ConfigNotices, Failures: input.Failures}
+	for _, r := range input.Captures {
 		total.Add(&r.Result)
 		if err := p.Result(r); err != nil {
 			return err
@@ -698,6 +699,6 @@ func writeJSON(w io.Writer, run *checkRun) error {
 	return printAll(jsonFormat.NewPrinter(w, format.Options{Tool: run.Tool}), run)
 }
 
-func writeAnswerJSON(w io.Writer, a format.PrintableAnswer) error {
+func writeAnswerJSON(w io.Writer, a page.Answer) error {
 	return jsonFormat.WriteAnswer(w, format.Options{}, a)
 }

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
@@ -67,16 +68,16 @@ func githubLines(options Options, r *diagnosis.Result, notes []captureNote) (all
 			annotate(n.severity, githubUrgencies[n.kind], text.Position{File: n.file}, n.kind.title(), message)
 		}
 	}
-	for _, problem := range options.Text.visibleProblems(&r.Result) {
+	for _, problem := range report.VisibleProblems(options.Text, &r.Result) {
 		f, urgency := problem.Causes[0], 0
 		if problem.Outage {
 			urgency = outageUrgency
 		}
 		lines := []string{problem.Title + archivePosSuffix(r, f)}
-		for _, detail := range findingDetails(f, " ") {
+		for _, detail := range report.FindingDetails(f, " ") {
 			lines = append(lines, detail[0]+": "+detail[1])
 		}
-		for _, line := range effectLines(problem) {
+		for _, line := range report.EffectLines(problem) {
 			lines = append(lines, "effect: "+line)
 		}
 		annotate(problem.Severity, urgency, f.Pos, f.Rule, lines...)
@@ -85,7 +86,7 @@ func githubLines(options Options, r *diagnosis.Result, notes []captureNote) (all
 }
 
 // writeGitHub writes the annotations by descending severity, followed by a summary line.
-func writeGitHub(w io.Writer, options Options, lines []githubLine, total *Tally) error {
+func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report.Tally) error {
 	slices.SortStableFunc(lines, func(a, b githubLine) int {
 		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
 	})
@@ -103,7 +104,7 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *Tally)
 	}
 	if total.Captures > 0 {
 		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),
-			total.formatFindings(options.Text.MinSeverity), total.formatOutcomes())
+			total.FormatFindings(options.Text.MinSeverity), total.FormatOutcomes())
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -54,14 +55,14 @@ func gitlabIssues(_ Options, r *diagnosis.Result, notes []captureNote) (issues [
 	}
 	for _, problem := range r.Problems {
 		for _, f := range problem.Causes {
-			text := strings.Join(append([]string{findingParagraph(f) + archivePosSuffix(r, f)}, effectLines(problem)...), "; effect: ")
+			text := strings.Join(append([]string{report.FindingParagraph(f) + archivePosSuffix(r, f)}, report.EffectLines(problem)...), "; effect: ")
 			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(r, f), appendStep(text, firstStepText(f.Steps)))
 		}
 	}
 	return issues
 }
 
-func writeGitLab(w io.Writer, _ Options, issues []gitlabIssue, _ *Tally) error {
+func writeGitLab(w io.Writer, _ Options, issues []gitlabIssue, _ *report.Tally) error {
 	slices.SortStableFunc(issues, func(a, b gitlabIssue) int {
 		return slices.Index(gitlabSeverities, b.Severity) - slices.Index(gitlabSeverities, a.Severity)
 	})

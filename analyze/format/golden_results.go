@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
@@ -22,7 +23,7 @@ type GoldenResult struct {
 
 // GoldenResultFormats maps format names to writers of golden results. Text and JSON are left to the
 // caller.
-var GoldenResultFormats = map[string]func(TextOptions, io.Writer, []GoldenResult) error{
+var GoldenResultFormats = map[string]func(page.Options, io.Writer, []GoldenResult) error{
 	"markdown": writeGoldenMarkdown,
 	"github":   writeGoldenGitHub,
 	"junit":    writeGoldenJUnit,
@@ -30,28 +31,28 @@ var GoldenResultFormats = map[string]func(TextOptions, io.Writer, []GoldenResult
 
 // writeGoldenMarkdown writes a section for each mismatch, and nothing if all captures match their
 // golden files.
-func writeGoldenMarkdown(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
-	p := &page{TextOptions: t}
-	for _, v := range *sanitizedCopy(&verdicts) {
+func writeGoldenMarkdown(t page.Options, w io.Writer, verdicts []GoldenResult) error {
+	p := &page.Page{Options: t}
+	for _, v := range *page.SanitizedCopy(&verdicts) {
 		if v.Problem == "" {
 			continue
 		}
-		p.addHeading(2, v.Capture, ": ", v.Problem)
+		p.AddHeading(2, v.Capture, ": ", v.Problem)
 		if v.Difference != nil {
-			p.addStandaloneDifference(v.Difference)
+			statediff.AddStandaloneDifference(p, v.Difference)
 		}
 	}
-	_, err := w.Write(renderMarkdown(p))
+	_, err := w.Write(page.RenderMarkdown(p))
 	return err
 }
 
 // writeGoldenGitHub writes an error annotation for each mismatch, followed by a summary line.
-func writeGoldenGitHub(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenGitHub(t page.Options, w io.Writer, verdicts []GoldenResult) error {
 	var lines []string
 	for _, v := range verdicts {
 		if v.Problem != "" {
 			lines = append(lines, githubCommand("error", "", "golden",
-				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
+				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.Problem)+"\n"+plainDifference(t, v))))
 		}
 	}
 	summary := wording.CountWithVerb(len(verdicts), "capture", "matches its golden file", "match their golden files")
@@ -63,12 +64,12 @@ func writeGoldenGitHub(t TextOptions, w io.Writer, verdicts []GoldenResult) erro
 }
 
 // writeGoldenJUnit writes a JUnit test case for each capture, which fails on a mismatch.
-func writeGoldenJUnit(t TextOptions, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenJUnit(t page.Options, w io.Writer, verdicts []GoldenResult) error {
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
 		test := junitCase{Class: "golden", Name: escape.Sanitize(v.Capture)}
 		if v.Problem != "" {
-			test.Failure = &junitProblem{Type: "golden", Message: escape.Sanitize(v.Problem), junitText: junitText{t.plainDifference(v)}}
+			test.Failure = &junitProblem{Type: "golden", Message: escape.Sanitize(v.Problem), junitText: junitText{plainDifference(t, v)}}
 		}
 		suite.add(test)
 	}
@@ -76,9 +77,9 @@ func writeGoldenJUnit(t TextOptions, w io.Writer, verdicts []GoldenResult) error
 }
 
 // plainDifference renders the difference in v as text without colours, or returns "" if v has none.
-func (t TextOptions) plainDifference(v GoldenResult) string {
+func plainDifference(t page.Options, v GoldenResult) string {
 	if v.Difference == nil {
 		return ""
 	}
-	return strings.TrimSpace(TextOptions{Width: t.Width}.Render(Difference(v.Difference)))
+	return strings.TrimSpace(page.Options{Width: t.Width}.Render(statediff.Printable(v.Difference)))
 }

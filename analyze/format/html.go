@@ -17,11 +17,12 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/report"
+	"restate-lint/analyze/timeline"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -36,10 +37,10 @@ var htmlFormat = Format{
 		p := &htmlPrinter{w: w, rules: options.Rules, htmlDocument: htmlDocument{Tool: options.Tool}}
 		return Printer{p.printResult, p.finish}
 	},
-	WriteAnswer: func(w io.Writer, options Options, a PrintableAnswer) error {
-		p := a.toPage(options.Text)
-		titles := append(p.headlines(), p.blocks[0].Body.String())
-		return htmlDocument{Tool: options.Tool, Title: titles[0], Blocks: p.blocks}.write(w)
+	WriteAnswer: func(w io.Writer, options Options, a page.Answer) error {
+		p := a.ToPage(options.Text)
+		titles := append(p.Headlines(), p.Blocks[0].Body.String())
+		return htmlDocument{Tool: options.Tool, Title: titles[0], Blocks: p.Blocks}.write(w)
 	},
 }
 
@@ -54,7 +55,7 @@ var (
 
 var htmlTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
-		"colour": func(s lint.Severity) textStyle { return severityStyles[s] },
+		"colour": func(s lint.Severity) page.Style { return page.SeverityStyles[s] },
 		"hash": func(text any) string {
 			hash := sha256.Sum256(fmt.Append(nil, text))
 			return "sha256-" + base64.StdEncoding.EncodeToString(hash[:])
@@ -62,18 +63,18 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"has":            slices.Contains[[]cluster.NodeID],
 		"chart":          newTimelineChart,
 		"sentence":       wording.Capitalize,
-		"stateClass":     alertOf,
+		"stateClass":     diagnosis.AlertOf,
 		"heading":        actions.Heading,
-		"laterTitle":     laterTitle,
+		"laterTitle":     diagnosis.LaterTitle,
 		"odd":            func(i int) bool { return i%2 == 1 },
 		"percent":        func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
 		"add":            func(a, b int) int { return a + b },
-		"position":       func(at text.Position) string { return formatPos(&at) },
+		"position":       func(at text.Position) string { return report.FormatPos(&at) },
 		"severities":     func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"splitCodeSpans": splitCodeSpans,
 		"splitHeadline":  splitHeadline,
-		"nodeset":        func(n lint.Nodeset) richText { return styledNodeset(n, hardSpace) },
-		"evidence":       func(e lint.Evidence) string { return describeEvidence(e, " ") },
+		"nodeset":        func(n lint.Nodeset) page.RichText { return report.StyledNodeset(n, page.HardSpace) },
+		"evidence":       func(e lint.Evidence) string { return report.DescribeEvidence(e, " ") },
 		"count":          wording.Count,
 	}).Parse(htmlTemplateSource))
 })
@@ -93,7 +94,7 @@ func splitCodeSpans(text string) []string {
 type htmlDocument struct {
 	Tool     analyze.Tool
 	Title    string
-	Blocks   []*block
+	Blocks   []*page.Block
 	Clusters []htmlArticle
 }
 
@@ -114,7 +115,7 @@ type htmlPrinter struct {
 // to it.
 type htmlArticle struct {
 	Name, Anchor, Verdict string
-	Colour                textStyle
+	Colour                page.Style
 	StatusRank            int
 	HTML                  template.HTML
 }
@@ -124,20 +125,20 @@ type htmlCluster struct {
 	htmlArticle
 	Result                             *diagnosis.Result
 	Subtitle, PlainText, FindingCounts string
-	Headline                           richText
+	Headline                           page.RichText
 
-	StatusRows []statusRow
+	StatusRows []page.StatusRow
 	Chart      *timelineChart
 	Map        *htmlMap
 	Problems   []htmlProblem
 	// CaveatBlocks are always visible, and UndecidedBlocks are collapsed.
-	CaveatBlocks, UndecidedBlocks []*block
+	CaveatBlocks, UndecidedBlocks []*page.Block
 
 	rules []*lint.Rule
 }
 
 // RemediationComesFirst reports whether the remediation steps precede the findings.
-func (c *htmlCluster) RemediationComesFirst() bool { return isUrgent(c.Result) }
+func (c *htmlCluster) RemediationComesFirst() bool { return diagnosis.IsUrgent(c.Result) }
 
 // FindRule returns the rule with the given id, or nil.
 func (c *htmlCluster) FindRule(id string) *lint.Rule {
@@ -161,40 +162,40 @@ type htmlProblem struct {
 }
 
 func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
-	r = sanitizedCopy(r)
+	r = page.SanitizedCopy(r)
 	c := &htmlCluster{
 		Result:     r,
 		rules:      p.rules,
-		Subtitle:   captureSummary(cmp.Or(r.ClusterName, r.Name), r),
-		StatusRows: currentStatusRows(r.Health),
+		Subtitle:   diagnosis.CaptureSummary(cmp.Or(r.ClusterName, r.Name), r),
+		StatusRows: diagnosis.CurrentStatusRows(r.Health),
 		Map:        newHTMLMap(r),
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.StatusRank = int(r.Verdict.Severity)
-	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), verdictStyles[r.Verdict.Severity]
-	c.Headline = joinSpans(colourLabel(c.Verdict, c.Colour), joinNonEmpty(" ", r.Verdict.AfterLabel(), r.Verdict.Caveats))
+	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), diagnosis.VerdictStyles[r.Verdict.Severity]
+	c.Headline = page.Join(colourLabel(c.Verdict, c.Colour), wording.JoinNonEmpty(" ", r.Verdict.AfterLabel(), r.Verdict.Caveats))
 	for i := range c.StatusRows {
 		// a single node has no redundancy by design, so do not warn about it
-		if statusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
+		if diagnosis.StatusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
 			c.StatusRows[i].Alert, c.StatusRows[i].Detail = "", ""
 		}
 	}
-	text := &page{}
-	text.addLine(c.Subtitle).noWrap = true
-	text.addLegend(r.NodeNames, involvedNodes(&r.Result))
-	text.addVerdict(r)
-	text.addPlan(r)
-	c.PlainText = string(renderText(text))
+	text := &page.Page{}
+	text.AddLine(c.Subtitle).NoWrap = true
+	report.AddLegend(text, r.NodeNames, report.InvolvedNodes(&r.Result))
+	diagnosis.AddVerdict(text, r)
+	diagnosis.AddPlan(text, r)
+	c.PlainText = string(page.RenderText(text))
 	if r.Timeline != nil {
-		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(maxEventsShown))
+		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(timeline.MaxEventsShown))
 	}
-	var tally Tally
+	var tally report.Tally
 	tally.Add(&r.Result)
-	for _, problem := range (TextOptions{}).visibleProblems(&r.Result) {
+	for _, problem := range report.VisibleProblems((page.Options{}), &r.Result) {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
 	}
-	c.FindingCounts = tally.formatFindings(lint.Note).String()
-	c.CaveatBlocks, c.UndecidedBlocks = caveatBlocks(r), undecidedBlocks(r)
+	c.FindingCounts = tally.FormatFindings(lint.Note).String()
+	c.CaveatBlocks, c.UndecidedBlocks = diagnosis.CaveatBlocks(r), diagnosis.UndecidedBlocks(r)
 	var b strings.Builder
 	err := htmlTemplate().ExecuteTemplate(&b, "cluster", c)
 	c.HTML = template.HTML(b.String()) //nolint:gosec // by a template
@@ -204,10 +205,10 @@ func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 
 // colourLabel colours a label in sentence case. The good news in "Available, 1 error" is not shown
 // in the colour of the bad news.
-func colourLabel(label string, colour textStyle) richText {
+func colourLabel(label string, colour page.Style) page.RichText {
 	const goodNews = "Available, "
 	rest, hasGoodNews := strings.CutPrefix(label, goodNews)
-	return joinSpans(textIf(hasGoodNews, goodNews), colour.span(rest))
+	return page.Join(wording.If(hasGoodNews, goodNews), colour.Span(rest))
 }
 
 // sentenceCase converts an upper-case label to sentence case. Node ids keep their case.
@@ -221,56 +222,22 @@ func sentenceCase(label string) string {
 	return wording.Capitalize(strings.Join(words, " "))
 }
 
-// undecidedBlocks returns the blocks that list all undecided rules, and the command that captures
-// the documents that they need.
-func undecidedBlocks(r *diagnosis.Result) []*block {
-	p := &page{TextOptions: TextOptions{ShowAll: true}}
-	p.addUndecidedRules(&r.Result)
-	var flags []string
-	for _, absent := range missingDocuments(&r.Result) {
-		flags = append(flags, captureFlags[documents.Kind(absent.document)])
-	}
-	if len(flags) > 0 {
-		slices.Sort(flags)
-		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + r.CaptureFile()
-		p.addBlock(block{
-			Kind: stepsBlock,
-			Steps: []actions.Step{{
-				Do:      message.New("Capture the cluster again to include the missing input."),
-				Command: message.Verbatim(command),
-			}},
-		})
-	}
-	return p.blocks
-}
-
-// caveatBlocks returns the blocks that limit the verdict: crashed rules, unreadable documents, and
-// missing evidence that could change the verdict.
-func caveatBlocks(r *diagnosis.Result) []*block {
-	p := &page{TextOptions: TextOptions{ShowAll: true}}
-	p.addRuleCrashes(&r.Result)
-	p.addUnreadableSummary(r)
-	p.addUndecidedSummary(r)
-	p.addGaps(slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.Gap) bool { return !isUnreadable(gap) }))
-	return p.blocks
-}
-
 const maxHTMLFindingsPerProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
 	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
-	withNodesets := slices.DeleteFunc(slices.Clone(h.Findings), func(f *lint.Finding) bool { return !hasNodeset(f) })
+	withNodesets := slices.DeleteFunc(slices.Clone(h.Findings), func(f *lint.Finding) bool { return !report.HasNodeset(f) })
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
-		rows, rest := new(nodesetLister).next(withNodesets, unit, lint.Note)
-		shown := min(len(rows), maxNodesetsShown-len(h.Nodesets))
+		rows, rest := new(report.NodesetLister).Next(withNodesets, unit, lint.Note)
+		shown := min(len(rows), report.MaxNodesetsShown-len(h.Nodesets))
 		h.Nodesets, h.OmittedNodesets = append(h.Nodesets, rows[:shown]...), h.OmittedNodesets+len(rows)-shown+rest.Len()
 	}
 	h.OmittedFindings = max(len(h.Findings)-maxHTMLFindingsPerProblem, 0)
 	h.Findings = h.Findings[:len(h.Findings)-h.OmittedFindings]
-	lines := sourceLines(h.Findings)
+	lines := report.SourceLines(h.Findings)
 	for _, f := range h.Findings {
-		if text, caret := cutExcerpt(lines[f.Pos]); strings.ContainsFunc(text, unicode.IsLetter) {
-			before := terminalWidths.Truncate(text, caret, "")
+		if text, caret := report.CutExcerpt(lines[f.Pos]); strings.ContainsFunc(text, unicode.IsLetter) {
+			before := page.TerminalWidths.Truncate(text, caret, "")
 			value := leadingValuePattern().FindString(text[len(before):])
 			h.Excerpts[f] = []string{before, value, text[len(before)+len(value):]}
 		}
@@ -281,16 +248,16 @@ func newHTMLProblem(p *analyze.Problem) htmlProblem {
 // leadingValuePattern matches the JSON value at the start of a string, which an excerpt highlights.
 var leadingValuePattern = text.LazyRegexp(`^("[^"]*"|[^,\]}"]+)`)
 
-func (p *htmlPrinter) finish(total *Tally) error {
-	total = sanitizedCopy(total)
-	notices := &page{}
+func (p *htmlPrinter) finish(total *report.Tally) error {
+	total = page.SanitizedCopy(total)
+	notices := &page.Page{}
 	for _, f := range total.Failures {
-		notices.addLine(boldRedStyle.span(f.Capture.String()+" could not be checked:"), " ", f.Reason)
+		notices.AddLine(page.Red.Span(f.Capture.String()+" could not be checked:"), " ", f.Reason)
 	}
 	for _, remark := range total.Remarks {
-		notices.addLine(boldRedStyle.span(escape.Sanitize(remark.String())))
+		notices.AddLine(page.Red.Span(escape.Sanitize(remark.String())))
 	}
-	p.Blocks = notices.blocks
+	p.Blocks = notices.Blocks
 	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.StatusRank - a.StatusRank })
 	p.Title = wording.Count(total.Captures, "capture")
 	if len(p.Clusters) == 1 {

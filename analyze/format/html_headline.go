@@ -1,6 +1,10 @@
 package format
 
-import "strings"
+import (
+	"strings"
+
+	"restate-lint/analyze/page"
+)
 
 // maxHeadingBytes limits the main heading of an HTML page to what fits on two lines of a desktop
 // browser, even in a wide fallback font.
@@ -8,20 +12,15 @@ const maxHeadingBytes = 105
 
 // An htmlHeadline is a headline that is split into the main heading and the paragraph below it.
 // Rest is empty if the whole headline fits in the heading.
-type htmlHeadline struct{ Heading, Rest richText }
-
-// LabelledBody returns the label of the block, if it has one, followed by its body.
-func (b *block) LabelledBody() richText {
-	return joinSpans(b.Label, textIf(b.Label.String() != "", " "), b.Body)
-}
+type htmlHeadline struct{ Heading, Rest page.RichText }
 
 // splitHeadline splits a headline so that its heading has at most maxHeadingBytes. Styled spans
 // always stay in the heading, so that the markup does not depend on the length of captured text.
-func splitHeadline(headline richText) (split htmlHeadline) {
+func splitHeadline(headline page.RichText) (split htmlHeadline) {
 	spans := headline.PortableSpans()
 	remaining := headingLength(spans.String())
 	for i, span := range spans {
-		if span.Style != plainStyle {
+		if span.Style != page.Plain {
 			remaining = max(remaining, len(spans[:i+1].String()))
 		}
 	}

@@ -3,6 +3,8 @@ package format
 import (
 	"strings"
 	"testing"
+
+	"restate-lint/analyze/page"
 )
 
 func TestSplitHeadline(t *testing.T) {
@@ -14,8 +16,8 @@ func TestSplitHeadline(t *testing.T) {
 		{" " + long, "Outage " + strings.Repeat("word ", 19)},
 		{strings.Repeat("ä", 100), "Outage" + strings.Repeat("ä", 100)},
 	} {
-		label := boldRedStyle.span("Outage")
-		split := splitHeadline(joinSpans(label, test.explanation))
+		label := page.Red.Span("Outage")
+		split := splitHeadline(page.Join(label, test.explanation))
 		if split.Heading.String() != test.wantHeading || split.Heading[0] != label {
 			t.Errorf("the heading is %+v, want %q with a styled label", split.Heading, test.wantHeading)
 		}

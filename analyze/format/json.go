@@ -9,8 +9,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -20,8 +22,8 @@ var jsonFormat = Format{
 	needsHashes:   true,
 	escapesItself: true,
 	makePrinter:   newJSONPrinter,
-	WriteAnswer: func(w io.Writer, _ Options, a PrintableAnswer) (err error) {
-		for _, value := range a.jsonValues {
+	WriteAnswer: func(w io.Writer, _ Options, a page.Answer) (err error) {
+		for _, value := range a.JSONValues {
 			err = errors.Join(err, escape.EncodeJSON(w, value()))
 		}
 		return err
@@ -34,15 +36,15 @@ func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 	const listIndent, resultIndent = "  ", "    "
 	var results [][]byte
 	p.Result = func(r *diagnosis.Result) error {
-		text, err := escape.MarshalJSON(CaptureJSON(r), resultIndent, "  ")
+		text, err := escape.MarshalJSON(diagnosis.NewResultJSON(r), resultIndent, "  ")
 		if err == nil {
 			results = append(results, text)
 		}
 		return err
 	}
-	p.End = func(total *Tally) error {
-		frame, err := escape.MarshalJSON(report.Report{
-			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []report.Capture{},
+	p.End = func(total *report.Tally) error {
+		frame, err := escape.MarshalJSON(Report{
+			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []diagnosis.ResultJSON{},
 			Failures:      lists.Map(total.Failures, func(f analyze.CaptureFailure) report.Failure { return report.Failure(f) }),
 			ConfigNotices: total.Remarks, Summary: report.Summary(total.Summary),
 		}, "", "  ")
@@ -55,11 +57,22 @@ func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 		out := bufio.NewWriter(w) // keeps the first error for Flush
 		_, _ = fmt.Fprintf(out, "%s%s", head, listStart)
 		for i, result := range results {
-			_, _ = fmt.Fprint(out, textIf(i > 0, ","), "\n", resultIndent)
+			_, _ = fmt.Fprint(out, wording.If(i > 0, ","), "\n", resultIndent)
 			_, _ = out.Write(result)
 		}
-		_, _ = fmt.Fprintf(out, "%s%s\n", textIf(len(results) > 0, "\n"+listIndent), tail)
+		_, _ = fmt.Fprintf(out, "%s%s\n", wording.If(len(results) > 0, "\n"+listIndent), tail)
 		return out.Flush()
 	}
 	return p
+}
+
+// A Report holds the results of one run on any number of captures.
+type Report struct {
+	SchemaVersion int          `json:"schema_version"`
+	Tool          analyze.Tool `json:"tool"`
+	// Captures and Failures are sorted by name.
+	Captures      []diagnosis.ResultJSON `json:"captures"`
+	Failures      []report.Failure       `json:"failures,omitempty"`
+	ConfigNotices []analyze.ConfigNotice `json:"config_notices,omitempty"`
+	Summary       report.Summary         `json:"summary"`
 }

@@ -212,7 +212,7 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 	if !strings.Contains(out.String(), "<a&b> ä 大 ") {
 		t.Errorf("escaped without need:\n%s", out.Bytes())
 	}
-	var read report.Report
+	var read format.Report
 	if err := json.Unmarshal(out.Bytes(), &read); err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
 	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		r := diagnosis.Check(s, rules.All(), analyze.Options{})
-		c, seen := format.CaptureJSON(r), make(map[string]bool)
+		c, seen := diagnosis.NewResultJSON(r), make(map[string]bool)
 		for i, step := range c.Plan {
 			content := fmt.Sprint(step.Stage, step.Do, step.Command, step.Warning, step.Args)
 			if step.ID != i+1 || step.Stage == report.Separate && seen[content] {

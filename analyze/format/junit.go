@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 )
 
@@ -115,7 +116,7 @@ func junitRuleCase(r *diagnosis.Result, o *analyze.Outcome, problems []*analyze.
 	text := ""
 	if failing {
 		text = junitFindings(problems[i].Causes)
-		for _, line := range effectLines(problems[i]) {
+		for _, line := range report.EffectLines(problems[i]) {
 			text += "\neffect: " + line + "\n"
 		}
 	}
@@ -147,16 +148,16 @@ func junitFindings(findings []*lint.Finding) string {
 		}
 		fmt.Fprintf(&text, "\n%s: %s\n", f.Severity, f.Title)
 		if f.Pos.File != "" {
-			fmt.Fprintf(&text, "  at         %s\n", formatPos(&f.Pos))
+			fmt.Fprintf(&text, "  at         %s\n", report.FormatPos(&f.Pos))
 		}
-		for _, detail := range findingDetails(f, " ") {
+		for _, detail := range report.FindingDetails(f, " ") {
 			fmt.Fprintf(&text, "  %-10s %s\n", detail[0], detail[1])
 		}
 	}
 	return text.String()
 }
 
-func writeJUnit(w io.Writer, _ Options, suites []junitSuite, _ *Tally) error {
+func writeJUnit(w io.Writer, _ Options, suites []junitSuite, _ *report.Tally) error {
 	text, err := xml.MarshalIndent(junitReport{Name: "restate-lint", Suites: suites}, "", "  ")
 	if err == nil {
 		_, err = io.WriteString(w, xml.Header+string(text)+"\n")

@@ -10,6 +10,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -61,7 +63,7 @@ func splitBySegment(r *diagnosis.Result) (findings []*lint.Finding) {
 		for e := range locator().Examples(f, f.Active()) {
 			findings = append(findings, &lint.Finding{
 				Rule: f.Rule, Severity: f.Affected.Find(&e.Subject).Severity, Subject: e.Subject, Pos: e.Pos,
-				Title: f.Title + "; " + describeEvidence(e, " "),
+				Title: f.Title + "; " + report.DescribeEvidence(e, " "),
 			})
 		}
 	}
@@ -83,7 +85,7 @@ func editorPath(r *diagnosis.Result, file text.Untrusted) string {
 	return path.Join(escape.Sanitize(r.LocalPath), confinePath(string(file)))
 }
 
-func writeFindingLines(w io.Writer, _ Options, lines []string, _ *Tally) error {
-	_, err := io.WriteString(w, strings.ReplaceAll(strings.Join(lines, ""), hardSpace, " "))
+func writeFindingLines(w io.Writer, _ Options, lines []string, _ *report.Tally) error {
+	_, err := io.WriteString(w, strings.ReplaceAll(strings.Join(lines, ""), page.HardSpace, " "))
 	return err
 }

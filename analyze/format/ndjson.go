@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
 )
@@ -18,7 +19,7 @@ var ndjsonFormat = Format{
 	makePrinter: func(w io.Writer, _ Options) Printer {
 		return Printer{
 			Result: func(r *diagnosis.Result) error { return writeRows(w, resultRows(r)) },
-			End:    func(total *Tally) error { return writeRows(w, failureRows(total.Failures)) },
+			End:    func(total *report.Tally) error { return writeRows(w, failureRows(total.Failures)) },
 		}
 	},
 }
@@ -62,7 +63,7 @@ func resultRows(r *diagnosis.Result) []NDJSONRow {
 	}
 	for _, n := range captureNotes(r) {
 		if n.kind != statusNote && n.kind != undecidedNote {
-			rows = append(rows, NDJSONRow{Kind: string(n.kind), Severity: formatNonZero(n.severity), Title: n.text, File: string(n.file)})
+			rows = append(rows, NDJSONRow{Kind: string(n.kind), Severity: wording.NonZero(n.severity), Title: n.text, File: string(n.file)})
 		}
 	}
 	for _, o := range r.Outcomes {

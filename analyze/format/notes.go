@@ -7,7 +7,10 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
@@ -50,7 +53,7 @@ func (n captureNote) isResult(r *diagnosis.Result) bool {
 func captureNotes(r *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(r.Health)
-	verdict := appendStep(r.Verdict.WithCaveats(), textIf(r.Verdict.Severity > 0, TextOptions{}.legend(r.NodeNames, involvedNodes(&r.Result))))
+	verdict := appendStep(r.Verdict.WithCaveats(), wording.If(r.Verdict.Severity > 0, report.Legend(page.Options{}, r.NodeNames, report.InvolvedNodes(&r.Result))))
 	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
@@ -59,11 +62,11 @@ func captureNotes(r *diagnosis.Result) []captureNote {
 		}
 	}
 	for _, gap := range r.Gaps {
-		name := formatGapSource(gap)
+		name := report.FormatGapSource(gap)
 		switch last := &notes[len(notes)-1]; {
 		case last.fingerprint == "gap/"+name:
 			last.text += "; " + gap.Reason
-		case gap.Source == "" || isExpectedGap(gap):
+		case gap.Source == "" || report.IsExpectedGap(gap):
 		case gap.IsUnreadable():
 			notes = append(notes, captureNote{unreadableNote, "gap/" + name, "gap/" + name, lint.Error, gap.Source,
 				name + " could not be read: " + gap.Reason})
@@ -71,9 +74,9 @@ func captureNotes(r *diagnosis.Result) []captureNote {
 			notes = append(notes, captureNote{gapNote, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
 		}
 	}
-	for _, absent := range missingDocuments(&r.Result) {
-		notes = append(notes, captureNote{undecidedNote, "undecided/" + absent.document, absent.document, 0, "",
-			"not checked, because " + absent.document + " is missing: " + strings.Join(absent.rules, ", ")})
+	for _, absent := range report.MissingDocuments(&r.Result) {
+		notes = append(notes, captureNote{undecidedNote, "undecided/" + absent.Document, absent.Document, 0, "",
+			"not checked, because " + absent.Document + " is missing: " + strings.Join(absent.Rules, ", ")})
 	}
 	return notes
 }

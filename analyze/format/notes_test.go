@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
@@ -47,7 +48,7 @@ func TestText_NamesOnlyFirstErrorOfEachDamagedFile(t *testing.T) {
 		{Kind: "nodes_config", Source: "a.json", Reason: "error A2", Damaged: true},
 		{Kind: "nodes_config", Source: "b.json", Reason: "error B1", Damaged: true},
 	}
-	got := string(renderTextReport(t, format.TextOptions{}, r))
+	got := string(renderTextReport(t, page.Options{}, r))
 	if !strings.Contains(got, "error A1") || strings.Contains(got, "rror A2") || !strings.Contains(got, "error B1") {
 		t.Error(got)
 	}
@@ -58,7 +59,7 @@ func TestText_PartialExportListsUncheckedRulesOnlyOnRequest(t *testing.T) {
 	s.Logs, s.Documents = nil, slices.DeleteFunc(s.Documents, func(d *documents.Document) bool { return d.Kind == documents.BifrostConfig })
 	for _, all := range []bool{false, true} {
 		r := invariant.Check(t, s, rules.All(), analyze.Options{})
-		got := string(renderTextReport(t, format.TextOptions{ShowAllMissingDocuments: all}, r))
+		got := string(renderTextReport(t, page.Options{ShowAllMissingDocuments: all}, r))
 		if strings.Contains(got, "rules that need") != all {
 			t.Errorf("all missing documents %t:\n%s", all, got)
 		}
@@ -86,7 +87,7 @@ func TestText_UnknownReasonNamesOnlyItsOwnParts(t *testing.T) {
 		{Reason: message.New("C."), Partitions: []cluster.PartitionID{2}},
 		{Reason: message.New("D."), Data: true},
 	}
-	got := string(renderTextReport(t, format.TextOptions{}, r))
+	got := string(renderTextReport(t, page.Options{}, r))
 	for _, want := range []string{"(metadata): A.", "(log 1): B.", "(partition 2): C.", "(data): D."} {
 		if !strings.Contains(got, "Why unknown "+want) {
 			t.Errorf("no %q in\n%s", want, got)
@@ -115,7 +116,7 @@ func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
 			f.Severity, f.Steps = severity, []actions.Step{{Do: message.New("Trim the log.")}}
 			addFindings(r, f)
 			r.Steps = plan
-			got, later := string(renderTextReport(t, format.TextOptions{}, r)), severity == lint.Warning && plan != nil
+			got, later := string(renderTextReport(t, page.Options{}, r)), severity == lint.Warning && plan != nil
 			if strings.Contains(got, "Later:") != later || strings.Contains(got, "Fix:") == later {
 				t.Errorf("%v, plan %v:\n%s", severity, plan, got)
 			}
@@ -127,7 +128,7 @@ func TestText_DataRowDistinguishesLossFromRisk(t *testing.T) {
 	for data, want := range map[health.Data]string{health.AtRisk: "at risk", health.Lost: "records lost"} {
 		r := invariant.Check(t, must(gather.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
 		r.Health.Data = data
-		if got := renderTextReport(t, format.TextOptions{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
+		if got := renderTextReport(t, page.Options{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
 			t.Errorf("%s:\n%s", data, got)
 		}
 	}

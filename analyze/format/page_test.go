@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
@@ -34,11 +35,11 @@ import (
 type answerCase struct {
 	name   string
 	value  any
-	answer func() format.PrintableAnswer
+	answer func() page.Answer
 }
 
-func newAnswerCase[T any](name string, value *T, answer func(*T) format.PrintableAnswer) answerCase {
-	return answerCase{name, value, func() format.PrintableAnswer { return answer(value) }}
+func newAnswerCase[T any](name string, value *T, answer func(*T) page.Answer) answerCase {
+	return answerCase{name, value, func() page.Answer { return answer(value) }}
 }
 
 func must[T any](value T, err error) T {
@@ -55,29 +56,29 @@ func answerCases() []answerCase {
 	check := func(s *evidence.Capture) *diagnosis.Result {
 		return diagnosis.Check(s, fixedRuleSet(), analyze.Options{})
 	}
-	removable := func(brief bool) func(*whatif.RemovalReport) format.PrintableAnswer {
-		return func(r *whatif.RemovalReport) format.PrintableAnswer { return format.Removable(r, brief) }
+	removable := func(brief bool) func(*whatif.RemovalReport) page.Answer {
+		return func(r *whatif.RemovalReport) page.Answer { return whatif.PrintableRemoval(r, brief) }
 	}
 	logs, _, _ := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/server-logs/incidents/orders/logs.tar.gz")
 	return []answerCase{
-		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
-		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), format.Survey),
-		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
+		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
+		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),
+		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, cluster.Replication{Node: 3}, nil)), whatif.PrintableReplication),
 		newAnswerCase("removable", must(whatif.NewRemovalReport("1", after, []string{"N3", "N4"})), removable(false)),
 		newAnswerCase("removable-all", must(whatif.NewRemovalReport("1", after, nil)), removable(true)),
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
-			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
+			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), upgrade.Printable),
 		newAnswerCase("diff", capturediff.NewDiff("1", check(before),
-			check(must(gather.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), format.Diff),
-		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) format.PrintableAnswer {
-			return format.Timelines("1", []*timeline.Timeline{h})
+			check(must(gather.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), capturediff.Printable),
+		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) page.Answer {
+			return timeline.Printable("1", []*timeline.Timeline{h})
 		}),
 	}
 }
 
 // renderInAllFormats returns the output of a in every format that supports answers, keyed by format
 // name.
-func renderInAllFormats(t *testing.T, a format.PrintableAnswer) map[string][]byte {
+func renderInAllFormats(t *testing.T, a page.Answer) map[string][]byte {
 	t.Helper()
 	all := make(map[string][]byte)
 	for _, f := range format.AnswerFormats() {
@@ -232,7 +233,7 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	formats := format.Formats()
 	markdown := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "markdown" })]
 	var out bytes.Buffer
-	if err := printAll(markdown.NewPrinter(&out, format.Options{Text: format.TextOptions{MultipleCaptures: true}}),
+	if err := printAll(markdown.NewPrinter(&out, format.Options{Text: page.Options{MultipleCaptures: true}}),
 		newReport("1", fleet...)); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -47,7 +49,7 @@ func reportedLine(r *diagnosis.Result, at text.Position) (line, column int64) {
 // archivePosSuffix returns " (in FILE:LINE:COLUMN)" for a finding inside an archive, where an
 // annotation can only point at the archive. Otherwise it returns "".
 func archivePosSuffix(r *diagnosis.Result, f *lint.Finding) string {
-	return textIf(r.Archive != "" && f.Pos.File != "", " (in "+formatPos(&f.Pos)+")")
+	return wording.If(r.Archive != "" && f.Pos.File != "", " (in "+report.FormatPos(&f.Pos)+")")
 }
 
 // confinePath returns file as a sanitized relative path without ".." elements.

@@ -7,6 +7,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 )
 
 // A Printer writes one report in one format. Call Result for every checked capture, in the order of
@@ -14,7 +16,7 @@ import (
 // capture is omitted and the rest of the report stays well-formed.
 type Printer struct {
 	Result func(*diagnosis.Result) error
-	End    func(*Tally) error
+	End    func(*report.Tally) error
 }
 
 // Options configure a Printer or the writing of a PrintableAnswer. Each format uses only some of the
@@ -27,7 +29,7 @@ type Options struct {
 	FailOn func(*diagnosis.Result) lint.Severity
 	// Text configures the text format. Its MinSeverity and ShowAll also apply to the other
 	// human-readable formats.
-	Text TextOptions
+	Text page.Options
 }
 
 // A Format is an output format for reports, such as text, JSON or SARIF.
@@ -43,7 +45,7 @@ type Format struct {
 	escapesItself bool
 	makePrinter   func(w io.Writer, options Options) Printer
 	// WriteAnswer writes a to w. It is nil if the format supports only reports.
-	WriteAnswer func(w io.Writer, options Options, a PrintableAnswer) error
+	WriteAnswer func(w io.Writer, options Options, a page.Answer) error
 }
 
 // NewPrinter returns a Printer that writes a report to w in this format.
@@ -51,16 +53,16 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 	if f.escapesItself {
 		return f.makePrinter(w, options)
 	}
-	options.Tool = *sanitizedCopy(&options.Tool)
+	options.Tool = *page.SanitizedCopy(&options.Tool)
 	p := f.makePrinter(w, options)
 	return Printer{
 		Result: func(r *diagnosis.Result) error {
-			if !isSanitized(reflect.ValueOf(r)) { // rare, and a result can be large
-				r = sanitizedCopy(r)
+			if !page.IsSanitized(reflect.ValueOf(r)) { // rare, and a result can be large
+				r = page.SanitizedCopy(r)
 			}
 			return p.Result(r)
 		},
-		End: func(total *Tally) error { return p.End(sanitizedCopy(total)) },
+		End: func(total *report.Tally) error { return p.End(page.SanitizedCopy(total)) },
 	}
 }
 
@@ -68,7 +70,7 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 // itemsOf, and pass all items to write at the end. For a capture that could not be checked, itemsOf
 // receives a result with only a name and path, and one captureFailureNote.
 func collectingPrinter[T any](
-	itemsOf func(Options, *diagnosis.Result, []captureNote) []T, write func(io.Writer, Options, []T, *Tally) error,
+	itemsOf func(Options, *diagnosis.Result, []captureNote) []T, write func(io.Writer, Options, []T, *report.Tally) error,
 ) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) (p Printer) {
 		items := []T{}
@@ -76,7 +78,7 @@ func collectingPrinter[T any](
 			items = append(items, itemsOf(options, r, captureNotes(r))...)
 			return nil
 		}
-		p.End = func(total *Tally) error {
+		p.End = func(total *report.Tally) error {
 			for _, f := range total.Failures {
 				n := captureNote{captureFailureNote, string(captureFailureNote), "capture", lint.Error, "", f.Reason}
 				items = append(items, itemsOf(options, &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path}}, []captureNote{n})...)

@@ -44,7 +44,7 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		encoder := json.NewEncoder(&want)
 		encoder.SetEscapeHTML(false)
 		encoder.SetIndent("", "  ")
-		var read report.Report
+		var read format.Report
 		if err := errors.Join(writeJSON(&got, run), json.Unmarshal(got.Bytes(), &read), encoder.Encode(&read)); err != nil {
 			t.Fatal(err)
 		}
@@ -61,10 +61,10 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 	addFindings(good, smallFinding(good, 0, 0))
 	addFindings(bad, smallFinding(bad, 0, 0), smallFinding(bad, 1, 0))
 	bad.Findings[1].Severity, bad.Problems[0].Severity = 99, 99
-	report := newReport("1.2.3", good)
+	input := newReport("1.2.3", good)
 	for _, f := range format.Formats() {
 		var out bytes.Buffer
-		p := f.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: documentedRules})
+		p := f.NewPrinter(&out, format.Options{Tool: input.Tool, Rules: documentedRules})
 		func() {
 			defer func() {
 				if recover() == nil && f.Name != "junit" && f.Name != "gitlab" {
@@ -73,11 +73,11 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 			}()
 			_ = p.Result(bad)
 		}()
-		var total format.Tally
+		var total report.Tally
 		total.Add(&good.Result)
 		if err := errors.Join(p.Result(good), p.End(&total)); err != nil {
 			t.Fatal(err)
 		}
-		assertWellFormed(t, f.Name, out.Bytes(), report)
+		assertWellFormed(t, f.Name, out.Bytes(), input)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -153,13 +155,13 @@ func prometheusSamples(_ Options, r *diagnosis.Result, _ []captureNote) []captur
 
 // writePrometheus writes each gauge once, with the samples of all captures. Only a report on
 // several captures has the label capture: file names often change from one run to the next.
-func writePrometheus(w io.Writer, _ Options, captures []captureSamples, _ *Tally) error {
+func writePrometheus(w io.Writer, _ Options, captures []captureSamples, _ *report.Tally) error {
 	var out strings.Builder
 	for i, g := range gauges {
 		header := fmt.Sprintf("# HELP restate_lint_%s %s\n# TYPE restate_lint_%[1]s gauge\n", g.name, g.help)
 		for _, c := range captures {
 			for _, s := range c.byGauge[i] {
-				labels := append([]string{"cluster_name", c.cluster, "capture", textIf(len(captures) > 1, c.capture)}, s.labels...)
+				labels := append([]string{"cluster_name", c.cluster, "capture", wording.If(len(captures) > 1, c.capture)}, s.labels...)
 				fmt.Fprintf(&out, "%srestate_lint_%s%s %d\n", header, g.name, formatLabels(labels), s.value)
 				header = ""
 			}
@@ -179,5 +181,5 @@ func formatLabels(labels []string) string {
 			pairs = append(pairs, labels[i]+`="`+labelEscaper.Replace(labels[i+1])+`"`)
 		}
 	}
-	return textIf(len(pairs) > 0, "{"+strings.Join(pairs, ",")+"}")
+	return wording.If(len(pairs) > 0, "{"+strings.Join(pairs, ",")+"}")
 }

@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
 )
 
 // textReportOn returns the text report of all rules on a capture under capturesDir.
-func textReportOn(t *testing.T, capture string, options format.TextOptions) string {
+func textReportOn(t *testing.T, capture string, options page.Options) string {
 	t.Helper()
 	s, err := gather.Open(capturesDir + capture)
 	if err != nil {
@@ -24,11 +24,11 @@ func textReportOn(t *testing.T, capture string, options format.TextOptions) stri
 const outageCapture, removedNodeCapture = "faults-1.8.1/9-n3-n5-dead", "removed-node-1.7.12/4-tombstone"
 
 func TestText_LongReportRepeatsVerdictOnTerminal(t *testing.T) {
-	paragraphs := strings.Split(strings.TrimSpace(textReportOn(t, outageCapture, format.TextOptions{Width: 120})), "\n\n")
+	paragraphs := strings.Split(strings.TrimSpace(textReportOn(t, outageCapture, page.Options{Width: 120})), "\n\n")
 	if first, last := paragraphs[1], paragraphs[len(paragraphs)-1]; !strings.HasPrefix(first, "OUTAGE: ") || last != first {
 		t.Errorf("the report begins with %q and ends with %q", first, last)
 	}
-	if piped := textReportOn(t, outageCapture, format.TextOptions{}); strings.Count(piped, "OUTAGE: ") != 1 {
+	if piped := textReportOn(t, outageCapture, page.Options{}); strings.Count(piped, "OUTAGE: ") != 1 {
 		t.Errorf("the verdict is repeated in a pipe:\n%s", piped)
 	}
 }
@@ -36,7 +36,7 @@ func TestText_LongReportRepeatsVerdictOnTerminal(t *testing.T) {
 func TestText_RemediationComesFirstOnlyIfUrgent(t *testing.T) {
 	const restartIsHarmful = "patched-faults-1.7.12/02-partition_table-overlap"
 	for capture, want := range map[string]bool{outageCapture: true, restartIsHarmful: true, removedNodeCapture: false} {
-		report := textReportOn(t, capture, format.TextOptions{})
+		report := textReportOn(t, capture, page.Options{})
 		steps, findings := strings.Index(report, "\nRemediation\n"), strings.Index(report, "\nFindings\n")
 		if steps < 0 || findings < 0 || steps < findings != want {
 			t.Errorf("%s:\n%s", capture, report)
@@ -46,7 +46,7 @@ func TestText_RemediationComesFirstOnlyIfUrgent(t *testing.T) {
 
 func TestText_ColoursStates(t *testing.T) {
 	for capture, state := range map[string]string{outageCapture: "no quorum", removedNodeCapture: "(removed)"} {
-		report := textReportOn(t, capture, format.TextOptions{Palette: format.Palette{Enabled: true}})
+		report := textReportOn(t, capture, page.Options{Palette: page.Palette{Enabled: true}})
 		if !strings.Contains(report, "\x1b[1;31m"+state+"\x1b[0m") {
 			t.Errorf("%s: %q is not red in\n%q", capture, state, report)
 		}
@@ -54,10 +54,10 @@ func TestText_ColoursStates(t *testing.T) {
 }
 
 func TestText_NamesIrrelevantMissingInputOnlyOnRequest(t *testing.T) {
-	if report := textReportOn(t, removedNodeCapture, format.TextOptions{}); strings.Contains(report, "Not checked") {
+	if report := textReportOn(t, removedNodeCapture, page.Options{}); strings.Contains(report, "Not checked") {
 		t.Errorf("the missing input cannot change the answer:\n%s", report)
 	}
-	report := textReportOn(t, removedNodeCapture, format.TextOptions{ShowAllMissingDocuments: true})
+	report := textReportOn(t, removedNodeCapture, page.Options{ShowAllMissingDocuments: true})
 	if !strings.Contains(report, "Not checked") || !strings.Contains(report, " --snapshots BUCKET") {
 		t.Errorf("the report does not name the flag that captures the missing input:\n%s", report)
 	}

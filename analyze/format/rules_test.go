@@ -7,6 +7,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -47,11 +49,11 @@ var sampleRules = []*lint.Rule{
 func TestRules_ListAndExplanationGoldens(t *testing.T) {
 	for _, test := range []struct {
 		golden, format string
-		answer         format.PrintableAnswer
+		answer         page.Answer
 	}{
-		{"rules.txt", "text", format.Rules(nil, sampleRules, len(sampleRules))},
-		{"rules.json", "json", format.Rules(nil, sampleRules, len(sampleRules))},
-		{"explain.txt", "text", format.Explain(sampleRules[0])}, {"explain.md", "markdown", format.Explain(sampleRules[0])},
+		{"rules.txt", "text", rules.PrintableList(nil, sampleRules, len(sampleRules))},
+		{"rules.json", "json", rules.PrintableList(nil, sampleRules, len(sampleRules))},
+		{"explain.txt", "text", rules.PrintableDocs(sampleRules[0])}, {"explain.md", "markdown", rules.PrintableDocs(sampleRules[0])},
 	} {
 		formats := format.AnswerFormats()
 		var out bytes.Buffer

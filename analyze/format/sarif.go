@@ -13,8 +13,11 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/rules"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -44,12 +47,12 @@ func sarifText(text string) sarifObject { return sarifObject{"text": text} }
 // sarifRule returns the reporting descriptor of a rule. It contains no captured text, so nothing
 // needs escaping.
 func sarifRule(rule *lint.Rule) sarifObject {
-	explained := Explain(rule).toPage(TextOptions{})
+	explained := rules.PrintableDocs(rule).ToPage(page.Options{})
 	return sarifObject{
 		"id":                   rule.ID,
 		"shortDescription":     sarifText(wording.Capitalize(rule.Summary)),
 		"fullDescription":      sarifText(rule.Doc.Why),
-		"help":                 sarifObject{"text": string(renderText(explained)), "markdown": string(renderMarkdown(explained))},
+		"help":                 sarifObject{"text": string(page.RenderText(explained)), "markdown": string(page.RenderMarkdown(explained))},
 		"defaultConfiguration": sarifObject{"level": rule.Severity},
 		"properties":           sarifObject{"tags": []string{string(rule.Category)}},
 	}
@@ -60,7 +63,7 @@ func sarifRule(rule *lint.Rule) sarifObject {
 func newSARIFRun(options Options, r *diagnosis.Result, notes []captureNote) []*sarifRun {
 	run := &sarifRun{name: r.Name, results: []sarifObject{}, notifications: []sarifObject{}}
 	for _, n := range notes {
-		level := cmp.Or(formatNonZero(n.severity), "none")
+		level := cmp.Or(wording.NonZero(n.severity), "none")
 		if n.isResult(r) {
 			run.results = append(run.results,
 				sarifResult(r, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
@@ -100,7 +103,7 @@ func sarifFinding(r *diagnosis.Result, f *lint.Finding) sarifObject {
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
 	if len(f.Steps) > 0 {
-		steps := lists.Map(f.Steps, stepJSON)
+		steps := lists.Map(f.Steps, report.NewStep)
 		for i := range steps { // the arguments can list thousands of logs, which the command has as ranges
 			steps[i].Args = message.Args{}
 		}
@@ -112,10 +115,10 @@ func sarifFinding(r *diagnosis.Result, f *lint.Finding) sarifObject {
 	if len(f.CausedBy) > 0 {
 		properties["causedBy"] = f.CausedBy
 	}
-	message := escapeSARIFMessage(findingParagraph(f) + archivePosSuffix(r, f))
+	message := escapeSARIFMessage(report.FindingParagraph(f) + archivePosSuffix(r, f))
 	var places []sarifObject
 	evidence := f.Evidence
-	if hasNodeset(f) {
+	if report.HasNodeset(f) {
 		properties["nodeset"] = evidence[0].Nodeset.String()
 	}
 	if len(evidence) > 0 && evidence[0].IsExample() { // the first example is the finding's own location
@@ -183,7 +186,7 @@ func sarifLocation(r *diagnosis.Result, at text.Position) sarifObject {
 func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 	path := ""
 	for _, step := range s.Path() {
-		path = joinNonEmpty("/", path, step.Kind, step.Name)
+		path = wording.JoinNonEmpty("/", path, step.Kind, step.Name)
 		list = append(list, sarifObject{"name": step.Name, "fullyQualifiedName": path, "kind": step.Kind})
 	}
 	if len(list) == 0 {
@@ -194,7 +197,7 @@ func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 
 // writeSARIF writes the SARIF log. With several captures, each run gets an automation id by which
 // code scanning distinguishes it.
-func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *Tally) error {
+func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *report.Tally) error {
 	if len(all) == 0 {
 		all = newSARIFRun(options, &diagnosis.Result{}, nil)
 	}

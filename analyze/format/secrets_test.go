@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
@@ -63,7 +64,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 			report := newReport("dev", result)
 			var out bytes.Buffer
 			if err := format.Formats()[0].NewPrinter(&out,
-				format.Options{Text: format.TextOptions{ShowAll: true, MinSeverity: lint.Note}}).Result(result); err != nil {
+				format.Options{Text: page.Options{ShowAll: true, MinSeverity: lint.Note}}).Result(result); err != nil {
 				t.Fatal(err)
 			}
 			if err := result.ResolvePositions(); err != nil {

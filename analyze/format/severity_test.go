@@ -15,6 +15,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/testcapture"
@@ -114,11 +116,11 @@ func checkPrintedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Fin
 	if err := format.Prepare(r, format.Formats()...); err != nil {
 		t.Fatal(err)
 	}
-	options := format.Options{Text: format.TextOptions{ShowAll: true}, FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning }}
+	options := format.Options{Text: page.Options{ShowAll: true}, FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning }}
 	for _, output := range format.Formats() {
 		var out bytes.Buffer
 		printer := output.NewPrinter(&out, options)
-		if err := errors.Join(printer.Result(r), printer.End(new(format.Tally))); err != nil {
+		if err := errors.Join(printer.Result(r), printer.End(new(report.Tally))); err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range causes {

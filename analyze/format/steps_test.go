@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -80,7 +80,7 @@ func suggestionsFor(t *testing.T, archive *txtar.Archive) string {
 		return err.Error()
 	}
 	result := checkWithAllRules(t, s)
-	return string(renderTextReport(t, format.TextOptions{ShowAll: true}, result)) +
+	return string(renderTextReport(t, page.Options{ShowAll: true}, result)) +
 		html.UnescapeString(renderAs(t, "html", newReport("1", result)))
 }
 
@@ -110,8 +110,8 @@ func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 	for _, capture := range captures {
 		result := checkWithAllRules(t, must(gather.Open(capture)))
 		for name, report := range map[string]string{
-			"text":      string(renderTextReport(t, format.TextOptions{}, result)),
-			"full text": string(renderTextReport(t, format.TextOptions{ShowAll: true}, result)),
+			"text":      string(renderTextReport(t, page.Options{}, result)),
+			"full text": string(renderTextReport(t, page.Options{ShowAll: true}, result)),
 			"markdown":  renderAs(t, "markdown", newReport("1", result)),
 			"html":      renderAs(t, "html", newReport("1", result)),
 		} {

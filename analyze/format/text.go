@@ -8,14 +8,16 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 )
 
 var textFormat = Format{
 	Name:        "text",
 	Usage:       "for people",
-	makePrinter: newPagePrinter(renderText, false),
-	WriteAnswer: func(w io.Writer, options Options, a PrintableAnswer) error {
+	makePrinter: newPagePrinter(page.RenderText, false),
+	WriteAnswer: func(w io.Writer, options Options, a page.Answer) error {
 		_, err := io.WriteString(w, options.Text.Render(a))
 		return err
 	},
@@ -24,10 +26,10 @@ var textFormat = Format{
 var markdownFormat = Format{
 	Name:        "markdown",
 	Usage:       "a page for an incident or a pull request",
-	makePrinter: newPagePrinter(renderMarkdown, true),
-	WriteAnswer: func(w io.Writer, options Options, a PrintableAnswer) (err error) {
-		if !a.skipComment {
-			_, err = w.Write(renderMarkdown(a.toPage(options.Text)))
+	makePrinter: newPagePrinter(page.RenderMarkdown, true),
+	WriteAnswer: func(w io.Writer, options Options, a page.Answer) (err error) {
+		if !a.SkipComment {
+			_, err = w.Write(page.RenderMarkdown(a.ToPage(options.Text)))
 		}
 		return err
 	},
@@ -36,9 +38,9 @@ var markdownFormat = Format{
 // A pagePrinter prints reports as text or Markdown. The terminal report on a single capture is
 // written immediately. Other reports are buffered and sorted with the least healthy cluster first.
 type pagePrinter struct {
-	TextOptions
+	page.Options
 	w      io.Writer
-	render func(*page) []byte
+	render func(*page.Page) []byte
 	// isComment is set for output that will be posted, for example on a pull request. It gets a
 	// headline, includes the failures and remarks that otherwise go to standard error, and is
 	// limited in size unless ShowAll is set.
@@ -46,9 +48,9 @@ type pagePrinter struct {
 	entries   []captureEntry
 }
 
-func newPagePrinter(write func(*page) []byte, comment bool) func(io.Writer, Options) Printer {
+func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) Printer {
-		p := &pagePrinter{TextOptions: options.Text, w: w, render: write, isComment: comment}
+		p := &pagePrinter{Options: options.Text, w: w, render: write, isComment: comment}
 		return Printer{p.printResult, p.finish}
 	}
 }
@@ -62,7 +64,7 @@ const (
 // A captureEntry holds the summary line of one capture and its rendered report. report is nil for a
 // healthy capture among several.
 type captureEntry struct {
-	Tally
+	report.Tally
 	name       string
 	verdict    diagnosis.Verdict
 	statusRank int
@@ -70,26 +72,26 @@ type captureEntry struct {
 }
 
 func (p *pagePrinter) printResult(r *diagnosis.Result) error {
-	content := &page{TextOptions: p.TextOptions, isComment: p.isComment}
+	content := &page.Page{Options: p.Options, IsComment: p.isComment}
 	if p.MultipleCaptures || p.isComment {
-		content.addBlankLine()
+		content.AddBlankLine()
 	}
 	if p.MultipleCaptures {
-		content.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
+		content.AddHeading(2, page.Bold.TerminalSpan("== "), page.Bold.Span(r.Name.String()), page.Bold.TerminalSpan(" =="))
 	}
-	content.addResult(r)
-	content.addMissingMetadata(r.Coverage)
+	diagnosis.AddResult(content, r)
+	report.AddMissingMetadata(content, r.Coverage)
 	if !p.MultipleCaptures && !p.isComment {
 		if p.Width > 0 && bytes.Count(p.render(content), []byte("\n")) > screenLines {
 			// the first verdict has scrolled out of view
-			content.addParagraph(styledVerdict(r.Verdict))
+			content.AddParagraph(diagnosis.StyledVerdict(r.Verdict))
 		}
 		_, err := p.w.Write(p.render(content))
 		return err
 	}
-	e := captureEntry{name: r.Name.String(), verdict: r.Verdict, statusRank: statusRank(r.Health)}
+	e := captureEntry{name: r.Name.String(), verdict: r.Verdict, statusRank: diagnosis.StatusRank(r.Health)}
 	e.Add(&r.Result)
-	if !p.MultipleCaptures || p.ShowAll || e.verdict.Severity > 0 || len(p.TextOptions.visibleProblems(&r.Result)) > 0 || e.Crashed > 0 {
+	if !p.MultipleCaptures || p.ShowAll || e.verdict.Severity > 0 || len(report.VisibleProblems(p.Options, &r.Result)) > 0 || e.Crashed > 0 {
 		e.report = p.render(content)
 	}
 	p.entries = append(p.entries, e)
@@ -99,46 +101,46 @@ func (p *pagePrinter) printResult(r *diagnosis.Result) error {
 // finish writes the buffered reports and the totals. Terminal output omits failures and unused
 // configuration entries, which are already on standard error. It does name a configuration that
 // hides problems, so that the reader knows why they are absent.
-func (p *pagePrinter) finish(total *Tally) error {
+func (p *pagePrinter) finish(total *report.Tally) error {
 	slices.SortStableFunc(p.entries, func(a, b captureEntry) int {
 		return -cmp.Or(cmp.Compare(a.verdict.Severity, b.verdict.Severity), cmp.Compare(a.statusRank, b.statusRank),
 			cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
 	})
-	out, foot := p.render(p.headerPage(total)), &page{TextOptions: p.TextOptions}
+	out, foot := p.render(p.headerPage(total)), &page.Page{Options: p.Options}
 	for i, e := range p.entries {
 		if p.isComment && !p.ShowAll && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > maxCommentBytes {
-			foot.addSection(wording.Count(len(p.entries)-i, "more capture") + " omitted for length")
+			foot.AddSection(wording.Count(len(p.entries)-i, "more capture") + " omitted for length")
 			break
 		}
 		out = append(out, e.report...)
 	}
 	if p.MultipleCaptures && len(p.entries) > 0 {
-		foot.addParagraph(wording.Count(total.Captures, "capture"), ": ", total.formatFindings(p.MinSeverity), " · ",
-			total.formatOutcomes())
+		foot.AddParagraph(wording.Count(total.Captures, "capture"), ": ", total.FormatFindings(p.MinSeverity), " · ",
+			total.FormatOutcomes())
 	}
 	var remarks []string
 	for _, remark := range total.Remarks {
 		if p.isComment {
 			remarks = append(remarks, remark.String())
 		} else if remark.Kind == analyze.BundledWithCapture {
-			foot.addLine(remark.String())
+			foot.AddLine(remark.String())
 		}
 	}
-	foot.addListSection("Configuration notices", p.truncateList(remarks, maxGapsShown))
+	foot.AddListSection("Configuration notices", p.TruncateList(remarks, report.MaxGapsShown))
 	_, err := p.w.Write(append(out, p.render(foot)...))
 	return err
 }
 
 // headerPage returns the content that precedes the reports: the headline of a comment, and a
 // summary line for each of several captures.
-func (p *pagePrinter) headerPage(total *Tally) *page {
-	head := &page{TextOptions: p.TextOptions}
+func (p *pagePrinter) headerPage(total *report.Tally) *page.Page {
+	head := &page.Page{Options: p.Options}
 	if p.isComment {
-		found := total.formatFindings(p.MinSeverity)
+		found := total.FormatFindings(p.MinSeverity)
 		if total.Captures == 0 {
-			found = joinSpans("nothing could be checked")
+			found = page.Join("nothing could be checked")
 		}
-		head.addHeading(1, "restate-lint: ", found)
+		head.AddHeading(1, "restate-lint: ", found)
 	}
 	width := 0
 	for _, e := range p.entries {
@@ -146,11 +148,11 @@ func (p *pagePrinter) headerPage(total *Tally) *page {
 	}
 	for i, e := range p.entries {
 		if p.isComment && !p.ShowAll && i == maxCommentCaptures {
-			head.addBullet(0, "… and ", wording.GroupDigits(len(p.entries)-i), " more")
+			head.AddBullet(0, "… and ", wording.GroupDigits(len(p.entries)-i), " more")
 			break
 		} else if p.MultipleCaptures {
 			summary := e.name + ": " + e.verdict.Explanation
-			head.addItem(0, width, verdictStyles[e.verdict.Severity].span(e.verdict.Label), summary).truncate = true
+			head.AddItem(0, width, diagnosis.VerdictStyles[e.verdict.Severity].Span(e.verdict.Label), summary).Truncate = true
 		}
 	}
 	if p.isComment {
@@ -158,7 +160,7 @@ func (p *pagePrinter) headerPage(total *Tally) *page {
 		for _, f := range total.Failures {
 			failures = append(failures, f.Capture.String()+": "+f.Reason)
 		}
-		head.addListSection("Captures that could not be checked", p.truncateList(failures, maxGapsShown))
+		head.AddListSection("Captures that could not be checked", p.TruncateList(failures, report.MaxGapsShown))
 	}
 	return head
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"testing"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -22,7 +21,7 @@ func TestTimelines_MatchSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		if err := escape.EncodeJSON(&out, format.NewTimelineReport("1.2.3", timeline.New(logs, captures...))); err != nil {
+		if err := escape.EncodeJSON(&out, timeline.NewReport("1.2.3", timeline.New(logs, captures...))); err != nil {
 			t.Fatal(err)
 		}
 		assertValidJSON(t, schema, out.Bytes())

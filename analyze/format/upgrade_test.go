@@ -6,9 +6,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
@@ -32,7 +32,7 @@ func TestUpgrade_MatchesSchema(t *testing.T) {
 				t.Fatal(err)
 			}
 			var text bytes.Buffer
-			if err := writeAnswerJSON(&text, format.Upgrade(report)); err != nil {
+			if err := writeAnswerJSON(&text, upgrade.Printable(report)); err != nil {
 				t.Fatal(err)
 			}
 			assertValidJSON(t, schema, text.Bytes())
@@ -56,7 +56,7 @@ func TestUpgrade_SanitizesText(t *testing.T) {
 			t.Fatal(err)
 		}
 		var text bytes.Buffer
-		text.WriteString(format.TextOptions{}.Render(format.Upgrade(report)))
+		text.WriteString(page.Options{}.Render(upgrade.Printable(report)))
 		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no-go: ") {
 			t.Errorf("%q", text.String())
 		}
@@ -69,7 +69,7 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
 	var text bytes.Buffer
-	text.WriteString(format.TextOptions{}.Render(format.Upgrade(&upgrade.Report{
+	text.WriteString(page.Options{}.Render(upgrade.Printable(&upgrade.Report{
 		Verdict: upgrade.VerdictNoGo, To: cluster.Release{Major: 1, Minor: 7},
 		Findings: []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{
 			Rule:  "c",

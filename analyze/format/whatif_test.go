@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -39,7 +39,7 @@ func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 			test.change(r)
 		}
 		var got []string
-		for _, match := range command.FindAllStringSubmatch(format.TextOptions{}.Render(format.Replication(r)), -1) {
+		for _, match := range command.FindAllStringSubmatch(page.Options{}.Render(whatif.PrintableReplication(r)), -1) {
 			got = append(got, match[1])
 		}
 		if !slices.Equal(got, test.want) {
@@ -50,14 +50,14 @@ func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 
 func TestReplication_HeadlineNamesEffectOfOneFailure(t *testing.T) {
 	for _, nodes := range []whatif.ToleratedFailures{{}, {Writes: 1}, {Sealing: 1}, {Writes: 1, Sealing: 1}} {
-		answer := format.Replication(&whatif.ReplicationReport{
+		answer := whatif.PrintableReplication(&whatif.ReplicationReport{
 			Logs: whatif.NodeSelection{Possible: true, Size: 3, TargetSize: 17, Tolerance: &whatif.ToleranceByScope{Nodes: nodes}},
 		})
 		got := answer.Summary()
 		if strings.Contains(got, "writes") != (nodes.Writes == 0) || strings.Contains(got, "sealing") != (nodes.Sealing == 0) {
 			t.Errorf("%+v: %s", nodes, got)
 		}
-		if text := (format.TextOptions{}).Render(answer); !strings.Contains(text, "17") {
+		if text := (page.Options{}).Render(answer); !strings.Contains(text, "17") {
 			t.Errorf("the target size is missing:\n%s", text)
 		}
 	}
@@ -78,7 +78,7 @@ func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 	} {
 		r := must(whatif.NewWhatIf("1", must(gather.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
-		got := format.TextOptions{}.Render(format.WhatIf(r))
+		got := page.Options{}.Render(whatif.Printable(r))
 		if strings.HasPrefix(got, "YES: you may stop N1") != test.permits || strings.HasPrefix(got, "NO: do not stop N1") != test.prohibits ||
 			strings.Contains(got, "partition 77") != (test.paused != nil) {
 			t.Errorf("%+v:\n%s", test, got)
@@ -97,7 +97,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 	} {
 		v := must(whatif.NewFailureSurvey("1", must(gather.Open(healthyCapture)), nil, nil))
 		v.Failures, v.MaxSetSizeTried, v.Before.Service, v.Incomplete = nil, test.tried, test.service, test.incomplete
-		got := format.TextOptions{}.Render(format.Survey(v))
+		got := page.Options{}.Render(whatif.PrintableSurvey(v))
 		if strings.Contains(got, "would cause no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
 			strings.Contains(got, "--without") != test.incomplete {
 			t.Errorf("%+v:\n%s", test, got)
@@ -115,7 +115,7 @@ func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
 		}
 		r := must(whatif.NewWhatIf("1", s, nil, []string{"N1"}))
 		r.Decision = health.Decision{Answer: health.Yes}
-		if got := (format.TextOptions{}).Render(format.WhatIf(r)); strings.Contains(got, "This assumes that N2 and N3 can reach") != hasOneAdmin {
+		if got := (page.Options{}).Render(whatif.Printable(r)); strings.Contains(got, "This assumes that N2 and N3 can reach") != hasOneAdmin {
 			t.Errorf("only N1 is an admin node: %t\n%s", hasOneAdmin, got)
 		}
 	}

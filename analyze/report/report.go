@@ -1,30 +1,12 @@
-// Package report declares the JSON output of the check command, and the health, steps and changed
-// findings in that of the other commands. The types have no logic: package format fills them, and
-// has their schemas. A program can decode the output into them.
-//
-// A string that does not apply is omitted. The same input always gives the same report: it has
-// neither absolute paths nor the time of the run.
 package report
 
 import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
-
-// A Report holds the results of one run on any number of captures.
-type Report struct {
-	SchemaVersion int          `json:"schema_version"`
-	Tool          analyze.Tool `json:"tool"`
-	// Captures and Failures are sorted by name.
-	Captures      []Capture              `json:"captures"`
-	Failures      []Failure              `json:"failures,omitempty"`
-	ConfigNotices []analyze.ConfigNotice `json:"config_notices,omitempty"`
-	Summary       Summary                `json:"summary"`
-}
 
 // A Failure is a capture that could not be checked. See analyze.CaptureFailure.
 type Failure struct {
@@ -42,14 +24,6 @@ type Summary struct {
 	Suppressed int `json:"suppressed"`
 	Undecided  int `json:"undecided"`
 	Crashed    int `json:"crashed"`
-}
-
-// A Capture is the JSON form of a Result.
-type Capture struct {
-	Identity
-	Verdict Verdict `json:"verdict"`
-	Health  Health  `json:"health"`
-	Content
 }
 
 // An Identity names a capture and its cluster. analyze.Result documents the fields.
@@ -73,13 +47,6 @@ type Content struct {
 	Coverage  Coverage           `json:"coverage,omitzero"`
 	// Unchecked is sorted by rule id.
 	Unchecked []UncheckedRule `json:"unchecked"`
-}
-
-// A Verdict is the conclusion that every format shows. Severity is 0 only for an all-clear.
-type Verdict struct {
-	Severity lint.Severity `json:"severity,omitzero"`
-	Text     string        `json:"text"`
-	Caveats  string        `json:"caveats,omitempty"`
 }
 
 // A Coverage says what the nodeset check lacks. See analyze.Coverage.

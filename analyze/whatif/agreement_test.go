@@ -10,7 +10,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -197,7 +196,7 @@ func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if gist := format.Survey(v).Summary(); !strings.HasPrefix(gist, "Losing 1 node") {
+	if gist := whatif.PrintableSurvey(v).Summary(); !strings.HasPrefix(gist, "Losing 1 node") {
 		t.Error(gist)
 	}
 }

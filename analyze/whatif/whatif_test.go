@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
@@ -277,7 +277,7 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := format.TextOptions{}.Render(format.WhatIf(w))
+		text := page.Options{}.Render(whatif.Printable(w))
 		if w.Answer != c.want.Answer || w.Obstacle != c.want.Obstacle || !strings.Contains(text, c.advice) {
 			t.Errorf("%s without %s: got %+v, want %+v and %q\n%s", c.capture.Name, c.node, w.Decision, c.want, c.advice, text)
 		}

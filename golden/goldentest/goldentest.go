@@ -19,8 +19,9 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
@@ -247,7 +248,7 @@ func (c *comparer) assertMatches(t *testing.T, v *golden.Comparison) {
 	goldie.New(t, goldie.WithFixtureDir(c.store.Dir), goldie.WithNameSuffix(golden.FileSuffix),
 		goldie.WithEqualFn(func(_, _ []byte) bool { return matches }),
 		goldie.WithDiffFn(func(_, _ string) string {
-			return v.Summary() + "\n" + format.TextOptions{}.Render(format.Difference(v.Difference.Difference)) + "\n" + updateHint
+			return v.Summary() + "\n" + page.Options{}.Render(statediff.Printable(v.Difference.Difference)) + "\n" + updateHint
 		}),
 	).Assert(t, strings.TrimSuffix(v.Golden, golden.FileSuffix), v.Current.Encode())
 }

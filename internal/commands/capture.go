@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/redact"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
@@ -93,7 +93,7 @@ func captureCommand() commandSpec {
 			"address=''\n", "address="+wording.ShellQuote(escape.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
 			"ingress_reads=true\n", fmt.Sprintf("ingress_reads=%t\n", !c.Bool("no-ingress-reads")),
 			"ingress_port=8080\n", fmt.Sprintf("ingress_port=%d\n", port),
-			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",
+			"settings=''\n", "settings='"+strings.Join(page.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",
 			"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
 		).Replace(captureScript))
 		return nil

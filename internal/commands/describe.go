@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/describe"
-	"restate-lint/analyze/format"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -56,7 +55,7 @@ func runDescribe(c *invocation) error {
 			return err
 		}
 	}
-	return c.writeAnswer(format.Describe(description))
+	return c.writeAnswer(describe.Printable(description))
 }
 
 // isLogletArgument reports whether an argument of describe is meant as a loglet id, even a

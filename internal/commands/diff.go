@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -35,7 +34,7 @@ func runDiff(c *invocation) error {
 	c.reportIOError(d.ResolvePositions())
 	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
 	c.raiseExitCode(uncheckedExitCode(d.Unchecked))
-	return c.writeAnswer(format.Diff(d))
+	return c.writeAnswer(capturediff.Printable(d))
 }
 
 // checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,

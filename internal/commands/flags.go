@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/spelling"
 	"restate-lint/snapshots/text"
 )
@@ -97,8 +97,8 @@ func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 
 // textStyle returns the settings of the text format (colors, width, verbosity), derived from the
 // flags, the environment variables and the terminal.
-func (c *invocation) textStyle() format.TextOptions {
-	text := format.TextOptions{ShowAll: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
+func (c *invocation) textStyle() page.Options {
+	text := page.Options{ShowAll: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
 	switch when, force := c.String("color"), c.Getenv("FORCE_COLOR"); {
 	case when == "always":
 		text.Palette.Enabled = true

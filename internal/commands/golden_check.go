@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
@@ -165,7 +166,7 @@ func writeGoldenJSON(w io.Writer, comparisons []*golden.Comparison, orphaned []s
 	captures := make([]capture, len(comparisons))
 	for i, v := range comparisons {
 		if captures[i].Comparison = v; v.Difference != nil {
-			captures[i].Findings = format.ChangesJSON(v.Findings)
+			captures[i].Findings = statediff.ChangesJSON(v.Findings)
 		}
 	}
 	return escape.EncodeJSON(w, struct {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/rules"
@@ -30,7 +30,7 @@ func runGoldenReview(run *goldenRun) error {
 	a := &reviewPrompter{
 		invocation:    run.invocation,
 		input:         bufio.NewScanner(run.Stdin),
-		style:         format.TextOptions{Palette: run.textStyle().Palette},
+		style:         page.Options{Palette: run.textStyle().Palette},
 		acceptedRules: make(map[string]bool),
 	}
 	for _, comparison := range run.comparisons {
@@ -62,7 +62,7 @@ func runGoldenReview(run *goldenRun) error {
 // A reviewQuestion asks the user whether to accept one change to a golden.
 type reviewQuestion struct {
 	key, title string
-	details    format.PrintableAnswer
+	details    page.Answer
 	rule       string // empty for changes to the cluster's state
 	isNewError bool   // "accept all" skips new errors
 }
@@ -75,17 +75,17 @@ func reviewQuestions(comparison *golden.Comparison) (questions []reviewQuestion)
 		return []reviewQuestion{{
 			key:     golden.ClusterKey,
 			title:   comparison.Summary(),
-			details: format.Difference(&statediff.Difference{Findings: comparison.Findings}),
+			details: statediff.Printable(&statediff.Difference{Findings: comparison.Findings}),
 		}}
 	case len(comparison.Events)+len(comparison.NoLongerCaptured) > 0:
 		questions = []reviewQuestion{{
 			key:     golden.ClusterKey,
 			title:   "cluster changes",
-			details: format.Difference(&statediff.Difference{Events: comparison.Events, NoLongerCaptured: comparison.NoLongerCaptured}),
+			details: statediff.Printable(&statediff.Difference{Events: comparison.Events, NoLongerCaptured: comparison.NoLongerCaptured}),
 		}}
 	}
 	for _, c := range comparison.Findings {
-		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), format.Record(&c.Record),
+		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), statediff.PrintableRecord(&c.Record),
 			c.Rule, comparison.IsNewError(c)})
 	}
 	return questions
@@ -102,7 +102,7 @@ const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  [ar] accept rule  [
 type reviewPrompter struct {
 	*invocation
 	input *bufio.Scanner
-	style format.TextOptions
+	style page.Options
 	// These fields record answers that also apply to later questions: "A", "q" and "ar".
 	acceptRest, skipRest bool
 	acceptedRules        map[string]bool
@@ -160,7 +160,7 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		case answer == "e" && rule == nil:
 			a.print("\nthis version of restate-lint has no rule " + displayName(q.rule) + "\n")
 		case answer == "e":
-			a.print("\n" + a.style.Render(format.Explain(rule)))
+			a.print("\n" + a.style.Render(rules.PrintableDocs(rule)))
 		case answer == "?":
 			a.print("\n" + reviewHelp)
 		default:

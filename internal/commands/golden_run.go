@@ -11,7 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/spelling"
 	"restate-lint/snapshots/cluster"
@@ -246,12 +247,12 @@ func (run *goldenRun) reportRefusal(comparison *golden.Comparison) {
 }
 
 // formatChanges returns, for each comparison, a summary line followed by the list of changes.
-func formatChanges(style format.TextOptions, comparisons ...*golden.Comparison) string {
+func formatChanges(style page.Options, comparisons ...*golden.Comparison) string {
 	var text strings.Builder
 	for _, v := range comparisons {
 		text.WriteString(displayName(v.Capture) + ": " + v.Summary() + "\n")
 		if v.Accepted != nil {
-			text.WriteString(style.Render(format.Difference(v.Difference.Difference)))
+			text.WriteString(style.Render(statediff.Printable(v.Difference.Difference)))
 		}
 	}
 	return text.String()

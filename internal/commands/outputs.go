@@ -12,6 +12,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/safefile"
 )
 
@@ -190,7 +192,7 @@ func (c *invocation) openOutputs(options format.Options) error {
 		}
 		o.writer, o.file = &stickyErrorWriter{name: o.path, dest: file}, file
 		if isTerminal(c.Stdout) {
-			o.options.Text.Palette, o.options.Text.Width = format.Palette{}, 0
+			o.options.Text.Palette, o.options.Text.Width = page.Palette{}, 0
 		}
 	}
 	for _, o := range c.outputs {
@@ -226,7 +228,7 @@ func (c *invocation) printSummaryIfRedirected(line func() string) {
 }
 
 // writeAnswer opens the outputs and writes a in each requested format.
-func (c *invocation) writeAnswer(a format.PrintableAnswer) error {
+func (c *invocation) writeAnswer(a page.Answer) error {
 	if err := c.openOutputs(format.Options{Tool: toolInfo, Text: c.textStyle()}); err != nil {
 		return err
 	}
@@ -241,7 +243,7 @@ func (c *invocation) writeAnswer(a format.PrintableAnswer) error {
 // A reportWriter streams the results of captures to all requested outputs, and tallies them for the
 // final summary.
 type reportWriter struct {
-	format.Tally
+	report.Tally
 	invocation *invocation
 	formats    []format.Format
 	printers   []format.Printer
@@ -260,7 +262,7 @@ func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
 
 func (r *reportWriter) writeResult(result *diagnosis.Result) {
 	r.Add(&result.Result)
-	r.invocation.printSummaryIfRedirected(func() string { return format.StatusLine(result) })
+	r.invocation.printSummaryIfRedirected(func() string { return diagnosis.StatusLine(result) })
 	for _, printer := range r.printers {
 		r.invocation.reportIOError(printer.Result(result))
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
@@ -112,5 +111,5 @@ func (c *invocation) writeRemovalReport(s *evidence.Capture, answer *whatif.Remo
 		c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
 	}
 	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
-	return c.writeAnswer(format.Removable(answer, !named))
+	return c.writeAnswer(whatif.PrintableRemoval(answer, !named))
 }

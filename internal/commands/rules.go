@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
@@ -30,7 +29,7 @@ func runRules(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	return c.writeAnswer(format.Rules(profile, selected, len(rules.All())))
+	return c.writeAnswer(rules.PrintableList(profile, selected, len(rules.All())))
 }
 
 func explainCommand() commandSpec {
@@ -44,9 +43,9 @@ func runExplain(c *invocation) error {
 	case c.Bool("all") && c.Args().Present():
 		return usageErrorf("explain takes a RULE or --all, not both")
 	case c.Bool("all") && c.hasOutputFormat("markdown"):
-		return c.writeAnswer(format.RuleReference(all))
+		return c.writeAnswer(rules.PrintableReference(all))
 	case c.Bool("all"):
-		return c.writeAnswer(format.Explain(all...))
+		return c.writeAnswer(rules.PrintableDocs(all...))
 	case !c.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
@@ -54,5 +53,5 @@ func runExplain(c *invocation) error {
 	if err != nil {
 		return usageErrors("", err)
 	}
-	return c.writeAnswer(format.Explain(matched...))
+	return c.writeAnswer(rules.PrintableDocs(matched...))
 }

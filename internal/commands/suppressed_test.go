@@ -13,6 +13,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands"
@@ -27,7 +28,7 @@ func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 	}
 	inputs := []string{filepath.Join(captures, "removed-node-1.7.12", "..."), filepath.Join(captures, "patched-faults-1.7.12", "...")}
 	dir := t.TempDir()
-	check := func(flags ...string) (output *report.Report, suppressed []string, code int) {
+	check := func(flags ...string) (output *format.Report, suppressed []string, code int) {
 		t.Helper()
 		saved := filepath.Join(dir, "report")
 		arguments := slices.Concat([]string{"check", "--format", "json=" + saved + ".json", "--format",

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/gather"
@@ -58,7 +57,7 @@ func runTimeline(c *invocation) error {
 		t.Select(selection)
 	}
 	c.inputs = timelineInputs(paths)
-	return c.writeAnswer(format.Timelines(Version, timelines))
+	return c.writeAnswer(timeline.Printable(Version, timelines))
 }
 
 // timelineInputs returns the files, archives and directories that paths refer to as captures, so

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/report"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/spelling"
@@ -88,18 +89,18 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 
 // writeUpgradeReport writes report to all outputs. The formats for CI systems receive only its
 // findings.
-func (c *invocation) writeUpgradeReport(report *upgrade.Report, root string) error {
+func (c *invocation) writeUpgradeReport(decision *upgrade.Report, root string) error {
 	options := format.Options{Tool: toolInfo, Text: c.textStyle(), Rules: slices.Concat(rules.All(), upgrade.GateRules())}
 	options.Text.MinSeverity = lint.Note
 	if err := c.openOutputs(options); err != nil {
 		return err
 	}
-	answer, result := format.Upgrade(report), report.AsResult()
+	answer, result := upgrade.Printable(decision), decision.AsResult()
 	result.Path, result.Archive = reportPaths(root, c.inputs[0])
 	if root == "" {
 		result.LocalPath = localPath(c.inputs[0])
 	}
-	var total format.Tally
+	var total report.Tally
 	total.Add(&result.Result)
 	c.printSummaryIfRedirected(answer.Summary)
 	var errs *multierror.Error

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -43,7 +43,7 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	if err != nil {
 		return err
 	}
-	answer := func(a format.PrintableAnswer, stops, undecided bool) error {
+	answer := func(a page.Answer, stops, undecided bool) error {
 		c.raiseExitCodeIf(stops, exitFindings)
 		c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
 		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
@@ -55,19 +55,19 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		return answer(format.Replication(a), !a.IsPossible(), len(a.Undecided) > 0)
+		return answer(whatif.PrintableReplication(a), !a.IsPossible(), len(a.Undecided) > 0)
 	case c.Bool("survey") || len(selectors) == 0:
 		a, err := whatif.NewFailureSurvey(Version, s, rules.All(), selectors)
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
 		c.raiseExitCodeIf(a.Before.Inconclusive || a.Before.LacksEvidence(health.ClaimFaultTolerant) || s.MetadataStore.IsAssumed, exitUnknown)
-		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.HasUndecidedParts(a.Before))
+		return answer(whatif.PrintableSurvey(a), a.Before.Service == health.Outage, whatif.HasUndecidedParts(a.Before))
 	}
 	a, err := whatif.NewWhatIf(Version, s, rules.All(), selectors)
 	if err != nil {
 		return analysisError(s, "--without", err)
 	}
 	c.raiseExitCodeIf(a.Answer == health.Undecided, exitUnknown)
-	return answer(format.WhatIf(a), a.Answer == health.No || a.Answer == health.Wait, whatif.HasUndecidedParts(a.After))
+	return answer(whatif.Printable(a), a.Answer == health.No || a.Answer == health.Wait, whatif.HasUndecidedParts(a.After))
 }

@@ -13,7 +13,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -81,7 +80,7 @@ func reportLines(s *evidence.Capture, originals *strings.Replacer) (lines []stri
 	// input that was not read is not copied either
 	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
 	report.FillLayout()
-	capture := format.CaptureJSON(report)
+	capture := diagnosis.NewResultJSON(report)
 	for i := range capture.Findings { // the ids of separate steps depend on the order of the names
 		capture.Findings[i].Steps = slices.DeleteFunc(capture.Findings[i].Steps, func(id int) bool {
 			return id > len(report.Steps)+len(report.LaterSteps)

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/report"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testincident"
@@ -319,7 +319,7 @@ func (t *trial) measureCheck() []byte {
 	}
 	for _, id := range reported.Unresponsive {
 		isCertain := !slices.Contains(reported.PossiblyRunning, id) &&
-			!slices.ContainsFunc(reported.Impaired, func(impaired report.Impairment) bool { return impaired.Node == id })
+			!slices.ContainsFunc(reported.Impaired, func(impaired diagnosis.Impairment) bool { return impaired.Node == id })
 		if isCertain && slices.Contains(t.running(), t.node(int(id))) {
 			productFault("%s is running, but reported as down", id)
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
@@ -38,7 +39,7 @@ type Finding struct {
 }
 
 // Health is the health in a report, with methods that compare it with what a client saw.
-type Health report.Health
+type Health diagnosis.HealthJSON
 
 // Ask runs restate-lint with the arguments question on the archive capture. It returns an error if
 // the program prints no report, or if a rule crashes.
@@ -48,7 +49,7 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 		Stdin: bytes.NewReader(capture), Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" },
 	})
 	var output struct {
-		Captures              []report.Capture
+		Captures              []diagnosis.ResultJSON
 		Health, Before, After Health
 		Nodes                 []struct{ Steps []Step }
 		JointRemoval          *struct{ Steps []Step } `json:"joint_removal"`
@@ -77,7 +78,7 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 }
 
 // addCapture fills in the health, the steps and the findings of a report of check.
-func (a *Answer) addCapture(c *report.Capture) {
+func (a *Answer) addCapture(c *diagnosis.ResultJSON) {
 	a.Health = Health(c.Health)
 	byID := make(map[int]Step)
 	for _, s := range c.Plan {

@@ -1,0 +1,169 @@
+package page
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
+)
+
+// RenderMarkdown renders a page as GitHub Flavored Markdown.
+func RenderMarkdown(p *Page) []byte {
+	var out bytes.Buffer
+	inList := false
+	for i, b := range p.Blocks {
+		if b.Kind == BlankBlock || b.Kind == EventsBlock && len(b.Events.Rows()) == 0 {
+			continue
+		}
+		item := b.Kind == ItemBlock || b.IsNested
+		if i > 0 && (!item || !inList) {
+			out.WriteByte('\n')
+		}
+		inList = item
+		for _, line := range markdownBlock(b) {
+			if b.IsNested && line != "" {
+				line = "  " + line
+			}
+			out.WriteString(strings.ReplaceAll(line, HardSpace, " ") + "\n")
+		}
+	}
+	return out.Bytes()
+}
+
+func markdownBlock(b *Block) (lines []string) {
+	switch b.Kind {
+	case HeadingBlock:
+		return []string{strings.Repeat("#", b.Level) + " " + markdownInline(b.Body, "")}
+	case TableBlock:
+		return markdownTable(b.Header, b.Rows)
+	case StatusBlock:
+		var rows [][]string
+		for _, f := range b.StatusRows {
+			rows = append(rows, []string{f.Name, f.State, f.Detail})
+		}
+		return markdownTable([]string{"", "", ""}, rows)
+	case StepsBlock:
+		for i, step := range b.Steps {
+			parts := step.Text()
+			if heading := actions.Heading(b.Steps, i); heading != "" {
+				lines = append(lines, "", markdownInline(Join(Bold.Span(heading)), "**"), "")
+			}
+			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), wording.Capitalize(parts.Do))
+			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
+		}
+		return lines
+	case EventsBlock:
+		var rows [][]string
+		for _, e := range b.Events.Rows() {
+			rows = append(rows, []string{e.Time, e.Title, e.Effect})
+		}
+		return markdownTable([]string{b.Events.Day(), "", ""}, rows)
+	}
+	if b.Kind == ParagraphBlock && !b.IsNested {
+		return []string{markdownInline(Join(b.Label, " ", b.Body), "**")}
+	} else if item := markdownInline(Join(Bold.Span(b.Label.String()), " ", b.Body), "**"); item != "" {
+		return []string{"- " + item}
+	}
+	return nil // a lone dash would turn the previous line into a heading
+}
+
+// markdownInline renders rich text as one line of Markdown. Bold and coloured spans are enclosed in
+// mark.
+func markdownInline(w RichText, emphasisDelimiter string) (line string) {
+	for _, s := range w.PortableSpans() {
+		core := strings.TrimSpace(s.Text)
+		shown := escapeMarkdown(core)
+		switch {
+		case core == "", s.Style == Plain, s.Style == Faint:
+		case s.Style == Code, s.Style == BoldCode:
+			shown = markdownCode(core)
+		case s.Style == RawMarkdown:
+			shown = core
+		default:
+			shown = emphasisDelimiter + shown + emphasisDelimiter
+		}
+		// keeps the surrounding spaces outside the markup
+		line += strings.Replace(s.Text, core, shown, 1)
+	}
+	return strings.TrimSpace(line)
+}
+
+func markdownTable(head []string, rows [][]string) (lines []string) {
+	for _, cells := range append([][]string{head}, rows...) {
+		line := "|"
+		for _, cell := range cells {
+			line += " " + escapeMarkdown(cell) + " |"
+		}
+		lines = append(lines, line)
+	}
+	return slices.Insert(lines, 1, strings.Repeat("|---", len(head))+"|")
+}
+
+// markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
+// for each part. The warning precedes the command.
+func markdownStep(mark string, step actions.StepText) (lines []string) {
+	add := func(text string, part ...string) {
+		if strings.TrimSpace(text) == "" {
+			return
+		}
+		if len(lines) > 0 {
+			lines = append(lines, "")
+		}
+		for _, line := range part {
+			lines, mark = append(lines, mark+line), strings.Repeat(" ", len(mark))
+		}
+	}
+	add(step.Do, escapeMarkdown(step.Do))
+	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
+	add(step.Command, "Run:")
+	add(step.Command, fencedCodeBlock(step.Command)...)
+	add(step.Verification, "Verify: "+escapeMarkdown(step.Verification))
+	return lines
+}
+
+// fencedCodeBlock returns the lines of a code block for command. The fence is longer than any run
+// of backticks in the command.
+func fencedCodeBlock(command string) []string {
+	fence := "```"
+	for strings.Contains(command, fence) {
+		fence += "`"
+	}
+	return []string{fence + "sh", command, fence}
+}
+
+// markdownSpecialPattern matches text that Markdown interprets: user and issue mentions, list and
+// heading markers at the start of a line, links, and inline markup. It also matches an underscore
+// within a word, as in nodes_config, so that escapeMarkdown can skip it.
+var markdownSpecialPattern = text.LazyRegexp("[@#!]*@[@#!]*|[#!]+[0-9]|^(?:[-+=]|[0-9]+[.)]|[#!]+)|://|(?i:www)\\.|[0-9A-Za-z]_[0-9A-Za-z]|[\\\\`*_\\[\\]<>|~$&]")
+
+// escapeMarkdown escapes one line of text so that it renders literally in a paragraph, list or
+// table cell: without markup, HTML, links, or mentions of users and issues.
+func escapeMarkdown(text string) string {
+	return markdownSpecialPattern().ReplaceAllStringFunc(strings.TrimSpace(text), func(found string) string {
+		last := len(found) - 1
+		switch {
+		case strings.Contains(found, "@"):
+			return "`" + found + "`" // mentions are not resolved inside code spans
+		case last > 0 && strings.ContainsAny(found[:1], "#!") && found[last] <= '9' && found[last] >= '0':
+			return "`" + found[:last] + "`" + found[last:]
+		case strings.Contains(found, "_") && last > 0:
+			return found
+		case found == "://":
+			return `\` + found
+		}
+		return found[:last] + `\` + found[last:]
+	})
+}
+
+// markdownCode returns text as an inline code span that is safe in a table cell, or as escaped
+// plain text if no such span exists.
+func markdownCode(text string) string {
+	if strings.TrimSpace(text) == "" || strings.ContainsAny(text, "`|\\") {
+		return escapeMarkdown(text) // a code span cannot contain escapes
+	}
+	return "`" + text + "`"
+}

@@ -1,0 +1,326 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+)
+
+// Options control the human-readable formats. The zero value prints findings of every severity,
+// grouped by problem and without colours.
+type Options struct {
+	Palette Palette
+	// MinSeverity is the lowest severity to print. Less severe findings are only counted.
+	MinSeverity lint.Severity
+	// ShowAll prints every finding in full and disables the truncation of tables and lists.
+	ShowAll bool
+	// ShowSuppressed prints suppressed findings after the others. Otherwise they are only counted.
+	ShowSuppressed bool
+	// ShowAllMissingDocuments names every missing document, including the optional ones that are
+	// normally not mentioned for a healthy cluster.
+	ShowAllMissingDocuments bool
+	// MultipleCaptures starts the output with a summary line for each capture, and puts the name of
+	// its capture above each report.
+	MultipleCaptures bool
+	// Width is the terminal width in columns, or 0 if the output is not a terminal.
+	Width int
+}
+
+// A Page is human-readable output as a format-independent list of blocks. renderText,
+// renderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each
+// renderer adds the escaping of its own syntax.
+type Page struct {
+	Options
+	Blocks []*Block
+	// the list item under which further indented blocks are nested, or nil
+	openItem *Block
+	// IsComment is set for a report that will be posted, for example on a pull request. Such a page
+	// has no source excerpts and at most maxCommentProblems problems.
+	IsComment bool
+}
+
+// A BlockKind determines how a block is rendered and which of its fields are used.
+type BlockKind string
+
+const (
+	BlankBlock     BlockKind = "blank"     // an empty line, in terminal output only
+	HeadingBlock   BlockKind = "heading"   // uses Level and Body
+	ParagraphBlock BlockKind = "paragraph" // uses Body and an optional Label
+	ItemBlock      BlockKind = "item"      // a list item; uses Body and an optional Label
+	TableBlock     BlockKind = "table"     // uses Header and Rows
+	StatusBlock    BlockKind = "facts"     // uses StatusRows
+	StepsBlock     BlockKind = "steps"     // uses Steps and Numbered
+	EventsBlock    BlockKind = "events"    // uses Events
+)
+
+// A Block is one element of a page, such as a heading, paragraph or table.
+type Block struct {
+	Kind        BlockKind
+	Label, Body RichText
+	// IsHeadline marks a block that states the main result of a PrintableAnswer. IsNested marks a block
+	// that belongs to the preceding list item.
+	IsHeadline, IsNested bool
+	Level                int
+	Header               []string
+	Rows                 [][]string
+	StatusRows           []StatusRow
+	Steps                []actions.Step
+	Numbered             bool
+	InstructionLabel     string // precedes the instruction of each step; may be empty
+	Events               EventList
+
+	// Indent and LabelWidth are the block's indentation and the width of its label column, in
+	// terminal columns.
+	Indent, LabelWidth int
+	// A body that exceeds the terminal width is wrapped, unless NoWrap keeps it on one line or
+	// Truncate shortens it.
+	NoWrap, Truncate bool
+	// IsExcerptOfPlan is true for the steps of a finding, which have only the numbers that the plan gave them.
+	IsExcerptOfPlan bool
+}
+
+// stepNumber returns the prefix of the step at index i, such as "1. ", or "" if the block is not
+// numbered. A step of a plan keeps the number that it has there.
+func (b *Block) stepNumber(i int) string {
+	switch hasNumbers := slices.ContainsFunc(b.Steps, func(step actions.Step) bool { return step.Number > 0 }); {
+	case !b.Numbered:
+		return ""
+	case !hasNumbers && !b.IsExcerptOfPlan:
+		return fmt.Sprintf("%d. ", i+1)
+	case b.Steps[i].Number == 0:
+		return "-  "
+	}
+	return fmt.Sprintf("%d. ", b.Steps[i].Number)
+}
+
+// LabelOf returns the label of the instruction of step i, or "" if the block has none.
+func (b *Block) LabelOf(i int) string {
+	if i > 0 && b.InstructionLabel != "" {
+		return "Then:"
+	}
+	return b.InstructionLabel
+}
+
+// A StatusRow summarizes the health of one subsystem: the metadata store, logs, partitions or data.
+type StatusRow struct {
+	Name, State, Detail string
+	// Alert selects the row's colour. It is empty for a healthy subsystem.
+	Alert Alert
+}
+
+// An Alert is the worst state within a subsystem. Its value is the CSS class in HTML output.
+type Alert string
+
+// The values of Alert.
+const (
+	AlertUnavailable  Alert = "unavailable"
+	AlertNoRedundancy Alert = "no-redundancy"
+	AlertUnknown      Alert = "unknown"
+)
+
+var alertStyles = map[Alert]Style{
+	AlertUnavailable:  Red,
+	AlertNoRedundancy: Amber,
+	AlertUnknown:      Amber,
+}
+
+// An EventList is a list of events in the order of time. Text and Markdown print its rows, and
+// HTML draws a chart.
+type EventList interface {
+	// Day returns the date on which the list begins, as a column header.
+	Day() string
+	// Rows returns one row for each event.
+	Rows() []EventRow
+}
+
+// An EventRow is the text of one event.
+type EventRow struct {
+	Time string
+	// Title states the event. Name and Description are its subject and the rest, for two columns.
+	Title, Name, Description string
+	// Effect is the consequence of the event, or "".
+	Effect       string
+	CausedOutage bool
+}
+
+func (p *Page) AddBlock(b Block) *Block {
+	b.IsNested = p.openItem != nil && b.Indent > p.openItem.Indent
+	if !b.IsNested {
+		p.openItem = nil
+	}
+	if p.openItem == nil && b.Kind == ItemBlock {
+		p.openItem = &b
+	}
+	p.Blocks = append(p.Blocks, &b)
+	return &b
+}
+
+func (p *Page) AddBlankLine() { p.AddBlock(Block{Kind: BlankBlock}) }
+
+// AddHeading adds a heading. level is 1 for the page, 2 for a capture or a rule, and 3 for a
+// section.
+func (p *Page) AddHeading(level int, parts ...any) *Block {
+	return p.AddBlock(Block{Kind: HeadingBlock, Level: level, Body: Join(parts...)})
+}
+
+// AddSection starts a section with a blank line and a bold title. more follows the title on the
+// same line, without emphasis.
+func (p *Page) AddSection(title string, more ...any) {
+	p.AddBlankLine()
+	p.AddHeading(3, Bold.Span(title), Join(more...))
+}
+
+func (p *Page) AddLine(parts ...any) *Block { return p.AddIndented(0, parts...) }
+
+// AddParagraph adds a blank line and a paragraph.
+func (p *Page) AddParagraph(parts ...any) *Block {
+	p.AddBlankLine()
+	return p.AddLine(parts...)
+}
+
+// AddIndented adds an indented paragraph. It is nested under the preceding list item if that item
+// is indented less.
+func (p *Page) AddIndented(indent int, parts ...any) *Block {
+	return p.AddBlock(Block{Kind: ParagraphBlock, Indent: indent, Body: Join(parts...)})
+}
+
+// AddLabelled adds a paragraph with a label. Wrapped lines align with the text after the label.
+func (p *Page) AddLabelled(indent int, label any, parts ...any) *Block {
+	return p.AddBlock(Block{Kind: ParagraphBlock, Indent: indent, Label: Join(label), Body: Join(parts...)})
+}
+
+func (p *Page) AddItem(indent, width int, name any, parts ...any) *Block {
+	return p.AddBlock(Block{Kind: ItemBlock, Indent: indent, LabelWidth: width, Label: Join(name), Body: Join(parts...)})
+}
+
+func (p *Page) AddBullet(indent int, parts ...any) {
+	p.AddItem(indent, 0, Plain.TerminalSpan("-"), parts...)
+}
+
+// AddListSection adds a section with a bulleted list, unless items is empty.
+func (p *Page) AddListSection(title string, items []string) {
+	if len(items) > 0 {
+		p.AddSection(title)
+	}
+	for _, item := range items {
+		p.AddBullet(2, item)
+	}
+}
+
+// AddField adds a name and its value, unless text is empty. The name is padded to width columns.
+func (p *Page) AddField(width int, name, text string) {
+	if text != "" {
+		p.AddItem(2, width, name, text)
+	}
+}
+
+// AddStepsSection adds a section with numbered remediation steps, unless steps is empty.
+func (p *Page) AddStepsSection(title string, steps []actions.Step) {
+	if len(steps) > 0 {
+		p.AddSection(title)
+		p.AddBlock(Block{Kind: StepsBlock, Indent: 2, Steps: steps, Numbered: true})
+	}
+}
+
+// AddScriptSection adds a section with the lines of a script, unless there are none.
+func (p *Page) AddScriptSection(title string, lines []string) {
+	for i, line := range lines {
+		if i == 0 {
+			p.AddSection(title)
+		}
+		code := strings.TrimLeft(line, " ")
+		p.AddIndented(2+len(line)-len(code), Code.Span(code)).NoWrap = true
+	}
+}
+
+// AddPairsSection adds a section of aligned (label, text) rows, unless rows is empty. The text is
+// wrapped only if the output is a terminal.
+func (p *Page) AddPairsSection(title string, rows [][2]string) {
+	width := 0
+	for _, row := range rows {
+		width = max(width, DisplayWidth(row[0])+1)
+	}
+	if len(rows) > 0 {
+		p.AddSection(title)
+	}
+	for _, row := range rows {
+		p.AddItem(2, width, row[0], row[1]).NoWrap = p.Width == 0
+	}
+}
+
+// Headlines returns the plain text of the blocks marked IsHeadline. A page that is only a list has
+// none.
+func (p *Page) Headlines() (lines []string) {
+	for _, b := range p.Blocks {
+		if b.IsHeadline {
+			lines = append(lines, strings.TrimSpace(Join(b.Label, " ", b.Body).String()))
+		}
+	}
+	return lines
+}
+
+// TruncateList returns the first limit entries of list and an entry that counts the rest. It
+// returns list unchanged if it fits or ShowAll is set.
+func (t Options) TruncateList(list []string, limit int) []string {
+	if len(list) <= limit || t.ShowAll {
+		return list
+	}
+	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.GroupDigits(len(list)-limit)))
+}
+
+const MaxTableRows = 40
+
+// FormatCells formats values as table cells. Pointers are dereferenced, nil becomes an empty cell,
+// and booleans become "yes" or "no".
+func FormatCells(values ...any) []string {
+	row := make([]string, len(values))
+	for i, value := range values {
+		switch v := reflect.Indirect(reflect.ValueOf(value)); {
+		case v.Kind() == reflect.Bool:
+			row[i] = map[bool]string{true: "yes", false: "no"}[v.Bool()]
+		case v.IsValid():
+			row[i] = fmt.Sprint(v.Interface())
+		}
+	}
+	return row
+}
+
+// AddTable adds a table with the column headers in names and a row for each item. Empty columns are
+// dropped. Unless ShowAll is set, rows beyond maxTableRows are replaced by their count and hint.
+func AddTable[T any](p *Page, names []string, items []T, row func(*T) []string, hint string) {
+	shown := items
+	if !p.ShowAll {
+		shown = items[:min(len(items), MaxTableRows)]
+	}
+	rows := [][]string{names}
+	for i := range shown {
+		rows = append(rows, row(&shown[i]))
+	}
+	for k := len(names) - 1; k >= 0; k-- {
+		empty := !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[k] != "" })
+		for i := range rows {
+			if empty {
+				rows[i] = slices.Delete(slices.Clone(rows[i]), k, k+1)
+			} else {
+				rows[i][k] = cmp.Or(rows[i][k], "-")
+			}
+		}
+	}
+	p.AddBlock(Block{Kind: TableBlock, Header: rows[0], Rows: rows[1:]})
+	if len(shown) < len(items) {
+		p.AddIndented(2, "… and ", wording.GroupDigits(len(items)-len(shown)), " more: ", hint)
+	}
+}
+
+const ShowAllHint = "--all shows them"
+
+// LabelledBody returns the label of the block, if it has one, followed by its body.
+func (b *Block) LabelledBody() RichText {
+	return Join(b.Label, wording.If(b.Label.String() != "", " "), b.Body)
+}

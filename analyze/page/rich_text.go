@@ -1,0 +1,95 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/lint"
+)
+
+// A Style is the emphasis or colour of a span. Its value is the CSS class in HTML output.
+type Style string
+
+const (
+	Plain    Style = ""
+	Bold     Style = "strong"
+	Faint    Style = "soft"
+	Green    Style = "green"
+	Red      Style = "red"
+	Amber    Style = "amber"
+	Cyan     Style = "note"
+	Code     Style = "code"
+	BoldCode Style = "strong code"
+	// trusted Markdown from rule documentation, which is not escaped
+	RawMarkdown Style = "authored"
+)
+
+var SeverityStyles = [...]Style{lint.Error: Red, lint.Warning: Amber, lint.Note: Cyan}
+
+// A Span is a run of text in one style.
+type Span struct {
+	Text  string
+	Style Style
+	// terminalOnly marks decoration that Markdown and HTML omit, such as the dash before a list
+	// item.
+	terminalOnly bool
+	// MarkupOnly marks punctuation that only Markdown and HTML need, because they align nothing.
+	MarkupOnly bool
+}
+
+func (s Style) Span(text string) Span { return Span{Text: text, Style: s} }
+func (s Style) TerminalSpan(text string) Span {
+	return Span{Text: text, Style: s, terminalOnly: true}
+}
+
+// RichText is a paragraph made of styled spans.
+type RichText []Span
+
+// Join concatenates styledSpan and richText values and drops empty spans. Any other value is
+// formatted with fmt.Sprint as plain text.
+func Join(parts ...any) (all RichText) {
+	for _, part := range parts {
+		switch part := part.(type) {
+		case RichText:
+			all = append(all, part...)
+		case Span:
+			all = append(all, part)
+		default:
+			all = append(all, Plain.Span(fmt.Sprint(part)))
+		}
+	}
+	return slices.DeleteFunc(all, func(s Span) bool { return s.Text == "" })
+}
+
+// PortableSpans returns the spans that all formats render, without terminal-only decoration.
+func (w RichText) PortableSpans() RichText {
+	return slices.DeleteFunc(slices.Clone(w), func(s Span) bool { return s.terminalOnly })
+}
+
+func (w RichText) String() (text string) {
+	for _, s := range w.PortableSpans() {
+		text += s.Text
+	}
+	return text
+}
+
+// A Palette colours terminal text with ANSI escape sequences. The zero value disables colours.
+type Palette struct{ Enabled bool }
+
+// ansiStyleCodes maps each style to the parameters of its ANSI SGR escape sequence.
+var ansiStyleCodes = map[Style]string{
+	Bold:     "1",
+	BoldCode: "1",
+	Faint:    "2",
+	Green:    "32",
+	Red:      "1;31",
+	Amber:    "1;35",
+	Cyan:     "1;36",
+}
+
+func (p Palette) paint(s Style, text string) string {
+	if !p.Enabled || text == "" || ansiStyleCodes[s] == "" {
+		return text
+	}
+	return "\x1b[" + ansiStyleCodes[s] + "m" + text + "\x1b[0m"
+}

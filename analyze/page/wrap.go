@@ -1,0 +1,70 @@
+package page
+
+import (
+	"strings"
+
+	"github.com/mattn/go-runewidth"
+
+	"restate-lint/snapshots/text"
+)
+
+// maxLineWidth is the column at which text wraps, unless the terminal is narrower.
+const maxLineWidth = 110
+
+const HardSpace = text.NoBreakSpace
+
+// BindLabels replaces the space before each parenthesis with a non-breaking one, so that "N4
+// (removed)" is not wrapped.
+func BindLabels(text string) string { return strings.ReplaceAll(text, " (", HardSpace+"(") }
+
+// TerminalWidths measures display widths independently of the user's locale.
+var TerminalWidths = &runewidth.Condition{StrictEmojiNeutral: true}
+
+var colourEscapePattern = text.LazyRegexp("\x1b\\[[0-9;]*m")
+
+// DisplayWidth returns the number of terminal columns that sanitized text occupies, ignoring ANSI
+// colour sequences.
+func DisplayWidth(text string) int {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return len(text)
+	}
+	return TerminalWidths.StringWidth(colourEscapePattern().ReplaceAllString(text, ""))
+}
+
+// Wrap splits text at spaces into lines of at most width columns. A longer word gets a line of its
+// own. The result has at least one line.
+func Wrap(text string, width int) []string {
+	lines, used := []string{""}, 0
+	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' }) {
+		size, last := DisplayWidth(word), len(lines)-1
+		switch {
+		case used == 0:
+			lines[last] = word
+		case used+1+size > width:
+			lines, used = append(lines, word), 0
+		default:
+			lines[last] += " " + word
+			used++
+		}
+		used += size
+	}
+	for i := range lines {
+		lines[i] = replaceHardSpaces(lines[i], width)
+	}
+	return lines
+}
+
+// replaceHardSpaces turns non-breaking spaces into ordinary ones. In a line with quotes that
+// exceeds width they become middle dots, so that quoted untrusted text is still recognizable after
+// the terminal wraps it.
+func replaceHardSpaces(line string, width int) string {
+	space := " "
+	if strings.Contains(line, HardSpace) && strings.Contains(line, `"`) && DisplayWidth(line) > width {
+		space = "·"
+	}
+	return strings.ReplaceAll(line, HardSpace, space)
+}
+
+func PadRight(text string, width int) string {
+	return text + strings.Repeat(" ", max(width-DisplayWidth(text), 0))
+}

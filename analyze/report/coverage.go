@@ -1,0 +1,67 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
+)
+
+// maxInputsNamed is the number of loose files up to which a report names each of them.
+const maxInputsNamed = 3
+
+// AddInputs adds a line that says what was read from loose files. Unless ShowAll is set, it does so
+// only if that is news: if a file is not exactly one metadata document, as with pasted text.
+func AddInputs(p *page.Page, inputs []snapshots.Input) {
+	isNews := func(in snapshots.Input) bool {
+		return len(in.Contents) != 1 || !documents.Kind(in.Contents[0]).IsStored()
+	}
+	if !p.ShowAll && !slices.ContainsFunc(inputs, isNews) {
+		return
+	}
+	var perFile, all []string
+	for _, input := range inputs {
+		var contents []string
+		for _, content := range input.Contents {
+			name := escape.Sanitize(string(content))
+			if contents = append(contents, name); !slices.Contains(all, name) && len(all) < 100 {
+				all = append(all, name)
+			}
+		}
+		perFile = append(perFile, strings.Join(contents, ", ")+" from "+input.Source.String())
+	}
+	if len(inputs) > maxInputsNamed {
+		perFile = []string{strings.Join(all, ", ") + " from " + wording.Count(len(inputs), "file")}
+	}
+	if len(inputs) > 0 {
+		p.AddLine("Read: ", strings.Join(perFile, "; ")).NoWrap = p.Width == 0
+	}
+}
+
+// AddMissingMetadata ends the report on exported documents or pasted output that lack the nodes
+// configuration or the log metadata. It names the missing documents and the commands that export
+// them, so that a report without findings is not mistaken for a passed nodeset check.
+func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
+	if len(c.Missing) == 0 {
+		return
+	}
+	var missing, commands []string
+	for _, export := range c.Missing {
+		kind := text.Untrusted(export.Kind).String()
+		command := message.New("restatectl metadata get -k {}", wording.ShellQuote(kind)).RedirectTo(text.Untrusted(export.File).String())
+		missing, commands = append(missing, kind), append(commands, command.String())
+	}
+	scope := "No nodeset was checked: "
+	if c.Nodesets == analyze.PastedNodesets {
+		scope = "Not checked: quorums, and anything that the pasted output omits. "
+	}
+	p.AddLine(scope, wording.ListWithVerb(missing, "is missing", "are missing"), ". Run: ",
+		page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
+}

@@ -1,0 +1,205 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
+)
+
+// PrintableFinding formats one finding with all its details, after a blank line. The source excerpt is
+// omitted if the finding has no position.
+func PrintableFinding(f *lint.Finding) page.Answer {
+	return page.NewAnswer(f, func(p *page.Page, f *lint.Finding) { addFullFindings(p, []*lint.Finding{f}) })
+}
+
+// addFullFindings adds each distinct finding with all its details.
+func addFullFindings(p *page.Page, findings []*lint.Finding) {
+	var lines map[text.Position]text.Line
+	if !p.IsComment {
+		lines = SourceLines(findings)
+	}
+	printed := make(map[[2]string]bool)
+	for _, f := range findings {
+		key := [2]string{f.Fingerprint, f.Title} // the suppressed part of a finding has another title
+		if !printed[key] {
+			addFinding(p, f, lines)
+		}
+		printed[key] = true
+	}
+}
+
+// SourceLines resolves the positions of findings and returns the source line at each. Positions in
+// unreadable sources are absent from the result.
+func SourceLines(findings []*lint.Finding) map[text.Position]text.Line {
+	lines, _ := analyze.ResolvePositions(analyze.FindingPositions(findings...))
+	return lines
+}
+
+// FormatPos formats a position as file:line:column. On line 1 it returns only the file, because
+// much JSON is a single long line whose columns help no reader.
+func FormatPos(at *text.Position) string {
+	if at.Line > 1 {
+		return fmt.Sprintf("%s:%d:%d", at.File, at.Line, at.Column)
+	}
+	return at.File.String()
+}
+
+// addExcerpt adds the source line of a finding with a caret under its position. gutter is the width
+// of the line number column.
+func addExcerpt(p *page.Page, f *lint.Finding, line text.Line, gutter int) {
+	text, caret := CutExcerpt(line)
+	if strings.Trim(text, "[]{}, ") == "" { // a line with only brackets is not worth showing
+		return
+	}
+	bar, mark := page.Faint.Span("|"), "^"
+	if f.Subject.Node != nil {
+		mark += " " + f.Subject.Node.String()
+	}
+	p.AddIndented(gutter+1, bar)
+	p.AddLine(page.Faint.Span(fmt.Sprintf("%*d", gutter, line.Pos.Line)), " ", bar, " ", text).NoWrap = true
+	p.AddIndented(gutter+1, bar, page.PadRight("", caret+1), page.SeverityStyles[f.Severity].Span(mark)).NoWrap = true
+}
+
+func addFinding(p *page.Page, f *lint.Finding, lines map[text.Position]text.Line) {
+	p.AddBlankLine()
+	p.AddHeading(3, page.SeverityStyles[f.Severity].Span(f.Severity.String()+"["+f.Rule+"]"),
+		page.Faint.Span(wording.If(f.Suppressed != nil, " (suppressed)")), ": ", page.Bold.Span(f.Title))
+	gutter := max(len(fmt.Sprint(lines[f.Pos].Pos.Line)), 3)
+	if f.Pos.File != "" {
+		p.AddIndented(gutter-1, page.Faint.TerminalSpan("--> "), page.Faint.Span(FormatPos(&f.Pos))).NoWrap = true
+		addExcerpt(p, f, lines[f.Pos], gutter)
+	}
+	label := func(name string) page.RichText {
+		return page.Join(page.Faint.TerminalSpan("="), page.Plain.TerminalSpan(" "), name)
+	}
+	const width = len("= caused by")
+	entity := f.Entity()
+	// several findings share the entity, or it was redacted
+	if f.Fingerprint != f.Rule+"@"+entity {
+		entity = f.Fingerprint
+	}
+	shown := *f
+	shown.Steps = nil
+	for _, detail := range append([][2]string{{"entity", entity}}, FindingDetails(&shown, page.HardSpace)...) {
+		p.AddItem(gutter+1, width, label(detail[0]), detail[1])
+	}
+	if len(f.Steps) > 0 {
+		p.AddItem(gutter+1, 0, label("remediation")).NoWrap = true
+		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: gutter + 3, Steps: f.Steps, Numbered: true, IsExcerptOfPlan: true})
+	}
+}
+
+// formatSuppression returns a description such as "by configuration: being drained (storage team,
+// until 2027-01-31)".
+func formatSuppression(s *lint.Suppression) string {
+	return "by " + string(s.By) + ": " + s.Reason + wording.Parenthesize(wording.JoinNonEmpty(", ", s.Owner, wording.If(s.Expires != "", "until "+s.Expires)))
+}
+
+// MaxRangeLinesShown limits the lines of ranges among the details of a finding.
+const MaxRangeLinesShown = 12
+
+// FindingDetails returns the non-empty details of a finding as (label, text) pairs, in display
+// order. space separates a nodeset member from its state.
+func FindingDetails(f *lint.Finding, space string) (list [][2]string) {
+	add := func(name, text string) {
+		if text != "" {
+			list = append(list, [2]string{name, text})
+		}
+	}
+	if f.Suppressed != nil {
+		add("reason", formatSuppression(f.Suppressed))
+	}
+	if f.Affected.Len() > 1 {
+		lines := f.Affected.Lines()
+		for _, line := range lines[:min(len(lines), MaxRangeLinesShown)] {
+			add("affects", line)
+		}
+		if more := len(lines) - MaxRangeLinesShown; more > 0 {
+			add("affects", "… and "+wording.Count(more, "more line")+". The formats line and json list everything.")
+		}
+	}
+	add("observed", f.Observed)
+	add("expected", f.Expected)
+	for _, e := range f.Evidence {
+		if e.Nodeset != nil || e.Message != f.Observed || f.Affected.Len() > 1 {
+			add("evidence", wording.JoinNonEmpty(": ", FormatPos(&e.Pos), DescribeEvidence(e, space)))
+		}
+	}
+	add("why", f.Why)
+	add("caused by", strings.Join(f.CausedBy, ", "))
+	for _, step := range f.Steps {
+		for _, line := range step.LabelledLines() {
+			add("fix", line)
+		}
+	}
+	return list
+}
+
+// Widths of a source excerpt in terminal columns: in total, and from the caret to the end. They fit
+// a terminal of 100 columns.
+const (
+	excerptWidth           = 93
+	excerptWidthAfterCaret = 30
+)
+
+// CutExcerpt sanitizes a source line and truncates it around its position. caret is the zero-based
+// display column of that position in text.
+func CutExcerpt(line text.Line) (text string, caret int) {
+	printable := func(part []byte) string { return escape.Sanitize(strings.ReplaceAll(string(part), "\t", " ")) }
+	at := min(max(line.Pos.Column-line.StartColumn, 0), int64(len(line.Text)))
+	left, right := printable(line.Text[:at]), strings.TrimRight(printable(line.Text[at:]), " ")
+	right = page.TerminalWidths.Truncate(right, excerptWidthAfterCaret, " …")
+	if line.StartColumn <= 1 {
+		left = strings.TrimLeft(left, " ")
+	}
+	if room := excerptWidth - page.DisplayWidth(right); page.DisplayWidth(left) > room {
+		left = page.TerminalWidths.TruncatePrefix(left, room-2, "")
+		// start at a word boundary if one is near
+		if i := strings.IndexAny(left[:len(left)/3], ", "); i >= 0 {
+			left = strings.TrimLeft(left[i+1:], " ")
+		}
+		left = "… " + left
+	}
+	// the halves were sanitized separately, but form a workflow command together
+	if escape.HasWorkflowCommand(left + right) {
+		return "", 0
+	}
+	return left + right, page.DisplayWidth(left)
+}
+
+// EffectLines returns one line for each rule among the effects of a problem, such as
+// "log-not-writable: log 0 and log 1 cannot be written".
+func EffectLines(problem *analyze.Problem) (lines []string) {
+	for _, effects := range problem.Effects {
+		lines = append(lines, effects.Findings[0].Rule+": "+effects.Title)
+	}
+	return lines
+}
+
+// DescribeEvidence returns e in words, such as "log 0, segment 2: nodeset [N1, N4 (removed)]". space
+// separates a member from its state.
+func DescribeEvidence(e lint.Evidence, space string) string {
+	nodeset := ""
+	if e.Nodeset != nil {
+		nodeset = "nodeset " + StyledNodeset(e.Nodeset, space).String()
+	}
+	return wording.JoinNonEmpty(": ", wording.If(e.IsExample(), e.Subject.DisplayName()), wording.JoinNonEmpty("; ", nodeset, e.Message))
+}
+
+// FindingParagraph joins the title of f, its first nodeset, the observed value and the explanation.
+func FindingParagraph(f *lint.Finding) string {
+	example := ""
+	if HasNodeset(f) {
+		example = DescribeEvidence(lint.Evidence{Subject: f.Evidence[0].Subject, Nodeset: f.Evidence[0].Nodeset}, " ")
+	}
+	return wording.JoinNonEmpty("; ", f.Title, example, f.Observed, f.Why)
+}
+
+// HasNodeset reports whether the first example of f has a nodeset.
+func HasNodeset(f *lint.Finding) bool { return len(f.Evidence) > 0 && f.Evidence[0].Nodeset != nil }

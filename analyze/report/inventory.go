@@ -1,0 +1,176 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// AddInventory adds a line with the cluster's name, Restate releases and size.
+func AddInventory(p *page.Page, clusterName text.Untrusted, counts *analyze.Inventory) {
+	p.AddLine(FormatInventory(clusterName, counts))
+}
+
+// maxNodeNamesShown limits the legend of node names.
+const maxNodeNamesShown = 12
+
+// AddLegend adds the result of legend, unless it is empty.
+func AddLegend(p *page.Page, names []analyze.NodeName, involved []cluster.NodeID) {
+	if line := Legend(p.Options, names, involved); line != "" {
+		p.AddLine(line)
+	}
+}
+
+// Legend returns a line such as "Node names: N1=restate-0, N2=restate-1", or "" without names. If
+// there are too many names, it has only those of the involved nodes.
+func Legend(t page.Options, names []analyze.NodeName, involved []cluster.NodeID) string {
+	var entries []string
+	for _, n := range names {
+		if t.ShowAll || len(names) <= maxNodeNamesShown || slices.Contains(involved, n.Node) {
+			entries = append(entries, n.Node.String()+"="+n.Name.String())
+		}
+	}
+	return wording.If(len(entries) > 0, "Node names: "+strings.Join(t.TruncateList(entries, maxNodeNamesShown), ", "))
+}
+
+// InvolvedNodes returns the nodes that the findings of r and their steps are about.
+func InvolvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
+	for f := range r.Unsuppressed {
+		if f.Subject.Node != nil {
+			nodes = append(nodes, *f.Subject.Node)
+		}
+		for i := range f.Steps {
+			nodes = append(nodes, f.Steps[i].Args.Nodes...)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// FormatInventory returns the cluster's name, releases and size. The counts that come from the
+// damaged documents are lower bounds.
+func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, damaged ...documents.Kind) string {
+	var releases []any
+	for _, release := range counts.Releases {
+		releases = append(releases, release)
+	}
+	if counts.ReleasesUnknown {
+		releases = append(releases, "an unknown version")
+	}
+	name, restate := clusterName.String(), "Restate "+wording.JoinAnd(releases)
+	if len(counts.Releases) == 0 {
+		restate = "Restate version unknown"
+	}
+	if counts.Nodes <= 0 {
+		name, restate = cmp.Or(name, "cluster of unknown name"), ""
+	}
+	nodes := formatCapturedCount(counts.Nodes-counts.Removed, "node", slices.Contains(damaged, documents.NodesConfig)) +
+		wording.If(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
+	logs := formatCapturedCount(counts.Logs, "log", slices.Contains(damaged, documents.BifrostConfig))
+	return wording.JoinWithDots(name, restate, wording.JoinNonEmpty(", ", nodes, logs,
+		wording.If(counts.Partitions >= 0, wording.Count(counts.Partitions, "partition"))))
+}
+
+// formatCapturedCount returns a count such as "3 nodes", or "nodes not captured" if n is negative.
+// If the document is damaged, it returns "at least 3 nodes" or "nodes unreadable".
+func formatCapturedCount(n int, noun string, isDamaged bool) string {
+	switch {
+	case isDamaged && n <= 0:
+		return noun + "s unreadable"
+	case isDamaged:
+		return "at least " + wording.Count(n, noun)
+	case n < 0:
+		return noun + "s not captured"
+	}
+	return wording.Count(n, noun)
+}
+
+const MaxGapsShown = 12
+
+// AddGaps lists missing and unreadable documents. Documents that the capture never requested share
+// one line.
+func AddGaps(p *page.Page, gaps []analyze.Gap) {
+	var notCaptured, lines []string
+	for _, gap := range gaps {
+		switch {
+		case IsExpectedGap(gap):
+		case gap.Source == "":
+			notCaptured = append(notCaptured, gap.Kind)
+		default:
+			lines = append(lines, FormatGapSource(gap)+": "+gap.Reason)
+		}
+	}
+	if len(notCaptured) > 0 {
+		lines = append(lines, "not captured: "+strings.Join(p.TruncateList(notCaptured, MaxGapsShown), ", "))
+	}
+	p.AddListSection("Missing or unreadable input", p.TruncateList(lines, MaxGapsShown))
+}
+
+// FormatGapSource returns "nodes_config (metadata/nodes.json)", or only the file if the kind of
+// document is unknown.
+func FormatGapSource(gap analyze.Gap) string {
+	if gap.Kind == "" {
+		return gap.Source.String()
+	}
+	return gap.Kind + " (" + gap.Source.String() + ")"
+}
+
+// IsExpectedGap reports whether a healthy capture may have this gap: a null schema registry (no
+// deployments), or the rule book, which is absent up to Restate 1.7.
+func IsExpectedGap(gap analyze.Gap) bool {
+	return gap.Kind == string(documents.SchemaRegistry) && gap.Null || gap.Kind == "rule_book"
+}
+
+// requiredKinds are the metadata documents that every cluster has.
+var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
+
+// IsUnreadable reports whether gap is a document that could not be read, or a required document
+// that is null.
+func IsUnreadable(gap analyze.Gap) bool {
+	return gap.IsUnreadable() || gap.Source != "" && gap.Kind != "" && !IsExpectedGap(gap) &&
+		(!gap.Null || slices.Contains(requiredKinds, documents.Kind(gap.Kind)))
+}
+
+func AddUndecidedParts(p *page.Page, parts []analyze.UndecidedPart) {
+	for i, u := range parts {
+		if i == 0 {
+			p.AddBlankLine()
+		}
+		missing := wording.If(len(u.Missing) > 0, wording.Join(u.Missing, ", ")+" missing or incomplete")
+		p.AddLabelled(0, page.Bold.Span("undecided"), u.Part, ": ", u.Reason, wording.Parenthesize(missing))
+	}
+}
+
+// A missingDocument is a kind of document that was not captured, with the rules that are undecided
+// without it.
+type missingDocument struct {
+	Document string
+	Rules    []string
+}
+
+// MissingDocuments returns the documents that undecided rules need, ordered by descending number of
+// rules. A rule that needs several documents is listed under each.
+func MissingDocuments(r *analyze.Result) (list []missingDocument) {
+	absent := make(map[string][]string)
+	for _, o := range r.Outcomes {
+		if o.State == analyze.Undecided {
+			for _, kind := range o.Missing {
+				absent[string(kind)] = append(absent[string(kind)], o.Rule)
+			}
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(absent)) {
+		list = append(list, missingDocument{kind, absent[kind]})
+	}
+	slices.SortStableFunc(list, func(a, b missingDocument) int { return len(b.Rules) - len(a.Rules) })
+	return list
+}

@@ -1,0 +1,128 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+)
+
+// NewIdentity returns the names and the time of the capture that r is about.
+func NewIdentity(r *analyze.Result) Identity {
+	return Identity{
+		Name:        r.Name,
+		Path:        r.Path,
+		Archive:     r.Archive,
+		ClusterName: r.ClusterName,
+		CapturedAt:  r.CapturedAt,
+		NodeNames:   r.NodeNames,
+	}
+}
+
+// NewContent converts the findings and the gaps of r, and shares slices with r. steps are the
+// numbered steps of the plan, if there is one.
+func NewContent(r *analyze.Result, steps []Step) Content {
+	c := Content{
+		Documents: analyze.OrEmpty(r.Documents),
+		Gaps:      analyze.OrEmpty(r.Gaps),
+		Coverage:  Coverage{Nodesets: r.Coverage.Nodesets, Unchecked: r.Coverage.Unchecked},
+		Unchecked: []UncheckedRule{},
+	}
+	plan := StepIndex{Steps: analyze.OrEmpty(steps)}
+	c.Findings = lists.Map(r.Findings, func(f lint.Finding) Finding { return NewFinding(&f, lists.Map(f.Steps, plan.IDOf)) })
+	c.Plan = plan.Steps
+	for _, export := range r.Coverage.Missing {
+		c.Coverage.Missing = append(c.Coverage.Missing, export.Kind)
+	}
+	for _, o := range r.Outcomes {
+		if o.State == analyze.Undecided || o.State == analyze.Crashed || o.Incomplete && o.Findings > 0 {
+			c.Unchecked = append(c.Unchecked, UncheckedRule{Rule: o.Rule, Missing: o.Missing, Crash: o.Crash})
+		}
+	}
+	return c
+}
+
+// NewFinding converts f, whose steps have the given ids.
+func NewFinding(f *lint.Finding, steps []int) Finding {
+	converted := Finding{
+		Rule: f.Rule, Severity: f.Severity, Fingerprint: f.Fingerprint, Subject: Subject(f.Subject), Title: f.Title, Why: f.Why,
+		Affected: NewSet(f.Affected), CausedBy: f.CausedBy, Steps: steps, Suppressed: (*Suppression)(f.Suppressed),
+	}
+	evidence := f.Evidence
+	if isListed := len(evidence) > 0 && evidence[0].Message == f.Observed; !isListed && (f.Observed != "" || f.Pos.File != "") {
+		evidence = append([]lint.Evidence{{Message: f.Observed, Pos: f.Pos}}, evidence...)
+	}
+	for _, e := range evidence {
+		converted.Evidence = append(converted.Evidence, Evidence{
+			Subject:  Subject{Log: e.Subject.Log, Segment: e.Subject.Segment, Partition: e.Subject.Partition},
+			Message:  e.Message,
+			Location: Location{Source: e.Pos.File, Line: e.Pos.Line, Column: e.Pos.Column, Pointer: e.Pos.Pointer},
+			Nodeset:  lists.Map(e.Nodeset, func(m lint.Member) Member { return Member(m) }),
+		})
+	}
+	return converted
+}
+
+func NewSet(set lint.Set) Set {
+	if set.IsZero() {
+		return Set{}
+	}
+	return Set{Unit: set.Unit, Count: set.Len(), Ranges: lists.Map(set.Ranges, func(r lint.Range) Range {
+		converted := Range{First: r.First, Last: r.Last, Severity: r.Severity, Suppressed: (*Suppression)(r.Suppressed)}
+		if set.Unit == lint.SegmentUnit {
+			converted.Log = new(r.Log)
+		}
+		return converted
+	})}
+}
+
+func NewStep(s actions.Step) Step {
+	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they only fill in the wording
+	var checks []string
+	for _, check := range s.Checks {
+		checks = append(checks, string(check))
+	}
+	return Step{
+		ID: s.Number, Action: string(s.Action), Args: s.Args, Branch: string(s.Branch), When: s.When.String(), Do: s.Do.String(),
+		Command: s.Command.String(), Warning: s.Warning.String(), Risk: string(s.Risk), Verification: s.Verification.String(),
+		Checks: checks,
+	}
+}
+
+// NewPlan returns the numbered steps of a plan.
+func NewPlan(repairs, later []actions.Step) []Step {
+	steps := lists.Map(slices.Concat(repairs, later), NewStep)
+	for i := range steps {
+		if steps[i].Stage = Repair; i >= len(repairs) {
+			steps[i].Stage = Later
+		}
+	}
+	return steps
+}
+
+// A StepIndex extends the numbered steps of a plan with those that only findings list.
+type StepIndex struct {
+	Steps []Step
+	// separate has the ids of the added steps by their content.
+	separate map[string]int
+}
+
+// IDOf returns the id of a step of a finding, and adds the step if it is new.
+func (index *StepIndex) IDOf(s actions.Step) int {
+	if s.Number > 0 {
+		return s.Number
+	}
+	if index.separate == nil {
+		index.separate = make(map[string]int)
+	}
+	step := NewStep(s)
+	content := fmt.Sprint(step)
+	if index.separate[content] == 0 {
+		step.ID, step.Stage = len(index.Steps)+1, Separate
+		index.Steps, index.separate[content] = append(index.Steps, step), step.ID
+	}
+	return index.separate[content]
+}

@@ -1,0 +1,218 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
+)
+
+const (
+	maxCommentProblems = 30
+	MaxNodesetsShown   = 4 // for each group of findings
+	// ProblemIndent is the column at which the text of a problem starts, to the right of its
+	// severity.
+	ProblemIndent = 11
+)
+
+// A ProblemList adds problems to a page, and does not repeat the nodesets, effects and steps that
+// it has already listed.
+type ProblemList struct {
+	*page.Page
+	// HasPlan is true if the page also has a remediation plan for errors or conditions.
+	HasPlan bool
+	// OmitsSteps lists the problems without any steps.
+	OmitsSteps bool
+	// CaptureDir precedes the files in the positions of problems. It may be empty.
+	CaptureDir string
+
+	listedNodesets NodesetLister
+	listedSteps    [][]actions.Step // by problem
+	listedEffects  []string         // the titles
+}
+
+// AddProblems adds the problems, followed by the suppressed findings.
+func (p *ProblemList) AddProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
+	for i, problem := range problems {
+		if p.IsComment && i == maxCommentProblems {
+			p.AddBullet(2, "… and ", wording.Count(len(problems)-i, "more problem"))
+			break
+		}
+		p.addProblem(problem)
+	}
+	for _, f := range suppressed {
+		p.addProblem(&analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: f.Severity})
+	}
+}
+
+// addProblem adds a problem's title, rule, position, nodesets, effects and steps. Of the effects,
+// only those about an absent member show their nodesets.
+func (p *ProblemList) addProblem(problem *analyze.Problem) {
+	first := problem.Causes[0]
+	AddSeverityItem(p.Page, page.SeverityStyles[problem.Severity], problem.Severity, problem.Title, RuleTag(first))
+	if first.Suppressed != nil {
+		p.AddIndented(ProblemIndent, "suppressed "+formatSuppression(first.Suppressed))
+	} else if part := suppressedPart(first); part != nil {
+		p.AddIndented(ProblemIndent, "suppressed for "+part.Affected.String())
+	}
+	if first.Subject.Deployment != "" && first.Observed != "" {
+		// the title has no room for the other deployments, or the SDK, that the step refers to
+		p.AddLabelled(ProblemIndent, "Found:", first.Observed).LabelWidth = page.StepLabelWidth - 1
+	}
+	if !p.addNodesets(ProblemIndent, problem.Causes) && first.Pos.File != "" {
+		p.AddIndented(ProblemIndent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
+	}
+	for _, effects := range problem.Effects {
+		if slices.Contains(p.listedEffects, effects.Title) {
+			continue
+		}
+		p.listedEffects = append(p.listedEffects, effects.Title)
+		p.AddLabelled(ProblemIndent, "Effect:", effects.Title, RuleTag(effects.Findings[0])).LabelWidth = page.StepLabelWidth - 1
+		if effects.Findings[0].IsAboutMember() {
+			p.addNodesets(ProblemIndent+2, effects.Findings)
+		}
+	}
+	if !p.OmitsSteps && first.Suppressed == nil {
+		p.addOwnSteps(problem)
+	}
+}
+
+// formatPos is like the function formatPos, and includes the directory of the capture.
+func (p *ProblemList) formatPos(at *text.Position) string {
+	return wording.If(at.File != "" && p.CaptureDir != "" && p.CaptureDir != ".", p.CaptureDir+"/") + FormatPos(at)
+}
+
+// addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
+// earlier problem that has the same commands.
+func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
+	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step actions.Step) bool { return step.Number > 0 })
+	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
+	switch {
+	case len(own) == 0:
+	case slices.ContainsFunc(p.listedSteps, isListed):
+		p.AddLabelled(ProblemIndent, p.fixLabel(problem), "The same steps as above.").LabelWidth = page.StepLabelWidth - 1
+	default:
+		if slices.ContainsFunc(own, func(step actions.Step) bool { return step.Command != nil }) {
+			p.listedSteps = append(p.listedSteps, own)
+		}
+		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: ProblemIndent, Steps: own, InstructionLabel: p.fixLabel(problem)})
+	}
+}
+
+// RuleTag returns the id of the finding's rule in brackets, after a space.
+func RuleTag(f *lint.Finding) page.RichText {
+	return page.Join(page.Faint.TerminalSpan(" ["), page.Span{Text: " ", Style: page.Plain, MarkupOnly: true}, page.Code.Span(f.Rule),
+		page.Faint.TerminalSpan("]"))
+}
+
+func AddSeverityItem(p *page.Page, s page.Style, severity lint.Severity, title ...any) {
+	p.AddItem(2, ProblemIndent-3, s.Span(severity.String()), title...)
+}
+
+// A NodesetLister selects the nodesets to list under findings, so that none is listed twice. It
+// holds the listed segments and logs by unit. The zero value has listed nothing.
+type NodesetLister struct{ listed map[lint.Unit]lint.Set }
+
+func (l *NodesetLister) has(o *lint.Evidence) bool {
+	unit, _ := o.Subject.Element()
+	return l.listed[unit].Find(&o.Subject) != nil
+}
+
+// Next returns up to maxNodesetsShown examples of findings that are not listed yet, the most severe
+// first, and the elements that remain unlisted. It considers only the elements of the given unit
+// that have at least minSeverity, or the severity of their finding.
+func (l *NodesetLister) Next(findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity) (rows []lint.Evidence, rest lint.Set) {
+	var examples []lint.Evidence
+	var sets []lint.Set
+	for _, f := range findings {
+		if elements, least := f.Elements(), min(minSeverity, f.Severity); elements.Unit == unit {
+			examples = append(examples, f.Examples()...)
+			sets = append(sets, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }))
+		}
+	}
+	all := lint.Union(sets...)
+	examples = slices.DeleteFunc(examples, func(e lint.Evidence) bool { return all.Find(&e.Subject) == nil })
+	slices.SortStableFunc(examples, func(a, b lint.Evidence) int {
+		return cmp.Or(cmp.Compare(all.Find(&b.Subject).Severity, all.Find(&a.Subject).Severity), lint.CompareSubjects(&a.Subject, &b.Subject))
+	})
+	if l.listed == nil {
+		l.listed = make(map[lint.Unit]lint.Set)
+	}
+	for i := 0; i < len(examples) && len(rows) < MaxNodesetsShown; i++ {
+		if o := &examples[i]; !l.has(o) {
+			_, element := o.Subject.Element()
+			rows, l.listed[unit] = append(rows, *o), lint.Union(l.listed[unit], lint.NewSet(unit, element))
+		}
+	}
+	return rows, all.Without(l.listed[unit])
+}
+
+// nodesetUnit returns the unit of the first of findings that has a nodeset, or "" if none has.
+func nodesetUnit(findings []*lint.Finding) lint.Unit {
+	if i := slices.IndexFunc(findings, HasNodeset); i >= 0 {
+		return findings[i].Elements().Unit
+	}
+	return ""
+}
+
+// addNodesets adds an aligned row with the name, the nodeset and the position of the first segments
+// or logs that findings affect, and the exact number of the others. It skips those that the page
+// already lists, and reports whether it added a row.
+func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
+	unit := nodesetUnit(findings)
+	if unit == "" {
+		return false
+	}
+	rows, rest := p.listedNodesets.Next(findings, unit, p.MinSeverity)
+	nameWidth, nodesetWidth := 0, 0
+	for _, o := range rows {
+		nameWidth, nodesetWidth = max(nameWidth, page.DisplayWidth(o.Subject.DisplayName())), max(nodesetWidth, page.DisplayWidth(o.Nodeset.String()))
+	}
+	for _, o := range rows {
+		name := o.Subject.DisplayName()
+		gap := columnGap(":", nameWidth-page.DisplayWidth(name))
+		if o.Nodeset != nil {
+			p.AddItem(indent, 0, "", name, gap, StyledNodeset(o.Nodeset, page.HardSpace),
+				columnGap("", nodesetWidth-page.DisplayWidth(o.Nodeset.String())), page.Faint.Span(p.formatPos(&o.Pos)))
+		} else { // a sealed log
+			p.AddItem(indent, 0, "", name, gap, o.Message)
+		}
+	}
+	if !rest.IsZero() {
+		p.AddItem(indent, 0, "", "… and ", wording.Count(rest.Len(), "more nodeset"), ", of ", rest.Logs().String())
+	}
+	return len(rows) > 0
+}
+
+// columnGap returns the separator of two columns: on a terminal, two spaces and padding more; in
+// other formats, punctuation and one space.
+func columnGap(punctuation string, padding int) page.RichText {
+	return page.Join(page.Span{Text: punctuation, MarkupOnly: true}, page.Plain.TerminalSpan(strings.Repeat(page.HardSpace, padding+1)), " ")
+}
+
+// StyledNodeset returns "[N1, N4 (removed)]" with the states in colour. space separates a member from
+// its state.
+func StyledNodeset(nodeset lint.Nodeset, space string) (spans page.RichText) {
+	plain := []byte("[")
+	for i, member := range nodeset {
+		if plain = append(plain, wording.If(i > 0, ", ")+member.Node.String()...); member.State != "" {
+			spans, plain = append(spans, page.Join(string(plain), space, page.Red.Span("("+member.State+")"))...), nil
+		}
+	}
+	return page.Join(spans, string(plain)+"]")
+}
+
+// fixLabel returns the label of a problem's own step. The step for a warning must not compete with
+// the first step of a remediation plan.
+func (p *ProblemList) fixLabel(problem *analyze.Problem) string {
+	if problem.Severity < lint.Error && p.HasPlan {
+		return "Later:"
+	}
+	return "Fix:"
+}

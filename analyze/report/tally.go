@@ -1,0 +1,97 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+)
+
+// A Tally accumulates the totals of a report across its captures. The zero value is ready to use.
+type Tally struct {
+	analyze.Summary
+	Captures, Rules int
+	// Failures are the captures that could not be checked. Remarks are the report's notices about
+	// the configuration file. The caller sets both.
+	Failures []analyze.CaptureFailure
+	Remarks  []analyze.ConfigNotice
+
+	problemsBySeverity [lint.Error + 1]int
+	partlySuppressed   int // findings
+	rulesByState       map[analyze.OutcomeState]int
+	hasUnreadable      bool // some captured document could not be read
+}
+
+// Add adds the findings and rule outcomes of r to the totals.
+func (t *Tally) Add(r *analyze.Result) {
+	t.Summary.Add(r)
+	for _, problem := range r.Problems {
+		t.problemsBySeverity[problem.Severity]++
+	}
+	for f := range r.Unsuppressed {
+		if suppressedPart(f) != nil {
+			t.partlySuppressed++
+		}
+	}
+	t.Captures++
+	t.Rules += len(r.Outcomes)
+	if t.rulesByState == nil {
+		t.rulesByState = make(map[analyze.OutcomeState]int)
+	}
+	for _, o := range r.Outcomes {
+		t.rulesByState[o.State]++
+	}
+	t.hasUnreadable = t.hasUnreadable || slices.ContainsFunc(r.Gaps, IsUnreadable)
+}
+
+// FormatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (2 not
+// shown)". Problems below the severity show count as not shown.
+func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
+	counts, comma, hidden := t.problemsBySeverity, "", 0
+	for severity := lint.Error; severity >= lint.Note; severity-- {
+		if severity < show {
+			hidden += counts[severity]
+		}
+		if n := counts[severity]; n > 0 {
+			found, comma = page.Join(found, comma, page.SeverityStyles[severity].Span(wording.Count(n, severity.String()))), ", "
+		}
+	}
+	suppressed := wording.JoinNonEmpty(", ", wording.If(t.Suppressed > 0, wording.Count(t.Suppressed, "suppressed finding")),
+		wording.If(t.partlySuppressed > 0, wording.Count(t.partlySuppressed, "partly suppressed finding")))
+	switch {
+	case len(found) > 0:
+		return page.Join(found, wording.If(hidden > 0, " ("+wording.GroupDigits(hidden)+" not shown)"), wording.If(suppressed != "", " · "+suppressed))
+	case suppressed != "":
+		return page.Join(suppressed)
+	case t.hasUnreadable:
+		return page.Join("nothing found in what could be read")
+	}
+	return page.Join(page.Green.Span("nothing found"))
+}
+
+// FormatGrouping returns "grouped from 9 findings", or "" if each problem is one finding.
+func (t *Tally) FormatGrouping() string {
+	counts, findings := t.problemsBySeverity, t.Error+t.Warning+t.Note
+	return wording.If(findings > counts[lint.Error]+counts[lint.Warning]+counts[lint.Note], "grouped from "+wording.Count(findings, "finding"))
+}
+
+var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "with findings", analyze.Crashed: "CRASHED"}
+
+// FormatOutcomes returns counts such as "64 rules: 53 passed, 8 with findings, 3 undecided".
+func (t *Tally) FormatOutcomes() string {
+	var list []string
+	for _, state := range analyze.OutcomeStates {
+		if n := t.rulesByState[state]; n > 0 {
+			list = append(list, wording.GroupDigits(n)+" "+cmp.Or(outcomeLabels[state], string(state)))
+		}
+	}
+	noun := "rule"
+	if t.Captures > 1 {
+		noun = "check"
+	}
+	return wording.Count(t.Rules, noun) + ": " + strings.Join(list, ", ")
+}

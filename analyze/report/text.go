@@ -1,0 +1,117 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
+)
+
+// PlanPointer stands for the plan in an answer to another question.
+var PlanPointer = page.Join("For the remediation, run ", page.Code.Span("restate-lint check"), " on the capture.")
+
+// Printable returns the report on r, without a verdict and a plan. Its positions have lines and
+// columns only after r.ResolvePositions.
+func Printable(r *analyze.Result) page.Answer {
+	return page.NewAnswer(r, addResult).WithJSON(func() any {
+		return struct {
+			Identity
+			Content
+		}{NewIdentity(r), NewContent(r, nil)}
+	})
+}
+
+func addResult(p *page.Page, r *analyze.Result) {
+	AddInventory(p, r.ClusterName, &r.Inventory)
+	list := &ProblemList{Page: p}
+	list.AddFindings(VisibleProblems(p.Options, r), VisibleSuppressed(p.Options, r.Findings))
+	AddRuleCrashes(p, r)
+	AddGaps(p, lists.Filter(r.Gaps, IsUnreadable))
+	AddUndecidedRules(p, r)
+	if unchecked := r.Coverage.Unchecked; unchecked != nil {
+		p.AddParagraph("Not checked: ", unchecked.Reason)
+		return
+	}
+	var tally Tally
+	tally.Add(r)
+	p.AddParagraph(tally.FormatFindings(p.MinSeverity), " · ", tally.FormatOutcomes())
+}
+
+// VisibleProblems returns the problems of r of at least MinSeverity, without their effects below
+// MinSeverity.
+func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Problem) {
+	for _, p := range r.Problems {
+		if shown := *p; p.Severity >= t.MinSeverity {
+			shown.Effects = slices.DeleteFunc(slices.Clone(p.Effects), func(g analyze.Group) bool { return g.Findings[0].Severity < t.MinSeverity })
+			problems = append(problems, &shown)
+		}
+	}
+	return problems
+}
+
+// VisibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
+// at least MinSeverity. It returns nil unless ShowSuppressed is set.
+func VisibleSuppressed(t page.Options, findings []lint.Finding) (list []*lint.Finding) {
+	for i := 0; t.ShowSuppressed && i < len(findings); i++ {
+		if f := suppressedPart(&findings[i]); f != nil && f.Severity >= t.MinSeverity {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// suppressedPart returns f if it is suppressed, a finding without details for its suppressed ranges
+// if it has some, and otherwise nil.
+func suppressedPart(f *lint.Finding) *lint.Finding {
+	if f.Suppressed != nil {
+		return f
+	}
+	suppressed := f.Affected.Filter(func(r lint.Range) bool { return r.Suppressed != nil })
+	if suppressed.IsZero() {
+		return nil
+	}
+	return (&lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, Title: f.Title, Affected: f.Affected}).Part(suppressed)
+}
+
+// AddFindings adds every finding in full if ShowAll is set, and otherwise a section with the
+// problems.
+func (p *ProblemList) AddFindings(problems []*analyze.Problem, suppressed []*lint.Finding) {
+	if p.ShowAll {
+		var findings []*lint.Finding
+		for _, problem := range problems {
+			findings = append(findings, problem.Findings()...)
+		}
+		addFullFindings(p.Page, append(findings, suppressed...))
+	} else if len(problems)+len(suppressed) > 0 {
+		p.AddSection("Findings")
+		p.AddProblems(problems, suppressed)
+	}
+}
+
+func AddRuleCrashes(p *page.Page, r *analyze.Result) {
+	for _, o := range r.Outcomes {
+		if o.State == analyze.Crashed {
+			p.AddParagraph(page.Red.Span("CRASHED["+o.Rule+"]"),
+				": the rule crashed on this capture, so its findings may be incomplete: ", o.Crash)
+			p.AddLine("This is a bug in restate-lint: please report it.").NoWrap = true
+		}
+	}
+}
+
+// AddUndecidedRules lists the undecided rules, grouped by the missing document.
+func AddUndecidedRules(p *page.Page, r *analyze.Result) {
+	list := MissingDocuments(r)
+	width := 0
+	for _, absent := range list {
+		width = max(width, page.DisplayWidth(absent.Document)+1)
+	}
+	if len(list) > 0 {
+		p.AddSection("Not checked", ", because this input is missing")
+	}
+	for _, absent := range list {
+		p.AddField(width, absent.Document, strings.Join(absent.Rules, ", "))
+	}
+}

@@ -1,0 +1,15 @@
+package statediff
+
+import "testing"
+
+func TestDescribeEvent_CountsEntitiesBeyondLimit(t *testing.T) {
+	for count, want := range map[int]string{MaxNamesShown: "partitions 0, 2, 4, 6, 8, 10", MaxNamesShown + 1: "7 of 24 partitions"} {
+		e := &Event{Kind: "partition", TotalEntities: 24}
+		for i := range count {
+			e.Entities = append(e.Entities, &FactChange{ID: uint32(2 * i)})
+		}
+		if got, _ := describeEvent(e); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
