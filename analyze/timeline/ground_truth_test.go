@@ -186,7 +186,7 @@ var prettyHeaderPattern = regexp.MustCompile(`^(?:\x1b\[[0-9;]*m)*\d{4}-\d\d-\d\
 
 // A server may write standard error to a separate file, and may rotate its log at any message.
 func TestNew_MergesFilesOfOneServer(t *testing.T) {
-	tree := archives.NewFS(os.DirFS(incidentsDir+"orders"), new(archives.Cache))
+	tree := archives.NewFS(os.DirFS(incidentsDir + "orders"))
 	content, err := fs.ReadFile(tree, "logs.tar.gz/n1.log")
 	if err != nil {
 		t.Fatal(err)

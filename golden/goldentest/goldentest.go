@@ -198,6 +198,7 @@ func (c *comparer) compareAll(captures []load.Capture) (comparisons []*golden.Co
 			p.suppressor.MarkUnreadable(capture.Name)
 			comparisons, c.reports = append(comparisons, golden.UnreadableComparison(capture.Name, err.Error())), append(c.reports, nil)
 			allChecked = false
+			capture.Release()
 			continue
 		}
 		comparison := store.CompareRedacted(current, c.redactions, "")
@@ -208,6 +209,7 @@ func (c *comparer) compareAll(captures []load.Capture) (comparisons []*golden.Co
 		}
 		comparisons = append(comparisons, comparison)
 		c.reports = append(c.reports, c.redactions.Apply(current))
+		capture.Release()
 	}
 	if !allChecked { // a redaction may be meant for a capture that could not be checked
 		return comparisons, nil

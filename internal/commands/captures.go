@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -71,24 +70,45 @@ func (c *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
 	return c.findCaptures(arguments...)
 }
 
-// findCaptures appends the captures that arguments name to c.inputs. It prints an error for each
-// path that cannot be used, and returns those paths, as the user typed them, as failures. It
-// returns a usage error if two loose files contain the same document.
+// listArgumentCaptures is findArgumentCaptures for a command that calls processCaptures. It leaves
+// archives unopened, so c.inputs and c.unusable are final only after that call.
+func (c *invocation) listArgumentCaptures() error {
+	arguments, err := c.captureArguments(math.MaxInt)
+	if err != nil {
+		return err
+	}
+	return c.addInputs(c.loader().List(arguments...))
+}
+
+// findCaptures passes the captures that arguments name to addInputs, and returns the paths among
+// them that cannot be used.
 func (c *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure, err error) {
-	captures, err := c.loader().Find(arguments...)
-	if err := duplicateDocumentError(err); err != nil {
-		return nil, err
+	before := len(c.unusable)
+	err = c.addInputs(c.loader().Find(arguments...))
+	return c.unusable[before:], err
+}
+
+// addInputs records the results of a search in c.inputs and c.unusable. It returns a usage error if
+// two loose files contain the same document.
+func (c *invocation) addInputs(captures []load.Capture, searchErr error) error {
+	if err := duplicateDocumentError(searchErr); err != nil {
+		return err
 	}
 	c.inputs = append(c.inputs, captures...)
+	c.reportUnusable(searchErr)
+	return nil
+}
+
+// reportUnusable prints each error in err, which is from package load, and adds it to c.unusable.
+func (c *invocation) reportUnusable(err error) {
 	for _, problem := range splitErrors(err) {
 		c.reportIOError(problem)
 		failure := analyze.CaptureFailure{Capture: ".", Reason: problem.Error()}
 		if pathErr, ok := errors.AsType[*load.PathError](problem); ok {
 			failure = analyze.CaptureFailure{Capture: text.Untrusted(pathErr.Name()), Path: pathErr.Path, Reason: pathErr.Err.Error()}
 		}
-		failures = append(failures, failure)
+		c.unusable = append(c.unusable, failure)
 	}
-	return failures, nil
 }
 
 // duplicateDocumentError returns a usage error if err, from package load, reports that two loose
@@ -187,36 +207,25 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *evi
 	return o
 }
 
-// processCaptures runs processCapture on c.inputs concurrently, on GOMAXPROCS workers. It yields
-// the outcomes, and prints failures, in input order.
+// processCaptures opens c.inputs and runs processCapture on their captures concurrently. It yields
+// the outcomes, and prints failures, in input order. Each capture is released after its iteration.
+// At the end, c.inputs has the names and paths of the captures that were found.
 func processCaptures[T any](
 	c *invocation, do func(load.Capture, *evidence.Capture) (T, error),
 ) iter.Seq2[load.Capture, captureOutcome[T]] {
-	return func(yield func(load.Capture, captureOutcome[T]) bool) {
-		// The garbage collector runs whenever the heap has doubled, and one capture retains little
-		// memory, so checking a fleet would spend a third of its time in garbage collection. The
-		// ballast counts toward the heap size, but uses no physical memory because it is never
-		// touched.
-		ballast := make([]byte, min(len(c.inputs)/2, 20)<<20)
-		defer runtime.KeepAlive(ballast)
-		work := make(chan func())
-		defer close(work)
-		for range runtime.GOMAXPROCS(0) {
-			go func() {
-				for do := range work {
-					do()
-				}
-			}()
+	process := func(input openedInput) captureOutcome[T] {
+		if input.err != nil {
+			return captureOutcome[T]{}
 		}
-		var pending []chan captureOutcome[T]
-		for i, capture := range c.inputs {
-			for len(pending) < min(i+runtime.GOMAXPROCS(0), len(c.inputs)) {
-				next, done := c.inputs[len(pending)], make(chan captureOutcome[T], 1)
-				pending = append(pending, done)
-				work <- func() { done <- processCapture(next, do) }
+		return processCapture(input.capture, do)
+	}
+	return func(yield func(load.Capture, captureOutcome[T]) bool) {
+		for input, o := range mapInOrder(c.openInputs, process) {
+			if input.err != nil {
+				c.reportUnusable(input.err)
+				continue
 			}
-			o := <-pending[i]
-			pending[i] = nil
+			capture := input.capture
 			if f := o.failure; f != nil && f.Crashed {
 				c.raiseExitCode(exitCrashed)
 				c.printError("%s: internal error, please report it: %s", f.Capture, escape.Sanitize(f.Reason))
@@ -226,6 +235,50 @@ func processCaptures[T any](
 			if !yield(capture, o) {
 				return
 			}
+			capture.Release()
 		}
 	}
+}
+
+// An openedInput is either a capture, or the error about an archive that cannot be used.
+type openedInput struct {
+	capture load.Capture
+	err     error
+}
+
+// openInputs opens c.inputs concurrently, and yields their errors and captures in input order. At
+// the end it replaces each archive in c.inputs that did not hold exactly one capture by those that
+// it held.
+func (c *invocation) openInputs(yield func(openedInput) bool) {
+	type content struct {
+		captures []load.Capture
+		err      error
+	}
+	open := func(input load.Capture) content {
+		captures, err := input.Open()
+		return content{captures, err}
+	}
+	replacements := make(map[string][]load.Capture)
+	for input, opened := range mapInOrder(slices.Values(c.inputs), open) {
+		if len(opened.captures) != 1 {
+			replacements[input.Name] = opened.captures
+		}
+		if opened.err != nil && !yield(openedInput{err: opened.err}) {
+			return
+		}
+		for _, capture := range opened.captures {
+			if !yield(openedInput{capture: capture}) {
+				return
+			}
+		}
+	}
+	found := make([]load.Capture, 0, len(c.inputs))
+	for _, input := range c.inputs {
+		if captures, isReplaced := replacements[input.Name]; isReplaced {
+			found = append(found, captures...)
+		} else {
+			found = append(found, input)
+		}
+	}
+	c.inputs = found
 }

@@ -49,40 +49,70 @@ func isDir(path string) bool {
 // checkOutsideCaptures returns a usage error if any of the output paths is inside one of the
 // captures or is one of their files, after resolving symlinks.
 func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
-	type input struct {
-		capture string
-		info    fs.FileInfo
-	}
-	var inputs []input
+	outputs := existingAncestors(paths)
 	for _, capture := range splitLooseCaptures(captures...) {
-		// a capture file may be a symlink to another directory
-		for _, file := range append([]string{"."}, capture.Files...) {
-			if capture.Path == "" { // standard input, which may be redirected from a file
-				if info, err := os.Stdin.Stat(); err == nil && info.Mode().IsRegular() {
-					inputs = append(inputs, input{capture.Name, info})
-				}
-				break
-			}
-			if info, err := os.Stat(filepath.Join(capture.Path, filepath.FromSlash(file))); err == nil {
-				inputs = append(inputs, input{capture.Name, info})
-			}
-		}
-	}
-	visited := make(map[string]bool) // paths already known to be outside all captures
-	for _, path := range paths {
-		// these differ if ".." follows a symlink
-		for _, ancestor := range []string{resolvePath(path), resolvePath(filepath.Clean(path))} {
-			for ; !visited[ancestor]; ancestor = filepath.Dir(ancestor) {
-				visited[ancestor] = true
-				info, err := os.Stat(ancestor)
-				if i := slices.IndexFunc(inputs, func(in input) bool { return err == nil && os.SameFile(in.info, info) }); i >= 0 {
+		for _, input := range filesOnDisk(capture) {
+			for _, output := range outputs[keyOf(input)] {
+				if os.SameFile(input, output.info) {
 					return usageErrorf("%s is inside the capture %s, which is never modified; choose another path",
-						displayName(path), displayName(inputs[i].capture))
+						displayName(output.path), displayName(capture.Name))
 				}
 			}
 		}
 	}
 	return nil
+}
+
+// A fileKey is equal for two descriptions of the same file, and seldom otherwise.
+type fileKey uint64
+
+// An outputAncestor is an existing file or directory at or above an output path.
+type outputAncestor struct {
+	path string // the output path
+	info fs.FileInfo
+}
+
+// existingAncestors returns the files and directories that exist at or above paths.
+func existingAncestors(paths []string) map[fileKey][]outputAncestor {
+	ancestors := make(map[fileKey][]outputAncestor)
+	visited := make(map[string]bool)
+	for _, path := range paths {
+		// The two spellings lead to different files if ".." follows a symlink.
+		for _, spelling := range slices.Compact([]string{path, filepath.Clean(path)}) {
+			for ancestor := resolvePath(spelling); !visited[ancestor]; ancestor = filepath.Dir(ancestor) {
+				visited[ancestor] = true
+				if info, err := os.Stat(ancestor); err == nil {
+					ancestors[keyOf(info)] = append(ancestors[keyOf(info)], outputAncestor{path, info})
+				}
+			}
+		}
+	}
+	return ancestors
+}
+
+// filesOnDisk returns the file, archive or directory from which capture is read. For a directory it
+// adds the capture's files, because each may be a symlink to another directory.
+func filesOnDisk(capture load.Capture) []fs.FileInfo {
+	if capture.Path == "" { // standard input, which may be redirected from a file
+		if info, err := os.Stdin.Stat(); err == nil && info.Mode().IsRegular() {
+			return []fs.FileInfo{info}
+		}
+		return nil
+	}
+	top, err := os.Stat(capture.Path)
+	if err != nil {
+		return nil
+	}
+	files := []fs.FileInfo{top}
+	if !top.IsDir() {
+		return files
+	}
+	for _, name := range capture.Files {
+		if info, err := os.Stat(filepath.Join(capture.Path, filepath.FromSlash(name))); err == nil {
+			files = append(files, info)
+		}
+	}
+	return files
 }
 
 // splitLooseCaptures returns captures, with each capture of several loose files replaced by its

@@ -136,7 +136,7 @@ func (run *goldenRun) comparePending() error {
 // goldens. outputStore is the store that the command will write to, or nil; its files must be
 // outside the captures.
 func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
-	failures, err := run.findArgumentCaptures()
+	err := run.listArgumentCaptures()
 	if err == nil && outputStore != nil {
 		var paths []string
 		for _, capture := range run.inputs {
@@ -176,7 +176,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		case outcome.err != nil:
 			errs = multierror.Append(errs, outcome.err)
 		case outcome.failure != nil:
-			checker.plansByCapture[capture.Name].suppressor.MarkUnreadable(capture.Name)
+			checker.planFor(capture.Name).suppressor.MarkUnreadable(capture.Name)
 			comparison = golden.UnreadableComparison(capture.Name, "the capture cannot be read")
 		case crash != nil:
 			comparison = golden.UnreadableComparison(capture.Name, "the rule "+crash.Rule+" crashed")
@@ -193,7 +193,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	run.allCapturesFound, run.remarks = len(failures) == 0, checker.reportRemarks()
+	run.allCapturesFound, run.remarks = len(run.unusable) == 0, checker.reportRemarks()
 	if run.exitCode != exitOK { // a redaction may be meant for a capture that could not be checked
 		return nil
 	}

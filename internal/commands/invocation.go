@@ -35,7 +35,9 @@ type invocation struct {
 	Environment
 	commandLine []string // program name and arguments, before reordering
 	// inputs are the captures found so far. Commands refuse to write files into them.
-	inputs   []load.Capture
+	inputs []load.Capture
+	// unusable has a failure for each path that should have yielded a capture, as the user typed it.
+	unusable []analyze.CaptureFailure
 	outputs  []*output
 	stdout   *stickyErrorWriter
 	exitCode exitCode

@@ -45,27 +45,14 @@ func (n *memberNode) IsDir() bool        { return n.mode.IsDir() }
 func (n *memberNode) ModTime() time.Time { return time.Time{} }
 func (n *memberNode) Sys() any           { return nil }
 
-// openArchive makes the only pass over the archive file name in fsys. It indexes the members, and
-// adds those that cannot be read in place to cache. It never fails: an unreadable archive is empty
-// and has a Problem that gives the reason.
-func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, cache *Cache) *archive {
+// openArchive makes one pass over the archive file name in fsys. It indexes the members, and adds
+// those that cannot be read in place to kept. It never fails: an unreadable archive is empty and
+// has a Problem that gives the reason.
+func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, kept *storage) *archive {
 	a := &archive{fsys: fsys, path: name, budget: budget, nodes: make(map[string]*memberNode)}
 	a.nodes["."] = &memberNode{name: ".", mode: fs.ModeDir, children: make(map[string]*memberNode)}
 	err := walkMembers(fsys, name, f, budget, func(h memberHeader, r io.Reader) error {
-		n := &memberNode{mode: h.mode, content: content{offset: h.offset, size: h.size}}
-		var damage error
-		if h.mode.IsRegular() && h.linkTarget == "" && h.offset == 0 {
-			if n.content, damage = cache.add(r); damage == nil && n.size < h.size {
-				damage = io.ErrUnexpectedEOF
-			}
-		}
-		if err := a.addMember(h, n, damage); err != nil {
-			return err
-		}
-		if h.size < 0 || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
-			return damage
-		}
-		return nil // zip members are independent; a damaged tar fails again on the next header
+		return a.readMember(h, r, kept)
 	})
 	if err != nil {
 		a.addProblem(".", describeError(err))
@@ -73,10 +60,33 @@ func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, ca
 	return a
 }
 
+// readMember adds the member with the header h and the content r to the archive. It returns an
+// error if no further member can be read.
+func (a *archive) readMember(h memberHeader, r io.Reader, kept *storage) error {
+	n := &memberNode{mode: h.mode, content: content{offset: h.offset, size: h.size}}
+	var damage error
+	needsCopy := h.mode.IsRegular() && h.linkTarget == "" && h.offset == 0
+	if needsCopy {
+		n.content, damage = kept.add(r)
+		if damage == nil && n.size < h.size {
+			damage = io.ErrUnexpectedEOF
+		}
+	}
+	if err := a.addMember(h, n, damage); err != nil {
+		return err
+	}
+	isOnlyMember := h.size < 0
+	if isOnlyMember || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
+		return damage
+	}
+	return nil // zip members are independent; a damaged tar fails again on the next header
+}
+
 // addProblem records a problem with the member name, or with the archive itself if name is ".".
 // Problems beyond maxProblems are dropped, except for a limit that ends the pass.
 func (a *archive) addProblem(name string, err error) {
-	if len(a.problems) < maxProblems || name == "." && errors.Is(err, errors.ErrUnsupported) {
+	endsPass := name == "." && errors.Is(err, errors.ErrUnsupported)
+	if len(a.problems) < maxProblems || endsPass {
 		a.problems = append(a.problems, Problem{name, err})
 	}
 }
@@ -123,7 +133,8 @@ func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 		a.addProblem(name, describeError(damage))
 	}
 	n.name = name
-	a.nodes[name], parent.children[path.Base(name)] = n, n
+	a.nodes[name] = n
+	parent.children[path.Base(name)] = n
 	return nil
 }
 
@@ -149,7 +160,8 @@ func (a *archive) ensureDir(name string) (*memberNode, error) {
 		a.addProblem(name, errFileAndDirectory)
 	}
 	n = &memberNode{name: name, mode: fs.ModeDir, children: make(map[string]*memberNode)}
-	a.nodes[name], parent.children[path.Base(name)] = n, n
+	a.nodes[name] = n
+	parent.children[path.Base(name)] = n
 	return n, nil
 }
 
@@ -180,40 +192,6 @@ func (a *archive) Open(name string) (fs.File, error) {
 		return nil, errors.Join(errSequential, f.Close())
 	}
 	return sectionFile{io.NewSectionReader(whole, n.offset, n.size), f, n}, nil
-}
-
-// A memFile is an open file whose content is in memory, so it supports random access.
-type memFile struct {
-	*bytes.Reader
-	content []byte
-	info    *memberNode
-}
-
-// NewMemFile returns an open file with the given name that reads data. The slice is not copied.
-func NewMemFile(name string, data []byte) fs.File {
-	return memFile{bytes.NewReader(data), data, &memberNode{name: name, content: content{size: int64(len(data))}}}
-}
-
-// Content returns the whole file. The caller must not modify the result.
-func (f memFile) Content() []byte { return f.content }
-
-func (f memFile) Stat() (fs.FileInfo, error) { return f.info, nil }
-func (f memFile) Close() error               { return nil }
-
-// A sectionFile is an open member that is a part of a larger file.
-type sectionFile struct {
-	*io.SectionReader
-	archiveFile io.Closer // nil for the file of a Cache, which stays open
-	info        *memberNode
-}
-
-func (f sectionFile) Stat() (fs.FileInfo, error) { return f.info, nil }
-
-func (f sectionFile) Close() error {
-	if f.archiveFile == nil {
-		return nil
-	}
-	return f.archiveFile.Close()
 }
 
 // Stat implements fs.StatFS for members and directories. Links are not followed.

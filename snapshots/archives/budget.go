@@ -25,11 +25,20 @@ type extractionBudget struct {
 // size, because etcd databases consist mostly of zeros and compress extremely well.
 func newBudget(size int64) *extractionBudget {
 	b := new(extractionBudget)
-	limit := min(baseSizeLimit+maxSmallArchiveRatio*max(min(size, 1<<30)-(2<<10), 0),
-		max(largeSizeLimit, maxCompressionRatio*min(size, 1<<40)))
-	b.bytesLeft.Store(limit)
+	size = min(size, 1<<40) // so that the products cannot overflow
+	limitIfSmall := baseSizeLimit + maxSmallArchiveRatio*max(min(size, 1<<30)-(2<<10), 0)
+	limitIfLarge := max(largeSizeLimit, maxCompressionRatio*size)
+	b.bytesLeft.Store(min(limitIfSmall, limitIfLarge))
 	b.membersLeft.Store(maxMembers)
 	return b
+}
+
+// clone returns an independent budget with what is left of b.
+func (b *extractionBudget) clone() *extractionBudget {
+	clone := new(extractionBudget)
+	clone.bytesLeft.Store(b.bytesLeft.Load())
+	clone.membersLeft.Store(b.membersLeft.Load())
+	return clone
 }
 
 // chargeBytes deducts bytes from the budget and returns errSizeLimit if that overdraws it.

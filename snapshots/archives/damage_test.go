@@ -54,7 +54,7 @@ func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
 			}
 			before = whole
 			// one zero block suffices as the end marker of a tar
-			if f, _ := detectFormat(tree.base, "x", newBudget(1<<20)); f.container != noContainer &&
+			if f, _ := detectFormat(tree.index.base, "x", newBudget(1<<20)); f.container != noContainer &&
 				formatProblems(tree) == "" && !(name == "a-tar" && len(packed)-end <= tarBlockSize) {
 				t.Fatalf("%s cut at %d of %d: no problem is reported", name, end, len(packed))
 			}
@@ -115,9 +115,9 @@ func TestFS_ReportsFlippedBits(t *testing.T) {
 // newLimitedFS returns an FS with the file x, from which so many bytes and members may be extracted.
 func newLimitedFS(x []byte, bytes, members int64) *FS {
 	tree := newTestFS(map[string][]byte{"x": x})
-	tree.budget = new(extractionBudget)
-	tree.budget.bytesLeft.Store(bytes)
-	tree.budget.membersLeft.Store(members)
+	tree.index.budget = new(extractionBudget)
+	tree.index.budget.bytesLeft.Store(bytes)
+	tree.index.budget.membersLeft.Store(members)
 	return tree
 }
 

@@ -2,6 +2,7 @@ package archives
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
 	"compress/gzip"
 	"errors"
@@ -13,6 +14,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"restate-lint/snapshots/text"
 )
 
 // A format is the container and compression of a file. The zero value means that the file is
@@ -20,6 +23,14 @@ import (
 type format struct {
 	container, compression string
 	unsupported            string // name of a recognized but unsupported format, such as "xz"
+	firstFile              string // see FS.FirstFile
+}
+
+// canOpen reports whether the file is an archive or compressed, in a supported format.
+func (f format) canOpen() bool { return f != format{} && f.unsupported == "" }
+
+func (f format) unsupportedError() error {
+	return text.Unsupportedf("compressed with %s, which is not supported: extract the file first", f.unsupported)
 }
 
 const (
@@ -65,6 +76,7 @@ func detectFormat(fsys fs.FS, name string, budget *extractionBudget) (format, er
 		return format{}, err
 	}
 	found := matchMagic(head)
+	rest := io.Reader(f)
 	if found.compression != "" {
 		unpacked, err := decompress(found.compression, io.MultiReader(bytes.NewReader(head), f), budget)
 		if err != nil {
@@ -72,11 +84,29 @@ func detectFormat(fsys fs.FS, name string, budget *extractionBudget) (format, er
 		}
 		defer unpacked.Close()
 		head, _ = io.ReadAll(io.LimitReader(unpacked, tarBlockSize))
+		rest = unpacked
 	}
 	if found.container == noContainer && isTarHeader(head) {
-		found.container, found.unsupported = tarContainer, ""
+		found.container = tarContainer
+		found.unsupported = "" // the magic bytes were the start of a member's name
+		found.firstFile = firstFileInTar(io.MultiReader(bytes.NewReader(head), rest))
 	}
 	return found, nil
+}
+
+// firstFileInTar returns the cleaned name of the first regular file in a tar stream, or "" if the
+// first 16 blocks name none.
+func firstFileInTar(stream io.Reader) string {
+	members := tar.NewReader(io.LimitReader(stream, 16*tarBlockSize))
+	for {
+		header, err := members.Next()
+		if err != nil {
+			return ""
+		}
+		if header.Typeflag == tar.TypeReg {
+			return cleanMemberName(header.Name)
+		}
+	}
 }
 
 // IsCompressed reports whether head, the first four or more bytes of a file, begins a gzip or
@@ -98,7 +128,7 @@ func decompress(compression string, packed io.Reader, budget *extractionBudget) 
 	var unpacked io.ReadCloser
 	var err error
 	if compression == gzipCompression {
-		unpacked, err = gzip.NewReader(packed)
+		unpacked, err = newGzipReader(packed)
 	} else {
 		unpacked, err = newZstdReader(packed, budget)
 	}
@@ -111,14 +141,37 @@ func decompress(compression string, packed io.Reader, budget *extractionBudget) 
 	}{&meteredReader{unpacked, budget}, unpacked}, nil
 }
 
+// A gzipReader is a gzip.Reader that returns to gzipReaders when it is closed.
+type gzipReader struct {
+	gzip.Reader
+	input bufio.Reader
+}
+
+// gzipReaders holds unused *gzipReader values, each of which is larger than a typical archive.
+var gzipReaders = sync.Pool{New: func() any { return new(gzipReader) }}
+
+// newGzipReader returns a reader that decompresses gzip data. It must be closed at most once.
+func newGzipReader(packed io.Reader) (io.ReadCloser, error) {
+	r := gzipReaders.Get().(*gzipReader)
+	r.input.Reset(packed)
+	return r, r.Reset(&r.input)
+}
+
+func (r *gzipReader) Close() error {
+	r.input.Reset(nil)
+	gzipReaders.Put(r)
+	return nil
+}
+
 const (
 	// maxOneShotZstdSize is the compressed size in bytes below which Zstandard data is decoded in
 	// one call if possible. A streaming decoder would allocate the declared window, which may be
 	// much larger than the whole content.
 	maxOneShotZstdSize = 8 << 10
-	// defaultZstdWindow is the largest window in bytes that the zstd tool uses by default when
-	// compressing. maxZstdWindow is the largest that it accepts by default when decompressing.
-	defaultZstdWindow, maxZstdWindow = 8 << 20, 128 << 20
+	// defaultZstdWindow is the largest window in bytes that the zstd tool writes by default.
+	defaultZstdWindow = 8 << 20
+	// maxZstdWindow is the largest window in bytes that the zstd tool reads by default.
+	maxZstdWindow = 128 << 20
 )
 
 // oneShotDecoder returns the shared decoder for small Zstandard inputs. It is shared because a
@@ -137,10 +190,10 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 		return nil, err
 	}
 	if len(head) < maxOneShotZstdSize {
-		text, err := oneShotDecoder().DecodeAll(head, make([]byte, 0, 64*len(head)))
+		unpacked, err := oneShotDecoder().DecodeAll(head, make([]byte, 0, 64*len(head)))
 		switch {
 		case err == nil:
-			return io.NopCloser(bytes.NewReader(text)), nil
+			return io.NopCloser(bytes.NewReader(unpacked)), nil
 		case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, zstd.ErrCRCMismatch):
 			return nil, err
 		}
@@ -151,7 +204,10 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 	if header.SingleSegment {
 		window = max(header.FrameContentSize, defaultZstdWindow)
 	}
-	if window > maxZstdWindow || budget.chargeBytes(int64(window)) != nil {
+	if window > maxZstdWindow {
+		return nil, zstd.ErrWindowSizeExceeded
+	}
+	if err := budget.chargeBytes(int64(window)); err != nil {
 		return nil, zstd.ErrWindowSizeExceeded
 	}
 	decoder, err := zstd.NewReader(io.MultiReader(bytes.NewReader(head), packed), zstd.WithDecoderConcurrency(1),
@@ -167,7 +223,8 @@ var compressedExtensions = []string{".gz", ".gzip", ".zst", ".zstd"}
 
 // trimCompressionExt removes a compression extension from name: "a.json.gz" becomes "a.json".
 func trimCompressionExt(name string) string {
-	if extension := path.Ext(name); extension != name && slices.Contains(compressedExtensions, strings.ToLower(extension)) {
+	extension := path.Ext(name)
+	if extension != name && slices.Contains(compressedExtensions, strings.ToLower(extension)) {
 		return strings.TrimSuffix(name, extension)
 	}
 	return name
@@ -186,5 +243,6 @@ func TrimExtensions(name string) string {
 // hasArchiveExtension reports whether name ends in .tar, .zip, .tgz or .tzst, optionally followed
 // by a compression extension. Case is ignored.
 func hasArchiveExtension(name string) bool {
-	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(path.Ext(trimCompressionExt(name))))
+	extension := strings.ToLower(path.Ext(trimCompressionExt(name)))
+	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, extension)
 }

@@ -3,150 +3,147 @@ package archives
 import (
 	"cmp"
 	"errors"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 
 	"restate-lint/snapshots/text"
 )
 
-// maxNestingDepth is the number of nested archives that are opened, counting the outermost.
-const maxNestingDepth = 2
-
 // An FS wraps a file system so that each archive appears as a directory of the same name, and each
 // compressed file as its content under the name without the compression extension: "a.json.gz"
-// becomes "a.json", unless that name exists. Archives are opened on first access.
+// becomes "a.json", unless that name exists. An archive is opened on first access, and stays open
+// until Release. An FS is safe for concurrent use.
 type FS struct {
-	base   fs.FS
-	depth  int               // number of enclosing archives
-	budget *extractionBudget // of the outermost enclosing archive; nil at depth 0
-	cache  *Cache
+	index *index
+	root  *mount // the archive that is the root directory, or nil; see OpenArchive
 
-	mu     sync.Mutex
-	probed map[string]*mount // files whose format was detected, keyed by path in base
-	mounts map[string]*mount // archives and compressed files, keyed by path in this FS
-	// directories of base that were scanned; true if free of links, pipes and devices
-	scannedDirs map[string]bool
-	problems    []Problem
+	mu      sync.Mutex
+	opened  map[*mount]*FS // the contents of the open archives
+	storage *storage       // shared with those contents; nil until an archive is opened
 }
 
-// A mount is a file of the base file system whose format has been detected. If it is an archive,
-// contents is set on first access.
-type mount struct {
-	name     string // path in the base file system
-	format   format
-	budget   *extractionBudget
-	once     sync.Once
-	contents *FS
-}
+// NewFS returns an FS that wraps base.
+func NewFS(base fs.FS) *FS { return &FS{index: newIndex(base, 0, nil)} }
 
-// NewFS returns an FS that wraps base and keeps decompressed members in cache, which must not be
-// nil.
-func NewFS(base fs.FS, cache *Cache) *FS {
-	return &FS{
-		base:        base,
-		cache:       cache,
-		probed:      make(map[string]*mount),
-		mounts:      make(map[string]*mount),
-		scannedDirs: make(map[string]bool),
-	}
-}
+// View returns an FS with the same files as t, which opens and releases archives independently of
+// t. It does not repeat the work of listing directories and detecting formats.
+func (t *FS) View() *FS { return &FS{index: t.index, root: t.root} }
 
-// openMount returns the contents of the archive m, indexing it on the first call.
-func (t *FS) openMount(m *mount) *FS {
-	m.once.Do(func() {
-		contents := NewFS(openArchive(t.base, m.name, m.format, m.budget, t.cache), t.cache)
-		contents.depth, contents.budget = t.depth+1, m.budget
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		m.contents = contents
-	})
-	return m.contents
-}
-
-// probe detects the format of the file name in the base file system, and remembers the result.
-func (t *FS) probe(name string) (*mount, error) {
+// Release frees the memory and the temporary file of all archives that t has opened. Files in them
+// that are still open can no longer be read. t remains usable: a later access decompresses the
+// archive again.
+func (t *FS) Release() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if m := t.probed[name]; m != nil {
-		return m, nil
+	for m, contents := range t.opened {
+		t.index.rememberProblems(m, contents.Problems())
 	}
-	m := &mount{name: name, budget: t.budget}
-	size, err := text.RegularSize(fs.Stat(t.base, name)) // opening a named pipe could block forever
-	if m.budget == nil {
-		m.budget = newBudget(size)
+	if t.storage != nil {
+		t.storage.close()
 	}
-	if size > 0 {
-		m.format, err = detectFormat(t.base, name, m.budget)
-	}
-	if err != nil {
-		return nil, err
-	}
-	t.probed[name] = m
-	if m.isArchive() && t.depth == maxNestingDepth {
-		t.problems = append(t.problems, Problem{name, errNestedTooDeep})
-		m.format = format{}
-	}
-	return m, nil
+	t.opened = nil
+	t.storage = nil
 }
 
-func (m *mount) isArchive() bool { return m.format != format{} && m.format.unsupported == "" }
+// ErrNotArchive is returned by OpenArchive for a file that is neither an archive nor compressed.
+var ErrNotArchive = errors.New("not an archive")
 
-// isSingleFile reports whether the mount has no container, such as a plain .gz file.
-func (m *mount) isSingleFile() bool { return m.format.container == noContainer }
-
-// IsArchive reports whether the directory name is a tar or zip archive.
-func (t *FS) IsArchive(name string) bool {
-	m, rest := t.resolve(name)
-	return m != nil && !m.isSingleFile() && (rest == "." || t.openMount(m).IsArchive(rest))
+// OpenArchive returns the contents of the archive name in the base file system, whatever its
+// extension. For a compressed file, contents has one file and single is true. Like a View, contents
+// is released independently of t.
+//
+// The error is ErrNotArchive if the file is neither an archive nor compressed. Any other error
+// means that it is unreadable or in an unsupported format.
+func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
+	t.index.mu.Lock()
+	defer t.index.mu.Unlock()
+	file, err := t.index.probe(name)
+	switch {
+	case err != nil:
+		return nil, false, err
+	case file.format.unsupported != "":
+		return nil, false, file.format.unsupportedError()
+	case !file.format.canOpen():
+		return nil, false, ErrNotArchive
+	}
+	contents = &FS{
+		index: newIndex(t.index.base, t.index.depth, t.index.budget),
+		root:  &mount{probedFile: file, path: ".", isDir: true},
+	}
+	return contents, file.format.container == noContainer, nil
 }
 
-// resolve returns the outermost archive or compressed file on the path name, and the rest of the
-// path within it. If there is none, it returns nil and name.
+// contents returns the members of the archive m, and opens it if necessary.
+func (t *FS) contents(m *mount) *FS {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if contents := t.opened[m]; contents != nil {
+		return contents
+	}
+	if t.opened == nil {
+		t.opened = make(map[*mount]*FS)
+	}
+	if t.storage == nil {
+		t.storage = new(storage)
+	}
+	budget := t.index.budget
+	if budget == nil { // each opening of an outermost archive starts with the same budget
+		budget = m.budget.clone()
+	}
+	members := openArchive(t.index.base, m.name, m.format, budget, t.storage)
+	t.opened[m] = &FS{index: newIndex(members, t.index.depth+1, budget), storage: t.storage}
+	return t.opened[m]
+}
+
+// resolve is index.resolve for a path in t.
 func (t *FS) resolve(name string) (m *mount, rest string) {
-	dir, end := ".", -1
-	for element := range strings.SplitSeq(name, "/") {
-		t.mu.Lock()
-		_, listed := t.scannedDirs[dir]
-		t.mu.Unlock()
-		if !listed {
-			if _, err := t.scanDir(dir); err != nil {
-				break
-			}
-		}
-		end += 1 + len(element)
-		dir = name[:end]
-		t.mu.Lock()
-		m := t.mounts[dir]
-		t.mu.Unlock()
-		if m != nil {
-			return m, cmp.Or(strings.TrimPrefix(name[len(dir):], "/"), ".")
-		}
+	if t.root != nil {
+		return t.root, name
 	}
-	return nil, name
+	return t.index.resolve(name)
 }
 
-// withResolvedPath resolves name and calls do with the file system that contains it and the path in
-// that file system. operation is the Op of any fs.PathError.
-func withResolvedPath[T any](t *FS, operation, name string, do func(fsys fs.FS, name string) (T, error)) (result T, err error) {
+// locate returns the file system that contains name, and the path in that file system. operation
+// is the Op of any fs.PathError.
+func (t *FS) locate(operation, name string) (fs.FS, string, error) {
 	if !fs.ValidPath(name) {
-		return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
+		return nil, "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
 	}
 	m, rest := t.resolve(name)
 	switch {
 	case m == nil:
-		return do(t.base, name)
-	case !m.isSingleFile():
-		return do(t.openMount(m), rest)
+		return t.index.base, name, nil
+	case m.isDir:
+		return t.contents(m), rest, nil
 	}
-	base := t.openMount(m).base
-	if entries, err := fs.ReadDir(base, "."); err == nil && len(entries) == 1 && rest == "." {
-		return do(base, entries[0].Name())
+	// A compressed file is an archive with one member.
+	members := t.contents(m).index.base
+	entries, err := fs.ReadDir(members, ".")
+	if err != nil || len(entries) != 1 || rest != "." {
+		return nil, "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
 	}
-	return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
+	return members, entries[0].Name(), nil
+}
+
+// IsArchive reports whether the directory name is a tar or zip archive.
+func (t *FS) IsArchive(name string) bool {
+	m, rest := t.resolve(name)
+	if m == nil || !m.isDir {
+		return false
+	}
+	return rest == "." || t.contents(m).IsArchive(rest)
+}
+
+// FirstFile returns the path of the first regular file in the outermost archive name, without
+// opening the archive. It returns "" unless name is a tar archive whose first 8 KiB name such a file.
+func (t *FS) FirstFile(name string) string {
+	m, rest := t.resolve(name)
+	if m == nil || rest != "." {
+		return ""
+	}
+	return m.format.firstFile
 }
 
 // Open implements fs.FS. It opens only regular files and directories.
@@ -162,228 +159,72 @@ func (t *FS) Open(name string) (fs.File, error) {
 	return nil, err
 }
 
-// OpenRegular opens a regular file and returns its size in bytes; see text.OpenRegular. If the
-// file's directory has no links, pipes or devices, it opens the file first and then calls Stat on
-// the handle, which is much faster than Stat by name.
+// OpenRegular opens a regular file and returns its size in bytes; see text.OpenRegular.
 func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
-	f, err = withResolvedPath(t, "open", name, func(fsys fs.FS, inner string) (f fs.File, err error) {
-		t.mu.Lock()
-		onlyRegular := t.scannedDirs[path.Dir(name)]
-		t.mu.Unlock()
-		if !onlyRegular {
-			f, size, err = text.OpenRegular(fsys, inner)
-			return f, err
-		}
-		if disk, ok := fsys.(interface{ ReadSmall(name string) []byte }); ok {
-			if content := disk.ReadSmall(inner); content != nil {
-				size = int64(len(content))
-				return NewMemFile(inner, content), nil
-			}
-		}
-		if f, err = fsys.Open(inner); err != nil {
-			return nil, err
-		}
-		if size, err = text.RegularSize(f.Stat()); err != nil {
-			_ = f.Close() // nothing was read, so the error does not matter
-		}
-		return f, err
-	})
-	// never read such a file: a link may point to /proc/kmsg, which has size 0 but never ends
+	fsys, inner, err := t.locate("open", name)
+	if err != nil {
+		return nil, 0, err
+	}
+	if t.index.hasNoSpecialFiles(path.Dir(name)) {
+		f, size, err = openThenStat(fsys, inner)
+	} else {
+		f, size, err = text.OpenRegular(fsys, inner)
+	}
+	// An empty file is never read: a link may point to /proc/kmsg, which has size 0 but never ends.
 	if err == nil && size == 0 {
 		return NewMemFile(name, []byte{}), 0, f.Close()
 	}
 	return f, size, err
 }
 
-// An openDir is an open directory of an FS. It implements fs.ReadDirFile.
-type openDir struct {
-	fs.File
-	info    fs.FileInfo
-	entries []fs.DirEntry
-}
-
-// Stat implements fs.File.
-func (d *openDir) Stat() (fs.FileInfo, error) { return d.info, nil }
-
-// ReadDir implements fs.ReadDirFile.
-func (d *openDir) ReadDir(n int) ([]fs.DirEntry, error) {
-	if n <= 0 {
-		n = len(d.entries)
-	} else if len(d.entries) == 0 {
-		return nil, io.EOF
+// openThenStat is a faster text.OpenRegular for a file that is known to be no pipe or device: it
+// calls Stat on the open file instead of resolving the name twice.
+func openThenStat(fsys fs.FS, name string) (fs.File, int64, error) {
+	if disk, ok := fsys.(interface{ ReadSmall(name string) []byte }); ok {
+		if content := disk.ReadSmall(name); content != nil {
+			return NewMemFile(name, content), int64(len(content)), nil
+		}
 	}
-	next := d.entries[:min(n, len(d.entries))]
-	d.entries = d.entries[len(next):]
-	return next, nil
+	f, err := fsys.Open(name)
+	if err != nil {
+		return nil, 0, err
+	}
+	size, err := text.RegularSize(f.Stat())
+	if err != nil {
+		_ = f.Close() // nothing was read, so the error does not matter
+		return nil, 0, err
+	}
+	return f, size, nil
 }
 
 // Stat implements fs.StatFS. If name is an archive or lies in one, the archive is opened.
 func (t *FS) Stat(name string) (fs.FileInfo, error) {
-	info, err := withResolvedPath(t, "stat", name, fs.Stat)
+	fsys, inner, err := t.locate("stat", name)
+	if err != nil {
+		return nil, err
+	}
+	info, err := fs.Stat(fsys, inner)
 	if err != nil {
 		return nil, err
 	}
 	return renamedInfo{info, path.Base(name)}, nil
 }
 
-// A renamedInfo is an fs.FileInfo whose name differs from that in the underlying file system.
-type renamedInfo struct {
-	fs.FileInfo
-	name string
-}
-
-func (n renamedInfo) Name() string { return n.name }
-
-// textExtensions are the extensions of files whose format is not probed. Captures have many such
-// files, and probing them would cost more than all other work of finding a capture. A reader can
-// still notice from the first bytes that one is compressed; see IsCompressed.
-var textExtensions = []string{".json", ".jsonl", ".toml", ".txt", ".md", ".stderr", ".yaml", ".yml", ".sst", ".log", ".cluster-marker"}
-
 // ReadDir lists a directory or an archive. It probes the format of every regular file that does not
 // have one of the usual extensions of text files.
 func (t *FS) ReadDir(name string) ([]fs.DirEntry, error) {
-	m, rest := t.resolve(name)
-	if m == nil {
-		return t.scanDir(name)
-	}
-	if m.isSingleFile() {
-		return nil, &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
-	}
-	return t.openMount(m).ReadDir(rest)
-}
-
-// scanDir lists a directory of the base file system, and registers its archives and compressed
-// files as mounts.
-func (t *FS) scanDir(name string) ([]fs.DirEntry, error) {
-	entries, err := fs.ReadDir(t.base, name)
-	if err != nil && len(entries) == 0 {
-		return nil, err
-	}
-	taken, onlyRegular := make(map[string]bool, len(entries)), true
-	for _, e := range entries {
-		onlyRegular = onlyRegular && (e.IsDir() || e.Type().IsRegular())
-		taken[e.Name()] = true
-	}
-	for i, e := range entries {
-		if e.IsDir() || slices.Contains(textExtensions, path.Ext(e.Name())) {
-			continue
+	if m, rest := t.resolve(name); m != nil {
+		if !m.isDir {
+			return nil, &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
 		}
-		m, err := t.probe(path.Join(name, e.Name()))
-		if err != nil || !m.isArchive() {
-			continue
-		}
-		mounted := mountEntry{t, name, e.Name(), fs.ModeDir}
-		if m.isSingleFile() {
-			mounted.mode = 0
-			if unpacked := trimCompressionExt(e.Name()); !taken[unpacked] {
-				mounted.name, taken[unpacked] = unpacked, true
-			}
-		}
-		entries[i] = mounted
-		t.mu.Lock()
-		t.mounts[path.Join(name, mounted.name)] = m
-		t.mu.Unlock()
+		return t.contents(m).ReadDir(rest)
 	}
-	t.mu.Lock()
-	t.scannedDirs[name] = onlyRegular
-	t.mu.Unlock()
+	t.index.mu.Lock()
+	defer t.index.mu.Unlock()
+	entries, mounts, err := t.index.scan(name)
+	for _, m := range mounts {
+		entries = append(entries, mountEntry{t, m})
+	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	return entries, err
 }
-
-// A mountEntry is the directory entry of an archive or compressed file. Its name and type are those
-// that the FS shows, not those in the base file system.
-type mountEntry struct {
-	fsys      *FS
-	dir, name string
-	mode      fs.FileMode
-}
-
-func (e mountEntry) Name() string               { return e.name }
-func (e mountEntry) Type() fs.FileMode          { return e.mode }
-func (e mountEntry) IsDir() bool                { return e.mode.IsDir() }
-func (e mountEntry) Info() (fs.FileInfo, error) { return e.fsys.Stat(path.Join(e.dir, e.name)) }
-
-// Problems returns the problems of all archives that have been opened so far, sorted by path.
-func (t *FS) Problems() []Problem {
-	t.mu.Lock()
-	problems := slices.Clone(t.problems)
-	opened := make(map[string]*mount)
-	for name, m := range t.mounts {
-		if m.contents != nil {
-			opened[name] = m
-		}
-	}
-	t.mu.Unlock()
-	for name, m := range opened {
-		for _, p := range m.contents.Problems() {
-			if m.isSingleFile() {
-				p.Path = "." // report the content under the name of the compressed file
-			}
-			problems = append(problems, Problem{path.Join(name, p.Path), p.Err})
-		}
-	}
-	if a, ok := t.base.(*archive); ok {
-		problems = append(problems, a.problems...)
-	}
-	slices.SortStableFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
-	return problems
-}
-
-// Err returns the reason why name, which is an archive or a compressed file by its content or its
-// extension, cannot be read completely. It returns nil if name is intact or is an ordinary file.
-func (t *FS) Err(name string) error {
-	m, rest := t.resolve(name)
-	if m != nil && !m.isSingleFile() {
-		return t.openMount(m).Err(rest)
-	} else if m != nil {
-		if problems := t.openMount(m).Problems(); len(problems) > 0 {
-			return problems[0].Err
-		}
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if a, ok := t.base.(*archive); ok && name == "." {
-		return findProblem(a.problems, name)
-	} else if probed := t.probed[name]; probed != nil && probed.format.unsupported != "" {
-		return probed.unsupportedError()
-	} else if hasArchiveExtension(name) || m == nil && trimCompressionExt(name) != name {
-		return cmp.Or(findProblem(t.problems, name), errOnlyExtension)
-	}
-	return nil
-}
-
-var errOnlyExtension = errors.New("has the extension of an archive, but is empty or damaged")
-
-// findProblem returns the error of the first of problems that has the path name, or nil.
-func findProblem(problems []Problem, name string) error {
-	if i := slices.IndexFunc(problems, func(p Problem) bool { return p.Path == name }); i >= 0 {
-		return problems[i].Err
-	}
-	return nil
-}
-
-func (m *mount) unsupportedError() error {
-	return text.Unsupportedf("compressed with %s, which is not supported: extract the file first", m.format.unsupported)
-}
-
-// OpenArchive returns the contents of the archive name in the base file system, whatever its
-// extension. For a compressed file, contents has one file and single is true.
-//
-// The error is ErrNotArchive if the file is neither an archive nor compressed. Any other error
-// means that it is unreadable or in an unsupported format.
-func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
-	m, err := t.probe(name)
-	switch {
-	case err != nil:
-		return nil, false, err
-	case m.format.unsupported != "":
-		return nil, false, m.unsupportedError()
-	case !m.isArchive():
-		return nil, false, ErrNotArchive
-	}
-	return t.openMount(m), m.isSingleFile(), nil
-}
-
-// ErrNotArchive is returned by OpenArchive for a file that is neither an archive nor compressed.
-var ErrNotArchive = errors.New("not an archive")

@@ -121,7 +121,7 @@ func newTestFS(content map[string][]byte) *FS {
 	for name, text := range content {
 		base[name] = &fstest.MapFile{Data: text, Mode: 0o644}
 	}
-	return NewFS(base, new(Cache))
+	return NewFS(base)
 }
 
 // readAllFiles returns the content of every regular file in tree.
@@ -422,7 +422,7 @@ func (c *countingFS) Open(name string) (fs.File, error) {
 func TestReadDir_DoesNotProbeTextFiles(t *testing.T) {
 	packed := makeGzip(t, []byte("{}"))
 	base := &countingFS{FS: fstest.MapFS{"a.json": {Data: packed}, "b.toml": {Data: packed}, "c": {Data: packed}}}
-	tree := NewFS(base, new(Cache))
+	tree := NewFS(base)
 	if _, err := tree.ReadDir("."); err != nil {
 		t.Fatal(err)
 	}
@@ -449,7 +449,7 @@ func (deniedFS) Open(name string) (fs.File, error) {
 }
 
 func TestFS_ReturnsPermissionErrors(t *testing.T) {
-	tree := NewFS(deniedFS{}, new(Cache))
+	tree := NewFS(deniedFS{})
 	for _, name := range []string{".", "a", "a/b.tar/c"} {
 		if _, err := tree.ReadDir(name); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("reading the directory %s: %v", name, err)

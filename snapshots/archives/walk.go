@@ -63,7 +63,8 @@ func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, vi
 		return err
 	}
 	last := make([]byte, tarBlockSize)
-	if _, err := readerAt.ReadAt(last, info.Size()-tarBlockSize); err != nil || !bytes.Equal(last, make([]byte, tarBlockSize)) {
+	_, err = readerAt.ReadAt(last, info.Size()-tarBlockSize)
+	if err != nil || !bytes.Equal(last, make([]byte, tarBlockSize)) {
 		return errors.New("the archive has no end marker and may be truncated")
 	}
 	return nil
@@ -96,7 +97,8 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 		if !known {
 			continue
 		}
-		h, content := memberHeader{name: tarHeader.Name, mode: mode, size: tarHeader.Size}, io.Reader(members)
+		h := memberHeader{name: tarHeader.Name, mode: mode, size: tarHeader.Size}
+		content := io.Reader(members)
 		if tarHeader.Typeflag == tar.TypeLink {
 			h.linkTarget = tarHeader.Linkname
 		} else if isSparse(tarHeader) { // holes expand like compressed data

@@ -80,7 +80,8 @@ func isIncompleteJSON(prefix []byte) bool {
 // nextIsRow reports whether the scanner's next object is a table row: it has a partition, log or
 // node id, and lacks the fields of snapshot repository files, which also have such ids.
 func nextIsRow(scanner *text.Scanner) bool {
-	return !nextHasAnyField(scanner, "version", "cluster_name") && nextHasAnyField(scanner, "plain_node_id", "partition_id", "log_id")
+	return nextHasAnyField(scanner, "plain_node_id", "partition_id", "log_id") &&
+		!nextHasAnyField(scanner, "version", "cluster_name")
 }
 
 // readArray reads the next JSON array and reports whether it contained rows of a known table. After

@@ -64,10 +64,12 @@ type Capture struct {
 	// is nil otherwise. The rest of the directory Path is then not part of the capture.
 	Parts []Capture
 
-	loc     location        // where Find found the capture; zero otherwise
-	isLoose bool            // Files were named one by one, and not found in a directory
-	skipped []documents.Gap // folders with evidence that is not among Files
-	roles   map[string]Role // of those Files that the search has classified
+	loc      location        // where Find found the capture; zero otherwise
+	isLoose  bool            // Files were named one by one, and not found in a directory
+	skipped  []documents.Gap // folders with evidence that is not among Files
+	roles    map[string]Role // of those Files that the search has classified
+	shared   *sharedFS       // what Release frees; may be nil
+	deferred *deferredSearch // nil unless the capture is an archive that Loader.List left unopened
 }
 
 // IsLoose reports whether the files were named one by one, and not found in a directory.
@@ -194,7 +196,7 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 	if !ok {
 		return nil
 	}
-	for _, problem := range tree.Problems() {
+	for _, problem := range tree.ProblemsAround(loc.dir) {
 		source, affected := problem.Path, true
 		switch {
 		case source == ".":
@@ -221,7 +223,7 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 // that was not read to its end because of a limit of restate-lint, or is itself unsupported.
 func (c Capture) HasIncompleteArchive(files []string) bool {
 	tree, ok := c.loc.fsys.(*archives.FS)
-	return ok && len(files) > 0 && slices.ContainsFunc(tree.Problems(), func(problem archives.Problem) bool {
+	return ok && len(files) > 0 && slices.ContainsFunc(tree.ProblemsAround(c.loc.dir), func(problem archives.Problem) bool {
 		return errors.Is(problem.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, func(file string) bool {
 			return problem.Path == "." || strings.HasPrefix(path.Join(c.loc.dir, file)+"/", problem.Path+"/")
 		})

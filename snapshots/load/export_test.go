@@ -24,3 +24,10 @@ func (l Loader) FindInFS(fsys fs.FS) ([]Capture, error) {
 	err := f.searchDir(location{fsys: fsys, dir: ".", absPath: "c", namePath: "c"}, false)
 	return f.sortedCaptures(), err
 }
+
+// FindWithoutReleasing is like Find, but keeps every archive open during the search.
+func (l Loader) FindWithoutReleasing(paths ...string) ([]Capture, error) {
+	f := l.newFinder()
+	f.keepsFiles = true
+	return f.find(paths)
+}

@@ -69,8 +69,9 @@ type Loader struct {
 //
 // The error is a *multierror.Error with one *PathError per unusable path, printed one per line. The
 // captures of the other paths are returned along with it.
-func (l Loader) Find(paths ...string) ([]Capture, error) {
-	f := l.newFinder()
+func (l Loader) Find(paths ...string) ([]Capture, error) { return l.newFinder().find(paths) }
+
+func (f *finder) find(paths []string) ([]Capture, error) {
 	for _, arg := range paths {
 		if err := f.addPath(arg); err != nil {
 			f.reportError(arg, err)
@@ -111,8 +112,13 @@ func Open(paths ...string) (*snapshots.Snapshot, error) {
 
 func (l Loader) newFinder() *finder {
 	return &finder{
-		stdin: l.Stdin, progress: l.Progress, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
-		captures: make(map[string]*namedCapture), reported: make(map[string]bool), formats: cmp.Or[Formats](l.Formats, metadataFormats{}),
+		stdin:     l.Stdin,
+		progress:  l.Progress,
+		formats:   cmp.Or[Formats](l.Formats, metadataFormats{}),
+		captures:  make(map[string]*namedCapture),
+		errs:      &multierror.Error{ErrorFormat: formatErrorLines},
+		reported:  make(map[string]bool),
+		fileNames: make(map[string]string),
 	}
 }
 
@@ -124,16 +130,24 @@ var errNoDocument = errors.New("contains no Restate metadata")
 func (f *finder) addPath(arg string) error {
 	dir, recursive := cutEllipsis(arg)
 	loc, isDir, err := f.locate(dir)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case isDir:
+	}
+	if len(f.captures) > 0 { // only the archives of the first capture stay open until it is read
+		defer releaseArchives(loc.fsys)
+	}
+	if isDir {
 		return f.searchDir(loc, recursive)
-	case recursive:
+	}
+	if recursive {
 		return errNotDirectory
 	}
-	if c := f.classify(loc.fsys, loc.dir, true); !f.collectIfLoose(loc, c) {
-		f.addCapture(loc, newFileCapture(loc, c.role), 1)
+	class := f.classify(loc.fsys, loc.dir, true)
+	isLoose := f.collectIfLoose(loc, class)
+	if !isLoose {
+		capture := newFileCapture(loc, class.role)
+		capture.shared = &sharedFS{fsys: loc.fsys}
+		f.addCapture(loc, capture, 1)
 	}
 	return nil
 }
@@ -168,7 +182,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
 	}
-	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress), f.cache)
+	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
 	return loc, true, nil
 }
 
@@ -188,16 +202,14 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 		found = []*candidate{only}
 	}
 	hasErrors := s.reportUnreadable(only)
-	for _, c := range found {
-		f.addCapture(c.loc, c.capture(), max(s.depth(c.loc), 1))
-	}
-	switch err := archiveError(loc.fsys, loc.dir); {
+	s.addCaptures(found)
+	switch {
 	case len(found) > 0 || hasErrors:
 		return nil
 	case len(s.withRole(s.root.files, RoleLog)) > 0:
 		return &PathError{Err: errors.New("contains server logs but no capture"), Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath)}
-	case err != nil:
-		return fmt.Errorf("%w: %w", errNoDocument, err)
+	case s.root.damage != nil:
+		return fmt.Errorf("%w: %w", errNoDocument, s.root.damage)
 	}
 	return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
 }
@@ -324,6 +336,9 @@ func (f *finder) sortedCaptures() []Capture {
 	captures := make([]Capture, 0, len(f.captures))
 	for _, p := range f.captures {
 		captures = append(captures, p.capture)
+		if p.capture.shared != nil {
+			p.capture.shared.users.Add(1)
+		}
 	}
 	slices.SortFunc(captures, func(a, b Capture) int { return cmp.Compare(a.Name, b.Name) })
 	return captures
@@ -348,7 +363,7 @@ func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err erro
 // its content if it is compressed, or the path rest inside it if it is an archive.
 func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
 	name := path.Base(loc.absPath)
-	contents, single, err := archives.NewFS(file, f.cache).OpenArchive(name)
+	contents, single, err := archives.NewFS(file).OpenArchive(name)
 	switch {
 	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
 		return loc, false, errNotDirectory

@@ -10,7 +10,6 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
-	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/text"
 )
 
@@ -49,12 +48,18 @@ func (e *PathError) Unwrap() error { return e.Err }
 type finder struct {
 	stdin      io.Reader // nil if absent or already consumed
 	progress   *Progress // may be nil
-	cache      *archives.Cache
 	formats    Formats
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error
 	reported   map[string]bool // messages in errs, for deduplication
+
+	defersArchives bool // see Loader.List
+	keepsFiles     bool // the caller reads every file after the search, so nothing is released
+	places         int  // directories and archives on disk in which captures were found
+	// fileNames maps each name in Capture.Files to itself. The captures of a fleet have the same
+	// names, and share their memory.
+	fileNames map[string]string
 }
 
 // A namedCapture is a capture together with the path from which its name is derived.

@@ -151,10 +151,13 @@ type location struct {
 	displayPath string // path for error messages, based on the user's argument
 }
 
+// place returns the absPath of the outermost archive that contains loc, or else that of loc.
+func (loc location) place() string { return cmp.Or(loc.archivePath, loc.absPath) }
+
 // diskPath returns the absolute path of the location, or of the archive that contains it. It
 // returns "" for standard input and pipes.
 func (loc location) diskPath() string {
-	if onDisk := filepath.FromSlash(cmp.Or(loc.archivePath, loc.absPath)); filepath.IsAbs(onDisk) {
+	if onDisk := filepath.FromSlash(loc.place()); filepath.IsAbs(onDisk) {
 		return onDisk
 	}
 	return ""
@@ -164,7 +167,7 @@ func (loc location) diskPath() string {
 func (loc location) child(name string) location {
 	loc.dir = path.Join(loc.dir, name)
 	loc.absPath = path.Join(loc.absPath, name)
-	loc.namePath = path.Join(loc.namePath, name)
+	loc.namePath = loc.absPath
 	loc.displayPath = filepath.Join(loc.displayPath, name)
 	return loc
 }

@@ -32,6 +32,7 @@ type Collector interface {
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
 func (l Loader) Collect(collector Collector, paths ...string) error {
 	c := &collection{finder: l.newFinder(), collector: collector}
+	c.keepsFiles = true
 	for _, arg := range paths {
 		if err := c.readPath(arg); err != nil {
 			c.reportError(arg, err)
@@ -127,7 +128,7 @@ func (c *collection) readDir(loc location) error {
 	s, found := c.search(loc, true)
 	s.reportUnreadable(nil)
 	for _, match := range found {
-		capture := match.capture()
+		capture := s.capture(match)
 		// readIfLog reads these
 		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool { return strings.HasPrefix(file, logsDir+"/") })
 		_ = c.collector.ReadCapture(capture) // its logs may be all that is usable

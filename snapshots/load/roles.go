@@ -134,7 +134,7 @@ func sniff(fsys fs.FS, source *text.Source) (_ *text.Source, head []byte) {
 	if head = source.Head(documents.SniffSize); !archives.IsCompressed(head) {
 		return source, head
 	}
-	contents, _, err := archives.NewFS(fsys, new(archives.Cache)).OpenArchive(string(source.Name))
+	contents, _, err := archives.NewFS(fsys).OpenArchive(string(source.Name))
 	if err != nil {
 		return source, head
 	}

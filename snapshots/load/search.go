@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ type search struct {
 	root          *folder
 	isRecursive   bool // the argument ends in "/..."
 	linkedEntries int  // see maxLinkedEntries
+	dumps         int  // status dumps on disk that have been classified
 }
 
 // A candidate is a capture that a search has found.
@@ -25,7 +27,17 @@ type candidate struct {
 	kind    Role // the role with the highest precedence among files
 	files   []*file
 	skipped []documents.Gap // evidence near the capture that is not among files
+
+	// names and roles replace files when the candidate is settled. See Capture.Files and Capture.roles.
+	names []string
+	roles map[string]Role
+	// isUnopened is set if the candidate stands for an archive that Capture.Open will search.
+	isUnopened bool
 }
+
+// isFinal reports whether c is certain to remain a capture of its own. A store is not, because it may
+// become a part of a capture above it.
+func (c *candidate) isFinal() bool { return c.kind >= RoleDocument }
 
 // search returns the captures at and below the directory or archive loc.
 func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) {
@@ -35,8 +47,17 @@ func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) 
 
 // role returns the role of f, which it classifies on the first call.
 func (s *search) role(f *file) Role {
-	if f.role == unclassified {
-		f.classification = s.classify(s.root.fsys, f.path, false)
+	if f.role != unclassified {
+		return f.role
+	}
+	f.classification = s.classify(s.root.fsys, f.path, false)
+	if f.isOnDisk && f.role == RoleDump {
+		s.dumps++
+	}
+	// A fleet may also be one directory of compressed status dumps.
+	isAmongMany := s.isFleet() || s.dumps > 1
+	if f.isOnDisk && isAmongMany && !s.keepsFiles {
+		releaseArchives(s.root.fsys)
 	}
 	return f.role
 }
@@ -48,7 +69,7 @@ func (s *search) withRole(files []*file, roles ...Role) []*file {
 
 // visit returns the captures at and below d. isInCapture is set if a folder above d is a capture.
 func (s *search) visit(d *folder, isInCapture bool) []*candidate {
-	own := s.captureAt(d)
+	own := s.ownCapture(d, isInCapture)
 	if own != nil || isInCapture {
 		s.dropUnreadDatabases(d)
 	}
@@ -56,37 +77,100 @@ func (s *search) visit(d *folder, isInCapture bool) []*candidate {
 	for _, sub := range d.folders {
 		if sub.isTaken {
 			continue
-		} else if own != nil && !isInCapture && !s.isRecursive {
-			s.dropIfTooLarge(sub)
 		}
-		below = append(below, s.visit(sub, own != nil || isInCapture)...)
+		if !sub.isVisited {
+			s.visitSubfolder(d, sub, own != nil, isInCapture)
+		}
+		below = append(below, sub.found...)
 	}
+	found := s.combine(d, own, below)
+	// The only capture in an archive is named after the archive, not after its top-level directory.
+	if d.isArchive && len(found) == 1 {
+		found[0].loc.namePath = d.namePath
+	}
+	return found
+}
+
+// ownCapture is captureAt, but does not hold all archives in d open at once.
+func (s *search) ownCapture(d *folder, isInCapture bool) *candidate {
+	if !d.isOnDisk() {
+		return s.captureAt(d)
+	}
+	seemsCapture := s.hasExports(d)
+	placesBefore := s.places
+	linkedBefore := s.linkedEntries
+	s.visitArchives(d, seemsCapture, isInCapture)
+	own := s.captureAt(d)
+	if isCapture := own != nil; isCapture != seemsCapture && slices.ContainsFunc(d.folders, isVisited) {
+		forgetArchives(d)
+		s.places = placesBefore
+		s.linkedEntries = linkedBefore
+	}
+	if own != nil {
+		s.countPlace(own)
+	}
+	return own
+}
+
+func isVisited(d *folder) bool { return d.isVisited }
+
+// visitSubfolder visits sub, a folder in d, and records the result in sub. isCapture is set if d is
+// a capture, and isInCapture if a folder above d is one.
+func (s *search) visitSubfolder(d, sub *folder, isCapture, isInCapture bool) {
+	if isCapture && !isInCapture && !s.isRecursive {
+		s.dropIfTooLarge(sub)
+	}
+	sub.found = s.visit(sub, isCapture || isInCapture)
+	sub.isVisited = true
+	if !d.isOnDisk() {
+		return
+	}
+	if sub.isArchive {
+		s.countPlace(sub.found...)
+	}
+	if s.isFleet() {
+		s.release(sub)
+	}
+}
+
+// combine returns the captures at and below d. own is the capture that d is, or nil, and below are
+// the captures in its subfolders.
+func (s *search) combine(d *folder, own *candidate, below []*candidate) []*candidate {
+	isNamedDirectory := d == s.root && !d.isArchive && !s.isRecursive
 	switch {
 	case own != nil:
 		below = s.adoptOnlyStore(own, below)
 		s.attach(own, d, below)
-		below = append(s.splitDumps(own, d), below...)
-	case s.isCopiedBucket(d, below), d == s.root && !d.isArchive && !s.isRecursive && isOneClusterOnDisk(below):
-		below = s.merge(d, below)
+		return append(s.splitDumps(own, d), below...)
+	case s.isCopiedBucket(d, below):
+		return s.merge(d, below)
+	case isNamedDirectory && isOneClusterOnDisk(below):
+		return s.merge(d, below)
 	case d.isArchive && len(below) == 1 && isOneClusterOnDisk(below):
-		below = s.merge(unwrap(d, below[0]), below)
-	}
-	if d.isArchive && len(below) == 1 { // most archives have a top-level directory, whose name says nothing
-		below[0].loc.namePath = d.namePath
+		return s.merge(unwrap(d, below[0]), below)
 	}
 	return below
 }
 
+// isDataDir reports whether d is the data directory of one Restate node or etcd member, and
+// therefore a part of a capture at its parent.
+func (s *search) isDataDir(d *folder) bool {
+	hasDatabase := len(s.subfolders(d, nodeDatabaseDirs...)) > 0 || len(s.etcdDatabase(d)) > 0
+	return hasDatabase && !s.hasExports(d)
+}
+
 // captureAt returns the capture that d is, with the files that their paths assign to it, or nil.
 func (s *search) captureAt(d *folder) *candidate {
-	folders, files := s.subfolders(d, definingDirs...), s.etcdDatabase(d)
+	folders := s.subfolders(d, definingDirs...)
+	files := s.etcdDatabase(d)
 	for _, sub := range d.folders {
-		databases, etcd := s.subfolders(sub, nodeDatabaseDirs...), s.etcdDatabase(sub)
-		if len(databases)+len(etcd) > 0 && !s.hasExports(sub) { // sub is the data directory of one node
-			folders, files = append(folders, databases...), slices.Concat(files, etcd, s.filesNamed(sub, documents.MarkerFile))
+		if !sub.isVisited && s.isDataDir(sub) {
+			folders = append(folders, s.subfolders(sub, nodeDatabaseDirs...)...)
+			files = slices.Concat(files, s.etcdDatabase(sub), s.filesNamed(sub, documents.MarkerFile))
 		}
 	}
-	c := &candidate{loc: d.location, kind: s.kindOf(filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree))}
+	defining := filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree)
+	c := &candidate{loc: d.location, kind: s.kindOf(defining)}
 	if c.kind < RoleStore {
 		return nil
 	}
@@ -133,10 +217,18 @@ func (s *search) etcdDatabase(d *folder) []*file {
 
 // dropUnreadDatabases removes those folders from d that are databases of a node, and are not read.
 func (s *search) dropUnreadDatabases(d *folder) {
-	isDataDir := len(s.filesNamed(d, documents.MarkerFile))+len(s.subfolders(d, nodeDatabaseDirs...)) > 0
-	d.folders = filter(d.folders, func(sub *folder) bool {
-		return !isUnreadDatabaseName(sub.name()) || !isDataDir && len(s.filesNamed(sub, "CURRENT")) == 0
+	belongsToNode := len(s.filesNamed(d, documents.MarkerFile)) > 0 || len(s.subfolders(d, nodeDatabaseDirs...)) > 0
+	d.folders = slices.DeleteFunc(d.folders, func(sub *folder) bool {
+		if belongsToNode {
+			return isUnreadDatabaseName(sub.name())
+		}
+		return s.isUnreadDatabase(sub)
 	})
+}
+
+// isUnreadDatabase reports whether d is a RocksDB database of a kind that is not read.
+func (s *search) isUnreadDatabase(d *folder) bool {
+	return isUnreadDatabaseName(d.name()) && len(s.filesNamed(d, "CURRENT")) > 0
 }
 
 // take adds those of files to c that belong to no capture yet.
@@ -296,12 +388,10 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 	s.walk(s.root, func(d *folder) bool {
 		if d.err != nil {
 			report(d.dir, d.err, d.isTaken)
-		} else if d.isArchive && d != s.root && !d.isTaken {
-			// a capture reports the damage of the archives from which it has files
-			if err := archiveError(d.fsys, d.dir); err != nil && !d.hasTakenFile() {
-				report(d.dir, err, false)
-				return false
-			}
+		} else if d.damage != nil && d != s.root && !d.isTaken && !d.hasTakenFile() {
+			// A capture reports the damage of the archives from which it has files.
+			report(d.dir, d.damage, false)
+			return false
 		}
 		for _, f := range filter(d.files, isFree) {
 			if s.role(f) == RoleMinIO {
@@ -317,7 +407,8 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 
 // hasTakenFile reports whether a file in or below d belongs to a capture.
 func (d *folder) hasTakenFile() bool {
-	return slices.ContainsFunc(d.files, func(f *file) bool { return f.isTaken }) || slices.ContainsFunc(d.folders, (*folder).hasTakenFile)
+	isTaken := func(f *file) bool { return f.isTaken }
+	return d.isEmptied || slices.ContainsFunc(d.files, isTaken) || slices.ContainsFunc(d.folders, (*folder).hasTakenFile)
 }
 
 // depth returns the number of elements by which the name of loc extends that of the search's root.
@@ -325,16 +416,31 @@ func (s *search) depth(loc location) int {
 	return strings.Count(strings.TrimPrefix(loc.namePath, strings.TrimSuffix(s.root.namePath, "/")), "/")
 }
 
-// capture returns c as a Capture, with its files in lexical order and the roles that are known.
-func (c *candidate) capture() Capture {
-	capture := Capture{FS: subFS(c.loc.fsys, c.loc.dir), loc: c.loc, skipped: c.skipped, roles: make(map[string]Role)}
+// settle replaces the files of c by their names, in lexical order, and by the roles that are known.
+func (s *search) settle(c *candidate) {
+	c.names = slices.Grow(c.names, len(c.files))
 	for _, f := range c.files {
 		name := c.loc.relative(f.path)
-		capture.Files = append(capture.Files, name)
-		if f.role != unclassified {
-			capture.roles[name] = f.role
+		name = cmp.Or(s.fileNames[name], name)
+		s.fileNames[name] = name
+		c.names = append(c.names, name)
+		if f.role == unclassified {
+			continue
 		}
+		if c.roles == nil {
+			c.roles = make(map[string]Role)
+		}
+		c.roles[name] = f.role
 	}
-	slices.Sort(capture.Files)
-	return capture
+	slices.Sort(c.names)
+	c.files = nil
+}
+
+// capture settles c and returns it as a Capture.
+func (s *search) capture(c *candidate) Capture {
+	if c.isUnopened {
+		return Capture{loc: c.loc, deferred: &deferredSearch{s.root.location, s.formats}}
+	}
+	s.settle(c)
+	return Capture{FS: subFS(c.loc.fsys, c.loc.dir), Files: c.names, loc: c.loc, skipped: c.skipped, roles: c.roles}
 }

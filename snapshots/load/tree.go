@@ -30,7 +30,8 @@ var (
 type file struct {
 	path string // in the file system of the search
 	classification
-	isTaken bool // the file belongs to a capture
+	isTaken  bool // the file belongs to a capture
+	isOnDisk bool // the file is in no archive, although it may be compressed
 }
 
 // A folder is a directory or an archive. Its entries are set by search.list.
@@ -38,14 +39,21 @@ type folder struct {
 	location
 	files     []*file
 	folders   []*folder
-	link      *folder // the outermost symbolic link on the way to the folder, or nil
-	err       error   // why entries are missing
+	link      *folder      // the outermost symbolic link on the way to the folder, or nil
+	err       error        // why entries are missing
+	damage    error        // why the folder, an archive, cannot be read to its end
+	found     []*candidate // the captures at and below the folder, once isVisited is set
 	isArchive bool
+	isVisited bool
+	isEmptied bool // the entries were dropped, because they all belong to captures
 	isListed  bool
 	isTaken   bool // all files in and below the folder belong to a capture
 }
 
 func (d *folder) name() string { return path.Base(d.dir) }
+
+// isOnDisk reports whether d is a directory that is in no archive.
+func (d *folder) isOnDisk() bool { return d.archivePath == "" }
 
 // list reads the entries of d, unless it has done so before, and returns d. It omits hidden entries
 // other than the cluster marker. A special file, such as a named pipe, is listed only if it is named
@@ -61,6 +69,9 @@ func (s *search) list(d *folder) *folder {
 	}
 	entries, err := fs.ReadDir(d.fsys, d.dir)
 	d.err = text.UnwrapPathError(err)
+	if d.isArchive {
+		d.damage = archiveError(d.fsys, d.dir)
+	}
 	if d.link != nil {
 		s.linkedEntries += len(entries)
 	}
@@ -83,7 +94,7 @@ func (s *search) addEntry(d *folder, name string, mode fs.FileMode) {
 	}
 	if !mode.IsDir() {
 		if mode.IsRegular() || documents.IsDocumentFileName(name) {
-			d.files = append(d.files, &file{path: entryPath})
+			d.files = append(d.files, &file{path: entryPath, isOnDisk: d.isOnDisk()})
 		}
 		return
 	}

@@ -123,7 +123,7 @@ func editedCopy(t *testing.T, capture string, edits []edit) string {
 	dir, files := t.TempDir(), os.DirFS(capture)
 	if strings.HasSuffix(capture, ".tar.gz") {
 		var err error
-		if files, _, err = archives.NewFS(os.DirFS(filepath.Dir(capture)), new(archives.Cache)).OpenArchive(filepath.Base(capture)); err != nil {
+		if files, _, err = archives.NewFS(os.DirFS(filepath.Dir(capture))).OpenArchive(filepath.Base(capture)); err != nil {
 			t.Fatal(err)
 		}
 	}

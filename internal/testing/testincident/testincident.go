@@ -77,7 +77,7 @@ func (f File) Parse(t testing.TB) []*serverlog.Log {
 // are none.
 func ReadFiles(t testing.TB, name string) (files []File) {
 	t.Helper()
-	tree := archives.NewFS(os.DirFS(path.Dir(name)), new(archives.Cache))
+	tree := archives.NewFS(os.DirFS(path.Dir(name)))
 	err := fs.WalkDir(tree, path.Base(name), func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || path.Ext(name) != ".log" {
 			return err

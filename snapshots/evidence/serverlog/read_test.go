@@ -21,7 +21,7 @@ import (
 // readIncidentLogs returns the contents of an incident's log files, by file name.
 func readIncidentLogs(t testing.TB, incident string) map[string][]byte {
 	t.Helper()
-	tree := archives.NewFS(os.DirFS("../../../internal/testing/testdata/server-logs/incidents/"+incident), new(archives.Cache))
+	tree := archives.NewFS(os.DirFS("../../../internal/testing/testdata/server-logs/incidents/" + incident))
 	logs := make(map[string][]byte)
 	for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
 		content, err := fs.ReadFile(tree, "logs.tar.gz/"+name)

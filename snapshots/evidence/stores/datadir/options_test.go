@@ -24,7 +24,7 @@ import (
 //   - nowal has log-server.rocksdb-disable-wal, and so lost its second segments.
 func optionFixtures(t *testing.T) fstest.MapFS {
 	t.Helper()
-	archive, _, err := archives.NewFS(os.DirFS("testdata"), new(archives.Cache)).OpenArchive("options.tar.gz")
+	archive, _, err := archives.NewFS(os.DirFS("testdata")).OpenArchive("options.tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

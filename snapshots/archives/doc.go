@@ -1,0 +1,30 @@
+// Package archives reads tar, zip, gzip and Zstandard files in place, including nested ones. Its FS
+// is a file system in which an archive appears as the directory it would extract to, and a
+// compressed file as its uncompressed content. Package load uses it to find captures inside
+// archives.
+//
+// The format is detected from a file's content, not from its name. A damaged archive is read up to
+// the damage. The unreadable remainder, and every member that is skipped on purpose, is reported as
+// a Problem.
+//
+// # Members
+//
+// Member names are never used as paths on disk. Backslashes count as slashes, and no name can
+// escape the archive. If several members have the same name, the last one wins. A hard link has the
+// content of its target, which must precede it. Symbolic links and devices are listed but cannot be
+// opened, so no link is ever followed.
+//
+// # Limits
+//
+// Archives are opened up to two levels deep. To defuse decompression bombs, a small archive may not
+// expand much more than real metadata does, and a large one to at most 1 GiB or 50 times its size,
+// whichever is more. An archive may have at most 100,000 files. Exceeding a limit is a Problem
+// that matches errors.ErrUnsupported.
+//
+// # Memory
+//
+// An FS decompresses an archive on first access, and its members can then be read at any offset
+// until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. The members of
+// an uncompressed tar are read in place. To read many archives concurrently, and to release each
+// of them on its own, use one FS.View for each.
+package archives

@@ -1,0 +1,173 @@
+package archives
+
+import (
+	"cmp"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"restate-lint/snapshots/text"
+)
+
+// maxNestingDepth is the number of nested archives that are opened, counting the outermost.
+const maxNestingDepth = 2
+
+// An index records which files of a file system are archives or compressed. It holds none of their
+// content, and is shared by all views of an FS. It is safe for concurrent use.
+type index struct {
+	base   fs.FS
+	depth  int               // number of enclosing archives
+	budget *extractionBudget // of the outermost enclosing archive; nil at depth 0
+
+	mu     sync.Mutex
+	probed map[string]*probedFile // keyed by path in base
+	mounts map[string]*mount      // keyed by mount.path
+	// scannedDirs has the directories of base whose mounts are known. The value is true if the
+	// directory is free of links, pipes and devices.
+	scannedDirs map[string]bool
+	// tooDeep has a problem for each archive that is beyond maxNestingDepth.
+	tooDeep []Problem
+	// released has the problems of the damaged archives that some view has opened and released.
+	released map[*mount][]Problem
+}
+
+// A probedFile is a file of the base file system whose format has been detected.
+type probedFile struct {
+	name   string // path in the base file system
+	format format
+	budget *extractionBudget
+}
+
+// A mount is the place at which an FS shows the content of an archive or a compressed file.
+type mount struct {
+	*probedFile
+	path  string // in the FS
+	isDir bool   // false for a compressed file that appears as a file
+}
+
+func newIndex(base fs.FS, depth int, budget *extractionBudget) *index {
+	return &index{
+		base:        base,
+		depth:       depth,
+		budget:      budget,
+		probed:      make(map[string]*probedFile),
+		mounts:      make(map[string]*mount),
+		scannedDirs: make(map[string]bool),
+		released:    make(map[*mount][]Problem),
+	}
+}
+
+// probe detects the format of the file name in the base file system, and remembers the result.
+// The caller must hold x.mu.
+func (x *index) probe(name string) (*probedFile, error) {
+	if file := x.probed[name]; file != nil {
+		return file, nil
+	}
+	size, err := text.RegularSize(fs.Stat(x.base, name)) // opening a named pipe could block forever
+	if err != nil {
+		return nil, err
+	}
+	file := &probedFile{name: name, budget: x.budget}
+	if file.budget == nil {
+		file.budget = newBudget(size)
+	}
+	if size > 0 {
+		file.format, err = detectFormat(x.base, name, file.budget)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if file.format.canOpen() && x.depth == maxNestingDepth {
+		x.tooDeep = append(x.tooDeep, Problem{name, errNestedTooDeep})
+		file.format = format{}
+	}
+	x.probed[name] = file
+	return file, nil
+}
+
+// textExtensions are the extensions of files whose format is not probed. Captures have many such
+// files, and probing them would cost more than all other work of finding a capture. A reader can
+// still notice from the first bytes that one is compressed; see IsCompressed.
+var textExtensions = []string{
+	".json", ".jsonl", ".toml", ".txt", ".md", ".stderr", ".yaml", ".yml", ".sst", ".log", ".cluster-marker",
+}
+
+// scan lists the directory dir of the base file system. It returns the archives and compressed
+// files as mounts, and all other entries as plain. After an error, the results may be partial. The
+// caller must hold x.mu.
+func (x *index) scan(dir string) (plain []fs.DirEntry, mounts []*mount, err error) {
+	entries, err := fs.ReadDir(x.base, dir)
+	if err != nil && len(entries) == 0 {
+		return nil, nil, err
+	}
+	x.scannedDirs[dir] = !slices.ContainsFunc(entries, isSpecial)
+	isTaken := make(map[string]bool, len(entries))
+	for _, entry := range entries {
+		isTaken[entry.Name()] = true
+	}
+	plain = entries[:0]
+	for _, entry := range entries {
+		m := x.mountEntry(dir, entry, isTaken)
+		if m == nil {
+			plain = append(plain, entry)
+		} else {
+			mounts = append(mounts, m)
+		}
+	}
+	return plain, mounts, err
+}
+
+// isSpecial reports whether entry is a link, a pipe or a device.
+func isSpecial(entry fs.DirEntry) bool { return !entry.IsDir() && !entry.Type().IsRegular() }
+
+// mountEntry returns the mount for an entry of dir, or nil if the entry is neither an archive nor
+// compressed. isTaken has the names that are in use in dir, and gets that of the mount.
+func (x *index) mountEntry(dir string, entry fs.DirEntry, isTaken map[string]bool) *mount {
+	if entry.IsDir() || slices.Contains(textExtensions, path.Ext(entry.Name())) {
+		return nil
+	}
+	file, err := x.probe(path.Join(dir, entry.Name()))
+	if err != nil || !file.format.canOpen() {
+		return nil // an unreadable file fails again when it is opened
+	}
+	m := &mount{probedFile: file, path: file.name, isDir: file.format.container != noContainer}
+	if shortName := trimCompressionExt(entry.Name()); !m.isDir && !isTaken[shortName] {
+		isTaken[shortName] = true
+		m.path = path.Join(dir, shortName)
+	}
+	if x.mounts[m.path] == nil {
+		x.mounts[m.path] = m
+	}
+	return x.mounts[m.path]
+}
+
+// resolve returns the outermost archive or compressed file on the path name, and the rest of the
+// path within it. If there is none, it returns nil and name.
+func (x *index) resolve(name string) (m *mount, rest string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	dir := "."
+	end := -1 // of dir in name
+	for element := range strings.SplitSeq(name, "/") {
+		if _, isScanned := x.scannedDirs[dir]; !isScanned {
+			if _, _, err := x.scan(dir); err != nil {
+				break
+			}
+		}
+		end += len("/") + len(element)
+		dir = name[:end]
+		if m := x.mounts[dir]; m != nil {
+			return m, cmp.Or(strings.TrimPrefix(name[end:], "/"), ".")
+		}
+	}
+	return nil, name
+}
+
+// hasNoSpecialFiles reports whether dir is known to be free of links, pipes and devices.
+func (x *index) hasNoSpecialFiles(dir string) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.scannedDirs[dir]
+}

@@ -1,0 +1,122 @@
+package archives
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"restate-lint/snapshots/text"
+)
+
+const (
+	// maxSmallMemberBytes is the size of the largest member that a storage keeps in memory.
+	maxSmallMemberBytes = 256 << 10
+	// maxMemoryBytes is the total size of the members that a storage keeps in memory.
+	maxMemoryBytes = 8 << 20
+	// maxMemoryWithoutFile replaces both limits if no temporary file can be created, as in a
+	// container with a read-only file system.
+	maxMemoryWithoutFile = 512 << 20
+)
+
+// A storage holds the decompressed members of the archives that one FS has open. It keeps small
+// members in memory, and the rest in one temporary file in os.TempDir.
+//
+// Only the user can read that file, and it cannot outlive the process, even if that is killed; see
+// createTemporaryFile. The extraction limits of the archives bound its size.
+//
+// The zero value is empty. A storage is safe for concurrent use.
+type storage struct {
+	mu          sync.Mutex
+	memoryBytes int64
+	file        *os.File // nil until a member needs it
+	fileErr     error    // why the file could not be created
+	fileBytes   int64
+}
+
+// A content is where the bytes of one member are.
+type content struct {
+	memory []byte   // the bytes, or nil if they are in a file
+	file   *os.File // the file of a storage, or nil for the archive file itself
+	offset int64    // in the file
+	size   int64    // readable bytes, which damage may reduce
+}
+
+// memberBuffers holds the *bytes.Buffer values into which members are decompressed.
+var memberBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// add reads r to its end, and stores the bytes. After an error, the result has those that were read
+// before it.
+func (s *storage) add(r io.Reader) (content, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	buffer := memberBuffers.Get().(*bytes.Buffer)
+	defer memberBuffers.Put(buffer)
+	buffer.Reset()
+
+	ended, err := fill(buffer, r, min(maxSmallMemberBytes, maxMemoryBytes-s.memoryBytes))
+	if ended {
+		return s.keepInMemory(buffer), err
+	}
+	if s.file == nil && s.fileErr == nil {
+		s.file, s.fileErr = createTemporaryFile()
+	}
+	if s.file != nil {
+		return s.appendToFile(buffer, r)
+	}
+	ended, err = fill(buffer, r, maxMemoryWithoutFile-s.memoryBytes)
+	if !ended {
+		err = noRoomError(s.fileErr)
+	}
+	return s.keepInMemory(buffer), err
+}
+
+// fill appends r to buffer until that has more than limit bytes. It reports whether r ended or
+// failed before that.
+func fill(buffer *bytes.Buffer, r io.Reader, limit int64) (ended bool, err error) {
+	limit = max(limit, 0)
+	_, err = buffer.ReadFrom(io.LimitReader(r, limit+1-int64(buffer.Len())))
+	return err != nil || int64(buffer.Len()) <= limit, err
+}
+
+func (s *storage) keepInMemory(buffer *bytes.Buffer) content {
+	kept := append([]byte{}, buffer.Bytes()...)
+	s.memoryBytes += int64(len(kept))
+	return content{memory: kept, size: int64(len(kept))}
+}
+
+// appendToFile writes buffer and the rest of r to the end of the file.
+func (s *storage) appendToFile(buffer *bytes.Buffer, r io.Reader) (content, error) {
+	stored := content{file: s.file, offset: s.fileBytes}
+	var ended bool
+	var readErr error
+	for {
+		n, err := s.file.WriteAt(buffer.Bytes(), s.fileBytes)
+		stored.size += int64(n)
+		s.fileBytes += int64(n)
+		if err != nil {
+			return stored, noRoomError(err)
+		}
+		if ended {
+			return stored, readErr
+		}
+		buffer.Reset()
+		ended, readErr = fill(buffer, r, maxSmallMemberBytes)
+	}
+}
+
+// close frees the temporary file, if there is one.
+func (s *storage) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file != nil {
+		_ = s.file.Close() // its content is no longer needed
+	}
+}
+
+var errNoRoom = text.Unsupportedf("no room to decompress the archive in the temporary directory")
+
+func noRoomError(cause error) error {
+	return fmt.Errorf("%w (%w): set TMPDIR, or extract the archive first", errNoRoom, text.UnwrapPathError(cause))
+}

@@ -1,0 +1,193 @@
+package load
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"restate-lint/snapshots/archives"
+)
+
+// This file keeps the memory of a search, and of its results, independent of the content of the
+// captures. Once a finder has found several captures, it treats its input as a fleet: it releases
+// each archive as soon as it has searched it, and keeps only the names of the files. A single
+// capture is never released, so its archives are decompressed only once.
+
+// List is like Find, for a caller that reads many captures one after another. It leaves an archive
+// unopened if its content can affect neither the names nor the files of the other captures. That is
+// the case for a tar archive that begins like an export, if the only path is DIR/....
+//
+// The Capture for an unopened archive has only its Name and Path, and cannot be read. Call Open on
+// each result to get the captures that Find would return in its place. List returns more than one
+// capture exactly if Find does.
+func (l Loader) List(paths ...string) ([]Capture, error) {
+	f := l.newFinder()
+	f.defersArchives = len(paths) == 1
+	return f.find(paths)
+}
+
+// A deferredSearch is what Capture.Open needs to resume a search in an archive.
+type deferredSearch struct {
+	root    location // of the whole search, to which names are relative
+	formats Formats
+}
+
+// Open returns the captures that c, a result of Loader.List, stands for. That is c itself, unless c
+// is an unopened archive. The only capture in an archive has the name of c, and the names of several
+// continue that name after a slash. The error is as for Find.
+//
+// Different captures can be opened concurrently.
+func (c Capture) Open() ([]Capture, error) {
+	if c.deferred == nil {
+		return []Capture{c}, nil
+	}
+	f := Loader{Formats: c.deferred.formats}.newFinder()
+	root := &folder{location: c.deferred.root, isListed: true}
+	root.fsys = c.loc.fsys
+	archive := &folder{location: c.loc, isArchive: true}
+	root.folders = []*folder{archive}
+
+	s := &search{finder: f, root: root, isRecursive: true}
+	found := s.visit(archive, false)
+	s.reportUnreadable(nil)
+	s.addCaptures(found)
+	return f.sortedCaptures(), f.errs.ErrorOrNil()
+}
+
+// Release frees the decompressed archives of c. Call it once for each of many captures, when its
+// snapshot is no longer used. An archive with several captures is freed with the last of them. A
+// released capture remains usable, at the cost of decompressing it again.
+func (c Capture) Release() {
+	if c.shared == nil {
+		return
+	}
+	remaining := c.shared.users.Add(-1)
+	if remaining <= 0 {
+		releaseArchives(c.shared.fsys)
+	}
+}
+
+// A sharedFS is the file system through which one capture is read, or all captures in one archive.
+type sharedFS struct {
+	fsys  fs.FS
+	users atomic.Int64 // the captures that have not been released
+}
+
+func releaseArchives(fsys fs.FS) {
+	if tree, ok := fsys.(*archives.FS); ok {
+		tree.Release()
+	}
+}
+
+// addCaptures records found, the final result of the search. If the captures are at several places
+// on disk, each place gets its own view of the file system, so that it can be released on its own.
+func (s *search) addCaptures(found []*candidate) {
+	byPlace := make(map[string]*sharedFS)
+	for _, c := range found {
+		byPlace[c.loc.place()] = &sharedFS{fsys: s.root.fsys}
+	}
+	if tree, ok := s.root.fsys.(*archives.FS); ok && len(byPlace) != 1 {
+		tree.Release()
+		for _, shared := range byPlace {
+			shared.fsys = tree.View()
+		}
+	}
+	for _, c := range found {
+		shared := byPlace[c.loc.place()]
+		c.loc.fsys = shared.fsys
+		capture := s.capture(c)
+		capture.shared = shared
+		s.addCapture(c.loc, capture, max(s.depth(c.loc), 1))
+	}
+}
+
+// isFleet reports whether archives are released as soon as they have been searched.
+func (f *finder) isFleet() bool { return f.places > 1 && !f.keepsFiles }
+
+// countPlace counts a directory or archive on disk in which the captures found are. Without "/...",
+// stores do not count, because they may turn out to be the parts of one capture.
+func (s *search) countPlace(found ...*candidate) {
+	isCertain := func(c *candidate) bool { return s.isRecursive || c.isFinal() }
+	if slices.ContainsFunc(found, isCertain) {
+		s.places++
+	}
+}
+
+// visitArchives searches the archives in d, a directory on disk, one after another, unless they
+// may be a part of a capture at d. Whether d is a capture depends on all of them, so isCapture is
+// an assumption; see forgetArchives. isInCapture is as for visit.
+func (s *search) visitArchives(d *folder, isCapture, isInCapture bool) {
+	for _, sub := range d.folders {
+		if !sub.isArchive || sub.isNamed(exportDirs) || sub.isNamed(definingDirs) {
+			continue
+		}
+		if !isCapture && !isInCapture && s.canDefer(sub) {
+			sub.found = []*candidate{{loc: sub.location, kind: RoleDocument, isUnopened: true}}
+			sub.isVisited = true
+			sub.empty()
+		} else if !s.isDataDir(sub) && !s.isUnreadDatabase(sub) {
+			s.visitSubfolder(d, sub, isCapture, isInCapture)
+		}
+	}
+}
+
+// forgetArchives undoes visitArchives.
+func forgetArchives(d *folder) {
+	for _, sub := range d.folders {
+		if sub.isVisited {
+			*sub = folder{location: sub.location, link: sub.link, isArchive: true}
+		}
+	}
+}
+
+// canDefer reports whether the search of archive can be left to Capture.Open. That needs a sign
+// that it holds an export, because stores, server logs and partition snapshots in different archives
+// can form one capture.
+func (s *search) canDefer(archive *folder) bool {
+	tree, ok := archive.fsys.(*archives.FS)
+	if !ok || !s.defersArchives || !s.isRecursive || !s.isFleet() {
+		return false
+	}
+	first := tree.FirstFile(archive.dir)
+	return strings.HasPrefix(first, scriptArchiveDir+"/") || isExport(&file{path: first}) ||
+		path.Base(first) == "capture.json" || path.Base(path.Dir(first)) == "restatectl"
+}
+
+// release frees what the search no longer needs of d, a directory or archive on disk that has been
+// visited.
+func (s *search) release(d *folder) {
+	for _, f := range s.freeFiles(d) {
+		s.role(f) // for reportUnreadable, while the archive is still open
+	}
+	for _, c := range d.found {
+		if c.isFinal() {
+			s.settle(c)
+		}
+	}
+	d.prune()
+	releaseArchives(d.fsys)
+}
+
+// prune empties the folders in and below d whose files all belong to captures, and about which
+// there is no error to report. It reports whether d is such a folder, or has no files at all.
+func (d *folder) prune() (isDone bool) {
+	isDone = d.isListed && d.err == nil && d.damage == nil && !slices.ContainsFunc(d.files, isFree)
+	for _, sub := range d.folders {
+		isSubDone := sub.prune()
+		isDone = isDone && isSubDone
+	}
+	if isDone && d.hasTakenFile() {
+		d.empty()
+	}
+	return isDone
+}
+
+// empty drops the entries of d, which all belong to captures.
+func (d *folder) empty() {
+	d.files = nil
+	d.folders = nil
+	d.isListed = true
+	d.isEmptied = true
+}
