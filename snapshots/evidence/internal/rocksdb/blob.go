@@ -45,12 +45,26 @@ func (db *DB) checkBlobFiles() {
 				oldest = min(oldest, t.oldestBlobFile)
 			}
 		}
+		db.checkBlobReferences(f)
 		for _, number := range slices.Sorted(maps.Keys(f.blobFiles)) {
 			if blob := f.blobFiles[number]; number >= oldest && blob.liveRecords > 0 {
 				if file, _ := db.openListedFile(numberedFile(db.dir, number, "blob"), blob.size); file != nil {
 					_ = file.Close() // opened read-only
 				}
 			}
+		}
+	}
+}
+
+// checkBlobReferences reports the blob files that the tables of f refer to, and that the manifest
+// does not list. `ldb repair` writes such a manifest, and the next start deletes the files
+// (RocksDB 11.8.1).
+func (db *DB) checkBlobReferences(f *familyState) {
+	for _, table := range slices.Sorted(maps.Keys(f.tables)) {
+		number := f.tables[table].oldestBlobFile
+		if _, isListed := f.blobFiles[number]; number > 0 && !isListed {
+			db.addProblem(numberedFile(db.dir, number, "blob"),
+				errors.New("a table refers to this blob file, which is missing from the manifest: its values cannot be read"))
 		}
 	}
 }

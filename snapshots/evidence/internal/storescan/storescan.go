@@ -66,6 +66,7 @@ func Read(fsys fs.FS, files ...string) Result {
 	for _, file := range files {
 		switch dir := path.Dir(file); {
 		case walDirs[dir] && rocksdb.IsDBFileName(path.Base(file)): // read with their database
+		case isLeftOfRepair(fsys, file):
 		case !databases[dir] || !rocksdb.IsDBFileName(path.Base(file)):
 			r.catchPanic(file, func() { r.readFile(file) })
 		case !slices.Contains(dirs, dir):
@@ -123,7 +124,7 @@ const compressedWALPrefix = "\x04\x00\x09\x07\x00\x00\x00"
 // next to a metadata.json, or in a snapshot repository, are a partition snapshot instead.
 func IndicatesRocksDB(fsys fs.FS, file string) bool {
 	name := path.Base(file)
-	if !rocksdb.IsDBFileName(name) {
+	if !rocksdb.IsDBFileName(name) || isLeftOfRepair(fsys, file) {
 		return false
 	} else if path.Ext(name) == ".sst" {
 		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
@@ -136,6 +137,17 @@ func IndicatesRocksDB(fsys fs.FS, file string) bool {
 	}
 	return name == "CURRENT" && bytes.HasPrefix(source.Head(128), []byte("MANIFEST-")) ||
 		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(source.Head(128), []byte("leveldb.BytewiseComparator"))
+}
+
+// isLeftOfRepair reports whether file lies in the folder "lost" of a RocksDB database. A repair
+// moves the files that it has replaced there, and RocksDB never reads them again.
+func isLeftOfRepair(fsys fs.FS, file string) bool {
+	dir := path.Dir(file)
+	if path.Base(dir) != "lost" || !rocksdb.IsDBFileName(path.Base(file)) {
+		return false
+	}
+	_, err := fs.Stat(fsys, path.Join(path.Dir(dir), "CURRENT"))
+	return err == nil
 }
 
 // dynamoDBItemsPattern matches the start of DynamoDB items in an S3 export or in the output of `aws
