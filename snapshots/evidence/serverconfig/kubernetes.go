@@ -29,6 +29,11 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 			if config := spec.get("config"); config != nil {
 				w.inlineFiles = append(w.inlineFiles, yamlField{yamlValue: config})
 			}
+			// The operator mounts the claim and an emptyDir. Source: restate-operator, July 2026.
+			w.isOperated = true
+			w.addVolume(defaultBaseDir, name+" storage")
+			w.addVolume("/tmp", "")
+			w.addPodVolumes(spec.list("compute", "extraVolumeMounts"), spec.list("compute", "extraVolumes"))
 			w.offset = object.get("kind").offset()
 			found = append(found, w)
 			continue
@@ -66,15 +71,7 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 					w.HasExternalSettings = w.HasExternalSettings || config == nil
 				}
 			}
-			for _, mount := range container.list("volumeMounts") {
-				volumeName := name + " " + mount.str("name")
-				for _, volume := range pod.list("volumes") {
-					if volume.str("name") == mount.str("name") {
-						volumeName = volume.str("persistentVolumeClaim", "claimName") + volume.str("hostPath", "path")
-					}
-				}
-				w.addVolume(mount.str("mountPath"), volumeName)
-			}
+			w.addPodVolumes(container.list("volumeMounts"), pod.list("volumes"))
 			if !configs.hasOwnerOf(object) {
 				found = append(found, w)
 			}
@@ -91,6 +88,28 @@ func parseKubernetes(objects []*yamlValue) (found []workload) {
 		}
 	}
 	return found
+}
+
+// addPodVolumes records the mounts of a container, given the volumes of its pod. A mount without
+// such a volume refers to a claim template.
+func (w *workload) addPodVolumes(mounts, volumes []*yamlValue) {
+	for _, mount := range mounts {
+		name := string(w.Name) + " " + mount.str("name")
+		for _, volume := range volumes {
+			// a volume that has only a name is an emptyDir too
+			endsWithPod := !slices.ContainsFunc(volume.mapping(), func(field yamlField) bool {
+				return !slices.Contains([]string{"name", "emptyDir", "ephemeral", "configMap", "secret", "projected"}, field.name)
+			})
+			switch {
+			case volume.str("name") != mount.str("name"):
+			case endsWithPod:
+				name = ""
+			default:
+				name = cmp.Or(volume.str("persistentVolumeClaim", "claimName"), volume.str("hostPath", "path"), name)
+			}
+		}
+		w.addVolume(mount.str("mountPath"), name)
+	}
 }
 
 // An objectIndex holds the Kubernetes objects of a manifest, and the total weight of the parts of

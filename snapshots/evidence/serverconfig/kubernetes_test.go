@@ -67,3 +67,48 @@ func TestParseManifest_NamespacesAndOwners(t *testing.T) {
 		}
 	}
 }
+
+func TestParseManifest_DataVolumeOfRestateCluster(t *testing.T) {
+	const mount = `extraVolumeMounts: [{name: v, mountPath: /v}], env: [{name: RESTATE_BASE_DIR, value: /v/restate}], `
+	for _, c := range []struct{ compute, want string }{
+		{``, ""},
+		{`env: [{name: RESTATE_BASE_DIR, value: /restate-data/v2}]`, ""},
+		{`env: [{name: RESTATE_BASE_DIR, value: /tmp/restate}]`, "an emptyDir"},
+		{`env: [{name: RESTATE_BASE_DIR, value: /data}]`, "the container, beside the volume at /restate-data"},
+		{`env: [{name: RESTATE_BASE_DIR, valueFrom: {secretKeyRef: {name: s, key: k}}}]`, ""},
+		{mount + `extraVolumes: [{name: v, emptyDir: {}}]`, "an emptyDir"},
+		{mount + `extraVolumes: [{name: v, persistentVolumeClaim: {claimName: c}}]`, ""},
+		{mount + `extraVolumes: [{name: v, nfs: {server: s}}]`, ""},
+	} {
+		file := []byte("kind: RestateCluster\nmetadata: {name: r}\nspec: {compute: {" + c.compute + "}}\n")
+		servers, err := ParseManifest(text.FromBytes("cluster.yaml", file), file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := servers[0].Container.EphemeralStorage; got != c.want {
+			t.Errorf("%s: data in %q, want %q", c.compute, got, c.want)
+		}
+	}
+}
+
+func TestParseManifest_OnlyContainersThatRunTheServer(t *testing.T) {
+	const setting = `environment: {RESTATE_CLUSTER_NAME: c}, `
+	for _, c := range []struct {
+		service string
+		want    int
+	}{
+		{`command: [--cluster-name, restate]`, 1},
+		{`entrypoint: [sh, -c, "restate whoami; exec /usr/local/bin/restate-server"]`, 1},
+		{setting + `entrypoint: /start.sh`, 1},
+		{setting + `entrypoint: [restatectl, provision]`, 0},
+		{setting + `entrypoint: [sh, -c, "curl http://restate-server && restate whoami"]`, 0},
+		{`environment: {RESTATE_ADMIN_URL: u}, entrypoint: /register.sh`, 0},
+		{`entrypoint: sleep infinity`, 0},
+	} {
+		file := []byte("services:\n  s: {image: restatedev/restate, " + c.service + "}\n")
+		servers, _ := ParseManifest(text.FromBytes("compose.yaml", file), file)
+		if len(servers) != c.want {
+			t.Errorf("%s: %d servers, want %d", c.service, len(servers), c.want)
+		}
+	}
+}

@@ -31,6 +31,11 @@ type workload struct {
 	volumes   map[string]string
 	variables []variable
 	arguments []*yamlValue
+	// callsServer and callsClient are set if the command line, which may be a shell script, names
+	// restate-server or one of Restate's command-line clients.
+	callsServer, callsClient bool
+	// isOperated is true for a RestateCluster, whose pods the Restate operator defines.
+	isOperated bool
 	// isStatefulSet is true for a StatefulSet, which is expected to keep its data.
 	isStatefulSet, usesHostNetwork bool
 	// podValues maps the variables of a pod to their values, with references expanded. A field of the
@@ -45,18 +50,31 @@ type workload struct {
 // serverImagePattern matches the restate-server image from any registry.
 var serverImagePattern = regexp.MustCompile(`(?i)(^|/)restate(-server)?([:@]|$)`)
 
-// isServer reports whether the container runs restate-server. If the image is absent or templated,
-// it does if its environment has a server setting.
+// These patterns match the name or the path of a program in a command line, but not a host of the
+// same name in a URL.
+var (
+	serverCallPattern = text.LazyRegexp(`(?:^|[\s;&|("'])(?:[\w.]*(?:/[\w.-]+)*/)?restate-server(?:$|[\s;&|)"'])`)
+	clientCallPattern = text.LazyRegexp(`(?:^|[\s;&|("'])(?:[\w./]*bin/)?restate(?:ctl)?(?:$|\s)`)
+)
+
+// isServer reports whether the container runs restate-server. The image alone does not show that,
+// because it also has the clients. If the image is absent or templated, or if the command is a
+// script whose content is unknown, the evidence is a server setting in the environment.
 func (w *workload) isServer() bool {
 	name, _, _ := strings.Cut(w.image, ":")
-	if strings.ContainsAny(name, "${}") || w.image == "" {
-		return slices.ContainsFunc(w.variables, func(v variable) bool {
-			known := LookupSetting(settingForVariable(v.name))
-			// tables are excluded because clients use RESTATE_ADMIN and RESTATE_INGRESS
-			return known != nil && !known.isTable() && strings.HasPrefix(v.name, envPrefix)
-		})
+	isImageKnown := w.image != "" && !strings.ContainsAny(name, "${}")
+	runsOtherProgram := w.runsScript && !w.callsServer
+	switch {
+	case isImageKnown && !serverImagePattern.MatchString(w.image), runsOtherProgram && w.callsClient:
+		return false
+	case isImageKnown && !runsOtherProgram, isImageKnown && lastValue(w.variables, configFileVariable) != "":
+		return true
 	}
-	return serverImagePattern.MatchString(w.image)
+	return slices.ContainsFunc(w.variables, func(v variable) bool {
+		known := LookupSetting(settingForVariable(v.name))
+		// tables are excluded because clients use RESTATE_ADMIN and RESTATE_INGRESS
+		return known != nil && !known.isTable() && strings.HasPrefix(v.name, envPrefix)
+	})
 }
 
 // addVolume records that volume is mounted at directory.
@@ -82,6 +100,8 @@ func (w *workload) addCommandLine(command *yamlValue, hasProgram bool) {
 		}
 	}
 	for i, word := range words {
+		w.callsServer = w.callsServer || serverCallPattern().MatchString(word.str())
+		w.callsClient = w.callsClient || clientCallPattern().MatchString(word.str())
 		switch {
 		case word == nil || len(w.arguments) == maxArguments:
 		case i == 0 && hasProgram && !strings.HasPrefix(word.text, "-"):
@@ -221,18 +241,23 @@ func (w *workload) addMountedFile(file string) {
 	}
 }
 
+// defaultBaseDir is the data directory in Restate's image.
+const defaultBaseDir = "/restate-data"
+
 var dataVolumePattern = text.LazyRegexp(`(?i)data|restate`)
 
 // resolveDataVolume sets DataVolume and EphemeralStorage from the volume that contains the data
 // directory of s.
 func (w *workload) resolveDataVolume(s *Server) {
 	base, given := s.Get("base-dir").(string)
-	if !given {
-		base = "restate-data"
-	}
-	if !given && s.Has("base-dir") {
+	switch {
+	// the operator sets RESTATE_BASE_DIR, which overrides the configuration file
+	case !s.Has("base-dir"), w.isOperated && s.IsSetInFile("base-dir"):
+		base = defaultBaseDir
+	case !given:
 		return
 	}
+	mustKeepData := w.isStatefulSet || w.isOperated
 	volume, _, onVolume := w.volumeAt(base)
 	w.DataVolume = volume
 	otherMount := ""
@@ -242,12 +267,12 @@ func (w *workload) resolveDataVolume(s *Server) {
 		}
 	}
 	switch {
-	case onVolume && w.DataVolume == "" && w.isStatefulSet:
+	case onVolume && w.DataVolume == "" && mustKeepData:
 		w.EphemeralStorage = "an emptyDir"
 	case w.HasExternalSettings && !given || onVolume:
 	case otherMount != "":
 		w.EphemeralStorage = "the container, beside the volume at " + text.Untrusted(otherMount).String()
-	case w.isStatefulSet:
+	case mustKeepData:
 		w.EphemeralStorage = "the container"
 	}
 }
