@@ -451,7 +451,7 @@ func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 		"none": nil,
 		"node": func(s *evidence.Capture) { s.Nodes.Get(1).Release = newer },
 		"marker": func(s *evidence.Capture) {
-			s.Markers = []*disks.Marker{{Document: s.Nodes.Document, CurrentRelease: s.Release(), MaxRelease: newer}}
+			s.Markers = []*disks.Marker{{Document: s.Nodes.Document, CurrentRelease: s.Release().Exact(), MaxRelease: newer}}
 		},
 	} {
 		series := testcapture.FindAll(t, "../internal/testing/testdata/series/faults-1.8.1.txtar")

@@ -172,6 +172,8 @@ type Supplement struct {
 	// NodesAtEnd lists the nodes that were registered at the end of a capture during which the
 	// nodes configuration changed.
 	NodesAtEnd []cluster.NodeID
+	// MarkedReleases lists the releases that last used the captured data directories.
+	MarkedReleases []cluster.Release
 }
 
 // Finish sorts and cross-references the documents, adds a gap for each missing one, and returns the
@@ -187,8 +189,8 @@ func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	s.Cached = buildCachedMetadata(supplement.Tables)
 	s.fillFromCachedMetadata()
 	s.addUndecodableLogsGap()
+	s.decideRelease(supplement.MarkedReleases)
 	if s.Nodes != nil {
-		s.release = s.Nodes.OldestRelease()
 		s.Nodes.recordJoinedNodes(supplement.NodesAtEnd)
 	}
 	s.Logs.countMembers(s.Nodes)

@@ -32,6 +32,7 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 
 	n.ClusterName = d.Required("cluster_name", "cluster name").Text()
 	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintPos)
+	n.hasFingerprintField = fingerprint.Exists()
 	modified := d.Fields.Optional("modified_at", "modification time", nil)
 	n.Fingerprint, n.ModifiedAt = text.Uint[cluster.Fingerprint](fingerprint), text.Uint[cluster.HLC](modified)
 	text.ReportRounded(fingerprint, modified)

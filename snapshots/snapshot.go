@@ -51,8 +51,9 @@ type Snapshot struct {
 	documentsByKey map[string]*documents.Document // by metadata key
 	inputFileNames map[string]bool                // lower-case base names; see OutputFileName
 	// cachedDocuments holds the documents of Cached that stand in for stored ones.
-	cachedDocuments map[documents.Kind]*documents.Document
-	release         cluster.Release
+	cachedDocuments   map[documents.Kind]*documents.Document
+	release           cluster.ReleaseRange
+	unrecordedRelease cluster.ReleaseRange // of the nodes that record none
 }
 
 // An Anomaly is a value that Restate would not have written, with the document that contains it.
@@ -159,10 +160,6 @@ func (s *Snapshot) Fingerprint() cluster.Fingerprint {
 	}
 	return s.Nodes.Fingerprint
 }
-
-// Release returns the oldest Restate version that a registered node runs, or the zero Release if
-// unknown.
-func (s *Snapshot) Release() cluster.Release { return s.release }
 
 // HasNoSchema reports whether the metadata store is known to have no schema registry, as before the
 // first deployment is registered.

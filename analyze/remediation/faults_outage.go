@@ -144,7 +144,7 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 // showsNewerRelease reports whether a node or a cluster marker records a newer release than the
 // oldest one that a node runs. Otherwise nothing suggests a downgrade.
 func showsNewerRelease(s *evidence.Capture) bool {
-	return len(s.Nodes.Registered(func(n *snapshots.Node) bool { return n.Release.Compare(s.Release()) > 0 })) > 0 ||
+	return len(s.Nodes.Registered(func(n *snapshots.Node) bool { return s.Release().IsBefore(n.Release) })) > 0 ||
 		slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.MaxRelease.Compare(m.CurrentRelease) > 0 })
 }
 

@@ -129,7 +129,7 @@ type Evidence struct {
 	hasFlakyNode         bool             // some node responds only intermittently
 	hasDisabledScheduler bool             // some node has Node.SchedulerDisabled
 	metadataMembers      []cluster.NodeID // voters of the metadata store
-	release              cluster.Release
+	release              cluster.ReleaseRange
 	logs                 cluster.IDMap[cluster.LogID, *logState]
 	logCount             int                    // the number of entries in logs
 	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append
@@ -288,7 +288,7 @@ func (e *Evidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID {
 }
 
 // Release returns the oldest Restate release that a node of the cluster runs.
-func (e *Evidence) Release() cluster.Release { return e.release }
+func (e *Evidence) Release() cluster.ReleaseRange { return e.release }
 
 // A link holds the observations that one node (the source) made of another (the target).
 type link struct {

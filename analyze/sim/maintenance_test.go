@@ -41,7 +41,7 @@ func TestUsesScheduler_BeforeRestate18OnlyWithVqueues(t *testing.T) {
 			s.Live.Processors[i].Features = []string{feature}
 		}
 		e := NewEvidence(s)
-		if e.release, _ = cluster.ParseRelease("1.7.12"); e.usesScheduler(0) != want {
+		if e.release = cluster.Exactly(cluster.Release{Major: 1, Minor: 7, Patch: 12}); e.usesScheduler(0) != want {
 			t.Errorf("%s: got %t", feature, !want)
 		}
 	}

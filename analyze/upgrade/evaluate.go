@@ -173,7 +173,7 @@ func (e *evaluator) validateRequest() error {
 func (e *evaluator) evaluate() {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
 	e.report.To, e.report.RollbackTo, e.changes = to, rollbackTo, nil
-	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(e.oldest) && e.CanReadSchema(to) &&
+	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest)) && e.CanReadSchema(cluster.Exactly(to)) &&
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
 	e.checkNewerPatches()
 	e.checkClusterStatus()
@@ -295,11 +295,11 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		switch {
 		// resolved by the restarts, or reported by a gate
 		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
-			(e.CanReadSchema(target) || e.request.To.IsZero()):
+			(e.CanReadSchema(cluster.Exactly(target)) || e.request.To.IsZero()):
 		case p.Outage && e.report.Has(Blocker): // already reported by checkClusterStatus
 		case p.Severity == lint.Error && item.isOptional && !worse:
 			e.report.add(Warning, item)
-		case stopsReplica && (e.CanReadSchema(e.oldest) || e.request.To.IsZero()),
+		case stopsReplica && (e.CanReadSchema(cluster.Exactly(e.oldest)) || e.request.To.IsZero()),
 			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
 			item.isOptional, item.Actions = false, captureAgain
 			item.goals = slices.Concat(remediation.Goals(e.status), goals[i]) // as in the plan of check
@@ -366,7 +366,7 @@ func (e *evaluator) evaluateUpgrade() {
 	case e.upgradeEndsOutage:
 		e.changes = remediation.Goals(e.status)
 	// partitions might not start on that release
-	case !e.CanReadSchema(next), e.report.Has(Unknown):
+	case !e.CanReadSchema(cluster.Exactly(next)), e.report.Has(Unknown):
 		return
 	default:
 		if !compat.IsSameMinor(e.oldest, next) {

@@ -89,7 +89,7 @@ func reportNodeIDZero(pass *diagnosis.Pass) {
 		Pos:      nodes.Get(0).Pos,
 		Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)},
 	}
-	if nodes.OldestRelease().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
+	if !pass.Snapshot.Release().Has(cluster.RecordsRelease) && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
 		f.Actions = advice.New(actions.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")

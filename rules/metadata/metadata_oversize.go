@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -133,7 +134,7 @@ func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 // messageSizeLimit returns the smallest message size limit of any node, in bytes. It prefers the
 // values that running nodes report to those in configuration files.
 func messageSizeLimit(s *evidence.Capture) int64 {
-	if s.Nodes != nil && s.Release().IsZero() {
+	if s.Nodes != nil && !s.Release().Has(cluster.RecordsRelease) {
 		return legacyMessageLimit
 	}
 	var reported, configured []int64

@@ -39,7 +39,7 @@ var DeploymentProtocolUnsupported = &lint.Rule{
 
 func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 	registry := pass.Snapshot.Registry
-	release := inspect.EffectiveRelease(pass)
+	release := inspect.EffectiveRelease(pass).Exact()
 	highest := uint64(0)
 	if release.Major == 1 && release.Minor < len(maxServiceProtocolByMinor) {
 		highest = maxServiceProtocolByMinor[release.Minor]

@@ -34,7 +34,7 @@ func checkSchemaUnreadable(pass *diagnosis.Pass) {
 	if s.Schema != nil {
 		f.Pos = lint.DocumentPos(s.Schema)
 	}
-	incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.CanReadSchema(node.Release) })
+	incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.CanReadSchema(s.ReleaseOf(node)) })
 	switch {
 	case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target().IsZero() || len(incompatible) > 0):
 		f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)

@@ -159,5 +159,5 @@ func releaseForConfig(pass *diagnosis.Pass, config *serverconfig.Server) cluster
 		_, newest := serverconfig.TestedRange()
 		return newest // no cluster exists yet, so assume the newest release
 	}
-	return s.Release()
+	return s.Release().Exact()
 }

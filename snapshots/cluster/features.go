@@ -8,14 +8,23 @@ type Feature uint8
 const (
 	// ReplicaSets means that the epoch metadata of a partition holds its replica set.
 	ReplicaSets Feature = iota + 1
+	// RecordsWorkerState means that a worker sets its state in the nodes configuration when it starts.
+	RecordsWorkerState
+	// DrainCommands means that restatectl can drain a worker, and remove a member of the metadata
+	// store.
+	DrainCommands
 	// ReadOnlyAcceptsWrites means that a read-only log server takes records of the nodesets that
 	// name it.
 	ReadOnlyAcceptsWrites
+	// CreatesFingerprint means that a starting node gives the cluster a fingerprint if it has none.
+	CreatesFingerprint
 	// IngressNeedsRole means that only nodes with the role http-ingress accept requests.
 	IngressNeedsRole
 	// DiscoveryNeedsProtocolV5 means that a deployment with an older service protocol than V5
 	// cannot be registered.
 	DiscoveryNeedsProtocolV5
+	// RecordsRelease means that a node writes its release into the nodes configuration.
+	RecordsRelease
 	// RejectsOldProtocols means that new invocations of a deployment with an older service protocol
 	// than V5 fail.
 	RejectsOldProtocols
@@ -74,9 +83,13 @@ const (
 // featureTable holds the first release with each feature, and the source of that fact.
 var featureTable = [...]Release{
 	ReplicaSets:              {1, 4, 0, ""},  // Restate's sources
+	RecordsWorkerState:       {1, 4, 0, ""},  // Restate's sources; exports of 1.3.2 and 1.5.3
+	DrainCommands:            {1, 4, 0, ""},  // Restate's sources; both fail on 1.3.2
 	ReadOnlyAcceptsWrites:    {1, 4, 3, ""},  // Restate's nodeset checker
+	CreatesFingerprint:       {1, 5, 0, ""},  // Restate's sources; the first start of 1.5.3
 	IngressNeedsRole:         {1, 5, 0, ""},  // release notes of 1.5.0
 	DiscoveryNeedsProtocolV5: {1, 5, 0, ""},  // release notes of 1.5.0; restate#3184, #3877
+	RecordsRelease:           {1, 6, 0, ""},  // exports of 1.5.3 and 1.6.2
 	RejectsOldProtocols:      {1, 6, 0, ""},  // release notes of 1.6.0; error RT0020
 	NodeTables:               {1, 7, 0, ""},  // captures of 1.6.2 and 1.7.12
 	FeatureFlags:             {1, 7, 0, ""},  // Restate's sources; 1.6.2 has no such fields

@@ -105,7 +105,7 @@ func (member Member) MayHaveCopies() bool {
 
 // AcceptsWrites reports whether the member stores new records while it is running. For a read-only
 // member this depends on release, which is zero if unknown.
-func (member Member) AcceptsWrites(release Release) bool {
+func (member Member) AcceptsWrites(release ReleaseRange) bool {
 	return member.Class == Registered && member.State.AcceptsWrites(release)
 }
 

@@ -119,7 +119,7 @@ func describeVerdicts(members []cluster.Member, replication cluster.Replication,
 }
 
 func isWritable(checker *cluster.Checker, release cluster.Release) bool {
-	return checker.WriteQuorum(func(member cluster.Member) bool { return member.AcceptsWrites(release) })
+	return checker.WriteQuorum(func(member cluster.Member) bool { return member.AcceptsWrites(cluster.Exactly(release)) })
 }
 
 func ExampleChecker() {

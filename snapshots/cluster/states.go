@@ -147,8 +147,8 @@ func (state StorageState) HoldsNoData() bool { return state.IsRetired() && !stat
 func (state StorageState) Authoritative() bool { return !state.AwaitsRepair() }
 
 // AcceptsWrites reports whether a node in this state takes records of a nodeset that already names
-// it. Where that depends on the release and the release is unknown, the result is true.
-func (state StorageState) AcceptsWrites(release Release) bool {
+// it. Where that depends on the release, the result is true if it holds for some in the range.
+func (state StorageState) AcceptsWrites(release ReleaseRange) bool {
 	traits := state.traits()
 	return traits.writes && (traits.writesSince == 0 || release.MayHave(traits.writesSince))
 }
@@ -271,6 +271,21 @@ const roleMetadataStore Role = "metadata-store"
 
 // Roles are the known roles.
 var Roles = []Role{RoleHTTPIngress, RoleAdmin, RoleWorker, RoleLogServer, RoleMetadataServer}
+
+// NeededRoles returns the roles of which a cluster needs at least one node to serve requests, with
+// every release in the range. Up to Restate 1.4, workers also run the ingress. The list omits
+// metadata-server, because the metadata store may be external.
+func NeededRoles(release ReleaseRange, hasReplicatedLogs bool) []Role {
+	var roles []Role
+	if hasReplicatedLogs {
+		roles = append(roles, RoleLogServer)
+	}
+	roles = append(roles, RoleWorker, RoleAdmin)
+	if release.Has(IngressNeedsRole) {
+		roles = append(roles, RoleHTTPIngress)
+	}
+	return roles
+}
 
 // Canonical returns the role as Restate 1.3 and later spell it: "metadata-store", from before,
 // becomes RoleMetadataServer.

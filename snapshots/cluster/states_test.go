@@ -28,7 +28,8 @@ func TestStorageState_CapabilitiesMatchRestate(t *testing.T) {
 	} {
 		got := abilities{
 			state.Known(), state.HoldsNoData(), state.Authoritative(),
-			state.AcceptsWrites(old), state.AcceptsWrites(recent), state.AcceptsWrites(cluster.Release{}), state.CanRespond(),
+			state.AcceptsWrites(cluster.Exactly(old)), state.AcceptsWrites(cluster.Exactly(recent)),
+			state.AcceptsWrites(cluster.ReleaseRange{}), state.CanRespond(),
 		}
 		if got != want {
 			t.Errorf("%q: got %+v, want %+v", state, got, want)

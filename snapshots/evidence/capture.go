@@ -161,9 +161,29 @@ func (s *Capture) HasOnlyRepository() bool {
 	})
 }
 
+// ShowsSchemaEncoding reports whether the capture shows how the schema registry is stored, so that
+// CompactSchema is certain. A registry in JSON shows it only if it was printed by a restatectl that
+// cannot read the compact encoding: `restate-lint export` prints both encodings as JSON, and by its
+// release notes so does restatectl 1.8.
+func (s *Capture) ShowsSchemaEncoding() bool {
+	switch {
+	case s.CompactSchema, s.HasNoSchema():
+		return true
+	case s.Schema == nil:
+		return false
+	}
+	hasStoredValue := slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
+		return slices.ContainsFunc(store.Values, func(value stores.Value) bool {
+			return value.Key == s.Schema.Key() && len(value.Payload) > 0 && value.Version >= uint32(s.Schema.Version)
+		})
+	})
+	isFromOldClient := s.Manifest != nil && !s.Manifest.restatectl.MayHave(cluster.ReadsCompactSchema)
+	return hasStoredValue || isFromOldClient
+}
+
 // CanReadSchema reports whether servers of the given release can decode the stored schema registry.
 // It returns true unless the capture shows otherwise.
-func (s *Capture) CanReadSchema(release cluster.Release) bool {
+func (s *Capture) CanReadSchema(release cluster.ReleaseRange) bool {
 	return !s.CompactSchema || release.MayHave(cluster.ReadsCompactSchema)
 }
 

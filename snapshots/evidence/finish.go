@@ -31,6 +31,9 @@ func (r *Reader) Capture() *Capture {
 	if s.Live != nil {
 		supplement.Tables = slices.Collect(maps.Values(s.Live.cachedResults))
 	}
+	for _, marker := range s.Markers {
+		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)
+	}
 	r.metadata.Finish(supplement)
 
 	if s.Nodes != nil && s.Logs != nil {

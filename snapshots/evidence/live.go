@@ -5,6 +5,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -556,6 +557,16 @@ func (l *LiveState) NodesWithSealedTail(log *snapshots.Log) (nodes []cluster.Nod
 		}
 	}
 	return nodes
+}
+
+// HasLogletAfter reports whether a log server knows a later loglet of the same log than id. The
+// receiver may be nil.
+func (l *LiveState) HasLogletAfter(id cluster.LogletID) bool {
+	if l == nil {
+		return false
+	}
+	next := sort.Search(len(l.Loglets), func(i int) bool { return l.Loglets[i].Loglet > id })
+	return next < len(l.Loglets) && l.Loglets[next].Loglet.Log() == id.Log()
 }
 
 // RejectsWrites reports whether the log store of node id rejects writes until the server restarts.

@@ -40,6 +40,8 @@ type Manifest struct {
 	finalVersions map[string]cluster.Version // see FinalVersion
 	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
 
+	restatectl cluster.Release // that took the capture; zero if unknown
+
 	lostEncoding documents.Kind // see FirstWithLostEncoding
 
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
@@ -110,6 +112,14 @@ func (m *Manifest) recordEtcdConnectFailures(source *text.Source, entry gjson.Re
 	}
 }
 
+// parseRestatectlVersion returns the release in the output of `restatectl --version`, such as
+// "restatectl 1.7.12 (577e032 ...)", or the zero Release.
+func parseRestatectlVersion(output string) cluster.Release {
+	version, _, _ := strings.Cut(strings.TrimPrefix(output, "restatectl "), " ")
+	release, _ := cluster.ParseRelease(version)
+	return release
+}
+
 // manifestSniffSize is the number of bytes inspected to recognize a file as a manifest.
 const manifestSniffSize = 512
 
@@ -159,6 +169,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 	statusDocument := &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
 	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 if missing
 	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
+	m.restatectl = parseRestatectlVersion(gjson.GetBytes(manifest, "restatectl_version").String())
 	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
 	var storeRequestTimes []time.Time
 	for _, entry := range gjson.GetBytes(manifest, "asked").ForEach {

@@ -39,12 +39,16 @@ var externalStoreNames = map[ExternalStoreType]string{Etcd: "etcd", ObjectStore:
 // Name returns the name of the store for use in a sentence, or "" if t is none of the constants.
 func (t ExternalStoreType) Name() string { return externalStoreNames[t] }
 
-// setMetadataStore sets s.MetadataStore, and ends the membership of all nodes if it is external.
+// setMetadataStore sets s.MetadataStore, and marks the nodes that are not its members, whatever
+// their state.
 func (s *Capture) setMetadataStore() {
 	s.MetadataStore = s.identifyMetadataStore()
+	listed := s.Observations.MetadataMembers()
 	for _, nodes := range []*snapshots.NodesConfiguration{s.Nodes, s.EffectiveMetadata().Nodes} {
 		for _, node := range nodes.Registered(func(*snapshots.Node) bool { return true }) {
 			node.UsesExternalStore = s.MetadataStore.IsExternal
+			node.IsKnownNonMember = len(listed) > 0 && !node.HasRole(cluster.RoleMetadataServer) &&
+				!slices.Contains(listed, node.ID)
 		}
 	}
 }

@@ -34,9 +34,9 @@ func SelectNodeset(pass *diagnosis.Pass, replication cluster.Replication) cluste
 
 // EffectiveRelease returns the release that rules check against: the target of a planned upgrade,
 // or else the running release.
-func EffectiveRelease(pass *diagnosis.Pass) cluster.Release {
+func EffectiveRelease(pass *diagnosis.Pass) cluster.ReleaseRange {
 	if !pass.Target().IsZero() {
-		return pass.Target()
+		return cluster.Exactly(pass.Target())
 	}
 	return pass.Snapshot.Release()
 }

@@ -1,0 +1,79 @@
+package snapshots
+
+import (
+	"slices"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// Release returns the release of the cluster: the oldest that a registered node records. If no node
+// records one, as before Restate 1.6, it is the range of releases that fit the capture.
+func (s *Snapshot) Release() cluster.ReleaseRange { return s.release }
+
+// ReleaseOf returns the release that node records, or else the range of releases that fit the
+// capture.
+func (s *Snapshot) ReleaseOf(node *Node) cluster.ReleaseRange {
+	if node.Release.IsZero() {
+		return s.unrecordedRelease
+	}
+	return cluster.Exactly(node.Release)
+}
+
+// decideRelease sets the results of Release and ReleaseOf. marked lists the releases that last used
+// the captured data directories. The oldest of them that fits the nodes configuration applies to
+// the nodes that record no release.
+func (s *Snapshot) decideRelease(marked []cluster.Release) {
+	s.unrecordedRelease = s.inferUnrecordedRelease()
+	for _, release := range slices.SortedFunc(slices.Values(marked), cluster.Release.Compare) {
+		if !release.IsZero() && s.unrecordedRelease.Contains(release) {
+			s.unrecordedRelease = cluster.Exactly(release)
+			break
+		}
+	}
+	s.release = s.unrecordedRelease
+	recording := s.Nodes.Registered(func(node *Node) bool { return !node.Release.IsZero() })
+	if len(recording) > 0 {
+		oldest := slices.MinFunc(recording, func(a, b *Node) int { return a.Release.Compare(b.Release) })
+		s.release = cluster.Exactly(oldest.Release)
+	}
+}
+
+// inferUnrecordedRelease returns the releases that a node may run if it records none. It relies on
+// values that only a server sets. The presence of a field proves nothing, because a newer
+// restatectl adds the fields that it knows, with their defaults.
+func (s *Snapshot) inferUnrecordedRelease() cluster.ReleaseRange {
+	var all cluster.ReleaseRange
+	if !s.hasExactNodes() {
+		return all
+	}
+	workers := s.Nodes.Registered(func(node *Node) bool { return node.HasRole(cluster.RoleWorker) })
+	hasWorkerState := slices.ContainsFunc(workers, func(node *Node) bool { return !node.WorkerState.IsProvisioning() })
+	hasFingerprint := s.Nodes.Fingerprint != 0
+	hasOldLogs := s.Logs != nil && s.Logs.hasChainState
+	switch {
+	case hasFingerprint && hasWorkerState && hasOldLogs: // the fingerprint outlasts a rollback
+		return all.With(cluster.RecordsWorkerState).Without(cluster.RecordsRelease)
+	case hasFingerprint && hasWorkerState:
+		return all.With(cluster.CreatesFingerprint).Without(cluster.RecordsRelease)
+	case hasFingerprint: // a write by Restate 1.3 keeps the fingerprint, and drops the worker states
+		return all.Without(cluster.RecordsRelease)
+	case hasWorkerState:
+		return all.With(cluster.RecordsWorkerState).Without(cluster.CreatesFingerprint)
+	case len(workers) > 0:
+		return all.Without(cluster.RecordsWorkerState)
+	}
+	return all.Without(cluster.CreatesFingerprint)
+}
+
+// hasExactNodes reports whether a value that s.Nodes lacks is also absent from the stored document.
+// A table may omit columns, and an invalid value is read as an absent one. A document without the
+// field for the fingerprint was abridged, or is older than Restate 1.3.
+func (s *Snapshot) hasExactNodes() bool {
+	if s.Nodes == nil || s.Nodes.Len() == 0 || !s.Nodes.hasFingerprintField {
+		return false
+	}
+	document := s.Nodes.Document
+	isInvalid := func(a Anomaly) bool { return a.Document == document && a.Kind == text.InvalidValue }
+	return document.Complete && !slices.ContainsFunc(s.Anomalies, isInvalid)
+}
