@@ -224,7 +224,7 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 	for _, store := range []string{"stores/datadir/testdata/killed-cluster",
 		"internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash",
 		"internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
-		s, err := gather.Open("../../snapshots/" + store)
+		s, err := gather.Open("../../snapshots/evidence/" + store)
 		if s == nil {
 			t.Fatal(store, err)
 		}
