@@ -61,7 +61,7 @@ func (c *invocation) rootCommand() *cli.Command {
 			inGroup("before a change", whatIfCommand(), removableCommand(), upgradeCommand()),
 			inGroup("after an incident", diffCommand(), timelineCommand()),
 			inGroup("CI", goldenCommand(), configCommand()),
-			inGroup("sharing", redactCommand(), minimizeCommand()),
+			inGroup("sharing", redactCommand()),
 			inGroup("shell integration", completionCommand(), manCommand()),
 		),
 		run: func(c *invocation) error {

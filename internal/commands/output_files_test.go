@@ -35,7 +35,7 @@ func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		"redact --output=file.json", "redact --output=other --names=file.json", "minimize --output=file.json",
+		"redact --output=file.json", "redact --output=other --names=file.json",
 		"check --format=json=file.json", "check --output=file.json", "golden check --output=file.json",
 		"golden check --format=json --output=file.json",
 		"golden accept --dir=.", "golden check --pending=.", "export --force --output=.",

@@ -57,7 +57,7 @@ func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 }
 
 // redact writes nothing unless the copy gives the same report.
-func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
+func TestProgress_SurvivesRedaction(t *testing.T) {
 	if testing.Short() {
 		t.Skip("checks large captures many times")
 	}
@@ -72,11 +72,6 @@ func TestProgress_SurvivesRedactionAndMinimization(t *testing.T) {
 		}
 		assertPrints(t, []string{"check", redacted}, part)
 	}
-	stalled := extractProgressCapture(t, "healthy", func(data []byte) []byte {
-		return regexp.MustCompile(`("sampled_by".*"log_id":0,.*"local_tail":)`).ReplaceAll(data, []byte("${1}9"))
-	})
-	assertPrints(t, []string{"minimize", "--finding", "partition-not-working", stalled}, `"sampled_by"`,
-		"error partition-not-working@partitions (error: partition 0)")
 }
 
 // Which states are observed depends on the traffic during the capture, and on whether curl exists.

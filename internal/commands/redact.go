@@ -70,29 +70,6 @@ func runRedact(c *invocation) error {
 	return nil
 }
 
-func minimizeCommand() commandSpec {
-	return commandSpec{name: "minimize", argsUsage: "CAPTURE", run: runMinimize, flags: []cli.Flag{
-		&cli.StringFlag{
-			Name:  "finding",
-			Usage: "the `FINDING` to preserve: a rule id, a fingerprint, or " + redact.KeepVerdict,
-			Value: redact.KeepVerdict,
-		},
-		outputFileFlag("write the minimized capture to `FILE` (default: standard output)"),
-	}}
-}
-
-func runMinimize(c *invocation) error {
-	r, err := loadRedactedCapture(c)
-	if err != nil {
-		return err
-	}
-	small, err := r.Minimize(c.String("finding"))
-	if err != nil {
-		return usageErrorf("--finding: %s", err.Error())
-	}
-	return writePrivateFile(c, outputFile(c), small)
-}
-
 // loadRedactedCapture loads and redacts the command's only capture. keep lists the kinds of names
 // to leave unchanged.
 func loadRedactedCapture(c *invocation, keep ...string) (*redact.Capture, error) {

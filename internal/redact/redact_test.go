@@ -11,12 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
-	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
-	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -103,43 +99,6 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 			t.Errorf("%s survived redaction", marker)
 		}
 	})
-}
-
-// A minimized capture still produces the finding, is small enough to paste into a message, and is a
-// valid rule test case. It has no string that the redacted capture lacks.
-func TestMinimize_PreservesFinding(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs on many inputs")
-	}
-	for _, capture := range realCaptures(t) {
-		t.Run(capture.Name, func(t *testing.T) {
-			redacted, err := redact.New(capture, "test")
-			if err != nil {
-				t.Fatal(err)
-			}
-			s, err := gather.Read(capture)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
-				if f.Severity != lint.Error {
-					continue
-				}
-				small, err := redacted.Minimize(f.Rule)
-				if err != nil || len(small) > 8<<10 || !bytes.Contains(small, []byte("\n-- want --\nerror "+f.Rule+"@")) {
-					t.Errorf("%s: %d bytes, %v:\n%.2000s", f.Rule, len(small), err, small)
-				}
-				shared := concatFiles(redacted)
-				files, _, _ := bytes.Cut(small, []byte("\n-- want --\n"))
-				for _, value := range regexp.MustCompile(`"[^"\\]*"`).FindAll(files, -1) {
-					if !strings.Contains(shared, string(value)) {
-						t.Errorf("%s is not in the shared capture", value)
-					}
-				}
-				break
-			}
-		})
-	}
 }
 
 // Realistic files with many kinds of secrets are accepted, and none of the secrets survives.
