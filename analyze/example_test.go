@@ -13,7 +13,7 @@ import (
 // This example checks a cluster from which a node was removed too early, and prints the root cause
 // of each problem.
 func ExampleCheck() {
-	capture, err := load.Open("../internal/testing/testdata/exports/removed-node-1.7.12/3-disabled")
+	capture, err := load.Open("../snapshots/examples/removed-node/after")
 	if err != nil {
 		log.Fatal(err)
 	}

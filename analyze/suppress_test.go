@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -54,7 +55,8 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 }
 
 func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
-	s, err := gather.Open("../snapshots/examples")
+	s, err := gather.Open(testpath.Module("snapshots/examples/nodes_config.json"),
+		testpath.Module("snapshots/examples/bifrost_config.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"restate-lint/golden/goldentest"
+	"restate-lint/internal/testing/testpath"
 )
 
 // The reports of the repository's test captures must match their goldens. "go test ./golden
 // -update" rewrites the goldens.
 func TestCaptures_MatchGoldens(t *testing.T) {
-	goldentest.Options{Dir: "testdata", FailOnAddedFacts: true}.Run(t, "../internal/testing/testdata/exports/...")
+	goldentest.Options{Dir: "testdata", FailOnAddedFacts: true}.Run(t, testpath.Captures("exports/..."))
 }

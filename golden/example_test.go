@@ -14,16 +14,17 @@ import (
 // This example compares the reports of a cluster before and after a node was removed.
 func ExampleCompare() {
 	report := func(step string) *golden.Golden {
-		snapshot, err := gather.Open("../internal/testing/testdata/exports/removed-node-1.7.12/" + step)
+		snapshot, err := gather.Open("../snapshots/examples/removed-node/" + step)
 		if err != nil {
 			log.Fatal(err)
 		}
 		return golden.FromResult(&diagnosis.Check(snapshot, rules.All(), analyze.Options{}).Result)
 	}
-	difference := golden.Compare(report("3-disabled"), report("4-tombstone"))
+	difference := golden.Compare(report("before"), report("after"))
 	for _, event := range difference.Events {
 		fmt.Println(event.Entities[0].Entity, event.Description)
 	}
 	// Output:
+	// data: safe → at-risk
 	// N4 removed from the cluster
 }

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -25,7 +26,7 @@ import (
 // findTestCaptures returns all test captures of the repository.
 func findTestCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := gather.Find("../internal/testing/testdata/exports/...")
+	found, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

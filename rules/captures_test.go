@@ -7,11 +7,12 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
 )
 
-const capturesDir = "../internal/testing/testdata/exports"
+var capturesDir = testpath.Captures("exports")
 
 // The exact findings for these captures are asserted by the golden files of package golden.
 func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {

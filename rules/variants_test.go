@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -423,7 +424,7 @@ func TestSinglePointOfFailure_ListsAtMostEightImpacts(t *testing.T) {
 
 // A frozen election keeps a partition without a leader. All leaders are also pinned to an absent node.
 func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
-	s := testcapture.ReadFile(t, "../internal/testing/testdata/health/gray/leadership-frozen.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/gray/leadership-frozen.txtar"))
 	for _, epoch := range s.Epochs {
 		epoch.Affinity = &snapshots.Affinity{Node: 9, Pos: lint.DocumentPos(epoch.Document)}
 	}
@@ -454,7 +455,7 @@ func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 			s.Markers = []*disks.Marker{{Document: s.Nodes.Document, CurrentRelease: s.Release().Exact(), MaxRelease: newer}}
 		},
 	} {
-		series := testcapture.FindAll(t, "../internal/testing/testdata/series/faults-1.8.1.txtar")
+		series := testcapture.FindAll(t, testpath.Captures("series/faults-1.8.1.txtar"))
 		s := series[slices.IndexFunc(series, func(s *evidence.Capture) bool { return strings.HasSuffix(string(s.Name), "rollback-outage") })]
 		if addEvidence != nil {
 			addEvidence(s)

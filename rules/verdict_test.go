@@ -33,7 +33,7 @@ func TestReport(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	var captures []*evidence.Capture
-	for _, set := range testcapture.RealSets(t, "..") {
+	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
 			if s, err := gather.Read(capture); err == nil {
 				captures = append(captures, s)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -13,7 +14,7 @@ import (
 // The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
 // removed nodes and fields that no table has.
 func TestRead_CachedMetadataMatchesStore(t *testing.T) {
-	captures, err := gather.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

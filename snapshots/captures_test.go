@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -14,7 +15,7 @@ import (
 // The model of each real capture matches the counts in its capture.json, which were derived
 // independently when the capture was taken.
 func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
-	captures, err := gather.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,12 +9,13 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/testing/testdump"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 )
 
-const capturedOutage = "../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead"
+var capturedOutage = testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead")
 
 func statusDump() []byte {
 	return testdump.Dump{RecordsWritten: 3}.FromCapture(os.DirFS(capturedOutage))

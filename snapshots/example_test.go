@@ -3,18 +3,18 @@ package snapshots_test
 import (
 	"fmt"
 
-	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
 
-func ExampleReader() {
+func ExampleBuilder() {
 	const nodesConfig = `{"version": 3, "cluster_name": "prod", "nodes": [
 		[1, {"Node": {"name": "restate-0", "current_generation": [1, 4], "roles": ["worker"]}}],
 		[2, "Tombstone"]
 	]}`
-	reader := evidence.NewReader("example")
-	reader.ReadFile(text.FromBytes("nodes_config.json", []byte(nodesConfig)), "", true)
-	snapshot := reader.Capture()
+	builder := snapshots.NewBuilder("example")
+	builder.ReadFile(text.FromBytes("nodes_config.json", []byte(nodesConfig)), true)
+	snapshot := builder.Finish(snapshots.Supplement{})
 
 	fmt.Println("cluster", snapshot.ClusterName())
 	for node := range snapshot.Nodes.All() {

@@ -19,6 +19,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -34,7 +35,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := gather.Find("../internal/testing/testdata/exports/...")
+	found, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -345,7 +346,7 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := gather.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

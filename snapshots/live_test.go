@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -125,7 +126,7 @@ func TestRead_QueryResults(t *testing.T) {
 // capturedResults returns the SQL query results in the captures of testdata, keyed by path.
 func capturedResults(t testing.TB) map[string][]byte {
 	results := make(map[string][]byte)
-	err := filepath.WalkDir("../internal/testing/testdata/exports", func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(testpath.Captures("exports"), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasPrefix(entry.Name(), "sql-") {
 			return err
 		}
@@ -201,7 +202,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 // In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
 // those that capture.json records as running.
 func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
-	captures, err := gather.Find("../internal/testing/testdata/exports/...")
+	captures, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

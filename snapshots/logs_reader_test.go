@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -52,7 +53,7 @@ func describeLogs(document []byte, general bool) string {
 // For real and mutated documents, the segment fast path must produce the same model as the general
 // parser.
 func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
-	files, err := filepath.Glob("../internal/testing/testdata/exports/*/*/metadata/bifrost_config.json")
+	files, err := filepath.Glob(testpath.Captures("exports/*/*/metadata/bifrost_config.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -140,7 +141,7 @@ func BenchmarkLongNodesets(b *testing.B) {
 
 // The size that the scanner counts while it reads must equal that of a separate pass.
 func TestDocument_CompactSizeOmitsWhiteSpace(t *testing.T) {
-	files, err := filepath.Glob("../internal/testing/testdata/exports/*/*/metadata/[bn]*_config.json")
+	files, err := filepath.Glob(testpath.Captures("exports/*/*/metadata/[bn]*_config.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatal("no captures", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
@@ -18,7 +19,7 @@ import (
 // The position of the unknown node N9 in the tail segment of log 1 is the exact line and column of
 // its digit.
 func TestPosition_UnknownNodesetMember(t *testing.T) {
-	s, err := gather.Open("../internal/testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
+	s, err := gather.Open(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -102,7 +103,7 @@ func TestCapture_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.
 }
 
 func TestCapture_PastedOutputClassifiesRemovedMember(t *testing.T) {
-	s, err := gather.Open("../../snapshots/evidence/pasted/testdata/removed-sequencer.txt")
+	s, err := gather.Open(testpath.Module("snapshots/evidence/pasted/testdata/removed-sequencer.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 )
@@ -21,7 +22,7 @@ import (
 // to in the files whose names contain part.
 func readSampledCapture(t *testing.T, name, part, from, to string) *evidence.Capture {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/" + name + ".txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/progress/" + name + ".txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}

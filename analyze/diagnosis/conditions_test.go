@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 )
 
@@ -23,7 +24,7 @@ func hasFinding(r *diagnosis.Result, fingerprint string) bool {
 
 // The clock of N3 is ahead, and N3 lacks the log-server role.
 func TestCheck_NodeHasSeveralFaults(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../rules/testdata/node-clock-skew/ahead.txtar")
+	s := testcapture.ReadFile(t, testpath.Module("rules/testdata/node-clock-skew/ahead.txtar"))
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	want := []health.Kind{health.FaultClockSkew, health.FaultNoLogServerRole}
 	if !slices.Equal(r.Health.ImpairmentsOf(3), want) || !hasFinding(r, "node-clock-skew@node/N3") {
@@ -32,7 +33,7 @@ func TestCheck_NodeHasSeveralFaults(t *testing.T) {
 }
 
 func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar"))
 	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Untidy"}) }}
 	r := invariant.Check(t, s, []*lint.Rule{housekeeping, rules.Find("log-server-data-loss")}, analyze.Options{})
 	if !strings.Contains(r.Verdict.WithCaveats(), "may have lost records") || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
@@ -46,7 +47,7 @@ func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 // The capture script reads the documents and the tables at different times, and the version of each
 // document again at its end.
 func TestCheck_ChangeDuringCaptureIsNoFault(t *testing.T) {
-	const capture = "../../internal/testing/testdata/health/progress/healthy.txtar"
+	capture := testpath.Captures("health/progress/healthy.txtar")
 	changed := func(key string) edit { return edit{`("final_versions": ?\{[^}]*"` + key + `": ?)`, "${1}9"} }
 	for name, test := range map[string]struct {
 		document, rule string

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -18,7 +19,7 @@ import (
 // The layout's forecasts for one and two failed nodes must match a full health assessment without
 // those nodes.
 func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
-	paths, err := filepath.Glob("../../internal/testing/testdata/health/captures/*.txtar")
+	paths, err := filepath.Glob(testpath.Captures("health/captures/*.txtar"))
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}

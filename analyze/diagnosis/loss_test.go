@@ -26,7 +26,7 @@ func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	for _, set := range testcapture.RealSets(t, "../..") {
+	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
 			s, err := gather.Read(capture)
 			if err != nil {

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -29,7 +30,7 @@ func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 }
 
 func TestVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	crashing := &lint.Rule{ID: "r", Run: func(*lint.Pass) { panic("broken") }}
 	results := map[string]*diagnosis.Result{
 		"":      diagnosis.Check(s, nil, analyze.Options{}),
@@ -45,7 +46,7 @@ func TestVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 }
 
 func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	ids, err := diagnosis.ResolveNodeSelectors(s, []string{"zone:eu.a"})
 	if err == nil || !strings.Contains(err.Error(), "no node has a zone") {
 		t.Errorf("got %v, %v", ids, err)
@@ -53,7 +54,7 @@ func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
 }
 
 func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	for _, isCaptured := range []bool{true, false} {
 		rule := &lint.Rule{ID: "finds-anyway", Severity: lint.Note, Run: func(pass *lint.Pass) {
 			pass.Require(isCaptured, documents.PartitionTable)
@@ -76,7 +77,7 @@ func TestVerdict_LabelWithoutLivenessDataClaimsNoAvailability(t *testing.T) {
 		{health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
 	} {
 		rule := &lint.Rule{ID: "custom", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 		checker := diagnosis.NewChecker(s, []*lint.Rule{rule}, analyze.Options{})
 		checker.Health.Basis, checker.Health.Data = test.basis, test.data
 		if r := checker.Check(cluster.Release{}); r.Verdict.Label != test.want {
@@ -87,7 +88,7 @@ func TestVerdict_LabelWithoutLivenessDataClaimsNoAvailability(t *testing.T) {
 
 func TestCheck_CustomErrorWithoutActionsHasNoSteps(t *testing.T) {
 	rule := &lint.Rule{ID: "custom-policy", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	if r := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}); len(r.Findings) != 1 || len(r.Steps) > 0 {
 		t.Errorf("%d findings, and the steps %v", len(r.Findings), r.Steps)
 	}

@@ -9,12 +9,13 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-const twoNodesDown = "../../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead"
+var twoNodesDown = testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead")
 
 func TestChecks_ReportFaultWithoutRequiredDocument(t *testing.T) {
 	report := func(pass *diagnosis.Pass, _ *health.Condition) { pass.Report(lint.Finding{Title: "Down"}) }

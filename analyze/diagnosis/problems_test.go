@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -77,7 +78,7 @@ var injectedFaults = []struct {
 }
 
 func TestProblems_TwoInjectedFaultsAreTwoProblems(t *testing.T) {
-	healthy := "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"
+	healthy := testpath.Captures("health/captures/faults-1.8.1-0-healthy.txtar")
 	for i, one := range injectedFaults {
 		for _, other := range injectedFaults[:i+1] {
 			want := []string{one.rule}
@@ -153,7 +154,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		{"two nodes have one name", "node-name-conflict", health.ServiceAvailable, []edit{{`"name":"n3"`, `"name":"n2"`}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := invariant.Check(t, readEditedCapture(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
+			result := invariant.Check(t, readEditedCapture(t, testpath.Captures("health/captures/faults-1.8.1-0-healthy.txtar"), test.edits...), rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
 				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health)
 			}
@@ -164,7 +165,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 // Partitions 0 and 1 are frozen on N1 and go down with it. Restarting N1 or unfreezing would each
 // help, but the report must show one problem.
 func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
-	snapshot := readEditedCapture(t, "../../internal/testing/testdata/health/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
+	snapshot := readEditedCapture(t, testpath.Captures("health/trials/frozen.txtar"), edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
 		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
 	problems := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems
 	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
@@ -215,7 +216,7 @@ var wantCausesByCapture = map[string]string{
 }
 
 func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
-	all := testcapture.ReadAll(t, "../..")
+	all := testcapture.ReadAll(t)
 	for name, s := range all {
 		t.Run(name, func(t *testing.T) {
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})
@@ -232,7 +233,7 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 }
 
 func TestCheck_LinksCauseOnlyToEffectsInSameLogOrDocument(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	about := func(subject lint.Subject) func(*lint.Pass) {
 		return func(pass *lint.Pass) { pass.Report(lint.Finding{Subject: subject, Title: "Broken"}) }
 	}

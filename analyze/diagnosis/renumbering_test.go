@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 )
@@ -121,8 +122,8 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	operations := testcapture.ExtractAsTxtar(t, "../../internal/testing/testdata/maintenance/captures.tar.zst")
-	incidents, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
+	operations := testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))
+	incidents, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil || len(incidents) == 0 {
 		t.Fatal("no captures", err)
 	}

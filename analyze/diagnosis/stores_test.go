@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -26,9 +27,9 @@ var sourceNamePattern = regexp.MustCompile(`"(?:[A-Za-z0-9._/-]*#|metadata/)?([a
 // Reading a metadata store directly yields the same findings, at the same lines and columns, as
 // reading the documents exported from the same cluster.
 func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
-	const etcdCapture, bucketCapture = "../../internal/testing/testdata/exports/etcd-backend-1.7.12/1-healthy", "../../internal/testing/testdata/stores/object-store-metadata-1.7.12"
+	etcdCapture, bucketCapture := testpath.Captures("exports/etcd-backend-1.7.12/1-healthy"), testpath.Captures("stores/object-store-metadata-1.7.12")
 	unpacked := filepath.Join(t.TempDir(), "etcd.db")
-	packed, err := os.Open("../../snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz")
+	packed, err := os.Open(testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,9 +47,9 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 	}
 	for store, documents := range map[string]string{
 		unpacked: etcdCapture,
-		"../../snapshots/evidence/internal/etcd/testdata/capture/get-prefix.json": etcdCapture,
-		bucketCapture + "/bucket":                                     bucketCapture + "/metadata",
-		"../../internal/testing/testdata/stores/healthy-3node-1.7.12": "../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata",
+		testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/get-prefix.json"): etcdCapture,
+		bucketCapture + "/bucket":                        bucketCapture + "/metadata",
+		testpath.Captures("stores/healthy-3node-1.7.12"): testpath.Captures("exports/healthy-3node-1.7.12/metadata"),
 	} {
 		var reports [2]string
 		for i, path := range []string{store, documents} {

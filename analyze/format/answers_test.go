@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -50,7 +51,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		return writeAnswerJSON(w, whatif.PrintableReplication(a))
 	}},
 	{"diff", "diff.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		before, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/0-before")
+		before, err := gather.Open(testpath.Captures("exports/removed-node-1.7.12/0-before"))
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -70,7 +71,7 @@ func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 }
 
 func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
-	logs, _, err := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/server-logs/incidents/orders")
+	logs, _, err := gather.ReadAll(load.Loader{}, testpath.Captures("server-logs/incidents/orders"))
 	if err != nil {
 		t.Fatal(err)
 	}

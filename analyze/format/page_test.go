@@ -22,6 +22,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -59,7 +60,7 @@ func answerCases() []answerCase {
 	removable := func(brief bool) func(*whatif.RemovalReport) page.Answer {
 		return func(r *whatif.RemovalReport) page.Answer { return whatif.PrintableRemoval(r, brief) }
 	}
-	logs, _, _ := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/server-logs/incidents/orders/logs.tar.gz")
+	logs, _, _ := gather.ReadAll(load.Loader{}, testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),

@@ -60,7 +60,7 @@ func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	raised := 0
-	for _, set := range testcapture.RealSets(t, "../..") {
+	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
 			s, err := gather.Read(capture)
 			if err != nil {

@@ -9,13 +9,14 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 )
 
 // A report never calls an unobserved node or subsystem working or dead, and leads with the greatest
 // impact on users.
 func TestReport_ClaimsOnlyObservedState(t *testing.T) {
-	const gray = "../../internal/testing/testdata/health/gray/"
+	gray := testpath.Captures("health/gray/")
 	for _, test := range []struct{ capture, text, never, page string }{
 		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories",
 			"NO PROBLEMS|tolerates the loss", ">3 configured</b><span>Not observed</span>"},
@@ -29,7 +30,7 @@ func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 		{"data directories", "1 partition, no services\n", "are up", "1 partition, no services"},
 	} {
 		folder := t.TempDir()
-		copied := os.DirFS("../../snapshots/evidence/stores/datadir/testdata/killed-cluster")
+		copied := os.DirFS(testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster"))
 		if archive, err := txtar.ParseFile(test.capture); err == nil {
 			if copied, err = txtar.FS(archive); err != nil {
 				t.Fatal(err)

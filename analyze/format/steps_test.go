@@ -16,10 +16,11 @@ import (
 
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 )
 
-const healthSamples = "../../internal/testing/testdata/health/*/*.txtar"
+var healthSamples = testpath.Captures("health/*/*.txtar")
 
 // redirectionPattern matches the target of a shell redirection in a suggested command.
 var redirectionPattern = regexp.MustCompile(`\s>\s+([\w{}-]+\.(?:json|tar|new|saved))\b`)
@@ -34,7 +35,7 @@ func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ruleCases, err := filepath.Glob("../../rules/testdata/capture-damaged/*.txtar")
+	ruleCases, err := filepath.Glob(testpath.Module("rules/testdata/capture-damaged/*.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,7 @@ func TestSteps_QuoteSettingValuesVerbatim(t *testing.T) {
 
 // Each format that prints the plan has all its commands, in order.
 func TestPlan_IsTheSameInAllFormats(t *testing.T) {
-	captures := must(filepath.Glob("../../internal/testing/testdata/repairs/*.tar.gz"))
+	captures := must(filepath.Glob(testpath.Captures("repairs/*.tar.gz")))
 	if len(captures) == 0 {
 		t.Fatal("no captures")
 	}

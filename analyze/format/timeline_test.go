@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
@@ -13,10 +14,13 @@ import (
 func TestTimelines_MatchSchema(t *testing.T) {
 	schema := loadSchema(t, "timeline.schema.json")
 	for _, name := range []string{
-		"server-logs/incidents/orders", "server-logs/incidents/orders/logs.tar.gz/n1.log", "server-logs/incidents/faults",
-		"../../../snapshots/evidence/internal/etcd/testdata/capture", "stores",
+		testpath.Captures("server-logs/incidents/orders"),
+		testpath.Captures("server-logs/incidents/orders/logs.tar.gz/n1.log"),
+		testpath.Captures("server-logs/incidents/faults"),
+		testpath.Captures("stores"),
+		testpath.Module("snapshots/evidence/internal/etcd/testdata/capture"),
 	} {
-		logs, captures, err := gather.ReadAll(load.Loader{}, "../../internal/testing/testdata/"+name)
+		logs, captures, err := gather.ReadAll(load.Loader{}, name)
 		if err != nil {
 			t.Fatal(err)
 		}

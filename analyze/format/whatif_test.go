@@ -9,12 +9,13 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/gather"
 )
 
-const healthyCapture = capturesDir + "healthy-3node-1.7.12"
+var healthyCapture = capturesDir + "healthy-3node-1.7.12"
 
 // The cluster has three nodes, and a replication of {node: 2} for both logs and partitions.
 func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
@@ -76,7 +77,7 @@ func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 		{health.Decision{Answer: health.No, Obstacle: health.StoreDefect}, nil, false, true},
 		{health.Decision{Answer: health.Undecided, Obstacle: health.MissingEvidence}, nil, false, false},
 	} {
-		r := must(whatif.NewWhatIf("1", must(gather.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")), nil, []string{"N1"}))
+		r := must(whatif.NewWhatIf("1", must(gather.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), nil, []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
 		got := page.Options{}.Render(whatif.Printable(r))
 		if strings.HasPrefix(got, "YES: you may stop N1") != test.permits || strings.HasPrefix(got, "NO: do not stop N1") != test.prohibits ||
@@ -107,7 +108,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 
 func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
 	for _, hasOneAdmin := range []bool{false, true} {
-		s := must(gather.Open("../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar"))
+		s := must(gather.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar")))
 		if hasOneAdmin {
 			for _, node := range []*snapshots.Node{s.Nodes.Get(2), s.Nodes.Get(3)} {
 				node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(role cluster.Role) bool { return role == cluster.RoleAdmin })

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -38,7 +39,7 @@ type sample struct {
 
 func loadSamples(t *testing.T, folder string) (list []sample) {
 	t.Helper()
-	paths, err := filepath.Glob("../../internal/testing/testdata/health/" + folder + "/*.txtar")
+	paths, err := filepath.Glob(testpath.Captures("health/" + folder + "/*.txtar"))
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no samples", err)
 	}
@@ -220,7 +221,7 @@ func listFiles(fsys fs.FS) (names []string) {
 
 // A capture gets a headline regardless of which files are missing or damaged.
 func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
-	paths, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
+	paths, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -274,7 +275,7 @@ func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 // Truncating a metadata document of a healthy cluster, at any point, must not produce an outage or
 // a step.
 func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
-	dir := os.DirFS("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	dir := os.DirFS(testpath.Captures("exports/healthy-3node-1.7.12"))
 	for _, cut := range []string{"metadata/nodes_config.json", "metadata/bifrost_config.json",
 		"metadata/partition_table.json", "metadata/pp_epoch_0.json"} {
 		for part := range 20 {
@@ -420,11 +421,11 @@ func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 // The metadata comes from one cluster and the SQL tables from another. Conclusions from both
 // together would be true of neither.
 func TestAssess_MixedClustersAreUndecided(t *testing.T) {
-	stored, err := txtar.ParseFile("../../internal/testing/testdata/health/gray/disk-full-1-n3-full.txtar")
+	stored, err := txtar.ParseFile(testpath.Captures("health/gray/disk-full-1-n3-full.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	live, err := txtar.ParseFile("../../internal/testing/testdata/health/gray/copies-without-bucket-1-n4-back.txtar")
+	live, err := txtar.ParseFile(testpath.Captures("health/gray/copies-without-bucket-1-n4-back.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}

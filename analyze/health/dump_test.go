@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testdump"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -76,7 +77,7 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 
 // The five samples in a status dump distinguish a lagging leader from a stalled one.
 func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
-	capture := archiveFS(t, "../../internal/testing/testdata/health/gray/disk-full-4-n3-restarted.txtar")
+	capture := archiveFS(t, testpath.Captures("health/gray/disk-full-4-n3-restarted.txtar"))
 	all := []cluster.PartitionID{0, 1, 2, 3}
 	for name, test := range map[string]struct {
 		dump    testdump.Dump
@@ -98,7 +99,7 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 
 // A node can respond while its metadata server does not.
 func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
-	whole := string(testdump.Dump{}.FromCapture(archiveFS(t, "../../internal/testing/testdata/health/gray/disk-full-4-n3-restarted.txtar")))
+	whole := string(testdump.Dump{}.FromCapture(archiveFS(t, testpath.Captures("health/gray/disk-full-4-n3-restarted.txtar"))))
 	for _, test := range []struct {
 		silent, without []cluster.NodeID
 		want            health.State

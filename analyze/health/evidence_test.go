@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/disks"
 )
@@ -139,7 +140,7 @@ func TestAssess_FailedNodesDoNotVote(t *testing.T) {
 // N2 led three partitions whose leader election is frozen. In this test it has just restarted and
 // does not report them yet. It will not become their leader again.
 func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
-	const path = "../../internal/testing/testdata/health/gray/leadership-frozen.txtar"
+	path := testpath.Captures("health/gray/leadership-frozen.txtar")
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

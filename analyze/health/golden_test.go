@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -27,11 +28,11 @@ import (
 func TestDiagnosis_Golden(t *testing.T) {
 	printed := make(map[string]bool)
 	for golden, patterns := range map[string][]string{
-		"captures": {"../../internal/testing/testdata/exports", "../../internal/testing/testdata/series/*.txtar", "../../internal/testing/testdata/health/captures/*.txtar"},
-		"gray":     {"../../internal/testing/testdata/health/gray/*.txtar"},
-		"trials":   {"../../internal/testing/testdata/health/trials/*.txtar"},
-		"network":  {"../../internal/testing/testdata/health/network/*.txtar"},
-		"progress": {"../../internal/testing/testdata/health/progress/*.txtar"},
+		"captures": {testpath.Captures("exports"), testpath.Captures("series/*.txtar"), testpath.Captures("health/captures/*.txtar")},
+		"gray":     {testpath.Captures("health/gray/*.txtar")},
+		"trials":   {testpath.Captures("health/trials/*.txtar")},
+		"network":  {testpath.Captures("health/network/*.txtar")},
+		"progress": {testpath.Captures("health/progress/*.txtar")},
 	} {
 		var text strings.Builder
 		written := make(map[string][]renderedDiagnosis)

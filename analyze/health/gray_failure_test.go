@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -124,7 +125,7 @@ func checkNeverPatternsCanMatch(t *testing.T, diagnoses string) {
 	var printed strings.Builder
 	fmt.Fprintln(&printed, diagnoses)
 	refused := &evidence.Capture{Snapshot: &snapshots.Snapshot{}, Observations: evidence.Observations{{Reason: evidence.ConnectionRefused}}}
-	others := testcapture.FindAll(t, "../../internal/testing/testdata/outage.tar.gz", "../../rules/testdata/replication-unsatisfiable/*.txtar")
+	others := testcapture.FindAll(t, testpath.Module("snapshots/examples/outage.tar.gz"), testpath.Module("rules/testdata/replication-unsatisfiable/*.txtar"))
 	for _, s := range append(others, refused) {
 		fmt.Fprintln(&printed, renderDiagnosis(health.Assess(s)))
 	}

@@ -9,13 +9,14 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 // N4 runs at the address of N3, which N1 considers dead. The responses of N4 must not count for N3,
 // whatever the table of nodes says about the two.
 func TestAssess_SharedAddressDoesNotReviveTheOldNode(t *testing.T) {
 	for _, change := range [][2]string{{`"dead"`, `"suspect"`}, {`"dead"`, `"alive"`}, {`"alive"`, `"suspect"`}} {
-		archive, err := txtar.ParseFile("../../internal/testing/testdata/health/gray/renamed-node-1-renamed.txtar")
+		archive, err := txtar.ParseFile(testpath.Captures("health/gray/renamed-node-1-renamed.txtar"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -23,7 +24,7 @@ func TestAssess_PartitionWithoutActiveLeader(t *testing.T) {
 		{time.Hour, cluster.ReplayStarting, health.Unavailable},
 		{time.Hour, cluster.ReplayActive, health.Unavailable},
 	} {
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 		for i := range s.Observations {
 			if s.Observations[i].Uptime > 0 {
 				s.Observations[i].Uptime = c.uptime

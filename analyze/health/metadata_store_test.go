@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -23,7 +24,7 @@ import (
 // files.
 func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *evidence.Capture {
 	t.Helper()
-	data, err := os.ReadFile("../../internal/testing/testdata/health/network/" + name + ".txtar")
+	data, err := os.ReadFile(testpath.Captures("health/network/" + name + ".txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}

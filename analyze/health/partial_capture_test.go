@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -46,7 +47,7 @@ func TestAssess_PartialCaptures(t *testing.T) {
 			"Only N1 accepts ingress requests.", ""},
 	} {
 		files := make(fstest.MapFS)
-		capture := archiveFS(t, "../../internal/testing/testdata/health/captures/"+test.capture+".txtar")
+		capture := archiveFS(t, testpath.Captures("health/captures/"+test.capture+".txtar"))
 		err := fs.WalkDir(capture, ".", func(name string, entry fs.DirEntry, err error) error {
 			if err == nil && !entry.IsDir() && test.keep(name) {
 				data, err := fs.ReadFile(capture, name)

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
@@ -23,7 +24,7 @@ import (
 // file, and removes the file by returning nil.
 func readProgressCapture(t *testing.T, name string, edit func(file string, data []byte) []byte) *evidence.Capture {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/" + name + ".txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/progress/" + name + ".txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +241,7 @@ func TestPlan_RecommendsOnlyIngressesThatReachedAllLeaders(t *testing.T) {
 
 // A read through one ingress shows nothing about those at the ends of a broken link.
 func TestPlan_RedirectsByLinksWhereReadsAreMissing(t *testing.T) {
-	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/network/link-cut-1-from-outside.txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/network/link-cut-1-from-outside.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -348,7 +349,7 @@ func TestAssess_PredictionsAreInferred(t *testing.T) {
 
 // Requests to all partitions succeeded while this capture was taken.
 func TestAssess_RecentProgressContradictsUnwritableLog(t *testing.T) {
-	st := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/zones-3-zone-dead-third-just-started.txtar"))
+	st := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/zones-3-zone-dead-third-just-started.txtar")))
 	if st.Service == health.Outage || st.Logs.State(0) != health.Unknown || len(st.UnknownReasons) == 0 {
 		t.Errorf("%s: %s", st.Service, st)
 	}

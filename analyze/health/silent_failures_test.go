@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 // Each case removes rows from the capture of a healthy cluster, and adds no warning to the
@@ -56,7 +57,7 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 
 // N3 is on standby, which only its row in the output of `restatectl status` shows.
 func TestAssess_StatusWithoutARunningNodeIsLostEvidence(t *testing.T) {
-	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/gray/standby-metadata-server.txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/gray/standby-metadata-server.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}

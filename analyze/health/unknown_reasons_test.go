@@ -7,11 +7,12 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 func TestAssess_EveryUnknownStateHasAReason(t *testing.T) {
 	unknown := 0
-	for _, s := range testcapture.FindAll(t, "../../internal/testing/testdata/health/gray/*.txtar", "../../internal/testing/testdata/health/network/*.txtar") {
+	for _, s := range testcapture.FindAll(t, testpath.Captures("health/gray/*.txtar"), testpath.Captures("health/network/*.txtar")) {
 		st := health.Assess(s)
 		check := func(part string, id any, explains func(health.UnknownReason) bool) {
 			unknown++

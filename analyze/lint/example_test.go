@@ -30,12 +30,12 @@ func ExampleRule() {
 		},
 	}
 
-	capture, err := load.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	capture, err := load.Open("../../snapshots/examples/nodes_config.json")
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, finding := range analyze.Check(capture, []*lint.Rule{rule}, analyze.Options{}).Findings {
 		fmt.Printf("%s: %s\n", finding.Fingerprint, finding.Title)
 	}
-	// Output: too-few-nodes@document/nodes_config: The cluster has only 3 nodes
+	// Output: too-few-nodes@document/nodes_config: The cluster has only 4 nodes
 }

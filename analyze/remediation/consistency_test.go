@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -43,8 +44,8 @@ func TestPlan_StepsAreConsistent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	for _, s := range testcapture.FindAll(t, "../../internal/testing/testdata/exports",
-		"../../internal/testing/testdata/series/*.txtar", "../../internal/testing/testdata/health/*/*.txtar", "../../rules/testdata/*/*.txtar") {
+	for _, s := range testcapture.FindAll(t, testpath.Captures("exports"),
+		testpath.Captures("series/*.txtar"), testpath.Captures("health/*/*.txtar"), testpath.Module("rules/testdata/*/*.txtar")) {
 		diagnosis := health.Assess(s)
 		checkStepsConsistent(t, s, diagnosis)
 		if s.EffectiveMetadata().Nodes == nil {

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -17,7 +18,7 @@ func TestLossWithout_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
 		0:       "",
 		1 << 30: "While the nodes are stopped, part of the cluster may be unavailable.",
 	} {
-		m := capturedModel(health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")))
+		m := capturedModel(health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar"))))
 		state := m.stateAfter(m.withRepaired([]cluster.NodeID{1}))
 		m.budget.Reserve(m.status.Evidence(), work)
 		if got := describeJointly(m.interruption(state, actions.Downtime{Nodes: []cluster.NodeID{5}, Together: true})).String(); got != want {
@@ -29,7 +30,7 @@ func TestLossWithout_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
 // N5 is down, and log 0 got a new segment. That does not keep partition 0 available while the other
 // nodes are stopped.
 func TestLossWithout_IncludesPartitionsOfMovedLogs(t *testing.T) {
-	m := capturedModel(health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar"), 5))
+	m := capturedModel(health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar")), 5))
 	m.movedLogs = []cluster.LogID{0}
 	if lost := m.lossWithout(m.stateAfter(m.progress), 1, 2, 3, 4); !slices.Contains(lost.Partitions, 0) {
 		t.Errorf("the loss is %+v", lost)

@@ -6,11 +6,12 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 )
 
 func ExampleSteps() {
-	captures, err := gather.Find("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	captures, err := gather.Find(testpath.Captures("exports/healthy-3node-1.7.12"))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -206,7 +207,7 @@ func responsiveNodes(s *evidence.Capture, diagnosis *health.Status) (ids []clust
 
 // N1 has the only ready replicas of two partitions. The test also makes its disk full.
 func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
-	path := "../../internal/testing/testdata/health/gray/last-ready-copy.txtar"
+	path := testpath.Captures("health/gray/last-ready-copy.txtar")
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -225,7 +226,7 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 
 // N2 lacks records that it acknowledged before its restart.
 func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
-	path := "../../internal/testing/testdata/health/gray/no-log-server-role-1-running.txtar"
+	path := testpath.Captures("health/gray/no-log-server-role-1-running.txtar")
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -242,7 +243,7 @@ func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
 // A node without the records of older segments either was down while they were written, or lost its
 // disk. If it was the sequencer of one of these segments, it cannot have been down.
 func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
-	path := "../../rules/testdata/log-server-data-loss/emptied.txtar"
+	path := testpath.Module("rules/testdata/log-server-data-loss/emptied.txtar")
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -268,7 +269,7 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 // The steps for a possibly wiped log server trim the logs, which needs a snapshot repository. To
 // configure one, the operator restarts all nodes.
 func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar"))
 	s.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingSnapshotDestination, Value: "null"}}
 	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
@@ -287,7 +288,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 // An unknown member in a nodeset calls for trimming all logs. The steps for a possibly wiped log
 // server must not narrow that to its own logs.
 func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
-	status := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/log-store-emptied.txtar"))
+	status := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar")))
 	for _, hasUnknownMembers := range []bool{false, true} {
 		if hasUnknownMembers {
 			status.Conditions = append(status.Conditions, health.Condition{Kind: health.UnknownMembers, Nodes: []cluster.NodeID{9}})
@@ -307,7 +308,7 @@ func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
 		{[]cluster.NodeID{3}, []cluster.NodeID{1}},
 		{[]cluster.NodeID{1, 3}, nil},
 	} {
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/link-cut-1-from-outside.txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/network/link-cut-1-from-outside.txtar"))
 		status := health.Assess(s)
 		for _, id := range test.unexpanded {
 			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
@@ -372,7 +373,7 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 		"other error":         {serverlog.PeerDead, "failed", nodes{1, 2}, nodes{1, 2}, nil},
 		"the writer is ready": {serverlog.ProcessorFailed, "failed", nodes{2}, nodes{2}, nil},
 	} {
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/progress/healthy.txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/progress/healthy.txtar"))
 		status := health.Assess(s)
 		m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
 		m.Process.Node.ID = 1
@@ -412,7 +413,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		"outage":       {func(_ *snapshots.Node, st *health.Status) { st.Service = health.Outage }, false},
 		"in a nodeset": {func(_ *snapshots.Node, st *health.Status) { st.Evidence().TailSegment(0).Placement.Nodeset[0] = 5 }, false},
 	} {
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/five-whole.txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar"))
 		for log := range s.EffectiveMetadata().Logs.All() {
 			for _, segment := range log.Segments {
 				if segment.Placement != nil {
@@ -457,7 +458,7 @@ func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 		"; partitions 4-5 through N2":                          {"trrfff", "rtrfrr", "rrtrff"},
 		"":                                                     {"tfffff", "rfffff", "ffffff"},
 	} {
-		archive, err := txtar.ParseFile("../../internal/testing/testdata/health/progress/healthy.txtar")
+		archive, err := txtar.ParseFile(testpath.Captures("health/progress/healthy.txtar"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -43,7 +44,7 @@ func diagnoseMetadata(t *testing.T) *health.Status {
 // diagnoseCapture returns the diagnosis for a full capture of a healthy cluster.
 func diagnoseCapture(t *testing.T) *health.Status {
 	t.Helper()
-	return health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-0-healthy.txtar"))
+	return health.Assess(testcapture.ReadFile(t, testpath.Captures("health/captures/faults-1.8.1-0-healthy.txtar")))
 }
 
 // A custom rule can state any action, and the planner runs outside the guard that isolates rules.
@@ -243,7 +244,7 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 // Restate discards a new snapshot while the repository has one with a higher LSN.
 func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 	for name, want := range map[string]bool{"restored": true, "at-the-tail": false} {
-		d := health.Assess(testcapture.ReadFile(t, "../../rules/testdata/snapshot-ahead-of-log/"+name+".txtar"))
+		d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/testdata/snapshot-ahead-of-log/"+name+".txtar")))
 		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
 		abandon, trim := slices.Index(planned, actions.AbandonSnapshots), slices.Index(planned, actions.TrimLogs)
 		if (abandon >= 0) != want || trim <= abandon {
@@ -255,7 +256,7 @@ func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 // Restate 1.7.3 renamed the subcommand.
 func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 	for release, want := range map[string]string{"1.6.2": "partitions leader unfreeze", "1.7.12": "partitions leadership unfreeze"} {
-		d := health.Assess(testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar"))
+		d := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/captures/healthy-3node-"+release+".txtar")))
 		steps := stepsFor(d, actions.UnfreezeLeadership.For(message.Partitions(0)))
 		if got := findStep(steps, actions.UnfreezeLeadership).Command.String(); !strings.Contains(got, want) {
 			t.Errorf("%s: want %q in %q", release, want, got)
@@ -265,7 +266,7 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 
 func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/healthy-3node-"+release+".txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/captures/healthy-3node-"+release+".txtar"))
 		if list := remediation.CompactActions(s, retire.TrimAction(s.Snapshot, 0)); list.Has(actions.CompactStorage) != want {
 			t.Errorf("%s: got %+v", release, list)
 		}
@@ -274,7 +275,7 @@ func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 
 // The server of N3 runs under a new name, so N3 cannot simply be started.
 func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/renamed.txtar"))
 	placement := s.EffectiveMetadata().Logs.Get(0).Tail().Placement
 	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}
 	d := health.Assess(s)
@@ -288,7 +289,7 @@ func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
 // and no snapshot repository is configured. Both replicas have applied the LSN applied.
 func withLostRecords(t *testing.T, applied cluster.LSN) *evidence.Capture {
 	t.Helper()
-	s := testcapture.ReadFile(t, "../../rules/testdata/log-records-lost/all-members-emptied.txtar")
+	s := testcapture.ReadFile(t, testpath.Module("rules/testdata/log-records-lost/all-members-emptied.txtar"))
 	for i := range s.Live.Processors {
 		p := &s.Live.Processors[i]
 		p.LastAppliedLSN, p.DurableLSN = applied, applied

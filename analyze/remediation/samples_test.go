@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -16,7 +17,7 @@ type sample struct{ name, path string }
 func findSamples(t *testing.T, dirs ...string) (samples []sample) {
 	t.Helper()
 	for _, dir := range dirs {
-		paths, err := filepath.Glob("../../internal/testing/testdata/health/" + dir + "/*.txtar")
+		paths, err := filepath.Glob(testpath.Captures("health/" + dir + "/*.txtar"))
 		if err != nil || len(paths) == 0 {
 			t.Fatal("no samples in", dir, err)
 		}

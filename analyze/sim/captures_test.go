@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
 
 // captureDir holds the captures of real clusters, which the tests share with package health.
-const captureDir = "../../internal/testing/testdata/health/"
+var captureDir = testpath.Captures("health/")
 
 // loadedCaptures caches the results of readCapture. The tests do not run in parallel.
 var loadedCaptures = make(map[string]*evidence.Capture)

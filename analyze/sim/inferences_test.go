@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -43,7 +44,7 @@ func evidenceWithout(s *evidence.Capture, rule *Rule) *Evidence {
 
 // Each row names a fact that the model infers from a capture with the rule, and not without it.
 func TestInferences(t *testing.T) {
-	operations := testcapture.Extract(t, "../../internal/testing/testdata/maintenance/captures.tar.zst",
+	operations := testcapture.Extract(t, testpath.Captures("maintenance/captures.tar.zst"),
 		"new-name", "two-gone-1.7.12", "scaled-down")
 	operation := func(name string) *evidence.Capture {
 		return testcapture.FindAll(t, filepath.Join(operations, name))[0]

@@ -4,11 +4,12 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-const healthyCluster = "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar"
+var healthyCluster = testpath.Captures("health/network/cut-one-node-1-whole.txtar")
 
 func TestLogWritable_OnlyPermanentSealIsFinal(t *testing.T) {
 	for _, test := range []struct {

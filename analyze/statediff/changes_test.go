@@ -21,6 +21,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -56,7 +57,7 @@ func loadSeries(t *testing.T) map[string][]seriesStep {
 			invariant.Check(t, snapshot, rules.All(), analyze.Options{})})
 	}
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "upgrade-3node-1.5.3-to-1.7.12"} {
-		found, err := gather.Find("../../internal/testing/testdata/exports/" + series + "/...")
+		found, err := gather.Find(testpath.Captures("exports/" + series + "/..."))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +66,7 @@ func loadSeries(t *testing.T) map[string][]seriesStep {
 		}
 	}
 	for _, series := range []string{"faults-1.8.1", "snapshots-trim-1.7.12", "unknown-node-1.7.12", "upgrade-1.7.12-to-1.8.1"} {
-		archive, err := txtar.ParseFile("../../internal/testing/testdata/series/" + series + ".txtar")
+		archive, err := txtar.ParseFile(testpath.Captures("series/" + series + ".txtar"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -405,7 +406,7 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 
 func TestDifference_IsOutageOnlyWhenOutageBegins(t *testing.T) {
 	stateOf := func(capture string) *statediff.State {
-		s := testcapture.FindAll(t, "../../internal/testing/testdata/exports/"+capture)[0]
+		s := testcapture.FindAll(t, testpath.Captures("exports/"+capture))[0]
 		return statediff.StateOf(&invariant.Check(t, s, nil, analyze.Options{}).Result)
 	}
 	healthy, outage := stateOf("healthy-3node-1.7.12"), stateOf("faults-1.8.1/9-n3-n5-dead")

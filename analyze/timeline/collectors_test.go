@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testincident"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
@@ -17,7 +18,7 @@ import (
 // Log collectors wrap lines in timestamps, names or JSON, and reverse, split or parse them. None of
 // this may change the outages.
 func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
-	const saved = "../../internal/testing/testdata/server-logs/saved-logs/"
+	saved := testpath.Captures("server-logs/saved-logs/")
 	content, err := os.ReadFile(saved + "truth.json")
 	var truths map[string]testincident.GroundTruth
 	if err == nil {

@@ -18,12 +18,13 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
-const incidentsDir = "../../internal/testing/testdata/server-logs/incidents/"
+var incidentsDir = testpath.Captures("server-logs/incidents/")
 
 func readGroundTruth(t *testing.T, incident string) (truth testincident.GroundTruth) {
 	t.Helper()

@@ -11,12 +11,13 @@ import (
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testincident"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/load"
 )
 
-const storiesDir = "../../internal/testing/testdata/server-logs/stories/"
+var storiesDir = testpath.Captures("server-logs/stories/")
 
 func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 	t.Helper()

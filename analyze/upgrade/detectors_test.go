@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -29,7 +30,7 @@ func TestAllPartitionsHave_NeedsEveryPartitionAndReplica(t *testing.T) {
 			l.Processors = slices.DeleteFunc(l.Processors, func(p evidence.ProcessorStatus) bool { return p.Partition == 0 })
 		},
 	} {
-		s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/trials/A-1.txtar")
+		s := testcapture.ReadFile(t, testpath.Captures("health/trials/A-1.txtar"))
 		for i := range s.Live.Processors {
 			s.Live.Processors[i].Features = []string{"f"}
 		}
@@ -42,7 +43,7 @@ func TestAllPartitionsHave_NeedsEveryPartitionAndReplica(t *testing.T) {
 }
 
 func TestNewestRuleBook_ComparesStoreWithReplicas(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/trials/A-1.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/trials/A-1.txtar"))
 	s.Documents = append([]*documents.Document{{Kind: documents.RuleBook, Version: 5, Source: s.Nodes.Document.Source}},
 		slices.DeleteFunc(s.Documents, func(d *documents.Document) bool { return d.Kind == documents.RuleBook })...)
 	for applied, want := range map[cluster.Version]cluster.Version{4: 5, 6: 6} {

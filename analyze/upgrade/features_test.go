@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -80,7 +81,7 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	paths, _ := filepath.Glob("../../internal/testing/testdata/health/captures/*.txtar")
+	paths, _ := filepath.Glob(testpath.Captures("health/captures/*.txtar"))
 	changed := make(map[string]int) // by adder
 	for _, path := range paths {
 		files := capturedFiles(t, strings.TrimSuffix(filepath.Base(path), ".txtar"))

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/facts"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -29,7 +30,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 		t.Skip("evaluates every capture for every release")
 	}
 	var all []*evidence.Capture
-	for _, pattern := range []string{"../../internal/testing/testdata/health/captures/*.txtar", "../../internal/testing/testdata/upgrades/*.txtar"} {
+	for _, pattern := range []string{testpath.Captures("health/captures/*.txtar"), testpath.Captures("upgrades/*.txtar")} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatal(pattern, err)

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -44,9 +45,9 @@ func snapshotOf(t testing.TB, files map[string]string) *evidence.Capture {
 // capturedFiles returns the files of the named txtar capture of a real cluster.
 func capturedFiles(t testing.TB, name string) map[string]string {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../internal/testing/testdata/health/captures/" + name + ".txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/captures/" + name + ".txtar"))
 	if err != nil {
-		archive, err = txtar.ParseFile("../../internal/testing/testdata/upgrades/" + name + ".txtar")
+		archive, err = txtar.ParseFile(testpath.Captures("upgrades/" + name + ".txtar"))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -523,7 +524,7 @@ func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 	}
 }
 
-const capturesDir = "../../internal/testing/testdata/exports/"
+var capturesDir = testpath.Captures("exports/")
 
 // An upgrade is blocked if the cluster cannot tolerate a restart, or if a restarted server could
 // not read the metadata. Each cause is reported once.

@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -28,7 +29,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	paths, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
+	paths, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -170,7 +171,7 @@ func checkLayoutAgrees(t *testing.T, s *evidence.Capture, status *health.Status)
 // N1 cannot open connections to N3. The effect of losing N1 is unknown, and check reports that N1
 // must keep running.
 func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
+	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, testpath.Captures("health/network/one-way-1-asked-n1.txtar")), rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +182,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 
 // Only the link between N1 and N2 is broken. N3 served requests for all partitions, and N1 did not.
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
-	r := invariant.Check(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
+	r := invariant.Check(t, testcapture.ReadFile(t, testpath.Captures("health/network/one-link-cut-only-admin.txtar")), rules.All(), analyze.Options{})
 	cause := r.Problems[0].Causes[0]
 	output := strings.Join(append(actions.FormatSteps(slices.Concat(r.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
@@ -192,7 +193,7 @@ func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 
 // The effect of losing N1 is unknown, so the survey must not claim that any one node can be lost.
 func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	v, err := whatif.NewFailureSurvey("", testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
+	v, err := whatif.NewFailureSurvey("", testcapture.ReadFile(t, testpath.Captures("health/network/one-way-1-asked-n1.txtar")), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -23,7 +24,7 @@ import (
 // NoRedundancy tells the operator that waiting cannot help, which only a cluster without a fault
 // proves.
 func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	both, err := whatif.NewWhatIf("", s, nil, []string{"N1", "N2"})
 	if err != nil || both.Answer != health.No || both.Obstacle != health.TooLittleRedundancy {
 		t.Fatalf("a healthy cluster: %+v, %v", both.Decision, err)

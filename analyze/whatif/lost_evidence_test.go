@@ -25,6 +25,7 @@ import (
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -34,11 +35,11 @@ import (
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
 // answer may become unknown, but none may turn into its opposite.
 func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
-	paths, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
+	paths, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil || len(paths) < 150 {
 		t.Fatalf("found %d captures: %v", len(paths), err)
 	}
-	paths = append(paths, testcapture.ExtractAsTxtar(t, "../../internal/testing/testdata/maintenance/captures.tar.zst")...)
+	paths = append(paths, testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))...)
 	for i, file := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
@@ -69,7 +70,7 @@ func checkNoLossReverses(t *testing.T, capture recordedCapture) {
 // A loss that no error records must withhold the all-clear just as a failed request does.
 func TestLostEvidence_WithoutAnError(t *testing.T) {
 	for _, hasManifest := range []bool{true, false} {
-		capture := readRecordedCapture(t, "../../internal/testing/testdata/health/network/cut-one-node-1-whole.txtar")
+		capture := readRecordedCapture(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 		if !hasManifest {
 			capture.manifest = nil
 		}
@@ -95,7 +96,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 
 // Only admin nodes serve queries. If the only one is dead, the metadata alone looks healthy.
 func TestLostEvidence_EveryQueryFailed(t *testing.T) {
-	capture := readRecordedCapture(t, "../../internal/testing/testdata/health/network/roles-whole.txtar")
+	capture := readRecordedCapture(t, testpath.Captures("health/network/roles-whole.txtar"))
 	for i, request := range capture.requests {
 		if command := request["command"].(string); !strings.Contains(command, "metadata get") {
 			capture = capture.withRequest(i, 1, "Error: Failed to run query: no node with the admin role responded")
@@ -118,7 +119,7 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 
 // A drained node is safe to remove only if the capture has all the evidence that it asked for.
 func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
-	capture := readRecordedCapture(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-3-n2-removed.txtar")
+	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	whole := answersFor(capture.load(t))
 	damaged := capture.withEachLoss(t, whole.status)["restatectl sql --json SELECT * FROM partition_state timed out"]
 	for want, c := range map[whatif.RemovalVerdict]recordedCapture{whatif.RemovalSafe: capture, whatif.RemovalUndecided: damaged} {
@@ -131,7 +132,7 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 
 // The stored metadata is the evidence for a removal, so a defect in the store leaves it unknown.
 func TestStoreDefect_LeavesRemovalUnknown(t *testing.T) {
-	capture := readRecordedCapture(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-3-n2-removed.txtar")
+	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	capture.files["metadata/partition_table.json"] = &fstest.MapFile{Data: []byte("null\n")}
 	report, err := whatif.NewRemovalReport("", capture.load(t), []string{"N2"})
 	if err != nil || report.Nodes[0].Verdict != whatif.RemovalUndecided {
@@ -147,7 +148,7 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 		"captures/single-node-default-1.5.3-idle", "captures/healthy-3node-1.6.2", "captures/healthy-3node-1.7.12",
 		"captures/upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1",
 	} {
-		s := readRecordedCapture(t, "../../internal/testing/testdata/health/"+name+".txtar").load(t)
+		s := readRecordedCapture(t, testpath.Captures("health/"+name+".txtar")).load(t)
 		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || !passesCheck(s) {
 			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, st)
 		}

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 // After every step that removable suggests, a majority of the metadata servers must still be able
@@ -22,7 +23,7 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	samples, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
+	samples, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
 	}

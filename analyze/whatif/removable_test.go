@@ -25,6 +25,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -123,7 +124,7 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 
 func openCapture(t *testing.T, name string) *evidence.Capture {
 	t.Helper()
-	s, err := gather.Open("../../internal/testing/testdata/exports/" + name)
+	s, err := gather.Open(testpath.Captures("exports/" + name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -682,7 +683,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
+	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t)["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -715,7 +716,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 // While a node is dead, the others may be critical. Their restart must come after the logs have
 // moved off it, and needs a warning if a second node is dead.
 func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
-	const path = "../../internal/testing/testdata/health/network/replaced-node-1-asked-removable.txtar"
+	path := testpath.Captures("health/network/replaced-node-1-asked-removable.txtar")
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -767,7 +768,7 @@ func removalFacts(report *whatif.RemovalReport) string {
 // every real capture. Steps that differ from earlier ones only in numbers are not repeated. Run
 // with -update to regenerate it.
 func TestRemoval_RealCaptures(t *testing.T) {
-	all := testcapture.ReadAll(t, "../..")
+	all := testcapture.ReadAll(t)
 	var text strings.Builder
 	places, numbers := make(map[string]string), regexp.MustCompile(`( --log-id|[\d, -])+`)
 	messages := make(map[string]bool)
@@ -825,7 +826,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 // The only usable replicas of a partition must not move or stop until a snapshot covers their
 // records.
 func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
-	removal := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/gap-and-restart-1-before.txtar"), 1)
+	removal := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/gray/gap-and-restart-1-before.txtar")), 1)
 	if got := stepCommands(removal); got[0] != "restatectl snapshots create 1 3" ||
 		!slices.Contains(blockerSummaries(removal), "snapshot-missing 1 3") {
 		t.Errorf("blocked by %q, got:\n%s", blockerSummaries(removal), strings.Join(got, "\n"))
@@ -835,7 +836,7 @@ func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
 // Two of three log servers are lost. No trim can be confirmed until one of them is provisioned
 // again, and restatectl does not report that.
 func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/two-nodes-replaced-2-trim-never-ends.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/gray/two-nodes-replaced-2-trim-never-ends.txtar"))
 	for _, node := range []cluster.NodeID{3, 4} {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
@@ -851,7 +852,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 // N4 is unresponsive, so removing two other members would break the metadata quorum.
 func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 	answer, err := whatif.NewRemovalReport("",
-		testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
+		testcapture.ReadFile(t, testpath.Captures("health/network/restarted-behind-cut.txtar")), []string{"N1", "N2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -869,7 +870,7 @@ func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 // N2 is down, so N1 alone would have no quorum. The plan mentions the exit, but without its
 // command.
 func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/captures/faults-1.8.1-1-n2-killed.txtar"), 3).Steps
+	steps := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/captures/faults-1.8.1-1-n2-killed.txtar")), 3).Steps
 	has := func(kind actions.Kind) bool {
 		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == kind })
 	}
@@ -881,7 +882,7 @@ func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
 // With packet loss on every link, it is unknown whether two of the three metadata servers would
 // keep a quorum.
 func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/loss-everywhere.txtar"), 3).Steps
+	steps := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/network/loss-everywhere.txtar")), 3).Steps
 	if steps[0].Action != actions.DiagnoseFlakyNode ||
 		slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.RemoveMetadataMember }) {
 		t.Errorf("the steps are %+v", steps)
@@ -891,7 +892,7 @@ func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
 // Removing N3 restarts N1 and N2. Unless N3 votes in the metadata cluster again first, those
 // restarts make partitions unavailable.
 func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, "../../internal/testing/testdata/health/gray/standby-metadata-server.txtar"), 3).Steps
+	steps := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/gray/standby-metadata-server.txtar")), 3).Steps
 	if steps[0].Action != actions.RejoinMetadataStore {
 		t.Errorf("the first step is %s", steps[0].Do)
 	}

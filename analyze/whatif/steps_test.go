@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
@@ -21,7 +22,7 @@ import (
 // realCapturePaths returns the txtar archives of real clusters.
 func realCapturePaths(t *testing.T) []string {
 	t.Helper()
-	all, err := filepath.Glob("../../internal/testing/testdata/health/*/*.txtar")
+	all, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil || len(all) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -109,7 +110,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 // A server runs under a new name, and another node is down. Restarting the server first would cost
 // more than starting the other node first.
 func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
-	s := testcapture.ReadFile(t, "../../internal/testing/testdata/health/network/renamed.txtar")
+	s := testcapture.ReadFile(t, testpath.Captures("health/network/renamed.txtar"))
 	postponed := 0
 	for _, id := range diagnosis.ResponsiveNodes(s, health.Assess(s)) {
 		var order []string

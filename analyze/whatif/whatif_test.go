@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -253,10 +254,10 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 
 // Steps for the captured cluster turn a yes into a no only if they forbid the restart.
 func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
-	operations := testcapture.Extract(t, "../../internal/testing/testdata/maintenance/captures.tar.zst", "new-name")
+	operations := testcapture.Extract(t, testpath.Captures("maintenance/captures.tar.zst"), "new-name")
 	drained := testcapture.FindAll(t, filepath.Join(operations, "new-name/3-old-node-drained"))[0]
 	read := func(name string) *evidence.Capture {
-		return testcapture.ReadFile(t, "../../internal/testing/testdata/health/"+name+".txtar")
+		return testcapture.ReadFile(t, testpath.Captures("health/"+name+".txtar"))
 	}
 	for _, c := range []struct {
 		capture *evidence.Capture

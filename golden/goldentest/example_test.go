@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/goldentest"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -42,7 +43,7 @@ var requireLocation = &lint.Rule{
 
 // This example runs a custom rule together with the built-in rules, without golden files.
 func Example_customRule() {
-	capture, err := gather.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	capture, err := gather.Open("../../snapshots/examples/removed-node/before")
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -56,10 +57,13 @@ func Example_customRule() {
 	// custom-require-location@node/N1: N1 has no location
 	// custom-require-location@node/N2: N2 has no location
 	// custom-require-location@node/N3: N3 has no location
+	// custom-require-location@node/N4: N4 has no location
+	// custom-require-location@node/N5: N5 has no location
 }
 
 // The findings of a custom rule are compared with the golden file, like those of built-in rules.
 func TestOptions_RunsCustomRule(t *testing.T) {
+	captureDir := testpath.Captures("exports/healthy-3node-1.7.12")
 	options := goldentest.Options{Dir: "testdata", Rules: []*lint.Rule{requireLocation}}
-	options.Run(t, "../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	options.Run(t, captureDir)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 )
 
@@ -109,7 +110,7 @@ func runCLI(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdou
 
 // An archive of any format gives a byte-identical report to a directory with the same name.
 func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
-	captures, err := gather.Find("../testing/testdata/exports/...")
+	captures, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

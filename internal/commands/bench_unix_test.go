@@ -21,12 +21,13 @@ import (
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 )
 
 // BenchmarkCaptures checks 100 typical captures. It also verifies that two cores are faster than
 // one, and that eight times as many captures need little more memory.
 func BenchmarkCaptures(b *testing.B) {
-	archive, err := txtar.ParseFile("../testing/testdata/whole-captures.txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("whole-captures.txtar"))
 	if err != nil {
 		b.Fatal(err)
 	}

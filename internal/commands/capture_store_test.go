@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // forwardedRestatectl is a shell script that imitates restatectl behind a forwarded port: only
@@ -70,7 +72,7 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
-	original, err := filepath.Abs("../testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
+	original, err := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
 	}

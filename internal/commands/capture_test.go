@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // fakeRestatectl is a shell script that imitates restatectl 1.8, serving the capture in the
@@ -103,7 +105,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	original, err := filepath.Abs("../testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
+	original, err := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
 	}

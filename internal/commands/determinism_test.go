@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 )
 
 // elapsedTimePattern matches the run time at the end of a text report.
@@ -27,11 +28,11 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	captures, err := filepath.Abs("../testing/testdata/exports")
+	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	goldens, err := filepath.Abs("../../golden/testdata")
+	goldens, err := filepath.Abs(testpath.Module("golden/testdata"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,10 +15,11 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"restate-lint/analyze/upgrade"
+	"restate-lint/internal/testing/testpath"
 )
 
-const (
-	readyCapture  = "../testing/testdata/restarts/gate-ready/capture.tar.gz"
+var (
+	readyCapture  = testpath.Captures("restarts/gate-ready/capture.tar.gz")
 	monitoringDir = "../../docs/monitoring"
 )
 
@@ -65,7 +66,7 @@ func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
 // The README's loop runs on a sequence of real captures, of which the last one repeats.
 func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
 	shell := requireTool(t, "sh")
-	state := func(name string) string { return "../testing/testdata/restarts/" + name + "/capture.tar.gz" }
+	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
 	// The shell functions stand in for the cluster. A capture takes the next line of the file queue.
 	const prelude = `restart() { echo "$1" >>events; }
 sleep() { echo wait >>events; }
@@ -113,17 +114,17 @@ restate_lint() {
 
 func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 	for capture, want := range map[string]struct{ has, lacks []string }{
-		"../testing/testdata/restarts/gate-node-down/capture.tar.gz": {has: []string{
+		testpath.Captures("restarts/gate-node-down/capture.tar.gz"): {has: []string{
 			`_service{cluster_name="daily",state="degraded"} 1`, `_service{cluster_name="daily",state="available"} 0`,
 			`_partitions{cluster_name="daily",state="no-redundancy"} 4`, `_fault_tolerance{cluster_name="daily",state="none"} 1`,
 			`_node_findings{cluster_name="daily",node="N`,
 			`_complete{cluster_name="daily"} 1`, `rule="nodeset-unknown-node",level="error"} 0`, `_capture_timestamp_seconds{cluster_name="daily"} 17983`,
 		}},
-		"../testing/testdata/restarts/first-node-alone/capture.tar.gz": {
+		testpath.Captures("restarts/first-node-alone/capture.tar.gz"): {
 			has:   []string{`_service{state="outage"} 1`, `_findings{rule="cluster-not-formed",level="error"} 1`},
 			lacks: []string{"restate_lint_partitions", `rule="nodeset-unknown-node"`},
 		},
-		"../../snapshots/examples": {
+		testpath.Module("snapshots/examples"): {
 			has:   []string{`_service{cluster_name="orders",state="available"} 0`, `rule="nodeset-unknown-node",level="error"} 1`},
 			lacks: []string{"restate_lint_partitions", "restate_lint_capture_timestamp_seconds"},
 		},
@@ -140,7 +141,7 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 
 // A Pushgateway rejects duplicate series, and node_exporter a second HELP line for a name.
 func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
-	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, "../testing/testdata/restarts/gate-node-down/capture.tar.gz")
+	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, testpath.Captures("restarts/gate-node-down/capture.tar.gz"))
 	seen := make(map[string]bool)
 	for line := range strings.Lines(metrics) {
 		series := line[:strings.LastIndexByte(line, ' ')]
@@ -156,7 +157,7 @@ func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
 
 func TestPrometheus_PassesPromtool(t *testing.T) {
 	promtool := requireTool(t, "promtool")
-	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, "../testing/testdata/restarts/first-node-alone/capture.tar.gz")
+	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, testpath.Captures("restarts/first-node-alone/capture.tar.gz"))
 	for _, arguments := range []string{"check metrics", "check rules alerts.yml", "test rules alerts_test.yml"} {
 		command := exec.Command(promtool, strings.Fields(arguments)...)
 		command.Dir, command.Stdin = monitoringDir, strings.NewReader(metrics)

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
@@ -130,7 +131,7 @@ type fullDiskWriter struct{}
 func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
 func TestRun_ReportsStdoutWriteError(t *testing.T) {
-	capture := filepath.FromSlash("../testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+	capture := filepath.FromSlash(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 	for _, arguments := range [][]string{
 		{"check", capture}, {"check", "--format", "json", capture}, {"describe", capture}, {"rules"},
 		{"explain", "--all"}, {"--version"}, {"--help"},
@@ -152,7 +153,7 @@ func TestCheck_NoColorWithoutTerminal(t *testing.T) {
 	defer file.Close()
 	env, _, _ := bufferedEnvironment()
 	env.Stdout = file
-	capture := filepath.FromSlash("../testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+	capture := filepath.FromSlash(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 	if code := Run([]string{"check", capture}, env); code != 1 {
 		t.Errorf("exit code %d", code)
 	}

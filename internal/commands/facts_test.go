@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -21,7 +22,7 @@ import (
 // sentence. After a change, the diff of ../testing/testdata/facts shows exactly which decisions it affected,
 // and a change of wording affects none.
 func TestCheck_FactsOfRealCaptures(t *testing.T) {
-	for _, set := range testcapture.RealSets(t, "../..") {
+	for _, set := range testcapture.RealSets(t) {
 		t.Run(set.Name, func(t *testing.T) {
 			var sheet strings.Builder
 			for _, capture := range set.Find(t) {
@@ -34,7 +35,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 				}
 				sheet.WriteString("\n")
 			}
-			goldie.New(t, goldie.WithFixtureDir("../testing/testdata/facts"), goldie.WithNameSuffix(".txt")).Assert(t, set.Name, []byte(sheet.String()))
+			goldie.New(t, goldie.WithFixtureDir(testpath.Captures("facts")), goldie.WithNameSuffix(".txt")).Assert(t, set.Name, []byte(sheet.String()))
 		})
 	}
 }

@@ -6,13 +6,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 func TestGoldenCheck_ReusedIDResolvesNothing(t *testing.T) {
 	dir := t.TempDir()
 	capture := filepath.Join(dir, "prod.tar.gz")
 	golden := func(name string, args ...string) (int, string) {
-		content, err := os.ReadFile("../testing/testdata/nodesets/id-reused-empty-disk/" + name)
+		content, err := os.ReadFile(testpath.Captures("nodesets/id-reused-empty-disk/" + name))
 		if err != nil || os.WriteFile(capture, content, 0o600) != nil {
 			t.Fatal("the capture cannot be copied:", err)
 		}

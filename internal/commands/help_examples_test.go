@@ -7,12 +7,14 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testpath"
 )
 
-const (
-	exampleCaptures = "../testing/testdata/exports/"
+var (
+	exampleCaptures = testpath.Captures("exports/")
 	exampleCluster  = exampleCaptures + "removed-node-1.7.12/"
-	exampleLogs     = "../testing/testdata/server-logs/incidents/orders/logs.tar.gz"
+	exampleLogs     = testpath.Captures("server-logs/incidents/orders/logs.tar.gz")
 )
 
 // exampleInputs maps each input that the examples in the help name to the test data that stands in
@@ -24,10 +26,10 @@ var exampleInputs = map[string]string{
 	"before.tar":          exampleCluster + "0-before",
 	"after.tar":           exampleCluster + "4-tombstone",
 	"captures/prod.tar":   exampleCluster + "0-before",
-	"pasted.txt":          "../../snapshots/evidence/pasted/testdata/lists.txt",
-	"snapshot.db.gz":      "../../snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz",
+	"pasted.txt":          testpath.Module("snapshots/evidence/pasted/testdata/lists.txt"),
+	"snapshot.db.gz":      testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz"),
 	"logs/logs.tar.gz":    exampleLogs,
-	"cluster.yaml":        "../testing/testdata/restarts/cluster.yaml",
+	"cluster.yaml":        testpath.Captures("restarts/cluster.yaml"),
 }
 
 // fakeKubectl is a shell script that imitates kubectl. "logs" prints the server logs in the archive

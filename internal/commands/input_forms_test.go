@@ -13,6 +13,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -60,8 +61,8 @@ func reportedFindings(t *testing.T, report string) []string {
 // metadata give the same result as loose files, as a directory, on standard input and as an
 // archive.
 func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
-	captures := testcapture.FindAll(t, "../../snapshots/examples", "../testing/testdata/exports",
-		"../testing/testdata/health/*/*.txtar")
+	captures := testcapture.FindAll(t, testpath.Module("snapshots/examples"), testpath.Captures("exports"),
+		testpath.Captures("health/*/*.txtar"))
 	tested := 0
 	for _, s := range captures {
 		absent := absentMembers(s)

@@ -16,6 +16,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testpath"
 )
 
 // readStrictYAML decodes a YAML file, named relative to the repository root. Unknown and duplicate
@@ -40,7 +41,7 @@ func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
 		AlwaysRun                                     bool  `yaml:"always_run"`
 	}
 	readStrictYAML(t, ".pre-commit-hooks.yaml", &hooks)
-	captures, err := filepath.Abs("../testing/testdata/exports")
+	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}

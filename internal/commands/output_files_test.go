@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // The --names file of redact holds the original names, so only its owner may read it, even if the
@@ -20,7 +22,7 @@ func TestRedact_NamesFileIsPrivate(t *testing.T) {
 	if err := errors.Join(os.WriteFile(names, nil, 0o600), os.Chmod(names, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	_, _, stderr := runCLI(t, nil, "redact", "--names", names, "../testing/testdata/exports/healthy-3node-1.7.12")
+	_, _, stderr := runCLI(t, nil, "redact", "--names", names, testpath.Captures("exports/healthy-3node-1.7.12"))
 	if info, err := os.Stat(names); err != nil || info.Size() == 0 || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v: %s", info, err, stderr)
 	}
@@ -30,7 +32,7 @@ func TestRedact_NamesFileIsPrivate(t *testing.T) {
 // through it and never replaces it. If the program chooses the file name, it must not write through
 // a symlink.
 func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
-	capture, err := filepath.Abs("../testing/testdata/exports/healthy-3node-1.7.12")
+	capture, err := filepath.Abs(testpath.Captures("exports/healthy-3node-1.7.12"))
 	if err != nil {
 		t.Fatal(err)
 	}

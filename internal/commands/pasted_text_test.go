@@ -16,6 +16,7 @@ import (
 
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 )
 
@@ -81,7 +82,7 @@ func quoteJSON(text string) string {
 
 func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
 	var exports [][]string
-	for _, s := range testcapture.FindAll(t, "../../snapshots/examples", "../testing/testdata/exports") {
+	for _, s := range testcapture.FindAll(t, testpath.Module("snapshots/examples"), testpath.Captures("exports")) {
 		var texts []string
 		for _, d := range s.Documents {
 			if content, err := d.Text(); err == nil && (d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig ||
@@ -123,7 +124,7 @@ func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
 
 // A broken line is not a damaged table row just because a later line has the id column of a table.
 func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
-	const metadata = "../testing/testdata/exports/removed-node-1.7.12/0-before/metadata/"
+	metadata := testpath.Captures("exports/removed-node-1.7.12/0-before/metadata/")
 	content := `{"level": oops` + "\n"
 	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
 		document, err := os.ReadFile(metadata + name)
@@ -142,7 +143,7 @@ func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
 func TestCheck_UnclosedLastLineIsDamageOnlyIfItIsTruncatedJSON(t *testing.T) {
 	var export string
 	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
-		document, err := os.ReadFile("../testing/testdata/exports/removed-node-1.7.12/0-before/metadata/" + name)
+		document, err := os.ReadFile(testpath.Captures("exports/removed-node-1.7.12/0-before/metadata/" + name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +157,7 @@ func TestCheck_UnclosedLastLineIsDamageOnlyIfItIsTruncatedJSON(t *testing.T) {
 }
 
 func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
-	terminal, err := os.ReadFile("../../snapshots/evidence/pasted/testdata/terminals/terminal.txt")
+	terminal, err := os.ReadFile(testpath.Module("snapshots/evidence/pasted/testdata/terminals/terminal.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +180,7 @@ func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
 func TestCheck_TablesSurviveEveryTransport(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"wrapped-n4.txt", "borders.txt", "nodes-and-describe.txt"} {
-		content, err := os.ReadFile("../../snapshots/evidence/pasted/testdata/terminals/" + name)
+		content, err := os.ReadFile(testpath.Module("snapshots/evidence/pasted/testdata/terminals/" + name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -248,7 +249,7 @@ func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 
 // Each table of the real restatectl, at every width, is checked with the document that it lacks.
 func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
-	dir := testcapture.Extract(t, "../../snapshots/evidence/pasted/testdata/widths.tar.zst")
+	dir := testcapture.Extract(t, testpath.Module("snapshots/evidence/pasted/testdata/widths.tar.zst"))
 	const absent, removed, lost, down = "nodeset-unknown-node N4", "nodeset-removed-node N4", "log-server-data-loss N13", "node-dead N13"
 	for command, test := range map[string]struct {
 		document    documents.Kind

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // commandsAt returns the commands of the steps at the gjson paths in the JSON report of a command.
@@ -21,7 +23,7 @@ func commandsAt(t *testing.T, args []string, paths ...string) (commands []string
 
 // N4 was removed too early, which blocks an upgrade.
 func TestPlan_IsTheSameInAllCommands(t *testing.T) {
-	capture := "../testing/testdata/repairs/upgrade-step-order.tar.gz"
+	capture := testpath.Captures("repairs/upgrade-step-order.tar.gz")
 	want := commandsAt(t, []string{"check", capture}, `captures.0.plan.#(stage=="repair")#|@this`)
 	if len(want) < 2 {
 		t.Fatalf("the plan has the commands %q", want)
@@ -36,7 +38,7 @@ func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 
 // The error that blocks an upgrade is the finding of check, and refers to the same commands.
 func TestUpgrade_ReportsTheFindingOfCheck(t *testing.T) {
-	const capture, finding = "../testing/testdata/repairs/upgrade-step-order.tar.gz", `findings.#(rule=="nodeset-removed-node").`
+	capture, finding := testpath.Captures("repairs/upgrade-step-order.tar.gz"), `findings.#(rule=="nodeset-removed-node").`
 	facts := func(report gjson.Result) []string {
 		all := []string{report.Get(finding + "fingerprint").Str, report.Get(finding + "affected.count").Raw}
 		for _, id := range report.Get(finding + "steps").Array() {

@@ -9,13 +9,15 @@ import (
 	"testing"
 
 	"golang.org/x/tools/txtar"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // extractProgressCapture writes a capture with progress samples and ingress reads to a new
 // directory named capture, after passing the content of each file through edit.
 func extractProgressCapture(t *testing.T, name string, edit func([]byte) []byte) (dir string) {
 	t.Helper()
-	archive, err := txtar.ParseFile("../testing/testdata/health/progress/" + name + ".txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/progress/" + name + ".txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testpath"
 )
 
 // A codeBlock is a fenced code block in a README.
@@ -123,7 +124,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("there is no shell")
 	}
-	capture, err := filepath.Abs("../testing/testdata/exports/healthy-3node-1.7.12")
+	capture, err := filepath.Abs(testpath.Captures("exports/healthy-3node-1.7.12"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +197,7 @@ func runInRepository(t *testing.T, line, scratch string) string {
 
 // The configuration file shown in the README must be the one that its console sessions use.
 func TestReadme_ShowsExampleConfig(t *testing.T) {
-	text, err := os.ReadFile("../../rules/config/testdata/example.yaml")
+	text, err := os.ReadFile(testpath.Module("rules/config/testdata/example.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	_ "github.com/sebdah/goldie/v2"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testpath"
 )
 
 // TestMain puts the test binary into $PATH as restate-lint, for the scripts and for the other tests
@@ -46,7 +47,7 @@ func programPath(t *testing.T) string {
 // root, $PROGRAM is the path of the program, and $LF and $CR are line terminators. With -update,
 // the files that cmp compares with are rewritten.
 func TestScripts(t *testing.T) {
-	captures, err := filepath.Abs("../testing/testdata/exports")
+	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // hostileNames have side effects if they reach a shell or a command unquoted. The shell injections
@@ -197,7 +199,7 @@ func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
 // runs every command that check suggests.
 func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 	w, tried := newShellSandbox(t), make(map[string]bool)
-	captures, err := filepath.Glob("../testing/testdata/exports/*-*")
+	captures, err := filepath.Glob(testpath.Captures("exports/*-*"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -234,7 +236,7 @@ func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 
 // Suggested commands must work even if the capture or plan directory has a name that needs quoting.
 func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
-	captures, err := filepath.Abs("../testing/testdata/exports")
+	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}

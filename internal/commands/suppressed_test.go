@@ -17,12 +17,13 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testpath"
 )
 
 // Suppressions must not remove findings from JSON reports. Matching findings are marked in JSON and
 // SARIF, and only the other findings determine the exit code.
 func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
-	captures, err := filepath.Abs("../testing/testdata/exports")
+	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}

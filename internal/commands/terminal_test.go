@@ -16,6 +16,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/creack/pty"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 // A terminalSession runs the program with all standard streams attached to a pseudo-terminal.
@@ -171,7 +173,7 @@ func setUpDifferingGoldens(t *testing.T) string {
 const promptSuffix = "[q]uit  [?]: "
 
 func TestTerminal_ReportFitsWidth(t *testing.T) {
-	captures, err := filepath.Abs("../testing/testdata/exports")
+	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +196,7 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 }
 
 func TestTerminal_OutputFilesHaveNoColor(t *testing.T) {
-	capture, err := filepath.Abs("../testing/testdata/outage.tar.gz")
+	capture, err := filepath.Abs(testpath.Module("snapshots/examples/outage.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,7 +327,7 @@ func TestTerminal_ShowsProgressOfLongWork(t *testing.T) {
 		t.Skip("waits for the progress to appear")
 	}
 	t.Parallel()
-	term := runOnTerminal(t, "../testing/testdata/server-logs/slow-start", nil, "timeline", "n1.log.gz", "-")
+	term := runOnTerminal(t, testpath.Captures("server-logs/slow-start"), nil, "timeline", "n1.log.gz", "-")
 	term.waitFor("MB read, last from n1.log.gz\r")
 	term.sendKeys("\x04\x04\x04")
 	term.waitFor("    \r")

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 )
 
 // A twoDocuments maps the file names of an export to their contents.
@@ -30,7 +31,7 @@ func readExports(t *testing.T) (healthy, removed, other twoDocuments) {
 	read := func(capture string) twoDocuments {
 		export := make(twoDocuments)
 		for _, name := range []string{nodesFile, logsFile} {
-			content, err := os.ReadFile(filepath.Join("../testing/testdata/exports", capture, "metadata", name))
+			content, err := os.ReadFile(filepath.Join(testpath.Captures("exports"), capture, "metadata", name))
 			if err != nil {
 				t.Fatal(err)
 			}

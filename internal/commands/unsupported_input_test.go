@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/text"
 )
@@ -25,7 +26,7 @@ import (
 // nodes of Restate 1.7.12 with log-server.rocksdb-enable-blob-separation, and has all records.
 func survivorFiles(t *testing.T) map[string][]byte {
 	t.Helper()
-	packed, err := os.ReadFile("../testing/testdata/data-directories/blob-files-survivor.tar.gz")
+	packed, err := os.ReadFile(testpath.Captures("data-directories/blob-files-survivor.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func TestTimeline_ReportsCompressedLogThatEndsEarly(t *testing.T) {
 	// a buffer cannot fail
 	_, _ = io.WriteString(compressor, strings.Repeat("2026-12-27T09:28:29.572852Z  INFO restate_node: noise\n", 5000))
 	_ = compressor.Close()
-	whole, err := os.ReadFile("../testing/testdata/server-logs/slow-start/n1.log.gz")
+	whole, err := os.ReadFile(testpath.Captures("server-logs/slow-start/n1.log.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +160,7 @@ func TestRun_ShowsNoProgressInRedirectedOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer output.Close()
-		commands.Run([]string{"timeline", "../testing/testdata/server-logs/slow-start/n1.log.gz", "-"},
+		commands.Run([]string{"timeline", testpath.Captures("server-logs/slow-start/n1.log.gz"), "-"},
 			commands.Environment{Stdin: slowReader{}, Stdout: output, Stderr: output, Getenv: func(string) string { return "" }})
 		if text, _ := os.ReadFile(output.Name()); !bytes.Contains(text, []byte("aged")) || bytes.Contains(text, []byte("\r")) {
 			t.Errorf("%q", text)
@@ -195,7 +196,7 @@ func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	original, _ := filepath.Abs("../testing/testdata/exports/unknown-node-1.7.12/b-tail-segment")
+	original, _ := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
 	command := exec.Command(shell, "-s")
 	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))

@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 // upgradeCaptures has captures of real clusters from before and after a change of release.
-const upgradeCaptures = "../testing/testdata/upgrades/captures.tar.zst"
+var upgradeCaptures = testpath.Captures("upgrades/captures.tar.zst")
 
 // Every format for CI systems passes for "go" alone, and the exit code does not depend on the
 // format.
@@ -28,7 +29,7 @@ func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
 }
 
 func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
-	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "github", "../testing/testdata/repairs/upgrade-step-order.tar.gz")
+	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "github", testpath.Captures("repairs/upgrade-step-order.tar.gz"))
 	if !matchesWrapped(`title=health::upgrade-step-order\.tar\.gz: \w`, stdout) {
 		t.Errorf("the annotation lacks the state of the cluster:\n%s", stdout)
 	}

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
@@ -194,7 +195,7 @@ func findJSONLeaves(document []byte) (found []jsonLeaf) {
 }
 
 func TestRedactJSON_OutputIsIndependentOfSecrets(t *testing.T) {
-	captures, err := gather.Find("../testing/testdata/exports/...")
+	captures, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -280,7 +281,7 @@ func TestRedactFile_BoundsWork(t *testing.T) {
 
 // Verification fails if redaction loses a document or hides a damaged file.
 func TestVerifySameReport_DetectsDifferences(t *testing.T) {
-	capture, err := gather.Find("../testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+	capture, err := gather.Find(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,12 +8,13 @@ import (
 
 	"restate-lint/internal/redact"
 	"restate-lint/internal/testing/testdump"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )
 
 // A status dump can be redacted although it embeds node reports as base64-encoded protobuf.
 func TestNew_RedactsStatusDump(t *testing.T) {
-	archive, err := txtar.ParseFile("../testing/testdata/health/gray/disk-full-4-n3-restarted.txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("health/gray/disk-full-4-n3-restarted.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}

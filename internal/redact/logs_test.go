@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"testing"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
@@ -39,7 +40,7 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 }
 
 func TestRedactLog_PreservesParsedMessages(t *testing.T) {
-	incidents, err := filepath.Glob("../testing/testdata/server-logs/incidents/*/logs.tar.gz")
+	incidents, err := filepath.Glob(testpath.Captures("server-logs/incidents/*/logs.tar.gz"))
 	if err != nil || len(incidents) == 0 {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/internal/redact"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -23,8 +24,8 @@ import (
 // bilrost-encoded documents.
 func realCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := gather.Find("../testing/testdata/exports/...", "../testing/testdata/outage.tar.gz",
-		"../testing/testdata/stores/...", "../../snapshots/evidence/internal/objectstore/testdata/bucket")
+	found, err := gather.Find(testpath.Captures("exports/..."), testpath.Module("snapshots/examples/outage.tar.gz"),
+		testpath.Captures("stores/..."), testpath.Module("snapshots/evidence/internal/objectstore/testdata/bucket"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 // This example checks a capture with the rule settings and suppressions of a configuration file,
 // before and after a suppression expires.
 func Example() {
-	snapshot, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+	snapshot, err := gather.Open("../../snapshots/examples/removed-node/after")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots"
@@ -327,7 +328,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	_, documented, _ := strings.Cut(string(example), "\nsuppressions:\n")
 	for name, entries := range map[string]string{"starter": strings.ReplaceAll("\n"+starter, "\n  # ", "\n  "), "example": documented} {
 		entries = regexp.MustCompile(`(?m)^ +capture:.*$`).ReplaceAllString(entries, "")
-		s, err := gather.Open("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone")
+		s, err := gather.Open(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -224,7 +225,7 @@ var hostileNames = []string{
 // archives with malicious names and links.
 func seedArchives(t testing.TB) (all [][]byte) {
 	document := func(name string) string {
-		text, err := os.ReadFile("../../internal/testing/testdata/exports/removed-node-1.7.12/4-tombstone/metadata/" + name + ".json")
+		text, err := os.ReadFile(testpath.Captures("exports/removed-node-1.7.12/4-tombstone/metadata/" + name + ".json"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -237,7 +238,7 @@ func seedArchives(t testing.TB) (all [][]byte) {
 	stores := map[string]string{"bucket/nodes_config": "", "m/CURRENT": ""}
 	for name := range stores {
 		text, err := os.ReadFile(map[string]string{
-			"bucket/nodes_config": "../evidence/internal/objectstore/testdata/bucket/nodes_config",
+			"bucket/nodes_config": testpath.Module("snapshots/evidence/internal/objectstore/testdata/bucket/nodes_config"),
 			"m/CURRENT":           killedMetadataServer + "/CURRENT",
 		}[name])
 		if err != nil {

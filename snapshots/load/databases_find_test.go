@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
@@ -16,8 +17,8 @@ import (
 // A metadata server's database yields the documents that restatectl printed for the same cluster,
 // and null for the absent key.
 func TestRead_MetadataServerMatchesRestatectlOutput(t *testing.T) {
-	s := readMapFS(t, addDirFiles(t, fstest.MapFS{}, "../../internal/testing/testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "."))
-	want := readFixtureDir(t, "../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata")
+	s := readMapFS(t, addDirFiles(t, fstest.MapFS{}, testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server"), "."))
+	want := readFixtureDir(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"))
 	for _, d := range s.Documents {
 		if got := printToString(t, d); got != string(want[d.Key()+".json"].Data) || string(d.Source.Name) != "cap#"+d.Key() {
 			t.Errorf("%s of %s is printed as\n%s", d.Key(), d.Source.Name, got)

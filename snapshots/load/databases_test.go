@@ -13,6 +13,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -23,12 +24,12 @@ import (
 
 // Paths of databases from real Restate 1.7.12 servers, and of the documents that restatectl printed
 // while the servers were running.
-const (
-	killedMetadataServer  = "../evidence/internal/rocksdb/testdata/raft-crash"
-	killedServerDocuments = "../evidence/stores/datadir/testdata/raft-crash"
-	killedCluster         = "../evidence/stores/datadir/testdata/killed-cluster"
-	killedLogServer       = "../evidence/internal/rocksdb/testdata/log-server-killed"
-	partialLogServer      = "../evidence/internal/rocksdb/testdata/log-store-clean"
+var (
+	killedMetadataServer  = testpath.Module("snapshots/evidence/internal/rocksdb/testdata/raft-crash")
+	killedServerDocuments = testpath.Module("snapshots/evidence/stores/datadir/testdata/raft-crash")
+	killedCluster         = testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster")
+	killedLogServer       = testpath.Module("snapshots/evidence/internal/rocksdb/testdata/log-server-killed")
+	partialLogServer      = testpath.Module("snapshots/evidence/internal/rocksdb/testdata/log-store-clean")
 )
 
 // addDirFiles copies the files of the directory dir into files, under targetDir, and returns files.

@@ -8,10 +8,10 @@ import (
 )
 
 func ExampleOpen() {
-	snapshot, err := load.Open("../../internal/testing/testdata/exports/healthy-3node-1.7.12")
+	snapshot, err := load.Open("../examples/nodes_config.json", "../examples/bifrost_config.json")
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(snapshot.Name, "has", snapshot.Nodes.Len(), "nodes")
-	// Output: healthy-3node-1.7.12 has 3 nodes
+	fmt.Println(snapshot.ClusterName(), "has", snapshot.Logs.Len(), "logs, and N4 is", snapshot.Nodes.Class(4))
+	// Output: orders has 3 logs, and N4 is removed
 }

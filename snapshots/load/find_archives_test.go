@@ -19,6 +19,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -287,7 +288,7 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 // A source in an archive can be opened repeatedly and at any offset, and has the size and hash of
 // the uncompressed member.
 func TestSource_InArchive(t *testing.T) {
-	const name = "../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata/bifrost_config.json"
+	name := testpath.Captures("exports/healthy-3node-1.7.12/metadata/bifrost_config.json")
 	document := readFixture(t, name)
 	files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
 	plain, err := gather.ReadFS("c", fstest.MapFS{"f": {Data: document}}, "f")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/testdump"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
@@ -298,7 +299,7 @@ func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
 // Two status dumps in one directory describe different moments, so they are never merged
 // into one capture.
 func TestFind_EachDumpIsOwnCapture(t *testing.T) {
-	dump := string(testdump.Dump{}.FromCapture(os.DirFS("../../internal/testing/testdata/exports/faults-1.8.1/9-n3-n5-dead")))
+	dump := string(testdump.Dump{}.FromCapture(os.DirFS(testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead"))))
 	chdirToTempTree(t, map[string]string{
 		"c/1.json":     dump,
 		"c/2.json":     dump,

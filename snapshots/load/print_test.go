@@ -13,6 +13,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -29,7 +30,7 @@ func printToString(t testing.TB, d *documents.Document) string {
 // Every document that restatectl printed for real clusters of Restate 1.5.3 to 1.7.12 is reproduced
 // byte for byte, from any JSON layout.
 func TestPrintDocument_MatchesRestatectl(t *testing.T) {
-	files, err := filepath.Glob("../../internal/testing/testdata/exports/*/*/metadata/*.json")
+	files, err := filepath.Glob(testpath.Captures("exports/*/*/metadata/*.json"))
 	if err != nil || len(files) < 100 {
 		t.Fatal(len(files), err)
 	}

@@ -15,15 +15,16 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
 )
 
-const (
-	capturedEtcd   = "../../internal/testing/testdata/exports/etcd-backend-1.7.12/1-healthy"
-	capturedBucket = "../../internal/testing/testdata/stores/object-store-metadata-1.7.12"
+var (
+	capturedEtcd   = testpath.Captures("exports/etcd-backend-1.7.12/1-healthy")
+	capturedBucket = testpath.Captures("stores/object-store-metadata-1.7.12")
 )
 
 func readFixture(t testing.TB, file string) []byte {
@@ -47,12 +48,12 @@ func readFixture(t testing.TB, file string) []byte {
 
 // etcdSnapshot returns the etcd database of the cluster whose documents are in capturedEtcd.
 func etcdSnapshot(t testing.TB) []byte {
-	return readFixture(t, "../evidence/internal/etcd/testdata/capture/snapshot.db.gz")
+	return readFixture(t, testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz"))
 }
 
 // etcdOutput returns what etcdctl printed for the keys in etcdSnapshot.
 func etcdOutput(t testing.TB) []byte {
-	return readFixture(t, "../evidence/internal/etcd/testdata/capture/get-prefix.json")
+	return readFixture(t, testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/get-prefix.json"))
 }
 
 // readFixtureDir loads the files of the directory dir into an in-memory file system.
@@ -294,7 +295,7 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 // A value that is damaged in the middle is decoded up to the damage, and the fields before it are
 // used.
 func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
-	values := readFixtureDir(t, "../evidence/stores/valuejson/testdata/etcd")
+	values := readFixtureDir(t, testpath.Module("snapshots/evidence/stores/valuejson/testdata/etcd"))
 	payload := bytes.Clone(values["nodes_config.bin"].Data)
 	// the first occurrence in the payload is printed near the end
 	i := bytes.Index(payload, []byte("node-a"))
@@ -311,7 +312,7 @@ func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
 }
 
 func TestStores_ReadRawValueFiles(t *testing.T) {
-	values, files := readFixtureDir(t, "../evidence/stores/valuejson/testdata/etcd"), make(fstest.MapFS)
+	values, files := readFixtureDir(t, testpath.Module("snapshots/evidence/stores/valuejson/testdata/etcd")), make(fstest.MapFS)
 	for name, file := range values {
 		if strings.HasSuffix(name, ".bin") {
 			files["raw/etcd_"+name] = file
@@ -417,7 +418,7 @@ func FuzzStore(f *testing.F) {
 	f.Add("nodes_config", readFixture(f, capturedBucket+"/bucket/meta/cluster1/nodes_config"))
 	f.Add("bifrost_config", readFixture(f, capturedBucket+"/bucket/meta/cluster1/bifrost_config"))
 	f.Add("dump", etcdOutput(f))
-	f.Add("x", readFixture(f, "../evidence/stores/valuejson/testdata/etcd/pp_epoch_2.bin"))
+	f.Add("x", readFixture(f, testpath.Module("snapshots/evidence/stores/valuejson/testdata/etcd/pp_epoch_2.bin")))
 	f.Fuzz(func(t *testing.T, name string, text []byte) {
 		if !fs.ValidPath(name) || name == "." {
 			return

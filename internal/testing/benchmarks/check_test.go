@@ -16,6 +16,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 )
 
 // absentNodeClusters are clusters whose nodesets reference three nodes that are absent from the
@@ -138,7 +139,7 @@ func BenchmarkRealCaptures(b *testing.B) {
 // realCaptures returns two complete captures of real clusters, each in its own directory.
 func realCaptures(b *testing.B) fs.FS {
 	b.Helper()
-	archive, err := txtar.ParseFile("../testdata/whole-captures.txtar")
+	archive, err := txtar.ParseFile(testpath.Captures("whole-captures.txtar"))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/testincident"
+	"restate-lint/internal/testing/testpath"
 )
 
 // noiseMessages are routine messages of a busy server, each with a level, a module, a text and two
@@ -54,7 +55,7 @@ func dockerLine(line string) string {
 func kubectlLine(line string) string { return "[pod/restate-2/restate] 2026-12-22T07:19:37.2Z " + line }
 
 // incidentLogs are the server logs of a real incident.
-const incidentLogs = "../testdata/server-logs/incidents/orders/logs.tar.gz"
+var incidentLogs = testpath.Captures("server-logs/incidents/orders/logs.tar.gz")
 
 var epochPattern = regexp.MustCompile(`epoch e\d+`)
 

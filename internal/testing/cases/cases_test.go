@@ -19,6 +19,7 @@ import (
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
 )
 
@@ -52,7 +53,7 @@ type answer struct {
 }
 
 func TestCases(t *testing.T) {
-	files, err := filepath.Glob("../testdata/*/cases.yaml")
+	files, err := filepath.Glob(testpath.Captures("*/cases.yaml"))
 	if err != nil || len(files) == 0 {
 		t.Fatal("no cases", err)
 	}

@@ -14,10 +14,11 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/recording"
+	"restate-lint/internal/testing/testpath"
 )
 
 // recordingsDir holds the recordings that package recording replays.
-const recordingsDir = "../testdata/recordings"
+var recordingsDir = testpath.Captures("recordings")
 
 // A scenario brings a healthy cluster into some state, from which the operator has to reach a true
 // all-clear. It never prescribes the steps, because Restate repairs some things by itself.

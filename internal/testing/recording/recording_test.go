@@ -9,10 +9,11 @@ import (
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 )
 
-const dir = "../testdata/recordings"
+var dir = testpath.Captures("recordings")
 
 func read(t *testing.T, name string) Recording {
 	t.Helper()

@@ -9,41 +9,38 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
-// Dir is the folder of the real captures, relative to the root of the repository.
-const Dir = "internal/testing/testdata"
-
 // A Set holds the real captures on one subject.
 type Set struct {
 	Name string
-	root string
 	// sources are the paths of directories and archives.
 	sources []string
 }
 
 var archivePattern = regexp.MustCompile(`\.(txtar|tar\.gz|tar\.zst|db\.gz)$`)
 
-// RealSets returns a set for each folder of captures in [Dir], and the set "examples" for the
-// captures outside these folders. root is the path of the repository.
-func RealSets(t testing.TB, root string) (sets []Set) {
+// RealSets returns a set for each folder of captures in [testpath.CapturesDir], and the set "examples" for the
+// captures outside these folders.
+func RealSets(t testing.TB) (sets []Set) {
 	t.Helper()
-	entries, err := os.ReadDir(filepath.Join(root, Dir))
+	entries, err := os.ReadDir(testpath.Captures(""))
 	if err != nil {
 		t.Fatal(err)
 	}
-	examples := []string{filepath.Join(root, "snapshots/examples"), filepath.Join(root, "snapshots/evidence/stores/datadir/testdata/killed-cluster")}
+	examples := []string{testpath.Module("snapshots/examples"), testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster")}
 	for _, entry := range entries {
-		switch path := filepath.Join(root, Dir, entry.Name()); {
+		switch path := testpath.Captures(entry.Name()); {
 		case archivePattern.MatchString(path):
 			examples = append(examples, path)
 		case entry.IsDir() && !slices.Contains([]string{"facts", "recordings", "server-logs"}, entry.Name()):
-			sets = append(sets, Set{entry.Name(), root, sourcesIn(t, path)})
+			sets = append(sets, Set{entry.Name(), sourcesIn(t, path)})
 		}
 	}
-	return append(sets, Set{"examples", root, examples})
+	return append(sets, Set{"examples", examples})
 }
 
 // sourcesIn returns the archives below dir, except those of server logs. If there are none, the
@@ -65,15 +62,15 @@ func sourcesIn(t testing.TB, dir string) (sources []string) {
 	return sources
 }
 
-// Find returns the captures of the set, in a fixed order. Each is named after its place in [Dir], or
+// Find returns the captures of the set, in a fixed order. Each is named after its place in [testpath.CapturesDir], or
 // else in the repository.
 func (s Set) Find(t testing.TB) (captures []load.Capture) {
 	t.Helper()
 	for _, source := range s.sources {
 		dir, found := findIn(t, source)
 		for _, capture := range found {
-			place := filepath.ToSlash(source[len(s.root)+1:] + strings.TrimPrefix(capture.Path, dir))
-			capture.Name = strings.TrimPrefix(place, Dir+"/")
+			place := filepath.ToSlash(source[len(testpath.Module("")):] + strings.TrimPrefix(capture.Path, dir))
+			capture.Name = strings.TrimPrefix(place, testpath.CapturesDir+"/")
 			captures = append(captures, capture)
 		}
 	}

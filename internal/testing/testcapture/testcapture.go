@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
 )
@@ -42,16 +43,16 @@ func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *evidence.Ca
 }
 
 // ReadAll loads the archives in internal/testing/testdata/health/captures and the directories in
-// internal/testing/testdata/exports, and returns them by name. root is the path of the repository. A
+// internal/testing/testdata/exports, and returns them by name. A
 // capture that exists in both forms is loaded from the archive, which has more files.
-func ReadAll(t testing.TB, root string) map[string]*evidence.Capture {
+func ReadAll(t testing.TB) map[string]*evidence.Capture {
 	t.Helper()
 	all := make(map[string]*evidence.Capture)
-	archives, _ := filepath.Glob(root + "/internal/testing/testdata/health/captures/*.txtar")
+	archives, _ := filepath.Glob(testpath.Captures("health/captures/*.txtar"))
 	for _, path := range archives {
 		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = ReadFile(t, path)
 	}
-	directories, err := gather.Find(root + "/internal/testing/testdata/exports/...")
+	directories, err := gather.Find(testpath.Captures("exports/..."))
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no captures", err)
 	}

@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/gather"
 )
 
-const captureDir = "../testdata/exports/removed-node-1.7.12/4-tombstone/metadata/"
+var captureDir = testpath.Captures("exports/removed-node-1.7.12/4-tombstone/metadata/")
 
 // Every generated line must match a line of a real capture, apart from numbers and names.
 func TestCluster_MatchesRestatectlFormat(t *testing.T) {
@@ -35,7 +36,7 @@ func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sealed, err := os.ReadFile("../testdata/exports/sealed-chain-1.7.12/1-sealed-at-once/metadata/" + path.Base(name))
+		sealed, err := os.ReadFile(testpath.Captures("exports/sealed-chain-1.7.12/1-sealed-at-once/metadata/" + path.Base(name)))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/schema"
@@ -42,7 +43,7 @@ func formatRegistry(r *schema.Registry) string {
 }
 
 func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
-	const dir = "../stores/valuejson/testdata/compact"
+	dir := testpath.Module("snapshots/evidence/stores/valuejson/testdata/compact")
 	want, err := gather.ReadFS("json", os.DirFS(dir), "schema_registry.json")
 	if err != nil || want.CompactSchema {
 		t.Fatal(err, want.CompactSchema)
@@ -57,7 +58,7 @@ func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 }
 
 func TestRead_CompactRegistryFromObjectStore(t *testing.T) {
-	s, err := gather.ReadFS("bucket", os.DirFS("../stores/valuejson/testdata/compact"), "object")
+	s, err := gather.ReadFS("bucket", os.DirFS(testpath.Module("snapshots/evidence/stores/valuejson/testdata/compact")), "object")
 	if err != nil || !s.CompactSchema || s.Registry == nil || len(s.Registry.Deployments) != 1 ||
 		len(s.Registry.Deployments[0].Services) == 0 {
 		t.Fatal(err, s.Gaps, s.Registry)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/text"
 )
@@ -21,7 +22,7 @@ import (
 // readIncidentLogs returns the contents of an incident's log files, by file name.
 func readIncidentLogs(t testing.TB, incident string) map[string][]byte {
 	t.Helper()
-	tree := archives.NewFS(os.DirFS("../../../internal/testing/testdata/server-logs/incidents/" + incident))
+	tree := archives.NewFS(os.DirFS(testpath.Captures("server-logs/incidents/" + incident)))
 	logs := make(map[string][]byte)
 	for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
 		content, err := fs.ReadFile(tree, "logs.tar.gz/"+name)

@@ -94,7 +94,7 @@
   exit: [1]
   says: ['\nOUTAGE, DATA AT RISK, NO FULL REPAIR KNOWN: ', 'partitions 1 and 3\. No tested repair']
   never: ['Restart N1']
-- run: check ../outage.tar.gz
+- run: check ../../../../snapshots/examples/outage.tar.gz
   exit: [1]
   never: ['REPAIR KNOWN']
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/evidence/stores/valuejson"
 )
@@ -65,13 +66,13 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 		captured string
 		format   string
 	}{
-		"bucket": {addTree(t, fstest.MapFS{}, "../../../../internal/testing/testdata/stores/object-store-metadata-1.7.12/bucket", "bucket"), stores.ObjectStore,
-			"../../../../internal/testing/testdata/stores/object-store-metadata-1.7.12/metadata", "Bilrost"},
-		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, "../etcd/testdata/capture", ".")["get-prefix.json"]}, stores.EtcdRange,
-			"../../../../internal/testing/testdata/exports/etcd-backend-1.7.12/1-healthy/metadata", "output of etcdctl, revision 39"},
+		"bucket": {addTree(t, fstest.MapFS{}, testpath.Captures("stores/object-store-metadata-1.7.12/bucket"), "bucket"), stores.ObjectStore,
+			testpath.Captures("stores/object-store-metadata-1.7.12/metadata"), "Bilrost"},
+		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/internal/etcd/testdata/capture"), ".")["get-prefix.json"]}, stores.EtcdRange,
+			testpath.Captures("exports/etcd-backend-1.7.12/1-healthy/metadata"), "output of etcdctl, revision 39"},
 		"metadata server": {addTree(t, fstest.MapFS{},
-			"../../../../internal/testing/testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "n1"), stores.MetadataServer,
-			"../../../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata", "RocksDB, format version 6"},
+			testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server"), "n1"), stores.MetadataServer,
+			testpath.Captures("exports/healthy-3node-1.7.12/metadata"), "RocksDB, format version 6"},
 	} {
 		for _, fsys := range []fs.FS{c.files, sequentialFS{c.files}} {
 			found := Read(fsys, sortedNames(c.files)...)
@@ -102,12 +103,12 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 // Read separates the stores of one capture from each other, and returns the files that belong to no
 // store.
 func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
-	files := addTree(t, fstest.MapFS{}, "../../stores/datadir/testdata/killed-cluster", "data")
-	addTree(t, files, "../rocksdb/testdata/log-server-killed", "data/n1/log-store")
-	addTree(t, files, "../../../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata", "metadata")
-	others := sortedNames(addTree(t, fstest.MapFS{}, "../../../../internal/testing/testdata/exports/healthy-3node-1.7.12/metadata", "metadata"))
+	files := addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster"), "data")
+	addTree(t, files, testpath.Module("snapshots/evidence/internal/rocksdb/testdata/log-server-killed"), "data/n1/log-store")
+	addTree(t, files, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), "metadata")
+	others := sortedNames(addTree(t, fstest.MapFS{}, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), "metadata"))
 	files["notes/LOG"] = &fstest.MapFile{Data: []byte("text")}
-	files["raw/value.bin"] = addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")["nodes_config.bin"]
+	files["raw/value.bin"] = addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/stores/valuejson/testdata/etcd"), ".")["nodes_config.bin"]
 	files["lsn_1/000012.sst"], files["lsn_1/metadata.json"] = &fstest.MapFile{}, &fstest.MapFile{Data: []byte("{}")}
 	files["dynamo.json"] = &fstest.MapFile{Data: []byte(`{"Items":[{"pk":{"S":"nodes_config"}}]}`)}
 	found := Read(files, sortedNames(files)...)
@@ -137,7 +138,7 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 // A corrupt value is a rendering error of that value, whereas a bad envelope is a problem of the
 // store.
 func TestRead_CorruptValues(t *testing.T) {
-	values := addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")
+	values := addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/stores/valuejson/testdata/etcd"), ".")
 	text := values["nodes_config.bin"].Data
 	text[strings.Index(string(text), "node-a")] = 0xff
 	found := Read(fstest.MapFS{
@@ -159,10 +160,10 @@ func TestRead_CorruptValues(t *testing.T) {
 }
 
 func FuzzRead(f *testing.F) {
-	for name, file := range addTree(f, fstest.MapFS{}, "../../../../internal/testing/testdata/stores/object-store-metadata-1.7.12/bucket", ".") {
+	for name, file := range addTree(f, fstest.MapFS{}, testpath.Captures("stores/object-store-metadata-1.7.12/bucket"), ".") {
 		f.Add(path.Base(name), file.Data)
 	}
-	f.Add("000032.log", addTree(f, fstest.MapFS{}, "../rocksdb/testdata/raft-crash", ".")["000032.log"].Data)
+	f.Add("000032.log", addTree(f, fstest.MapFS{}, testpath.Module("snapshots/evidence/internal/rocksdb/testdata/raft-crash"), ".")["000032.log"].Data)
 	f.Fuzz(func(t *testing.T, name string, text []byte) {
 		if !fs.ValidPath(name) || name == "." {
 			return

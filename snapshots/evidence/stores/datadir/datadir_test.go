@@ -17,6 +17,7 @@ import (
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/stores"
@@ -24,7 +25,7 @@ import (
 )
 
 // rocksDBFixtures holds databases written by real Restate servers.
-var rocksDBFixtures = os.DirFS("../../internal/rocksdb/testdata")
+var rocksDBFixtures = os.DirFS(testpath.Module("snapshots/evidence/internal/rocksdb/testdata"))
 
 // readSingleStore reads dirs, and fails the test unless they form exactly one store.
 func readSingleStore(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
