@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -122,18 +120,18 @@ const unknownColumnError = "No field named"
 
 // recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
 // if it failed or its result is partial, and to the answered requests if it had output.
-func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
-	command, problem := entry.Get("command").String(), entry.Get("error").String()
+func (m *Manifest) recordFailure(request Request, entry *manifestEntry) {
+	command, problem := entry.command.String(), entry.error.String()
 	failed := FailedRequest{}
-	through, _ := cluster.ParseNodeID(entry.Get("through").String()) // 0 if missing
-	switch probe, key := nodeProbePattern().FindStringSubmatch(command), metadataGetPattern().FindStringSubmatch(command); {
+	through, _ := cluster.ParseNodeID(entry.through.String()) // 0 if missing
+	switch probe, key := entry.probeMatch, entry.keyMatch; {
 	case probe != nil:
 		failed.Kind = LinkProbe
 		if probe[2] == seenByColumn {
 			failed.Kind = LivenessProbe
 		}
 		failed.Through, _ = cluster.ParseNodeID(probe[1])
-	case sampleQueryPattern().MatchString(command):
+	case entry.isSample:
 		failed.Kind, failed.Through = documents.ProgressSample, through
 	case key != nil && through != 0:
 		failed.Kind, failed.Through = StoreProbe, through
@@ -154,7 +152,7 @@ func (m *Manifest) recordFailure(request Request, entry gjson.Result) {
 	if strings.HasPrefix(command, "aws s3 ls ") {
 		failed.Kind = documents.SnapshotRepository
 	}
-	if failed.Kind != "" && !request.Failed && !entry.Get("empty").Bool() && len(m.answered) < text.MaxElements {
+	if failed.Kind != "" && !request.Failed && !entry.empty.Bool() && len(m.answered) < text.MaxElements {
 		m.answered = append(m.answered, failed)
 	}
 }

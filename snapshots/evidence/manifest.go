@@ -100,8 +100,8 @@ type EtcdConnectFailure struct {
 var etcdConnectErrorPattern = text.LazyRegexp(`grpc request error.*tcp connect error(?:", ([^\s",}]{1,60}))?`)
 
 // recordEtcdConnectFailures adds the errors of the manifest's entry to EtcdConnectFailures.
-func (m *Manifest) recordEtcdConnectFailures(source *text.Source, entry gjson.Result) {
-	for _, problem := range []gjson.Result{entry.Get("repeated_after"), entry.Get("error")} {
+func (m *Manifest) recordEtcdConnectFailures(source *text.Source, entry *manifestEntry) {
+	for _, problem := range []gjson.Result{entry.repeatedAfter, entry.error} {
 		if problem.Str == "" || len(m.EtcdConnectFailures) == text.MaxElements {
 			continue
 		}
@@ -172,11 +172,13 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 	m.restatectl = parseRestatectlVersion(gjson.GetBytes(manifest, "restatectl_version").String())
 	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
 	var storeRequestTimes []time.Time
-	for _, entry := range gjson.GetBytes(manifest, "asked").ForEach {
-		command, problem := entry.Get("command").String(), entry.Get("error").String()
-		latency := time.Duration(min(entry.Get("seconds").Uint(), 3600)) * time.Second
+	for _, object := range gjson.GetBytes(manifest, "asked").ForEach {
+		entry := new(manifestEntry)
+		entry.parse(object)
+		command, problem := entry.command.String(), entry.error.String()
+		latency := time.Duration(min(entry.seconds.Uint(), 3600)) * time.Second
 		request := Request{
-			Failed:    entry.Get("exit").Int() != 0,
+			Failed:    entry.exit.Int() != 0,
 			NotFound:  notFoundPattern().MatchString(problem),
 			ErrorText: text.Truncate(problem, 80),
 		}
@@ -195,17 +197,17 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 		}
 		m.recordFailure(request, entry)
 		m.recordEtcdConnectFailures(source, entry)
-		if sampleQueryPattern().MatchString(command) {
+		if entry.isSample {
 			continue // its warnings repeat those of the observer's link probe
 		}
 		if len(observations) < text.MaxElements {
 			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
 		}
-		if key := metadataGetPattern().FindStringSubmatch(command); key != nil {
+		if key := entry.keyMatch; key != nil {
 			if request.Failed && m.lostEncoding == "" && lostEncodingPattern().MatchString(problem) {
 				m.lostEncoding = documents.KindOf(key[1])
 			}
-			if by, err := cluster.ParseNodeID(entry.Get("through").String()); err == nil && len(m.StoreResponses) < text.MaxElements {
+			if by, err := cluster.ParseNodeID(entry.through.String()); err == nil && len(m.StoreResponses) < text.MaxElements {
 				m.StoreResponses = append(m.StoreResponses, StoreResponse{Node: by, Succeeded: !request.Failed, Latency: latency})
 				if !request.Failed && strings.Contains(command, " --single-address ") {
 					m.relayingNodes = append(m.relayingNodes, by)
@@ -219,14 +221,14 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 		}
 		// aws exits with 1 and no message if there are no files. Real errors have a message or
 		// another exit code.
-		if strings.HasPrefix(command, "aws s3 ls ") && entry.Get("exit").Int() == 1 && problem == "" ||
-			strings.HasPrefix(command, "find ") && !request.Failed && entry.Get("empty").Bool() {
+		if strings.HasPrefix(command, "aws s3 ls ") && entry.exit.Int() == 1 && problem == "" ||
+			strings.HasPrefix(command, "find ") && !request.Failed && entry.empty.Bool() {
 			m.NoSnapshots = true
 		}
-		m.hasEmptyOutput = m.hasEmptyOutput || entry.Get("empty").Bool()
-		if at, err := time.Parse(time.RFC3339, entry.Get("at").String()); err == nil && request.Kind.IsStored() {
+		m.hasEmptyOutput = m.hasEmptyOutput || entry.empty.Bool()
+		if at, err := time.Parse(time.RFC3339, entry.at.String()); err == nil && request.Kind.IsStored() {
 			m.storeSlow = m.storeSlow || latency >= slowStoreLatency
-			if !entry.Get("seconds").Exists() {
+			if !entry.seconds.Exists() {
 				storeRequestTimes = append(storeRequestTimes, at)
 			}
 		}
@@ -261,9 +263,9 @@ func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
 
 // recordTimes sets the bounds of the time in which the request ran, from its entry in the manifest.
 // The start time and the latency are each truncated to whole seconds.
-func (r *Request) recordTimes(entry gjson.Result, latency time.Duration) {
-	r.Start, _ = time.Parse(time.RFC3339, entry.Get("at").String())
-	if !r.Start.IsZero() && entry.Get("seconds").Exists() {
+func (r *Request) recordTimes(entry *manifestEntry, latency time.Duration) {
+	r.Start, _ = time.Parse(time.RFC3339, entry.at.String())
+	if !r.Start.IsZero() && entry.seconds.Exists() {
 		r.LatestEnd = r.Start.Add(latency + 2*time.Second)
 	}
 }
@@ -286,9 +288,9 @@ func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Versio
 // extractObservations returns the liveness observations implied by one command result, and adds the
 // unresponsive nodes to request. Throttled is not recorded as a node's failure reason: for a few
 // seconds after a failed connection attempt, Restate reports only that it will not retry yet.
-func (m *Manifest) extractObservations(request *Request, entry gjson.Result, statusDocument *documents.Document) []Observation {
-	problem := entry.Get("error").String()
-	at := rowRef{document: statusDocument, offset: int64(entry.Get("error").Index)}
+func (m *Manifest) extractObservations(request *Request, entry *manifestEntry, statusDocument *documents.Document) []Observation {
+	problem := entry.error.String()
+	at := rowRef{document: statusDocument, offset: int64(entry.error.Index)}
 	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
 	for _, observation := range observations {
 		if observation.State != Alive {
@@ -300,7 +302,7 @@ func (m *Manifest) extractObservations(request *Request, entry gjson.Result, sta
 			request.failingNodes = append(request.failingNodes, observation.Target.ID)
 		}
 	}
-	node := nodeProbePattern().FindStringSubmatch(entry.Get("command").String())
+	node := entry.probeMatch
 	if node == nil {
 		return observations
 	}
@@ -312,7 +314,7 @@ func (m *Manifest) extractObservations(request *Request, entry gjson.Result, sta
 		observations = append(observations, failedRequestObservation(at, id, problem))
 	} else if !request.Failed && node[2] != seenByColumn {
 		// a truncated error may have named more nodes
-		complete := len(problem) < LegacyErrorLength || entry.Get("seconds").Exists()
+		complete := len(problem) < LegacyErrorLength || entry.seconds.Exists()
 		// and so may an error in an unknown format
 		complete = complete && (problem == "" || len(observations) > 0)
 		observations = append(observations, Observation{

@@ -1,0 +1,55 @@
+package evidence
+
+import (
+	"strings"
+
+	"github.com/tidwall/gjson"
+)
+
+// A manifestEntry is one element of "asked" in capture.json: a command and its result.
+type manifestEntry struct {
+	// The fields of the JSON object. One that is absent has the zero value.
+	command, through, at, seconds, exit, empty, error, repeatedAfter gjson.Result
+
+	probeMatch []string // the submatches of nodeProbePattern in the command, or nil
+	keyMatch   []string // the submatches of metadataGetPattern in the command, or nil
+	isSample   bool     // the command matches sampleQueryPattern
+}
+
+// parse fills e from object in one pass. Of two fields with the same name, the first counts.
+func (e *manifestEntry) parse(object gjson.Result) {
+	for name, value := range object.ForEach {
+		if field := e.field(name.Str); field != nil && !field.Exists() {
+			*field = value
+		}
+	}
+	command := e.command.String()
+	e.probeMatch = nodeProbePattern().FindStringSubmatch(command)
+	e.isSample = sampleQueryPattern().MatchString(command)
+	if strings.Contains(command, "metadata get") { // the pattern is slow on long SQL queries
+		e.keyMatch = metadataGetPattern().FindStringSubmatch(command)
+	}
+}
+
+// field returns where the JSON field name is kept, or nil for an unknown field.
+func (e *manifestEntry) field(name string) *gjson.Result {
+	switch name {
+	case "command":
+		return &e.command
+	case "through":
+		return &e.through
+	case "at":
+		return &e.at
+	case "seconds":
+		return &e.seconds
+	case "exit":
+		return &e.exit
+	case "empty":
+		return &e.empty
+	case "error":
+		return &e.error
+	case "repeated_after":
+		return &e.repeatedAfter
+	}
+	return nil
+}
