@@ -5,18 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	multierror "github.com/hashicorp/go-multierror"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/archives"
 )
 
 // A Loader holds the options for finding and reading captures. The zero value is ready to use.
@@ -152,40 +146,6 @@ func (f *finder) addPath(arg string) error {
 	return nil
 }
 
-// locate resolves a path argument to a directory or a file. An archive counts as a directory.
-func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
-	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
-		in, err := readStream(stdinName, f.stdin, maxStdinSize)
-		if err != nil {
-			return loc, false, err
-		}
-		f.stdin = nil
-		return f.resolveFile(in, location{absPath: stdinName, namePath: stdinName, dir: ".", displayPath: stdinPath}, path.Clean(rest))
-	}
-	arg, rest, info, err := splitArchivePath(arg)
-	if err != nil {
-		return loc, false, err
-	}
-	absolute, err := filepath.Abs(arg)
-	loc = location{dir: ".", absPath: filepath.ToSlash(absolute), namePath: filepath.ToSlash(absolute), displayPath: arg}
-	switch {
-	case err != nil:
-		return loc, false, err
-	case info.Mode().IsRegular():
-		return f.resolveFile(singleFileFS{absolute, f.progress}, loc, rest)
-	case info.Mode()&fs.ModeNamedPipe != 0 && isInheritedDescriptor(loc.absPath):
-		in, err := readPipe(arg)
-		if err != nil {
-			return loc, false, err
-		}
-		return f.resolveFile(in, location{absPath: in.name, namePath: in.name, dir: ".", displayPath: arg}, rest)
-	case !info.IsDir():
-		return loc, false, errors.New("not a regular file")
-	}
-	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
-	return loc, true, nil
-}
-
 // searchDir adds the capture that the directory or archive at loc is. If recursive is set, it adds
 // every capture at or below loc.
 func (f *finder) searchDir(loc location, recursive bool) (err error) {
@@ -265,122 +225,6 @@ func (s *search) capturesWithoutMetadata() (found []*candidate) {
 		found[0].take(s.withRole(files, RoleRepository, RoleSnapshotData, RoleListing))
 	}
 	return found
-}
-
-// recursivePattern returns the path argument DIR/... for dir.
-func recursivePattern(dir string) string {
-	dir = filepath.Clean(dir)
-	if dir == "." {
-		return "." + string(filepath.Separator) + "..."
-	}
-	return filepath.Join(dir, "...")
-}
-
-// QuoteArg quotes a path argument for use in a suggested shell command. Standard input stays "-".
-func QuoteArg(arg string) string {
-	if arg == stdinPath || strings.HasPrefix(filepath.ToSlash(arg), stdinPath+"/") {
-		return wording.ShellQuote(arg)
-	}
-	return wording.ShellQuotePath(arg)
-}
-
-// cutEllipsis removes the suffix "/..." from a path argument and reports whether it was present.
-func cutEllipsis(arg string) (dir string, ok bool) {
-	dir, ok = strings.CutSuffix(filepath.ToSlash(arg), "/...")
-	switch {
-	case arg == "...":
-		return ".", true
-	case ok:
-		return filepath.FromSlash(cmp.Or(dir, "/")), true
-	}
-	return arg, false
-}
-
-// addCapture records the capture at loc, whose name has at least nameLen path elements. If the same
-// location was found before, the longer of the two names wins.
-func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
-	elements := strings.FieldsFunc(strings.TrimPrefix(loc.namePath, filepath.ToSlash(filepath.VolumeName(loc.namePath))),
-		func(r rune) bool { return r == '/' })
-	if capture.Parts == nil {
-		capture.Path = loc.diskPath()
-	}
-	p := f.captures[loc.absPath]
-	if p == nil || len(p.pathElements) < len(elements) {
-		p = &namedCapture{capture: capture, pathElements: elements}
-		f.captures[loc.absPath] = p
-	} else if len(p.pathElements) > len(elements) {
-		return
-	}
-	p.nameLen = min(max(p.nameLen, nameLen), len(p.pathElements))
-}
-
-// sortedCaptures returns the captures sorted by name, after lengthening ambiguous names until they
-// are unique.
-func (f *finder) sortedCaptures() []Capture {
-	for changed := true; changed; {
-		changed = false
-		byName := make(map[string][]*namedCapture)
-		for _, p := range f.captures {
-			p.capture.Name = cmp.Or(strings.Join(p.pathElements[len(p.pathElements)-p.nameLen:], "/"), ".")
-			byName[p.capture.Name] = append(byName[p.capture.Name], p)
-		}
-		for _, sameName := range byName {
-			for _, p := range sameName {
-				if len(sameName) > 1 && p.nameLen < len(p.pathElements) {
-					p.nameLen++
-					changed = true
-				}
-			}
-		}
-	}
-	captures := make([]Capture, 0, len(f.captures))
-	for _, p := range f.captures {
-		captures = append(captures, p.capture)
-		if p.capture.shared != nil {
-			p.capture.shared.users.Add(1)
-		}
-	}
-	slices.SortFunc(captures, func(a, b Capture) int { return cmp.Compare(a.Name, b.Name) })
-	return captures
-}
-
-// splitArchivePath splits a path at its first element that is a regular file. rest is the path
-// inside that archive, or "." if the whole path exists on disk.
-func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err error) {
-	if info, err = os.Stat(arg); err == nil {
-		return arg, ".", info, nil
-	}
-	for file = filepath.Clean(arg); info == nil && filepath.Dir(file) != file; info, _ = os.Stat(file) {
-		file, rest = filepath.Dir(file), path.Join(filepath.Base(file), rest)
-	}
-	if info == nil || !info.Mode().IsRegular() {
-		return "", "", nil, err
-	}
-	return file, rest, info, nil
-}
-
-// resolveFile returns the location that a path through a regular file leads to: the file itself,
-// its content if it is compressed, or the path rest inside it if it is an archive.
-func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
-	name := path.Base(loc.absPath)
-	contents, single, err := archives.NewFS(file).OpenArchive(name)
-	switch {
-	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
-		return loc, false, errNotDirectory
-	case errors.Is(err, archives.ErrNotArchive):
-		loc.fsys, loc.dir = file, name
-		return loc, false, nil
-	case err != nil:
-		return loc, false, err
-	}
-	loc.fsys, loc.archivePath = contents, loc.absPath
-	if rest != "." {
-		loc = loc.child(rest)
-	} else if entries, err := contents.ReadDir("."); single && err == nil && len(entries) == 1 {
-		loc.dir = entries[0].Name()
-	}
-	info, err := fs.Stat(contents, loc.dir)
-	return loc, err == nil && info.IsDir(), err
 }
 
 // newFileCapture returns the capture that consists of the single file at loc, which has the role r.

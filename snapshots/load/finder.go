@@ -62,13 +62,6 @@ type finder struct {
 	fileNames map[string]string
 }
 
-// A namedCapture is a capture together with the path from which its name is derived.
-type namedCapture struct {
-	capture      Capture
-	pathElements []string // elements of the absolute path
-	nameLen      int      // number of trailing elements that form the name
-}
-
 // reportError records err as a *PathError for path, unless an identical error was recorded before.
 func (f *finder) reportError(path string, err error) {
 	pathErr := &PathError{Err: text.UnwrapPathError(err)}

@@ -1,15 +1,12 @@
 package load
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 
 	"restate-lint/snapshots/archives"
@@ -139,56 +136,6 @@ func (o singleFileFS) ReadDir(name string) ([]fs.DirEntry, error) {
 		return nil, err
 	}
 	return []fs.DirEntry{fs.FileInfoToDirEntry(info)}, nil
-}
-
-// A location is a directory or file that is searched for captures, on disk or inside an archive.
-type location struct {
-	fsys        fs.FS
-	dir         string // path within fsys
-	absPath     string // unique key, slash-separated
-	namePath    string // path from which the capture's name is derived; usually absPath
-	archivePath string // absolute path of the enclosing archive, or empty
-	displayPath string // path for error messages, based on the user's argument
-}
-
-// place returns the absPath of the outermost archive that contains loc, or else that of loc.
-func (loc location) place() string { return cmp.Or(loc.archivePath, loc.absPath) }
-
-// diskPath returns the absolute path of the location, or of the archive that contains it. It
-// returns "" for standard input and pipes.
-func (loc location) diskPath() string {
-	if onDisk := filepath.FromSlash(loc.place()); filepath.IsAbs(onDisk) {
-		return onDisk
-	}
-	return ""
-}
-
-// child returns the location of the directory entry name.
-func (loc location) child(name string) location {
-	loc.dir = path.Join(loc.dir, name)
-	loc.absPath = path.Join(loc.absPath, name)
-	loc.namePath = loc.absPath
-	loc.displayPath = filepath.Join(loc.displayPath, name)
-	return loc
-}
-
-// relative returns name, a path in the location's file system, relative to the location.
-func (loc location) relative(name string) string {
-	up := ""
-	for dir := loc.dir; dir != "."; dir, up = path.Dir(dir), up+"../" {
-		if name == dir {
-			return path.Clean(up)
-		} else if rest, ok := strings.CutPrefix(name, dir); ok && rest[0] == '/' {
-			return up + rest[1:]
-		}
-	}
-	return up + name
-}
-
-// entryToward is like relative, but ends after the first element that is not "..".
-func (loc location) entryToward(name string) string {
-	elements := strings.Split(loc.relative(name), "/")
-	return path.Join(elements[:slices.IndexFunc(elements, func(element string) bool { return element != ".." })+1]...)
 }
 
 // subFS returns the subtree of fsys at dir. Unlike with fs.Sub, its Stat never opens the file,

@@ -1,0 +1,116 @@
+package load
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/archives"
+)
+
+// locate resolves a path argument to a directory or a file. An archive counts as a directory.
+func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
+	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
+		in, err := readStream(stdinName, f.stdin, maxStdinSize)
+		if err != nil {
+			return loc, false, err
+		}
+		f.stdin = nil
+		return f.resolveFile(in, location{absPath: stdinName, namePath: stdinName, dir: ".", displayPath: stdinPath}, path.Clean(rest))
+	}
+	arg, rest, info, err := splitArchivePath(arg)
+	if err != nil {
+		return loc, false, err
+	}
+	absolute, err := filepath.Abs(arg)
+	loc = location{dir: ".", absPath: filepath.ToSlash(absolute), namePath: filepath.ToSlash(absolute), displayPath: arg}
+	switch {
+	case err != nil:
+		return loc, false, err
+	case info.Mode().IsRegular():
+		return f.resolveFile(singleFileFS{absolute, f.progress}, loc, rest)
+	case info.Mode()&fs.ModeNamedPipe != 0 && isInheritedDescriptor(loc.absPath):
+		in, err := readPipe(arg)
+		if err != nil {
+			return loc, false, err
+		}
+		return f.resolveFile(in, location{absPath: in.name, namePath: in.name, dir: ".", displayPath: arg}, rest)
+	case !info.IsDir():
+		return loc, false, errors.New("not a regular file")
+	}
+	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
+	return loc, true, nil
+}
+
+// splitArchivePath splits a path at its first element that is a regular file. rest is the path
+// inside that archive, or "." if the whole path exists on disk.
+func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err error) {
+	if info, err = os.Stat(arg); err == nil {
+		return arg, ".", info, nil
+	}
+	for file = filepath.Clean(arg); info == nil && filepath.Dir(file) != file; info, _ = os.Stat(file) {
+		file, rest = filepath.Dir(file), path.Join(filepath.Base(file), rest)
+	}
+	if info == nil || !info.Mode().IsRegular() {
+		return "", "", nil, err
+	}
+	return file, rest, info, nil
+}
+
+// resolveFile returns the location that a path through a regular file leads to: the file itself,
+// its content if it is compressed, or the path rest inside it if it is an archive.
+func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
+	name := path.Base(loc.absPath)
+	contents, single, err := archives.NewFS(file).OpenArchive(name)
+	switch {
+	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
+		return loc, false, errNotDirectory
+	case errors.Is(err, archives.ErrNotArchive):
+		loc.fsys, loc.dir = file, name
+		return loc, false, nil
+	case err != nil:
+		return loc, false, err
+	}
+	loc.fsys, loc.archivePath = contents, loc.absPath
+	if rest != "." {
+		loc = loc.child(rest)
+	} else if entries, err := contents.ReadDir("."); single && err == nil && len(entries) == 1 {
+		loc.dir = entries[0].Name()
+	}
+	info, err := fs.Stat(contents, loc.dir)
+	return loc, err == nil && info.IsDir(), err
+}
+
+// cutEllipsis removes the suffix "/..." from a path argument and reports whether it was present.
+func cutEllipsis(arg string) (dir string, ok bool) {
+	dir, ok = strings.CutSuffix(filepath.ToSlash(arg), "/...")
+	switch {
+	case arg == "...":
+		return ".", true
+	case ok:
+		return filepath.FromSlash(cmp.Or(dir, "/")), true
+	}
+	return arg, false
+}
+
+// recursivePattern returns the path argument DIR/... for dir.
+func recursivePattern(dir string) string {
+	dir = filepath.Clean(dir)
+	if dir == "." {
+		return "." + string(filepath.Separator) + "..."
+	}
+	return filepath.Join(dir, "...")
+}
+
+// QuoteArg quotes a path argument for use in a suggested shell command. Standard input stays "-".
+func QuoteArg(arg string) string {
+	if arg == stdinPath || strings.HasPrefix(filepath.ToSlash(arg), stdinPath+"/") {
+		return wording.ShellQuote(arg)
+	}
+	return wording.ShellQuotePath(arg)
+}
