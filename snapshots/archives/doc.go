@@ -24,7 +24,7 @@
 // # Memory
 //
 // An FS decompresses an archive on first access, and its members can then be read at any offset
-// until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. The members of
-// an uncompressed tar are read in place. To read many archives concurrently, and to release each
+// until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. The members
+// of an uncompressed tar are read in place. To read many archives concurrently, and to release each
 // of them on its own, use one FS.View for each.
 package archives

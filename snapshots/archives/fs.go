@@ -137,7 +137,8 @@ func (t *FS) IsArchive(name string) bool {
 }
 
 // FirstFile returns the path of the first regular file in the outermost archive name, without
-// opening the archive. It returns "" unless name is a tar archive whose first 8 KiB name such a file.
+// opening the archive. It returns "" unless name is a tar archive whose first 8 KiB name such a
+// file.
 func (t *FS) FirstFile(name string) string {
 	m, rest := t.resolve(name)
 	if m == nil || rest != "." {

@@ -12,5 +12,6 @@ const deleteOnClose = 0x04000000
 // createTemporaryFile creates a file in the user's temporary directory. Windows deletes it when it
 // is closed or the process exits.
 func createTemporaryFile() (*os.File, error) {
-	return os.OpenFile(filepath.Join(os.TempDir(), "restate-lint-"+rand.Text()), os.O_RDWR|os.O_CREATE|os.O_EXCL|deleteOnClose, 0o600)
+	name := filepath.Join(os.TempDir(), "restate-lint-"+rand.Text())
+	return os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL|deleteOnClose, 0o600)
 }

@@ -21,14 +21,14 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 			return loc, false, err
 		}
 		f.stdin = nil
-		return f.resolveFile(in, location{absPath: stdinName, namePath: stdinName, dir: ".", displayPath: stdinPath}, path.Clean(rest))
+		return f.resolveFile(in, rootLocation(stdinName, stdinPath), path.Clean(rest))
 	}
 	arg, rest, info, err := splitArchivePath(arg)
 	if err != nil {
 		return loc, false, err
 	}
 	absolute, err := filepath.Abs(arg)
-	loc = location{dir: ".", absPath: filepath.ToSlash(absolute), namePath: filepath.ToSlash(absolute), displayPath: arg}
+	loc = rootLocation(filepath.ToSlash(absolute), arg)
 	switch {
 	case err != nil:
 		return loc, false, err
@@ -39,7 +39,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 		if err != nil {
 			return loc, false, err
 		}
-		return f.resolveFile(in, location{absPath: in.name, namePath: in.name, dir: ".", displayPath: arg}, rest)
+		return f.resolveFile(in, rootLocation(in.name, arg), rest)
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
 	}
@@ -50,11 +50,15 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 // splitArchivePath splits a path at its first element that is a regular file. rest is the path
 // inside that archive, or "." if the whole path exists on disk.
 func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err error) {
-	if info, err = os.Stat(arg); err == nil {
+	info, err = os.Stat(arg)
+	if err == nil {
 		return arg, ".", info, nil
 	}
-	for file = filepath.Clean(arg); info == nil && filepath.Dir(file) != file; info, _ = os.Stat(file) {
-		file, rest = filepath.Dir(file), path.Join(filepath.Base(file), rest)
+	file = filepath.Clean(arg)
+	for info == nil && filepath.Dir(file) != file {
+		rest = path.Join(filepath.Base(file), rest)
+		file = filepath.Dir(file)
+		info, _ = os.Stat(file) // the error about the whole path is the one to report
 	}
 	if info == nil || !info.Mode().IsRegular() {
 		return "", "", nil, err
@@ -71,19 +75,31 @@ func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location,
 	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
 		return loc, false, errNotDirectory
 	case errors.Is(err, archives.ErrNotArchive):
-		loc.fsys, loc.dir = file, name
+		loc.fsys = file
+		loc.dir = name
 		return loc, false, nil
 	case err != nil:
 		return loc, false, err
 	}
-	loc.fsys, loc.archivePath = contents, loc.absPath
+	loc.fsys = contents
+	loc.archivePath = loc.absPath
 	if rest != "." {
 		loc = loc.child(rest)
-	} else if entries, err := contents.ReadDir("."); single && err == nil && len(entries) == 1 {
-		loc.dir = entries[0].Name()
+	} else if single {
+		loc.dir = cmp.Or(onlyEntry(contents), ".")
 	}
 	info, err := fs.Stat(contents, loc.dir)
 	return loc, err == nil && info.IsDir(), err
+}
+
+// onlyEntry returns the name of the only entry in the root of fsys, or "" if there is not exactly
+// one.
+func onlyEntry(fsys fs.FS) string {
+	entries, err := fs.ReadDir(fsys, ".")
+	if err != nil || len(entries) != 1 {
+		return ""
+	}
+	return entries[0].Name()
 }
 
 // cutEllipsis removes the suffix "/..." from a path argument and reports whether it was present.

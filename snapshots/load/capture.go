@@ -31,10 +31,11 @@ const scriptArchiveDir = "capture"
 var (
 	// exportDirs are all subdirectories that belong to a capture.
 	exportDirs = []string{metadataDir, "config", logsDir, "restatectl", repositoryDir, "sql"}
-	// definingDirs are the subdirectories in which a document or a store makes their parent a capture.
-	// The output of restatectl and of SQL queries suffices, because a cluster without metadata quorum
-	// returns no documents.
-	definingDirs = append([]string{metadataDir, "restatectl", "sql", "etcd", "bucket", "object-store"}, nodeDatabaseDirs...)
+	// definingDirs are the subdirectories in which a document or a store makes their parent a
+	// capture. The output of restatectl and of SQL queries suffices, because a cluster without
+	// metadata quorum returns no documents.
+	definingDirs = append([]string{metadataDir, "restatectl", "sql", "etcd", "bucket", "object-store"},
+		nodeDatabaseDirs...)
 )
 
 // nodeDatabaseDirs are the databases in a node's data directory that the loader reads.
@@ -192,42 +193,44 @@ func (c Capture) possibleOrigins() []string {
 // archiveGaps returns a gap for each problem found so far in the archives that contain the capture
 // at loc or one of its files.
 func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
+	for _, problem := range archiveProblems(loc) {
+		source := loc.relative(problem.Path)
+		switch {
+		case problem.Path == ".": // the archive is the path argument
+			source = path.Base(loc.archivePath)
+		case isAtOrBelow(loc.dir, problem.Path): // the archive contains the whole capture
+			source = path.Base(problem.Path)
+		case !belongsToCapture(files, source):
+			continue
+		}
+		gap := documents.GapForFile(source, problem.Err.Error())
+		gap.Cause = documents.CauseOf(problem.Err)
+		gaps = append(gaps, gap)
+	}
+	return gaps
+}
+
+// archiveProblems returns the known problems of the archives that contain loc or lie below it.
+func archiveProblems(loc location) []archives.Problem {
 	tree, ok := loc.fsys.(*archives.FS)
 	if !ok {
 		return nil
 	}
-	for _, problem := range tree.ProblemsAround(loc.dir) {
-		source, affected := problem.Path, true
-		switch {
-		case source == ".":
-			source = path.Base(loc.archivePath)
-		// the archive contains the whole capture
-		case source == loc.dir || strings.HasPrefix(loc.dir, source+"/"):
-			source = path.Base(source)
-		default:
-			if loc.dir != "." {
-				source, affected = strings.CutPrefix(source, loc.dir+"/")
-			}
-			affected = affected && belongsToCapture(files, source)
-		}
-		if affected {
-			gap := documents.GapForFile(source, problem.Err.Error())
-			gap.Cause = documents.CauseOf(problem.Err)
-			gaps = append(gaps, gap)
-		}
-	}
-	return gaps
+	return slices.DeleteFunc(tree.ProblemsAround(loc.dir), func(problem archives.Problem) bool {
+		return !isAtOrBelow(loc.dir, problem.Path) && !isAtOrBelow(problem.Path, loc.dir)
+	})
 }
 
 // HasIncompleteArchive reports whether one of files, which are among c.Files, is in an archive
 // that was not read to its end because of a limit of restate-lint, or is itself unsupported.
 func (c Capture) HasIncompleteArchive(files []string) bool {
-	tree, ok := c.loc.fsys.(*archives.FS)
-	return ok && len(files) > 0 && slices.ContainsFunc(tree.ProblemsAround(c.loc.dir), func(problem archives.Problem) bool {
-		return errors.Is(problem.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, func(file string) bool {
-			return problem.Path == "." || strings.HasPrefix(path.Join(c.loc.dir, file)+"/", problem.Path+"/")
-		})
-	})
+	for _, problem := range archiveProblems(c.loc) {
+		isAffected := func(file string) bool { return isAtOrBelow(path.Join(c.loc.dir, file), problem.Path) }
+		if errors.Is(problem.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, isAffected) {
+			return true
+		}
+	}
+	return false
 }
 
 // belongsToCapture reports whether the path name is one of a capture's files, or lies in one of its

@@ -5,11 +5,9 @@ import (
 	"cmp"
 	"errors"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -18,8 +16,8 @@ import (
 type Collector interface {
 	// ReadCapture returns an error if the capture has no usable content.
 	ReadCapture(Capture) error
-	// ReadLogFile reads file if it is a server log. dir is the directory of the path argument, which
-	// distinguishes files of the same name from different hosts.
+	// ReadLogFile reads file if it is a server log. dir is the directory of the path argument,
+	// which distinguishes files of the same name from different hosts.
 	ReadLogFile(file Entry, dir string) (isLog bool, err error)
 	// ReadLogStream reads in if it starts like a server log, and otherwise consumes nothing.
 	ReadLogStream(name string, in *bufio.Reader) (isLog bool, err error)
@@ -38,7 +36,8 @@ func (l Loader) Collect(collector Collector, paths ...string) error {
 			c.reportError(arg, err)
 		}
 	}
-	if loc, capture, ok := c.looseCapture(); ok {
+	loc, capture, ok := c.looseCapture()
+	if ok {
 		if err := c.readCapture(capture); err != nil {
 			c.reportError(cmp.Or(loc.displayPath, capture.Name), err)
 		}
@@ -58,7 +57,8 @@ func (c *collection) readPath(arg string) error {
 	dir, _ := cutEllipsis(arg)
 	if dir == stdinPath {
 		in := bufio.NewReaderSize(c.stdin, documents.SniffSize)
-		if isLog, err := c.collector.ReadLogStream(stdinName, in); isLog {
+		isLog, err := c.collector.ReadLogStream(stdinName, in)
+		if isLog {
 			return err
 		}
 		c.stdin = in
@@ -69,7 +69,7 @@ func (c *collection) readPath(arg string) error {
 	}
 	c.currentDir = loc.absPath
 	if loc.archivePath != "" || !isDir {
-		c.currentDir = path.Dir(cmp.Or(loc.archivePath, loc.absPath))
+		c.currentDir = path.Dir(loc.place())
 	}
 	defer c.reportArchiveProblems(loc)
 	if isDir {
@@ -81,27 +81,25 @@ func (c *collection) readPath(arg string) error {
 // reportArchiveProblems reports what could not be read of the archives and compressed files at,
 // above and below loc. A log in them would otherwise just seem to end early.
 func (c *collection) reportArchiveProblems(loc location) {
-	tree, ok := loc.fsys.(*archives.FS)
-	if !ok {
-		return
-	}
-	for _, problem := range tree.Problems() {
-		below, isBelow := strings.CutPrefix(path.Join("/", problem.Path), strings.TrimSuffix(path.Join("/", loc.dir), "/")+"/")
-		if isBelow {
-			c.reportError(filepath.Join(loc.displayPath, filepath.FromSlash(below)), problem.Err)
-		} else if problem.Path == "." || strings.HasPrefix(loc.dir+"/", problem.Path+"/") {
-			c.reportError(loc.displayPath, problem.Err)
+	for _, problem := range archiveProblems(loc) {
+		affected := loc
+		if !isAtOrBelow(loc.dir, problem.Path) {
+			affected = loc.child(loc.relative(problem.Path))
 		}
+		c.reportError(affected.displayPath, problem.Err)
 	}
 }
 
 // readFile reads the file at loc, which may be a server log, a document or a store.
 func (c *collection) readFile(loc location) error {
 	file := Entry{Name: loc.dir, Role: RoleOther, Source: text.NewSource(loc.fsys, loc.dir)}
-	if isLog, err := c.collector.ReadLogFile(file, c.currentDir); isLog {
+	isLog, err := c.collector.ReadLogFile(file, c.currentDir)
+	if isLog {
 		return err
 	}
-	if class := c.classify(loc.fsys, loc.dir, true); !c.collectIfLoose(loc, class) {
+	class := c.classify(loc.fsys, loc.dir, true)
+	isLoose := c.collectIfLoose(loc, class)
+	if !isLoose {
 		return c.readCapture(newFileCapture(loc, class.role))
 	}
 	return nil
@@ -109,7 +107,7 @@ func (c *collection) readFile(loc location) error {
 
 // readCapture passes capture to the collector, and returns errNoLogOrCapture if it is unreadable.
 func (c *collection) readCapture(capture Capture) error {
-	if c.collector.ReadCapture(capture) != nil {
+	if err := c.collector.ReadCapture(capture); err != nil {
 		return errNoLogOrCapture
 	}
 	return nil
@@ -124,13 +122,15 @@ var (
 
 // readDir reads the captures and server logs in and below the directory loc.
 func (c *collection) readDir(loc location) error {
-	logsBefore, errsBefore := c.logFileCount, len(c.errs.Errors)
+	logsBefore := c.logFileCount
+	errsBefore := len(c.errs.Errors)
 	s, found := c.search(loc, true)
 	s.reportUnreadable(nil)
 	for _, match := range found {
 		capture := s.capture(match)
-		// readIfLog reads these
-		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool { return strings.HasPrefix(file, logsDir+"/") })
+		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool {
+			return strings.HasPrefix(file, logsDir+"/") // left to readIfLog
+		})
 		_ = c.collector.ReadCapture(capture) // its logs may be all that is usable
 	}
 	s.walk(s.root, func(d *folder) bool {
@@ -156,7 +156,8 @@ func (c *collection) readIfLog(loc location, f *file) error {
 	name := loc.relative(f.path)
 	source, _ := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
 	source.Name = text.Untrusted(name)
-	if isLog, err := c.collector.ReadLogFile(Entry{name, f.role, source}, c.currentDir); isLog {
+	isLog, err := c.collector.ReadLogFile(Entry{name, f.role, source}, c.currentDir)
+	if isLog {
 		c.logFileCount++
 		return err
 	}

@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"restate-lint/internal/lists"
 )
 
 // combine returns the captures at and below d. own is the capture that d is, or nil, and below are
@@ -37,9 +39,10 @@ func (s *search) attach(c *candidate, d *folder, others []*candidate) {
 			continue
 		}
 		files := s.freeFiles(sub)
-		c.take(filter(files, func(f *file) bool { return s.role(f).isAttachment() }))
+		c.take(lists.Filter(files, func(f *file) bool { return s.role(f).isAttachment() }))
 		if configs := s.withRole(files, RoleConfig); len(configs) > 0 { // they may describe another cluster
-			c.skip(d.relative(configs[0].path), "a server configuration: move it into the directory config to include it")
+			name := d.relative(configs[0].path)
+			c.skip(name, "a server configuration: move it into the directory config to include it")
 		}
 	}
 }
@@ -47,11 +50,11 @@ func (s *search) attach(c *candidate, d *folder, others []*candidate) {
 // adoptOnlyStore moves a copy of a metadata store from the captures below c into c, if there is no
 // other copy, and no other capture in the same subfolder. It returns the remaining captures.
 func (s *search) adoptOnlyStore(c *candidate, below []*candidate) []*candidate {
-	copies := filter(below, func(other *candidate) bool { return other.kind == RoleStore })
+	copies := lists.Filter(below, func(other *candidate) bool { return other.kind == RoleStore })
 	if len(copies) != 1 {
 		return below
 	}
-	rest := filter(below, func(other *candidate) bool {
+	rest := lists.Filter(below, func(other *candidate) bool {
 		return c.loc.entryToward(other.loc.dir) != c.loc.entryToward(copies[0].loc.dir)
 	})
 	if len(rest) != len(below)-1 || len(s.withRole(c.files, RoleStore)) > 0 {
@@ -63,14 +66,15 @@ func (s *search) adoptOnlyStore(c *candidate, below []*candidate) []*candidate {
 
 // absorb adds other, a capture below c, to c.
 func (c *candidate) absorb(other *candidate) {
-	c.kind, c.files = max(c.kind, other.kind), append(c.files, other.files...)
+	c.kind = max(c.kind, other.kind)
+	c.files = append(c.files, other.files...)
 	for _, gap := range other.skipped {
 		c.skip(path.Join(c.loc.relative(other.loc.dir), string(gap.Source)), gap.Reason)
 	}
 }
 
-// isCopiedBucket reports whether d is the copy of one cluster's bucket: the only capture below it is
-// a metadata store, and there are partition snapshots beside that.
+// isCopiedBucket reports whether d is the copy of one cluster's bucket: the only capture below it
+// is a metadata store, and there are partition snapshots beside that.
 func (s *search) isCopiedBucket(d *folder, below []*candidate) bool {
 	return len(below) == 1 && below[0].kind == RoleStore && len(d.folders) > 1 &&
 		len(s.withRole(s.freeFiles(d.folders...), RoleRepository, RoleSnapshotData)) > 0
@@ -78,12 +82,14 @@ func (s *search) isCopiedBucket(d *folder, below []*candidate) bool {
 
 // isOneClusterOnDisk reports whether captures are a single store, or are all RocksDB databases.
 func isOneClusterOnDisk(captures []*candidate) bool {
-	return len(captures) == 1 && captures[0].kind == RoleStore ||
-		len(captures) > 0 && !slices.ContainsFunc(captures, func(c *candidate) bool { return c.kind != RoleDatabase })
+	if len(captures) == 1 && captures[0].kind == RoleStore {
+		return true
+	}
+	return len(captures) > 0 && lists.All(captures, func(c *candidate) bool { return c.kind == RoleDatabase })
 }
 
-// merge returns a single capture at d that consists of parts, which are all captures below d, and of
-// the evidence around them.
+// merge returns a single capture at d that consists of parts, which are all captures below d, and
+// of the evidence around them.
 func (s *search) merge(d *folder, parts []*candidate) []*candidate {
 	c := &candidate{loc: d.location}
 	for _, part := range parts {
@@ -97,25 +103,26 @@ func (s *search) merge(d *folder, parts []*candidate) []*candidate {
 
 // unwrap descends from d through folders that have only one subfolder, and stops above c.
 func unwrap(d *folder, c *candidate) *folder {
-	folders := filter(d.folders, func(sub *folder) bool { return sub.name() != "__MACOSX" })
+	folders := lists.Filter(d.folders, func(sub *folder) bool { return sub.name() != "__MACOSX" })
 	if len(folders) != 1 || !strings.HasPrefix(c.loc.dir, folders[0].dir+"/") {
 		return d
 	}
 	return unwrap(folders[0], c)
 }
 
-// splitDumps returns c, the capture at d, unless several files in d are status dumps. Then each dump
-// is a capture, and so are the remaining files if they include a document or a store.
+// splitDumps returns c, the capture at d, unless several files in d are status dumps. Then each
+// dump is a capture, and so are the remaining files if they include a document or a store.
 func (s *search) splitDumps(c *candidate, d *folder) (captures []*candidate) {
 	isDump := func(f *file) bool { return f.role == RoleDump && path.Dir(f.path) == d.dir }
-	for _, f := range filter(d.files, isDump) {
+	for _, f := range lists.Filter(d.files, isDump) {
 		captures = append(captures, singleFileCandidate(d, f))
 	}
 	if len(captures) < 2 {
 		return []*candidate{c}
 	}
 	c.files = slices.DeleteFunc(c.files, isDump)
-	if c.kind = s.kindOf(c.files); c.kind >= RoleStore {
+	c.kind = s.kindOf(c.files)
+	if c.kind >= RoleStore {
 		captures = append(captures, c)
 	}
 	return captures

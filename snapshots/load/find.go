@@ -10,6 +10,7 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 )
 
@@ -17,8 +18,8 @@ import (
 type Loader struct {
 	// Formats recognizes the files. If it is nil, only metadata documents in JSON are recognized.
 	Formats Formats
-	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered in memory.
-	// "-" can be used only once, and has no special meaning if Stdin is nil.
+	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered in
+	// memory. "-" can be used only once, and has no special meaning if Stdin is nil.
 	Stdin io.Reader
 	// Progress, if not nil, counts what is read from disk, also later through the captures' FS.
 	Progress *Progress
@@ -49,8 +50,8 @@ type Loader struct {
 //   - In a directory with only partition snapshots, their files are one capture.
 //   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
 //     directories and the export subdirectories of a capture are not searched. Anything else that
-//     may be a capture but cannot be read is an error: a Git LFS pointer, a broken link, or an archive
-//     that is damaged or in an unsupported format.
+//     may be a capture but cannot be read is an error: a Git LFS pointer, a broken link, or an
+//     archive that is damaged or in an unsupported format.
 //
 // Symbolic links on disk are followed, unless they lead to a directory that is searched anyway.
 //
@@ -60,6 +61,8 @@ type Loader struct {
 // The captures are deduplicated and sorted by name. A capture's name is that of its file or
 // directory, or its path below the DIR of DIR/..., preceded by as many parent directories as it
 // takes to make it unique.
+//
+// Reading a capture keeps its archives in memory until Capture.Release.
 //
 // The error is a *multierror.Error with one *PathError per unusable path, printed one per line. The
 // captures of the other paths are returned along with it.
@@ -71,7 +74,8 @@ func (f *finder) find(paths []string) ([]Capture, error) {
 			f.reportError(arg, err)
 		}
 	}
-	if loc, capture, ok := f.looseCapture(); ok {
+	loc, capture, ok := f.looseCapture()
+	if ok {
 		f.addCapture(loc, capture, 1)
 	}
 	return f.sortedCaptures(), f.errs.ErrorOrNil()
@@ -90,8 +94,8 @@ func (l Loader) FindOne(paths ...string) (Capture, error) {
 }
 
 // Open reads the metadata documents of one capture: a directory, an archive, or files such as
-// nodes_config.json and bifrost_config.json. It ignores all other evidence, which gather.Open reads.
-// The errors are those of Loader.FindOne and Capture.ReadMetadata.
+// nodes_config.json and bifrost_config.json. It ignores all other evidence, which gather.Open
+// reads. The errors are those of Loader.FindOne and Capture.ReadMetadata.
 func Open(paths ...string) (*snapshots.Snapshot, error) {
 	capture, err := Loader{}.FindOne(paths...)
 	if err != nil {
@@ -151,12 +155,14 @@ func (f *finder) addPath(arg string) error {
 func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	s, found := f.search(loc, recursive)
 	var only *candidate
-	if len(found) == 0 && len(s.withRole(s.freeFiles(s.root), RoleMinIO)) > 0 {
-		return errMinIOFormat
-	} else if len(found) == 0 {
+	if len(found) == 0 {
+		if len(s.withRole(s.freeFiles(s.root), RoleMinIO)) > 0 {
+			return errMinIOFormat
+		}
 		found = s.capturesWithoutMetadata()
 	} else if !recursive {
-		if only, err = s.onlyCapture(found); err != nil {
+		only, err = s.onlyCapture(found)
+		if err != nil {
 			return err
 		}
 		found = []*candidate{only}
@@ -167,26 +173,29 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	case len(found) > 0 || hasErrors:
 		return nil
 	case len(s.withRole(s.root.files, RoleLog)) > 0:
-		return &PathError{Err: errors.New("contains server logs but no capture"), Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath)}
+		return &PathError{
+			Err:  errors.New("contains server logs but no capture"),
+			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
+		}
 	case s.root.damage != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, s.root.damage)
 	}
 	return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
 }
 
-// onlyCapture returns the capture among found that the root of the search stands for, with a gap for
-// the evidence that it leaves out. It returns a *PathError unless there is exactly one.
+// onlyCapture returns the capture among found that the root of the search stands for, with a gap
+// for the evidence that it leaves out. It returns a *PathError unless there is exactly one.
 func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	all := QuoteArg(recursivePattern(s.root.displayPath))
-	matches := filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
-	onDisk := filter(found, func(c *candidate) bool { return c.loc.archivePath == "" })
+	matches := lists.Filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
+	onDisk := lists.Filter(found, func(c *candidate) bool { return c.loc.archivePath == "" })
 	switch {
-	case len(matches) > 0:
+	case len(matches) > 0: // the root itself is a capture
 	case s.root.isArchive:
 		matches = found
 	case len(onDisk) == 1 && onDisk[0].loc.dir == scriptArchiveDir: // extracted, possibly beside its archive
 		matches = onDisk
-		found = filter(found, func(c *candidate) bool { return s.root.entryToward(c.loc.dir) == scriptArchiveDir })
+		found = lists.Filter(found, func(c *candidate) bool { return isAtOrBelow(c.loc.dir, scriptArchiveDir) })
 	default:
 		return nil, &PathError{Err: errors.New("is not a capture, but has captures below it"), Hint: "try " + all}
 	}
@@ -198,19 +207,33 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 		}
 	}
 	only.loc.namePath = s.root.namePath
-	for _, other := range filter(found, func(c *candidate) bool { return c != only }) {
-		only.skip(only.loc.entryToward(other.loc.dir), "may be a separate capture: pass it as an argument of its own")
-	}
-	for _, f := range s.freeFiles(s.root) {
-		switch name := only.loc.entryToward(f.path); {
-		case !strings.HasPrefix(name, "../"):
-		case s.role(f).isSnapshot():
-			only.skip(name, "contains partition snapshots: move them into the capture's directory snapshots to include them")
-		case f.role == RoleLog, f.role == RoleListing, f.role == RoleConfig:
-			only.skip(name, "contains server logs, configurations or bucket listings: move them into the capture's directory to include them")
+	s.skipSurroundings(only, found)
+	return only, nil
+}
+
+// skipSurroundings records in only that it leaves out the other captures among found, and the
+// evidence outside of its directory.
+func (s *search) skipSurroundings(only *candidate, found []*candidate) {
+	for _, other := range found {
+		if other != only {
+			name := only.loc.entryToward(other.loc.dir)
+			only.skip(name, "may be a separate capture: pass it as an argument of its own")
 		}
 	}
-	return only, nil
+	for _, f := range s.freeFiles(s.root) {
+		name := only.loc.entryToward(f.path)
+		if !strings.HasPrefix(name, "../") {
+			continue
+		}
+		switch s.role(f) {
+		case RoleRepository, RoleSnapshotData:
+			only.skip(name, "contains partition snapshots: "+
+				"move them into the capture's directory snapshots to include them")
+		case RoleLog, RoleListing, RoleConfig:
+			only.skip(name, "contains server logs, configurations or bucket listings: "+
+				"move them into the capture's directory to include them")
+		}
+	}
 }
 
 // capturesWithoutMetadata returns what can be checked if the search found no metadata: each server
@@ -220,7 +243,8 @@ func (s *search) capturesWithoutMetadata() (found []*candidate) {
 	for _, f := range s.withRole(s.root.files, RoleConfig) {
 		found = append(found, singleFileCandidate(s.root, f))
 	}
-	if files := s.freeFiles(s.root); len(found) == 0 && len(s.withRole(files, RoleRepository)) > 0 {
+	files := s.freeFiles(s.root)
+	if len(found) == 0 && len(s.withRole(files, RoleRepository)) > 0 {
 		found = []*candidate{{loc: s.root.location}}
 		found[0].take(s.withRole(files, RoleRepository, RoleSnapshotData, RoleListing))
 	}
@@ -229,8 +253,16 @@ func (s *search) capturesWithoutMetadata() (found []*candidate) {
 
 // newFileCapture returns the capture that consists of the single file at loc, which has the role r.
 func newFileCapture(loc location, r Role) Capture {
-	name, dir := path.Base(loc.dir), location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}
-	return Capture{Name: name, FS: subFS(dir.fsys, dir.dir), Files: []string{name}, loc: dir, isLoose: true, roles: map[string]Role{name: r}}
+	name := path.Base(loc.dir)
+	parent := location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}
+	return Capture{
+		Name:    name,
+		FS:      subFS(parent.fsys, parent.dir),
+		Files:   []string{name},
+		loc:     parent,
+		isLoose: true,
+		roles:   map[string]Role{name: r},
+	}
 }
 
 var errNotDirectory = errors.New("neither a directory nor an archive")

@@ -28,17 +28,18 @@ type PathError struct {
 
 // Error returns the sanitized path, the reason and the hint, separated by colons.
 func (e *PathError) Error() string {
-	text := text.Untrusted(e.Path).String() + ": " + e.Err.Error()
+	message := text.Untrusted(e.Path).String() + ": " + e.Err.Error()
 	if e.Hint != "" {
-		text += ": " + e.Hint
+		message += ": " + e.Hint
 	}
-	return text
+	return message
 }
 
 // Name returns the name that a capture at Path would have.
 func (e *PathError) Name() string {
 	elements := strings.Split(filepath.ToSlash(filepath.Clean(strings.TrimSuffix(e.Path, "..."))), "/")
-	return cmp.Or(path.Join(elements[max(len(elements)-max(e.Depth, 1), 0):]...), "/")
+	nameLen := min(max(e.Depth, 1), len(elements))
+	return cmp.Or(path.Join(elements[len(elements)-nameLen:]...), "/")
 }
 
 // Unwrap returns Err.
@@ -64,11 +65,13 @@ type finder struct {
 
 // reportError records err as a *PathError for path, unless an identical error was recorded before.
 func (f *finder) reportError(path string, err error) {
-	pathErr := &PathError{Err: text.UnwrapPathError(err)}
-	_ = errors.As(err, &pathErr)
+	pathErr, ok := errors.AsType[*PathError](err)
+	if !ok {
+		pathErr = &PathError{Err: text.UnwrapPathError(err)}
+	}
 	pathErr.Path = path
-	if text := pathErr.Error(); !f.reported[text] {
-		f.reported[text] = true
+	if message := pathErr.Error(); !f.reported[message] {
+		f.reported[message] = true
 		f.errs = multierror.Append(f.errs, pathErr)
 	}
 }

@@ -35,8 +35,8 @@ type deferredSearch struct {
 }
 
 // Open returns the captures that c, a result of Loader.List, stands for. That is c itself, unless c
-// is an unopened archive. The only capture in an archive has the name of c, and the names of several
-// continue that name after a slash. The error is as for Find.
+// is an unopened archive. The only capture in an archive has the name of c, and the names of
+// several continue that name after a slash. The error is as for Find.
 //
 // Different captures can be opened concurrently.
 func (c Capture) Open() ([]Capture, error) {
@@ -117,10 +117,10 @@ func (s *search) countPlace(found ...*candidate) {
 
 // visitArchives searches the archives in d, a directory on disk, one after another, unless they
 // may be a part of a capture at d. Whether d is a capture depends on all of them, so isCapture is
-// an assumption; see forgetArchives. isInCapture is as for visit.
+// an assumption; see ownCapture. isInCapture is as for visit.
 func (s *search) visitArchives(d *folder, isCapture, isInCapture bool) {
 	for _, sub := range d.folders {
-		if !sub.isArchive || sub.isNamed(exportDirs) || sub.isNamed(definingDirs) {
+		if !sub.isArchive || sub.isNamedLikePart() {
 			continue
 		}
 		if !isCapture && !isInCapture && s.canDefer(sub) {
@@ -143,8 +143,8 @@ func forgetArchives(d *folder) {
 }
 
 // canDefer reports whether the search of archive can be left to Capture.Open. That needs a sign
-// that it holds an export, because stores, server logs and partition snapshots in different archives
-// can form one capture.
+// that it holds an export, because stores, server logs and partition snapshots in different
+// archives can form one capture.
 func (s *search) canDefer(archive *folder) bool {
 	tree, ok := archive.fsys.(*archives.FS)
 	if !ok || !s.defersArchives || !s.isRecursive || !s.isFleet() {

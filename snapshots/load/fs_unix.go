@@ -14,11 +14,13 @@ func (d diskFS) ReadSmall(name string) []byte {
 	}
 	defer func() { _ = syscall.Close(fd) }()
 	var info syscall.Stat_t
-	if syscall.Fstat(fd, &info) != nil || info.Mode&syscall.S_IFMT != syscall.S_IFREG || info.Size > 64<<10 {
+	err = syscall.Fstat(fd, &info)
+	if err != nil || info.Mode&syscall.S_IFMT != syscall.S_IFREG || info.Size > 64<<10 {
 		return nil
 	}
 	content := make([]byte, info.Size)
-	if n, _ := syscall.Read(fd, content); n != len(content) {
+	n, err := syscall.Read(fd, content)
+	if err != nil || n != len(content) {
 		return nil
 	}
 	d.progress.add(name, len(content))

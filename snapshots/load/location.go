@@ -19,6 +19,17 @@ type location struct {
 	displayPath string // path for error messages, based on the user's argument
 }
 
+// rootLocation returns the location of a path argument, without its file system. absPath is only a
+// name for standard input and pipes.
+func rootLocation(absPath, displayPath string) location {
+	return location{dir: ".", absPath: absPath, namePath: absPath, displayPath: displayPath}
+}
+
+// isAtOrBelow reports whether the path name is dir or lies in it. Both are paths of one fs.FS.
+func isAtOrBelow(name, dir string) bool {
+	return dir == "." || name == dir || strings.HasPrefix(name, dir+"/")
+}
+
 // place returns the absPath of the outermost archive that contains loc, or else that of loc.
 func (loc location) place() string { return cmp.Or(loc.archivePath, loc.absPath) }
 
@@ -43,12 +54,14 @@ func (loc location) child(name string) location {
 // relative returns name, a path in the location's file system, relative to the location.
 func (loc location) relative(name string) string {
 	up := ""
-	for dir := loc.dir; dir != "."; dir, up = path.Dir(dir), up+"../" {
+	for dir := loc.dir; dir != "."; dir = path.Dir(dir) {
 		if name == dir {
 			return path.Clean(up)
-		} else if rest, ok := strings.CutPrefix(name, dir); ok && rest[0] == '/' {
+		}
+		if rest, ok := strings.CutPrefix(name, dir); ok && rest[0] == '/' {
 			return up + rest[1:]
 		}
+		up += "../"
 	}
 	return up + name
 }
@@ -56,5 +69,6 @@ func (loc location) relative(name string) string {
 // entryToward is like relative, but ends after the first element that is not "..".
 func (loc location) entryToward(name string) string {
 	elements := strings.Split(loc.relative(name), "/")
-	return path.Join(elements[:slices.IndexFunc(elements, func(element string) bool { return element != ".." })+1]...)
+	first := slices.IndexFunc(elements, func(element string) bool { return element != ".." })
+	return path.Join(elements[:first+1]...)
 }

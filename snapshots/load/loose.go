@@ -15,7 +15,8 @@ import (
 
 // ErrDuplicateDocument is wrapped by the error of Find if two loose files contain the same
 // document, and so cannot belong to one capture.
-var ErrDuplicateDocument = errors.New("files on one command line form one capture; use one directory for each capture")
+var ErrDuplicateDocument = errors.New(
+	"files on one command line form one capture; use one directory for each capture")
 
 // A looseFile is a path argument that holds a part of a capture, such as one metadata document.
 type looseFile struct {
@@ -38,7 +39,8 @@ func (f *finder) collectIfLoose(loc location, c classification) bool {
 // named. ok is false if there are no loose files, or if two of them contain the same document,
 // which is reported as an error.
 func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
-	if len(f.looseFiles) == 0 || f.reportDuplicateDocument() {
+	hasDuplicate := f.reportDuplicateDocument()
+	if hasDuplicate || len(f.looseFiles) == 0 {
 		return loc, capture, false
 	}
 	loc = f.looseFiles[0].loc
@@ -51,18 +53,22 @@ func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
 		capture.Parts = append(capture.Parts, part)
 	}
 	capture.Path = commonDir(capture.Parts)
-	dir, files := filepath.ToSlash(capture.Path), make(looseFS)
+	dir := filepath.ToSlash(capture.Path)
+	files := make(looseFS)
 	capture.roles = make(map[string]Role)
 	for _, file := range f.looseFiles {
 		name := strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")
-		files[name], capture.roles[name] = file.loc, file.role
+		files[name] = file.loc
+		capture.roles[name] = file.role
 	}
-	capture.FS, capture.Files = files, slices.Sorted(maps.Keys(files))
+	capture.FS = files
+	capture.Files = slices.Sorted(maps.Keys(files))
 	// Prefer the name of the directory, unless that directory is a capture in this search too.
 	if dir != "" && f.captures[dir] == nil {
 		loc = location{absPath: dir, namePath: dir}
 	}
-	capture.Name, capture.isLoose = path.Base(loc.namePath), true
+	capture.Name = path.Base(loc.namePath)
+	capture.isLoose = true
 	return loc, capture, true
 }
 
@@ -73,8 +79,8 @@ func (f *finder) reportDuplicateDocument() bool {
 	for _, file := range f.looseFiles {
 		for _, key := range file.keys {
 			if first, seen := firstPath[key]; seen {
-				f.reportError(file.loc.displayPath,
-					fmt.Errorf("contains %s, and so does %s: %w", text.Untrusted(key), text.Untrusted(first), ErrDuplicateDocument))
+				f.reportError(file.loc.displayPath, fmt.Errorf("contains %s, and so does %s: %w",
+					text.Untrusted(key), text.Untrusted(first), ErrDuplicateDocument))
 				return true
 			}
 			firstPath[key] = file.loc.displayPath
@@ -89,7 +95,8 @@ func commonDir(parts []Capture) (dir string) {
 	for _, part := range parts {
 		if part.Path == "" {
 			continue
-		} else if dir == "" {
+		}
+		if dir == "" {
 			dir = filepath.Dir(part.Path)
 		}
 		for dir != filepath.Dir(dir) && !strings.HasPrefix(part.Path, dir+string(filepath.Separator)) {

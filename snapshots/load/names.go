@@ -17,46 +17,54 @@ type namedCapture struct {
 // addCapture records the capture at loc, whose name has at least nameLen path elements. If the same
 // location was found before, the longer of the two names wins.
 func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
-	elements := strings.FieldsFunc(strings.TrimPrefix(loc.namePath, filepath.ToSlash(filepath.VolumeName(loc.namePath))),
-		func(r rune) bool { return r == '/' })
+	withoutVolume := loc.namePath[len(filepath.VolumeName(loc.namePath)):]
+	elements := strings.FieldsFunc(withoutVolume, func(r rune) bool { return r == '/' })
 	if capture.Parts == nil {
 		capture.Path = loc.diskPath()
 	}
-	p := f.captures[loc.absPath]
-	if p == nil || len(p.pathElements) < len(elements) {
-		p = &namedCapture{capture: capture, pathElements: elements}
-		f.captures[loc.absPath] = p
-	} else if len(p.pathElements) > len(elements) {
-		return
+	named := f.captures[loc.absPath]
+	if named == nil || len(named.pathElements) < len(elements) {
+		named = &namedCapture{capture: capture, pathElements: elements}
+		f.captures[loc.absPath] = named
 	}
-	p.nameLen = min(max(p.nameLen, nameLen), len(p.pathElements))
+	if len(named.pathElements) == len(elements) {
+		named.nameLen = min(max(named.nameLen, nameLen), len(elements))
+	}
 }
 
-// sortedCaptures returns the captures sorted by name, after lengthening ambiguous names until they
-// are unique.
-func (f *finder) sortedCaptures() []Capture {
-	for changed := true; changed; {
-		changed = false
-		byName := make(map[string][]*namedCapture)
-		for _, p := range f.captures {
-			p.capture.Name = cmp.Or(strings.Join(p.pathElements[len(p.pathElements)-p.nameLen:], "/"), ".")
-			byName[p.capture.Name] = append(byName[p.capture.Name], p)
+func (c *namedCapture) name() string {
+	return cmp.Or(strings.Join(c.pathElements[len(c.pathElements)-c.nameLen:], "/"), ".")
+}
+
+// makeNamesUnique prepends parent directories to the names that several captures share, until they
+// differ.
+func (f *finder) makeNamesUnique() {
+	for hasChanged := true; hasChanged; {
+		hasChanged = false
+		uses := make(map[string]int)
+		for _, named := range f.captures {
+			uses[named.name()]++
 		}
-		for _, sameName := range byName {
-			for _, p := range sameName {
-				if len(sameName) > 1 && p.nameLen < len(p.pathElements) {
-					p.nameLen++
-					changed = true
-				}
+		for _, named := range f.captures {
+			if uses[named.name()] > 1 && named.nameLen < len(named.pathElements) {
+				named.nameLen++
+				hasChanged = true
 			}
 		}
 	}
+}
+
+// sortedCaptures ends the search, and returns the captures with unique names, sorted by name.
+func (f *finder) sortedCaptures() []Capture {
+	f.makeNamesUnique()
 	captures := make([]Capture, 0, len(f.captures))
-	for _, p := range f.captures {
-		captures = append(captures, p.capture)
-		if p.capture.shared != nil {
-			p.capture.shared.users.Add(1)
+	for _, named := range f.captures {
+		capture := named.capture
+		capture.Name = named.name()
+		if capture.shared != nil {
+			capture.shared.users.Add(1)
 		}
+		captures = append(captures, capture)
 	}
 	slices.SortFunc(captures, func(a, b Capture) int { return cmp.Compare(a.Name, b.Name) })
 	return captures

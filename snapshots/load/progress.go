@@ -26,7 +26,8 @@ func (p *Progress) add(name string, bytes int) {
 	if p != nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.bytes, p.file = p.bytes+int64(bytes), name
+		p.bytes += int64(bytes)
+		p.file = name
 	}
 }
 

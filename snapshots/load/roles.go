@@ -58,8 +58,8 @@ const lfsPointerPrefix = "version https://git-lfs.github.com/spec/"
 // dumpFilePrefix begins the default name of the file that `restatectl status --dump` writes.
 const dumpFilePrefix = "restate-status"
 
-// rotatedLogPattern matches the names that logrotate gives to logs. They may be empty, or in a format
-// that is not read, but hold no capture.
+// rotatedLogPattern matches the names that logrotate gives to logs. They may be empty, or in a
+// format that is not read, but hold no capture.
 var rotatedLogPattern = text.LazyRegexp(`\.log[-.\d]*(?:\.(?:gz|xz|bz2|zst|lz4))?$`)
 
 var (
@@ -104,13 +104,13 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		return classification{role: r}
 	}
 	source := text.NewSource(fsys, name)
-	if _, err := source.Load(documents.SniffSize); err != nil && !errors.Is(err, text.ErrSourceTooLarge) && !named {
+	_, err := source.Load(documents.SniffSize)
+	if err != nil && !errors.Is(err, text.ErrSourceTooLarge) && !named {
 		return classification{role: RoleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
 	c := classification{role: roleBySignature(f.formats, fsys, source, head)}
-	// the write-ahead log of an etcd member contains its keys, but is not an export
-	if c.role == RoleOther && path.Ext(name) != ".wal" || named && (c.role == RoleOther || c.role == RoleDatabasePart) {
+	if mayBeText(c.role, name, named) {
 		c.role, c.keys = f.formats.IdentifyText(source, head, named)
 	}
 	switch base := path.Base(name); {
@@ -120,38 +120,51 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		c.role = RoleRepository
 	case c.role == RoleOther && !rotatedLogPattern().MatchString(base):
 		hasDumpName := strings.HasPrefix(base, dumpFilePrefix) && path.Ext(base) == ".json"
-		// other JSON under such a name may be a report on the dump
-		if c.err = archiveError(fsys, name); c.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
+		c.err = archiveError(fsys, name)
+		// Other JSON under such a name is no error, because it may be a report on the dump.
+		if c.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
 			c.err = errFailedDump
 		}
 	}
 	return c
 }
 
+// mayBeText reports whether the file name, whose signature gave it the role r, is worth reading as
+// text. named is set for a path argument, whose name decides nothing.
+func mayBeText(r Role, name string, named bool) bool {
+	if named {
+		return r == RoleOther || r == RoleDatabasePart
+	}
+	// The write-ahead log of an etcd member contains its keys, but is not an export.
+	return r == RoleOther && path.Ext(name) != ".wal"
+}
+
 // sniff returns source, a file of fsys, and its first documents.SniffSize bytes. If the file is
 // compressed although its name does not say so, both results have the decompressed content.
 func sniff(fsys fs.FS, source *text.Source) (_ *text.Source, head []byte) {
-	if head = source.Head(documents.SniffSize); !archives.IsCompressed(head) {
+	head = source.Head(documents.SniffSize)
+	if !archives.IsCompressed(head) {
 		return source, head
 	}
 	contents, _, err := archives.NewFS(fsys).OpenArchive(string(source.Name))
 	if err != nil {
 		return source, head
 	}
-	entries, err := contents.ReadDir(".")
-	if err != nil || len(entries) != 1 {
+	name := onlyEntry(contents)
+	if name == "" {
 		return source, head
 	}
-	decompressed := text.NewSource(contents, entries[0].Name())
+	decompressed := text.NewSource(contents, name)
 	decompressed.Name = source.Name
 	return decompressed, decompressed.Head(documents.SniffSize)
 }
 
-// hasDocumentName reports whether the name of a file makes its directory a capture, even if the file
-// is empty or damaged.
+// hasDocumentName reports whether the name of a file makes its directory a capture, even if the
+// file is empty or damaged.
 func hasDocumentName(name string) bool {
-	return documents.IsDocumentFileName(name) && (path.Ext(name) == ".json" || path.Ext(name) == "") ||
-		documents.TableForFile(name) == documents.LiveNodes
+	isExportOrObject := path.Ext(name) == ".json" || path.Ext(name) == ""
+	isDocument := isExportOrObject && documents.IsDocumentFileName(name)
+	return isDocument || documents.TableForFile(name) == documents.LiveNodes
 }
 
 // archiveError returns the reason why the archive or compressed file name in fsys cannot be read

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -28,15 +29,16 @@ type candidate struct {
 	files   []*file
 	skipped []documents.Gap // evidence near the capture that is not among files
 
-	// names and roles replace files when the candidate is settled. See Capture.Files and Capture.roles.
+	// names and roles replace files when the candidate is settled. See Capture.Files and
+	// Capture.roles.
 	names []string
 	roles map[string]Role
 	// isUnopened is set if the candidate stands for an archive that Capture.Open will search.
 	isUnopened bool
 }
 
-// isFinal reports whether c is certain to remain a capture of its own. A store is not, because it may
-// become a part of a capture above it.
+// isFinal reports whether c is certain to remain a capture of its own. A store is not, because it
+// may become a part of a capture above it.
 func (c *candidate) isFinal() bool { return c.kind >= RoleDocument }
 
 // search returns the captures at and below the directory or archive loc.
@@ -64,7 +66,7 @@ func (s *search) role(f *file) Role {
 
 // withRole returns those of files that have one of roles.
 func (s *search) withRole(files []*file, roles ...Role) []*file {
-	return filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
+	return lists.Filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
 }
 
 // visit returns the captures at and below d. isInCapture is set if a folder above d is a capture.
@@ -91,7 +93,10 @@ func (s *search) visit(d *folder, isInCapture bool) []*candidate {
 	return found
 }
 
-// ownCapture is captureAt, but does not hold all archives in d open at once.
+// ownCapture returns the capture that d is, or nil. That depends on the content of every archive in
+// d, and how an archive is searched depends on whether d is a capture. To open each archive only
+// once, ownCapture guesses the answer from the file names, and discards the searches if it was
+// wrong.
 func (s *search) ownCapture(d *folder, isInCapture bool) *candidate {
 	if !d.isOnDisk() {
 		return s.captureAt(d)
@@ -150,7 +155,7 @@ func (s *search) captureAt(d *folder) *candidate {
 			files = slices.Concat(files, s.etcdDatabase(sub), s.filesNamed(sub, documents.MarkerFile))
 		}
 	}
-	defining := filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree)
+	defining := lists.Filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree)
 	c := &candidate{loc: d.location, kind: s.kindOf(defining)}
 	if c.kind < RoleStore {
 		return nil
@@ -159,7 +164,9 @@ func (s *search) captureAt(d *folder) *candidate {
 	s.takeFolders(c, append(folders, s.subfolders(d, exportDirs...)...)...)
 	for _, f := range c.files {
 		if path.Base(f.path) == "CURRENT" {
-			s.takeFolders(c, s.folderAt(d, s.formats.WALDir(subFS(d.fsys, d.dir), path.Dir(d.relative(f.path)))))
+			database := path.Dir(d.relative(f.path))
+			walDir := s.formats.WALDir(subFS(d.fsys, d.dir), database)
+			s.takeFolders(c, s.folderAt(d, walDir))
 		}
 	}
 	s.takeFiles(c, d)
@@ -173,7 +180,8 @@ func (s *search) kindOf(files []*file) (kind Role) {
 		return RoleDocument
 	}
 	for _, f := range files {
-		if kind = max(kind, s.role(f)); kind >= RoleDocument {
+		kind = max(kind, s.role(f))
+		if kind >= RoleDocument {
 			break
 		}
 	}
@@ -183,7 +191,8 @@ func (s *search) kindOf(files []*file) (kind Role) {
 	return kind
 }
 
-// isExport reports whether f is named like an exported document, and not like an object of a bucket.
+// isExport reports whether f is named like an exported document, and not like an object of a
+// bucket.
 func isExport(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
 
 // hasExports reports whether the names in d show that it has exported documents of its own.
@@ -216,7 +225,8 @@ func (s *search) isUnreadDatabase(d *folder) bool {
 func (c *candidate) take(files []*file) {
 	for _, f := range files {
 		if !f.isTaken {
-			f.isTaken, c.files = true, append(c.files, f)
+			f.isTaken = true
+			c.files = append(c.files, f)
 		}
 	}
 }
@@ -235,17 +245,21 @@ func (s *search) takeFolders(c *candidate, folders ...*folder) {
 // takeFiles adds the files directly in d to c. An unreadable file whose name does not tie it to c
 // may be another capture, and is left for reportUnreadable.
 func (s *search) takeFiles(c *candidate, d *folder) {
-	c.take(filter(d.files, func(f *file) bool {
+	c.take(lists.Filter(d.files, func(f *file) bool {
 		if documents.IsDocumentFileName(f.path) || documents.TableForFile(f.path) != "" {
 			return true
 		}
-		return s.role(f) >= RoleStore || f.err == nil || !s.isRecursive && path.Ext(f.path) == ".json"
+		role := s.role(f) // also sets f.err
+		isJSONInNamedCapture := !s.isRecursive && path.Ext(f.path) == ".json"
+		return role >= RoleStore || f.err == nil || isJSONInNamedCapture
 	}))
 }
 
 // skip records that the evidence at the path name, which is relative to c, is not read.
 func (c *candidate) skip(name, reason string) {
-	if gap := documents.SkippedInput(text.Untrusted(name), reason); len(c.skipped) == 0 || c.skipped[len(c.skipped)-1] != gap {
+	gap := documents.SkippedInput(text.Untrusted(name), reason)
+	isRepeated := len(c.skipped) > 0 && c.skipped[len(c.skipped)-1] == gap
+	if !isRepeated {
 		c.skipped = append(c.skipped, gap)
 	}
 }
@@ -271,7 +285,7 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			report(d.dir, d.damage, false)
 			return false
 		}
-		for _, f := range filter(d.files, isFree) {
+		for _, f := range lists.Filter(d.files, isFree) {
 			if s.role(f) == RoleMinIO {
 				report(path.Join(s.root.dir, s.root.entryToward(f.path)), errMinIOFormat, false)
 			} else if f.err != nil {
@@ -286,7 +300,8 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 // hasTakenFile reports whether a file in or below d belongs to a capture.
 func (d *folder) hasTakenFile() bool {
 	isTaken := func(f *file) bool { return f.isTaken }
-	return d.isEmptied || slices.ContainsFunc(d.files, isTaken) || slices.ContainsFunc(d.folders, (*folder).hasTakenFile)
+	return d.isEmptied || slices.ContainsFunc(d.files, isTaken) ||
+		slices.ContainsFunc(d.folders, (*folder).hasTakenFile)
 }
 
 // depth returns the number of elements by which the name of loc extends that of the search's root.

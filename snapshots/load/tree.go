@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -56,8 +57,8 @@ func (d *folder) name() string { return path.Base(d.dir) }
 func (d *folder) isOnDisk() bool { return d.archivePath == "" }
 
 // list reads the entries of d, unless it has done so before, and returns d. It omits hidden entries
-// other than the cluster marker. A special file, such as a named pipe, is listed only if it is named
-// like a document, so that it becomes a gap. It is never opened.
+// other than the cluster marker. A special file, such as a named pipe, is listed only if it is
+// named like a document, so that it becomes a gap. It is never opened.
 func (s *search) list(d *folder) *folder {
 	if d.isListed {
 		return d
@@ -85,7 +86,8 @@ func (s *search) list(d *folder) *folder {
 
 // addEntry adds the directory entry with the given name and type to d.
 func (s *search) addEntry(d *folder, name string, mode fs.FileMode) {
-	entryPath, isLink := path.Join(d.dir, name), mode&fs.ModeSymlink != 0
+	entryPath := path.Join(d.dir, name)
+	isLink := mode&fs.ModeSymlink != 0
 	if isLink {
 		mode = 0 // a broken link is a file that cannot be read
 		if info, err := fs.Stat(d.fsys, entryPath); err == nil {
@@ -101,11 +103,13 @@ func (s *search) addEntry(d *folder, name string, mode fs.FileMode) {
 	sub := &folder{location: d.child(name), link: d.link}
 	if isLink && s.isSearchedAnyway(sub) {
 		return
-	} else if isLink && sub.link == nil {
+	}
+	if isLink && sub.link == nil {
 		sub.link = sub
 	}
 	tree, ok := d.fsys.(*archives.FS)
-	if sub.isArchive = ok && tree.IsArchive(sub.dir); sub.isArchive && sub.archivePath == "" {
+	sub.isArchive = ok && tree.IsArchive(sub.dir)
+	if sub.isArchive && sub.archivePath == "" {
 		sub.archivePath = sub.absPath
 	}
 	d.folders = append(d.folders, sub)
@@ -122,7 +126,8 @@ func (s *search) isSearchedAnyway(link *folder) bool {
 		}
 	}
 	below, isInside := strings.CutPrefix(target, realPath(s.root.absPath))
-	return isInside && !strings.Contains("/"+below, "/.") && !link.isNamed(exportDirs) && !link.isNamed(definingDirs)
+	isHidden := strings.Contains("/"+below, "/.")
+	return isInside && !isHidden && !link.isNamedLikePart()
 }
 
 // realPath returns the slash-separated path dir without symbolic links, and with a trailing slash.
@@ -143,9 +148,12 @@ func (d *folder) isNamed(names []string) bool {
 	return slices.Contains(names, name)
 }
 
+// isNamedLikePart reports whether the name of d makes it a part of a capture at its parent.
+func (d *folder) isNamedLikePart() bool { return d.isNamed(exportDirs) || d.isNamed(definingDirs) }
+
 // subfolders returns the folders in d that have one of names.
 func (s *search) subfolders(d *folder, names ...string) []*folder {
-	return filter(s.list(d).folders, func(sub *folder) bool { return sub.isNamed(names) })
+	return lists.Filter(s.list(d).folders, func(sub *folder) bool { return sub.isNamed(names) })
 }
 
 // folderAt returns the folder at the path dir relative to d, or an empty folder if there is none.
@@ -162,13 +170,14 @@ func (s *search) folderAt(d *folder, dir string) *folder {
 
 // filesNamed returns the file in d that has the given name, or nothing.
 func (s *search) filesNamed(d *folder, name string) []*file {
-	return filter(s.list(d).files, func(f *file) bool { return path.Base(f.path) == name })
+	return lists.Filter(s.list(d).files, func(f *file) bool { return path.Base(f.path) == name })
 }
 
 // walk calls visit for d and each folder below it, apart from those below a folder for which visit
 // returns false.
 func (s *search) walk(d *folder, visit func(*folder) bool) {
-	if visit(s.list(d)) {
+	descends := visit(s.list(d))
+	if descends {
 		for _, sub := range d.folders {
 			s.walk(sub, visit)
 		}
@@ -179,7 +188,7 @@ func (s *search) walk(d *folder, visit func(*folder) bool) {
 func (s *search) freeFiles(folders ...*folder) (files []*file) {
 	for _, top := range folders {
 		s.walk(top, func(d *folder) bool {
-			files = append(files, filter(d.files, isFree)...)
+			files = append(files, lists.Filter(d.files, isFree)...)
 			return !d.isTaken
 		})
 	}
@@ -205,16 +214,8 @@ func (s *search) dropIfTooLarge(d *folder) {
 		}
 	}
 	if count > maxUnrelatedEntries {
-		d.files, d.folders, d.err = nil, nil, errTooLarge
+		d.files = nil
+		d.folders = nil
+		d.err = errTooLarge
 	}
-}
-
-// filter returns a new slice with the elements of all for which keep returns true.
-func filter[T any](all []T, keep func(T) bool) (kept []T) {
-	for _, element := range all {
-		if keep(element) {
-			kept = append(kept, element)
-		}
-	}
-	return kept
 }
