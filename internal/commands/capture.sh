@@ -28,19 +28,24 @@ files() {
 
 capture() {
 	find_nodes "$RESTATECTL_ADDRESS"
+	asked=$RESTATECTL_ADDRESS
 	if [ ! -s "$work/nodes" ]; then # only admin nodes serve SQL; look them up in the nodes configuration
-		find_nodes "$(restatectl $short_timeouts metadata get --key nodes_config 2>/dev/null </dev/null | sed -n 's/^ *"address": "\([^"]*\)",*$/\1/p' | head -n 16 | tr '\n' ,)"
+		restatectl $short_timeouts metadata get --key nodes_config 2>/dev/null </dev/null | sed -n 's/^ *"address": "\([^"]*\)",*$/\1/p' | head -n 16 >"$work/advertised"
+		find_other_clusters
+		find_nodes "$(while read -r address; do is_other_cluster "$address" || printf '%s,' "$address"; done <"$work/advertised")"
 	fi
 	case $RESTATECTL_ADDRESS in
 	https:* | http://localhost:5122/) # restatectl 1.7 has no TLS support; try the server's Unix socket
 		for socket in "${RESTATE_BASE_DIR:-/restate-data}"/*/fabric.sock; do
 			if [ ! -s "$work/nodes" ] && [ -S "$socket" ]; then
-				RESTATECTL_ADDRESS=unix:$socket
+				RESTATECTL_ADDRESS=unix:$socket asked=unix:$socket
 				find_nodes "$RESTATECTL_ADDRESS"
 			fi
 		done
 		;;
 	esac
+	sed 's/.* //' "$work/nodes" >"$work/advertised"
+	find_other_clusters
 	query_all_nodes
 	if has_undetected_failure; then
 		sleep 3
@@ -48,7 +53,7 @@ capture() {
 		query_all_nodes
 	fi
 	choose_node
-	if [ ! -s "$work/nodes" ]; then # a server that has not joined a cluster still reports its state
+	if [ ! -s "$work/nodes" ] && [ ! -s "$work/foreign" ]; then # a server that has not joined a cluster still reports its state
 		record restatectl/nodes.txt sh -c 'restatectl "$@" nodes list --extra | grep .' - $short_timeouts
 	fi
 
@@ -76,8 +81,10 @@ record_state() (
 		record_table "$name" &
 	done
 	record_running_settings &
-	record restatectl/status.txt restatectl $short_timeouts status &
-	record restatectl/metadata-servers.txt restatectl $short_timeouts metadata-server list-servers &
+	if [ ! -s "$work/foreign" ]; then # these two commands contact every advertised address
+		record restatectl/status.txt restatectl $short_timeouts status &
+		record restatectl/metadata-servers.txt restatectl $short_timeouts metadata-server list-servers &
+	fi
 	record_metadata bifrost_config &
 	record_metadata schema_registry &
 	record_metadata partition_table
@@ -97,6 +104,7 @@ record_state() (
 find_nodes() {
 	response=$(printf '%s\n' "$1" | tr , '\n' | {
 		while read -r RESTATECTL_ADDRESS; do
+			if [ -z "$RESTATECTL_ADDRESS" ]; then continue; fi
 			rows=$(restatectl $short_timeouts sql --json 'SELECT plain_node_id, address FROM nodes' </dev/null) && printf '%s %s\n' "$RESTATECTL_ADDRESS" "$rows" &
 		done
 	} 2>/dev/null | head -n 1)
@@ -106,12 +114,61 @@ find_nodes() {
 		sed -n 's/^"plain_node_id":"\(N[0-9]\{1,9\}\)".*"address":"\(https\{0,1\}:[]A-Za-z0-9.:/_%[-]*\)".*/\1 \2/p' | sort | head -n 100 >"$work/nodes"
 }
 
+# find_other_clusters adds to $work/foreign those addresses in $work/advertised that lead to another
+# cluster than $asked does, as when a port is forwarded to a machine that runs a server of its own.
+# The fingerprints decide. Without them, the names of the cluster and of its nodes must agree.
+find_other_clusters() (
+	if [ ! -s "$work/advertised" ]; then exit; fi
+	printf '%s\n' "$asked" | tr , '\n' | {
+		while read -r address; do print_identity "$address" & done
+		wait
+	} >>"$work/identity" &
+	count=0
+	while read -r address; do
+		count=$((count + 1))
+		print_identity "$address" >"$work/identity-$count" &
+		if [ $((count % 16)) = 0 ]; then wait; fi
+	done <"$work/advertised"
+	wait
+	count=0
+	while read -r address; do
+		count=$((count + 1))
+		if ! is_other_cluster "$address" && identities_differ "$work/identity" "$work/identity-$count"; then
+			printf '%s\n' "$address" >>"$work/foreign"
+			printf 'From this machine, %s leads to another cluster than %s. It is left out.\n' "$(json_string "$address")" "$asked" >&2
+		fi
+	done <"$work/advertised"
+)
+
+# print_identity ADDRESS prints lines "KEY VALUE" for the cluster of the server at ADDRESS: its name
+# and fingerprint, which need the metadata store, and the name for each node id, which does not.
+print_identity() (
+	unset RESTATECTL_ADDRESS
+	timeout 4 restatectl $short_timeouts $single_address_flag "$1" metadata get --key nodes_config |
+		sed -n 's/^  "cluster_\([a-z]*\)": \(["1-9][^,]*\).*/\1 \2/p' &
+	timeout 4 restatectl $short_timeouts $single_address_flag "$1" nodes list |
+		awk '$1 ~ /^N[0-9]+$/ && $2 ~ /^[0-9]+$/ { print $1, $3 }'
+	wait
+) </dev/null 2>/dev/null
+
+# identities_differ FILE FILE succeeds if two outputs of print_identity contradict each other, or
+# both list nodes and have none in common.
+identities_differ() {
+	awk 'FILENAME == ARGV[1] { known[$1] = $0; if (/^N/) first_lists = 1; next }
+		/^N/ { second_lists = 1; if ($1 in known) shared = 1 }
+		$1 in known { if (known[$1] != $0) differ = 1; else if ($1 == "fingerprint") same = 1 }
+		END { exit same || !(differ || first_lists && second_lists && !shared) }' "$1" "$2"
+}
+
+is_other_cluster() { grep -qsxF -e "$1" "$work/foreign"; }
+
 # query_all_nodes asks every node, 16 at a time, for the liveness of its peers, for one setting of
 # every peer, and for a small metadata document. The last two reveal broken links: a node gets no
 # setting from a peer that it cannot reach, and times out if it cannot reach the metadata store.
 query_all_nodes() (
 	queried=0
 	while read -r via_node address; do
+		if is_other_cluster "$address"; then continue; fi
 		RESTATECTL_ADDRESS=$address
 		record "restatectl/seen-by-$via_node.json" restatectl $short_timeouts sql --json "SELECT '$via_node' AS seen_by, plain_node_id, gen_node_id, state FROM nodes" &
 		record "observer-$via_node" restatectl $short_timeouts sql --json "SELECT '$via_node' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'" &
@@ -141,22 +198,22 @@ choose_node() {
 	case $RESTATECTL_ADDRESS in
 	unix:*) echo "$RESTATECTL_ADDRESS" >>"$work/stores" ;;
 	esac
-	if [ ! -s "$work/nodes" ] && record observer-store restatectl $short_timeouts metadata get --key nodes_config; then
+	if [ ! -s "$work/nodes" ] && [ ! -s "$work/foreign" ] && record observer-store restatectl $short_timeouts metadata get --key nodes_config; then
 		echo "$RESTATECTL_ADDRESS" >"$work/stores"
 		single_address_flag=--address
 	fi
 	while read -r id address; do
 		alive=$(cat "$work/capture/restatectl/seen-by-$id.json" 2>/dev/null | tr '{' '\n' | grep -c '"alive"')
-		missed=$(grep "'$id' AS reached_by" "$work/requests" | sed 's/N[0-9]*: Internal error: Unable to open a remote scanner//g' |
+		missed=$(grep -s "'$id' AS reached_by" "$work/requests" | sed 's/N[0-9]*: Internal error: Unable to open a remote scanner//g' |
 			tr ' ' '\n' | grep -c -e '^N[0-9]*:$' -e "^'restate.public.config'\$")
 		if [ "$alive" -gt "$max_alive" ] || { [ "$alive" = "$max_alive" ] && [ "$missed" -lt "$min_missed" ]; }; then
 			max_alive=$alive min_missed=$missed node=$id RESTATECTL_ADDRESS=$address
 		fi
 	done <"$work/nodes"
 	# Behind a forwarded port no advertised address is reachable, so read through the given address.
-	if [ -s "$work/nodes" ] && [ "$max_alive" = 0 ] && [ ! -s "$work/stores" ]; then
+	if { [ -s "$work/nodes" ] || [ -s "$work/foreign" ]; } && [ "$max_alive" = 0 ] && [ ! -s "$work/stores" ]; then
 		(
-			forwarded=$RESTATECTL_ADDRESS
+			forwarded=${RESTATECTL_ADDRESS%%,*}
 			unset RESTATECTL_ADDRESS
 			record observer-store restatectl $short_timeouts $single_address_flag "$forwarded" metadata get --key nodes_config && echo "$forwarded" >"$work/stores"
 		)
@@ -342,6 +399,7 @@ list_ingresses() {
 		tr -d ' \n' <"$work/capture/metadata/nodes_config.json" | tr '{' '\n' |
 			sed -n 's/^"address":"\(https\{0,1\}:[]A-Za-z0-9.:/_%[-]*\)".*"current_generation":\[\([0-9]\{1,9\}\),.*/N\2 \1/p' | sort | head -n 100
 	fi | while read -r id address; do
+		if is_other_cluster "$address"; then continue; fi
 		# bind-address sorts before bind-port, and overrides it
 		port=$(tr '{' '\n' <"$work/capture/restatectl/sql-config.json" | grep "^\"plain_node_id\":\"$id\".*\"key\":\"ingress[.]bind-[ap]" |
 			sort | sed -n 's/.*[:"]\([0-9]\{1,5\}\)"}.*/\1/p' | head -n 1)

@@ -40,16 +40,19 @@ case "$*" in
 *) echo '[]' ;;
 esac`
 
-// captureThroughForwardedPort runs the capture script against forwardedRestatectl, which serves the
-// capture in the directory original. It returns the directory of the new capture.
-func captureThroughForwardedPort(t *testing.T, original string) string {
+// captureThroughForwardedPort runs the capture script against the script restatectl, which serves
+// the capture in the directory original. It returns the directory of the new capture.
+func captureThroughForwardedPort(t *testing.T, restatectl, original string) string {
 	t.Helper()
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("no shell is installed")
 	}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(forwardedRestatectl), 0o700); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(restatectl), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "sleep"), []byte("#!/bin/sh\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	_, script, _ := runCLI(t, nil, "capture", "--address", "http://forwarded:5122/")
@@ -76,7 +79,7 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	capture := captureThroughForwardedPort(t, original)
+	capture := captureThroughForwardedPort(t, forwardedRestatectl, original)
 	t.Run("falls back to --single-address", func(t *testing.T) {
 		for _, name := range []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "pp_epoch_0.json"} {
 			want, _ := os.ReadFile(filepath.Join(original, "metadata", name))
@@ -102,4 +105,42 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 			t.Errorf("the final versions are %s, want bifrost_config 999 and nodes_config %d", final, version)
 		}
 	})
+}
+
+// twoClustersRestatectl imitates restatectl 1.7.12 on a machine where the forwarded port leads to
+// the cluster 1111, and the address that its node advertises to the cluster 2222. Every output has
+// the number of its cluster. FAULT stands for a pattern of the requests that fail.
+const twoClustersRestatectl = `#!/bin/sh
+if [ "$1" = --connect-timeout ]; then shift 4; fi
+cluster=2222
+case "$RESTATECTL_ADDRESS $1 $2" in *forwarded*' sql '* | *--single-address*forwarded*) cluster=1111 ;; esac
+case $1 in --*address) shift 2 ;; esac
+case "$cluster $*" in
+FAULT) exit 1 ;;
+*--version) echo 'restatectl 1.7.12' ;;
+*"address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://advertised.invalid/"}]' ;;
+*"nodes list") echo " N1  1  node-$cluster" ;;
+*"metadata get"*) printf '{\n  "cluster_fingerprint": %s,\n  "address": "http://advertised.invalid/"\n}\n' $cluster ;;
+*) echo "[{\"state\":\"alive\",\"cluster\":$cluster}]" ;;
+esac`
+
+func TestCaptureScript_LeavesOutOtherClusterAtAdvertisedAddress(t *testing.T) {
+	for name, test := range map[string]struct{ fault, wantFile string }{
+		"only fingerprints":  {`*"nodes list"`, "metadata/bifrost_config.json"},
+		"no metadata quorum": {`"1111 metadata"*`, "restatectl/sql-logs.json"},
+		"no admin role":      {`"1111 sql"*`, "metadata/bifrost_config.json"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			capture := captureThroughForwardedPort(t, strings.Replace(twoClustersRestatectl, "FAULT", test.fault, 1), "")
+			if got, err := os.ReadFile(filepath.Join(capture, test.wantFile)); !bytes.Contains(got, []byte("1111")) {
+				t.Errorf("%s is %q: %v", test.wantFile, got, err)
+			}
+			files, _ := filepath.Glob(filepath.Join(capture, "*", "*"))
+			for _, file := range files {
+				if content, _ := os.ReadFile(file); bytes.Contains(content, []byte("2222")) {
+					t.Errorf("%s comes from the other cluster", filepath.Base(file))
+				}
+			}
+		})
+	}
 }
