@@ -57,8 +57,8 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 	},
 }
 
-// NewScaleDownReport evaluates the removal of the registered nodes of s that a compose file, a
-// Kubernetes manifest or Helm values no longer start, and the loss of the roles that the other nodes
+// NewScaleDownReport evaluates the removal of the registered nodes of s that a compose file or a
+// Kubernetes manifest no longer starts, and the loss of the roles that the other nodes
 // no longer get. manifest is that file, read as a capture. The report has no nodes if none is
 // dropped, or if that is unknown. It returns analyze.ErrNoNodes if the nodes configuration is missing
 // or incomplete.

@@ -69,8 +69,8 @@ func runRemovable(c *invocation) error {
 	return c.writeRemovalReport(s, answer, len(selectors) > 0)
 }
 
-// isManifestPath reports whether an argument names a compose file, a Kubernetes manifest or Helm
-// values. No capture is a YAML file.
+// isManifestPath reports whether an argument names a compose file or a Kubernetes manifest.
+// No capture is a YAML file.
 func isManifestPath(argument string) bool {
 	extension := strings.ToLower(filepath.Ext(argument))
 	return (extension == ".yaml" || extension == ".yml") && !isDir(argument)

@@ -206,7 +206,7 @@ func detectListing(f *inputFile) decoder {
 	})
 }
 
-// detectDeployment detects a compose file, Kubernetes manifests or Helm values.
+// detectDeployment detects a compose file, Kubernetes manifests, or input for the Helm chart.
 func detectDeployment(f *inputFile) decoder {
 	if f.Size > maxAuxiliaryFileSize || !f.named && !hasConfigExtension(string(f.Name)) {
 		return nil
@@ -218,6 +218,8 @@ func detectDeployment(f *inputFile) decoder {
 	servers, err := serverconfig.ParseManifest(f.Source, whole)
 	if err != nil && f.named && !isJSON && !errors.Is(err, serverconfig.ErrNotManifest) {
 		return rejectFile(f, err.Error())
+	} else if errors.Is(err, serverconfig.ErrNotRendered) && !isJSON {
+		return func(r *Reader) { r.AddGap(documents.SkippedInput(f.Name, err.Error())) }
 	} else if err != nil || isJSON && len(servers) == 0 {
 		return nil
 	}

@@ -62,10 +62,13 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 			keys = append(keys, string(d.Kind)+" as "+name)
 		}
 	}
+	isSkipped := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped })
 	switch {
 	case slices.ContainsFunc(s.Documents, identifiesCapture):
 		return DocumentFile, keys
-	case s.Repository != nil, slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped }):
+	case isSkipped && hasConfigExtension(name):
+		return ConfigFile, nil
+	case s.Repository != nil, isSkipped:
 		return ListingFile, keys
 	case len(s.Documents)+len(s.Observations) > 0, s.Manifest != nil, s.Pasted != nil,
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }),

@@ -202,8 +202,7 @@ func (v namespaceView) hasOwnerOf(object *yamlValue) bool {
 	})
 }
 
-// operatorVariables are the environment variables that the Restate operator and the Helm chart
-// declare.
+// operatorVariables are the environment variables that the Restate operator declares.
 var operatorVariables = []string{"POD_NAME", "POD_ZONE", "POD_REGION", "SERVICE_NAME"}
 
 // envReferencePattern matches a Kubernetes variable reference, $(NAME). Kubernetes leaves a
@@ -297,19 +296,4 @@ func (w *workload) expandReferences(value string) string {
 		return "${}"
 	}
 	return value
-}
-
-// parseHelmValues returns the workload that root describes if it is a values file of Restate's Helm
-// chart, and nil otherwise. The image may be omitted.
-func parseHelmValues(root *yamlValue) []workload {
-	w := parseContainer(root, operatorVariables, newObjectIndex(nil).inNamespace(""))
-	w.image = root.str("image", "repository")
-	if root.get("kind") != nil || root.get("services") != nil || !w.isServer() {
-		return nil
-	}
-	w.image += ":" + root.str("image", "tag")
-	w.Name = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate"))
-	w.hostname = string(w.Name) + "-" + ordinalPlaceholder
-	w.setReplicas(root.str("replicaCount"))
-	return []workload{w}
 }

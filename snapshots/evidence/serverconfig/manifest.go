@@ -19,14 +19,17 @@ var (
 	emptyDocumentPattern = text.LazyRegexp(`\A(?:\s|---|\.\.\.|#[^\n]*(?:\n|\z))*\z`)
 )
 
-// ErrNotManifest means that a file is not a compose file, a Kubernetes manifest or a Helm values
-// file, or is larger than 1 MiB.
+// ErrNotManifest means that a file does not describe a deployment, or is larger than 1 MiB.
 var ErrNotManifest = errors.New("no manifest")
 
-// ParseManifest returns the Restate servers that a compose file, Kubernetes manifests or Helm
-// values start, which may be none. It returns ErrNotManifest for other files, including other YAML,
-// and another error for an unrendered template and for YAML that is invalid or too large.
+// ParseManifest returns the Restate servers that a compose file or Kubernetes manifests start, which
+// may be none. It returns ErrNotManifest for other files, including other YAML, an error that wraps
+// ErrNotRendered for the input of Restate's Helm chart, and another error for a template and for
+// YAML that is invalid or too large.
 func ParseManifest(source *text.Source, file []byte) (servers []*Server, err error) {
+	if err := rejectChartInput(source, file); err != nil {
+		return nil, err
+	}
 	if len(file) > maxFileSize || !hasManifestKey(file) {
 		return nil, ErrNotManifest
 	}
@@ -61,7 +64,7 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	}
 	var found []workload
 	for _, object := range objects {
-		found = append(append(found, parseCompose(object)...), parseHelmValues(object)...)
+		found = append(found, parseCompose(object)...)
 	}
 	for _, w := range append(found, parseKubernetes(objects)...) {
 		servers = append(servers, w.buildServer(source))
@@ -86,9 +89,8 @@ var manifestStructures = [][]func() *regexp.Regexp{
 	{ // a compose file that only includes others
 		text.LazyRegexp(`(?m)^include:(?:\s|#.*)*[-\[].*compose.*\.ya?ml`),
 	},
-	{ // Helm values
+	{ // the values of some Helm chart
 		text.LazyRegexp(`(?m)^replicaCount: *\d`),
-		text.LazyRegexp(`(?m)^image:`),
 	},
 }
 

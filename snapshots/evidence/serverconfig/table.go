@@ -1,5 +1,5 @@
 // Package serverconfig parses the configuration of Restate servers from restate.toml files,
-// environment variables, compose files, Kubernetes manifests and Helm values into a Server. Package
+// environment variables, compose files and Kubernetes manifests into a Server. Package
 // snapshots calls the parsers, and the configuration rules check the result.
 //
 // The package also has a catalog, table.tsv, of the settings that each Restate release reads and

@@ -1,0 +1,45 @@
+package serverconfig
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
+)
+
+// ErrNotRendered means that a file is input for Restate's Helm chart. Only the templates of the
+// chart, which change between releases, decide which servers it starts.
+var ErrNotRendered = errors.New("input for Restate's Helm chart")
+
+var (
+	// chartReferencePattern matches the chart in a release of Flux, Argo CD or Helmfile.
+	chartReferencePattern = text.LazyRegexp(`[\s{,](?:chart|url|repoURL): *\S*restate-helm["']?[\s,}]`)
+	// objectKeyPattern matches a top-level key of a Kubernetes object or a compose file.
+	objectKeyPattern = text.LazyRegexp(`(?m)^(?:apiVersion|kind|services):`)
+	// valuesKeyPattern matches a top-level key of the chart's values.
+	valuesKeyPattern = text.LazyRegexp(
+		`(?m)^(?:(?:replicaCount|nameOverride|nodeName|advertisedAddress):|image:[\s{]*repository:|env:\s*[-\[#])`)
+)
+
+// rejectChartInput returns an error that wraps ErrNotRendered if file, the content of source, has
+// values for Restate's Helm chart or installs it. Otherwise it returns nil.
+func rejectChartInput(source *text.Source, file []byte) error {
+	switch {
+	case len(file) > maxFileSize || !bytes.Contains(bytes.ToLower(file), []byte("restate")):
+		return nil
+	case valuesKeyPattern().Match(file) && !objectKeyPattern().Match(file):
+		return fmt.Errorf("%w: %s", ErrNotRendered, RenderAdvice(source.Name))
+	case chartReferencePattern().Match(file):
+		return fmt.Errorf("%w: save its values in a file, %s", ErrNotRendered, RenderAdvice("VALUES.yaml"))
+	}
+	return nil
+}
+
+// RenderAdvice returns a clause with the command that renders Restate's Helm chart with the given
+// values file.
+func RenderAdvice(values text.Untrusted) string {
+	return "run `helm template restate oci://ghcr.io/restatedev/restate-helm --version VERSION --values " +
+		wording.ShellQuotePath(values.String()) + " > restate.rendered.yaml`, and pass the result instead"
+}
