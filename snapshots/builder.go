@@ -51,6 +51,11 @@ func (b *Builder) AddGap(gap documents.Gap) {
 // which must decode it first so that its anomalies are recorded.
 func (b *Builder) Add(d *PendingDocument) {
 	s := b.snapshot
+	if d.isPlaceholder() {
+		gap := documents.Gap{Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: reasonPlaceholder}
+		s.Gaps = append(s.Gaps, gap)
+		return
+	}
 	switch d.Kind {
 	case documents.ClusterMarker, documents.SnapshotRepository: // a capture has many of these
 		b.keep(d)

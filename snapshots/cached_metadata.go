@@ -1,9 +1,7 @@
 package snapshots
 
 import (
-	"maps"
-	"slices"
-
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -18,28 +16,30 @@ type CachedMetadata struct {
 	Epochs     []*Epoch
 }
 
-// addTombstones adds a removed node for each id that appears in a nodeset but not in n, because the
-// table nodes omits removed nodes. Such an id may also never have been registered.
-func (n *NodesConfiguration) addTombstones(all ...*Logs) {
-	if !n.allListed {
-		return // a missing node may be in the unreadable part
-	}
-	at, missing := n.Document.Pos(n.Document.Offset, ""), make(map[cluster.NodeID]*Node)
-	for _, logs := range all {
-		for log := range logs.All() {
-			for i := range log.Segments {
-				if log.Segments[i].Placement == nil {
-					continue
-				}
-				for _, id := range log.Segments[i].Placement.Nodeset {
-					if n.Get(id) == nil {
-						missing[id] = &Node{ID: id, Removed: true, Pos: at}
-					}
-				}
-			}
+// showsWholeChains reports whether the rows from which logs was built are those of the whole table
+// logs. The view logs_tail_segments has the same columns, and the rows with the highest segment
+// index of each log. Log ids count from 0 without a hole, unless a query selected some.
+func showsWholeChains(logs *Logs) bool {
+	hasOlderSegment, allBeginAtStart := false, true
+	var next cluster.LogID
+	for log := range logs.All() {
+		if log.ID != next {
+			return false
 		}
+		next++
+		first := &log.Segments[0]
+		hasOlderSegment = hasOlderSegment || first.Index != log.Tail().Index
+		allBeginAtStart = allBeginAtStart && first.BaseLSN == cluster.OldestLSN
 	}
-	n.setNodes(slices.AppendSeq(n.nodes, maps.Values(missing)))
+	return hasOlderSegment || allBeginAtStart
+}
+
+// withTombstonesOf returns a copy of n, which comes from the table nodes, with the tombstones that
+// the stored document has for the ids that n lacks.
+func (n *NodesConfiguration) withTombstonesOf(stored *NodesConfiguration) *NodesConfiguration {
+	return n.WithNodes(lists.Filter(stored.nodes, func(node *Node) bool {
+		return node.Removed && n.Get(node.ID) == nil
+	})...)
 }
 
 // addJoinedNodes adds the nodes that are registered in newer but missing from n: they joined after
@@ -55,6 +55,9 @@ func (n *NodesConfiguration) addJoinedNodes(newer *NodesConfiguration) {
 // captured. It also adds nodes that joined after the nodes configuration was captured.
 func (s *Snapshot) fillFromCachedMetadata() {
 	cached := &s.Cached
+	if cached.Logs != nil && !s.Origin.QueriedAllSegments && !showsWholeChains(cached.Logs) {
+		cached.Logs.Document.Complete = false
+	}
 	s.cachedDocuments = make(map[documents.Kind]*documents.Document)
 	if s.Logs == nil && cached.Logs != nil {
 		s.Logs, s.cachedDocuments[documents.BifrostConfig] = cached.Logs, cached.Logs.Document
@@ -68,10 +71,12 @@ func (s *Snapshot) fillFromCachedMetadata() {
 	if cached.Nodes == nil {
 		return
 	}
-	cached.Nodes.addTombstones(cached.Logs, s.Logs)
 	if s.Nodes == nil {
 		s.Nodes, s.cachedDocuments[documents.NodesConfig] = cached.Nodes, cached.Nodes.Document
-	} else if cached.Nodes.Document.Version > s.Nodes.Document.Version {
+		return
+	}
+	cached.Nodes = cached.Nodes.withTombstonesOf(s.Nodes)
+	if cached.Nodes.Document.Version > s.Nodes.Document.Version {
 		s.Nodes.addJoinedNodes(cached.Nodes)
 	}
 }

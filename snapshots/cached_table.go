@@ -126,10 +126,6 @@ func (t *CachedTable) buildLogs() *Logs {
 		}
 		log.Segments = append(log.Segments, segment.Segment)
 	}
-	// One segment for each log may be the view logs_tail_segments, which omits the rest of the chains.
-	if len(segments) > 0 && len(segments) == logs.Len() && segments[0].BaseLSN != cluster.OldestLSN {
-		d.Complete = false
-	}
 	return logs
 }
 

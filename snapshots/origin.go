@@ -25,6 +25,8 @@ type Origin struct {
 
 	// HasCaptureRecord is set if the capture script or a status dump recorded its requests.
 	HasCaptureRecord bool
+	// QueriedAllSegments is set if that record shows a query for the whole table logs.
+	QueriedAllSegments bool
 	// HasStore is set if the capture has a copy of a metadata store or of a log store.
 	HasStore bool
 	// HasLiveState is set if the capture has results of `restatectl sql`.

@@ -44,10 +44,12 @@ func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 // output only if the captured nodes configuration does not decide the question.
 func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 	switch class := s.Nodes.Class(id); {
+	case s.Nodes.Member(id).State.HoldsNoData():
+		return Disabled
 	case class == cluster.Registered:
 		return Registered
-	case s.IsFromCache(documents.NodesConfig) && s.IsFullyCaptured(documents.NodesConfig):
-		return RemovedOrUnknown // the table nodes omits tombstones
+	case class == cluster.Unlisted:
+		return RemovedOrUnknown
 	case class == cluster.Removed:
 		return Removed
 	case class == cluster.Unknown && s.IsFullyCaptured(documents.NodesConfig):
@@ -79,11 +81,14 @@ const (
 	Unverified Presence = "not captured"
 	Registered Presence = "registered"
 	Removed    Presence = "removed"
+	// Disabled means that the node is registered, but Restate ignores it in nodesets as if it were
+	// removed.
+	Disabled Presence = "disabled"
 	// Unknown means that there is not even a tombstone. Only the document nodes_config proves that.
 	Unknown Presence = "unknown"
 	// RemovedOrUnknown means that the node is not registered, and the evidence does not show why.
 	RemovedOrUnknown Presence = "removed or unknown"
 )
 
-// IsAbsent reports whether the node is known not to be registered.
+// IsAbsent reports whether the node is known to be disabled, or not to be registered.
 func (p Presence) IsAbsent() bool { return p != Unverified && p != Registered }

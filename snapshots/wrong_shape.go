@@ -79,3 +79,18 @@ type logsShape struct {
 	hasSegmentFields bool // at least one segment is an object, or contains one
 	hasSegmentShape  bool // at least one segment has a kind, and a string as its parameters
 }
+
+// reasonPlaceholder is the reason of the gap for a document that isPlaceholder recognizes.
+const reasonPlaceholder = "an empty placeholder from a node that has not loaded the document: " +
+	"export it from another node, or when the metadata store has a quorum"
+
+// isPlaceholder reports whether d has version 0 and no entries. A node that started without a
+// metadata quorum returns such a value in place of a document (seen with Restate 1.8.1).
+func (d *PendingDocument) isPlaceholder() bool {
+	hasList := d.logs != nil || d.HasList("nodes") || d.HasList("partitions")
+	hasLogs := d.logs != nil && d.logs.Len() > 0
+	if !hasList || hasLogs || len(d.Lists["nodes"])+len(d.Lists["partitions"]) > 0 || len(d.Gaps) > 0 {
+		return false
+	}
+	return d.Fields.Optional("version", "version", nil).Raw == "0"
+}

@@ -36,31 +36,47 @@ func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 
 // absenceWarnings holds the warning for each kind of absent nodeset member. %v is the node.
 var absenceWarnings = map[snapshots.Presence]string{
-	snapshots.Removed: "%v was removed from the cluster. Restate no longer counts it in quorums, and cannot read the copies that it stored.",
+	snapshots.Removed:  "%v was removed from the cluster. Restate no longer counts it in quorums, and cannot read the copies that it stored.",
+	snapshots.Disabled: "%v is disabled. Restate no longer counts it in quorums, and does not read its copies.",
 	snapshots.Unknown: "%v is not in the nodes configuration. Restate counts it in quorums, but it never responds. " +
 		"`restatectl replicated-loglet info` panics on this loglet.",
 	snapshots.RemovedOrUnknown: "%v is not registered: it was removed, or is unknown. " +
 		"The output of `restatectl metadata get -k nodes_config` shows which.",
 }
 
-// markAbsentMembers adds a warning to described for each distinct nodeset member that is not
-// registered, and completes the members' classes and labels from pasted restatectl output.
+// pastedClasses holds the class of a member that only pasted output describes.
+var pastedClasses = map[snapshots.Presence]cluster.Class{
+	snapshots.Registered:       cluster.Registered,
+	snapshots.Disabled:         cluster.Registered,
+	snapshots.Removed:          cluster.Removed,
+	snapshots.RemovedOrUnknown: cluster.Unlisted,
+}
+
+// markAbsentMembers adds a warning to described for each distinct nodeset member whose copies are
+// out of reach, and completes the members' classes and labels from pasted restatectl output.
 func (w *describer) markAbsentMembers(described *Loglet) {
 	warned := make(map[cluster.NodeID]bool)
 	for i := range described.Nodeset {
 		member := &described.Nodeset[i]
-		presence := w.snapshot.Presence(member.Node)
-		if member.Class == cluster.Undetermined || presence == snapshots.RemovedOrUnknown {
-			member.Label = string(presence)
+		if member.Class == cluster.Undetermined {
+			presence := w.snapshot.Presence(member.Node)
+			member.Class, member.Label = pastedClasses[presence], string(presence)
 		}
-		if member.Class == cluster.Undetermined && presence == snapshots.Registered {
-			member.Class = cluster.Registered
-		} else if member.Class == cluster.Undetermined && presence == snapshots.Removed {
-			member.Class = cluster.Removed
-		}
-		if presence.IsAbsent() && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {
+		warning := w.memberWarning(member.Node)
+		if warning != "" && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {
 			warned[member.Node] = true
-			described.Warnings = append(described.Warnings, fmt.Sprintf(absenceWarnings[presence], member.Node))
+			described.Warnings = append(described.Warnings, warning)
 		}
 	}
+}
+
+// memberWarning returns why the nodeset member id does not serve its copies, or "" if it may.
+func (w *describer) memberWarning(id cluster.NodeID) string {
+	if presence := w.snapshot.Presence(id); presence.IsAbsent() {
+		return fmt.Sprintf(absenceWarnings[presence], id)
+	}
+	if member := w.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {
+		return fmt.Sprintf("%v (%s) has no copies of the records.", id, member.Label())
+	}
+	return ""
 }

@@ -160,7 +160,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	effective, known := cluster.IDs(checker.Effective()), true
 	for k, id := range placement.Nodeset {
 		member, m := diagnosis.LookupMember(w.snapshot, id), &described.Nodeset[k]
-		if member.Class == cluster.Undetermined {
+		if member.Class == cluster.Undetermined || member.Class == cluster.Unlisted {
 			known = false
 			continue
 		}

@@ -197,7 +197,7 @@ func formatMembers(p *page.Page, members []Member) string {
 		return ""
 	}
 	usual := cluster.Undetermined
-	if slices.ContainsFunc(members, func(m Member) bool { return m.Class != usual }) {
+	if slices.ContainsFunc(members, func(m Member) bool { return m.Class != usual && m.Class != cluster.Unlisted }) {
 		usual = cluster.Registered
 	}
 	var list []string

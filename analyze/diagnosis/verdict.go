@@ -309,7 +309,7 @@ func absenceOf(s *evidence.Capture, f *lint.Finding) string {
 	case s.Nodes == nil:
 		return ""
 	}
-	if member := s.Nodes.Member(id); member.Class == cluster.Removed || member.State.HoldsNoData() || member.WasNeverLogServer() {
+	if member := s.Nodes.Member(id); member.Class.MayBeRemoved() || member.State.HoldsNoData() || member.WasNeverLogServer() {
 		return member.Label()
 	}
 	return ""

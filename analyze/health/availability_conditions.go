@@ -187,7 +187,7 @@ func (a *assessor) addNodeFaults() {
 	st.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
 	voters := sortedUnique(a.snapshot.Observations.MetadataMembers())
 	st.addIfAny(Condition{Kind: RemovedVoters, Nodes: filter(voters, func(id cluster.NodeID) bool {
-		return a.evidence.EffectiveNodes.Class(id) == cluster.Removed
+		return a.evidence.EffectiveNodes.Class(id).MayBeRemoved()
 	})})
 }
 

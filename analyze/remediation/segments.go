@@ -249,7 +249,7 @@ func OwnDiskActions(status *health.Status) actions.List {
 // the plan has already asked whether their disks exist.
 func (m *model) formerDisks() []cluster.NodeID {
 	ids := filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
-		return m.nodes().Class(id) == cluster.Removed || m.hasTakenID(id)
+		return m.nodes().Class(id).MayBeRemoved() || m.hasTakenID(id)
 	})
 	for _, goal := range m.faults() {
 		for _, action := range filter(goal.Actions, usesKeptDisk) {
@@ -294,7 +294,7 @@ func hasActiveReplica(e *sim.Evidence, p *durability.Partition) bool {
 }
 
 func removedAmong(e *sim.Evidence, ids []cluster.NodeID) []cluster.NodeID {
-	return filter(ids, func(id cluster.NodeID) bool { return e.EffectiveNodes.Class(id) == cluster.Removed })
+	return filter(ids, func(id cluster.NodeID) bool { return e.EffectiveNodes.Class(id).MayBeRemoved() })
 }
 
 // takenIDsAreUnreferenced requires that no segment means an earlier log server with the id of one of

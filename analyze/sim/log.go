@@ -83,13 +83,28 @@ func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum)
 	return quorum.FMajority(func(m cluster.Member) bool { return s.respondsToSeal(c, from, m) }).Passed()
 }
 
+// sealDependsOnUnlisted reports whether placement has members that are removed or unknown, and lacks
+// an f-majority in component c if they are unknown, because Restate then counts them.
+func (s *Scenario) sealDependsOnUnlisted(c *component, from int, placement *snapshots.Placement) bool {
+	if placement.MemberCounts.Unlisted == 0 {
+		return false
+	}
+	members := s.evidence.EffectiveNodes.Members(placement.Nodeset)
+	for i := range members {
+		if members[i].Class == cluster.Unlisted {
+			members[i].Class = cluster.Unknown
+		}
+	}
+	return !s.hasFMajorityIn(c, from, &nodesetQuorum{Checker: cluster.NewChecker(members, placement.Replication)})
+}
+
 // sequencerRuns returns the value of logState.sequencerRuns for the open segment tail. A sequencer
 // is one process: it does not return when its node restarts. A node or a generation that the nodes
 // configuration does not know yet may have started after the export.
 func (e *Evidence) sequencerRuns(tail *snapshots.Segment) Tristate {
 	node, generation := e.Node(tail.Sequencer.ID), tail.Sequencer.Generation
 	switch {
-	case e.EffectiveNodes.Member(tail.Sequencer.ID).Class == cluster.Removed:
+	case e.EffectiveNodes.Member(tail.Sequencer.ID).Class.MayBeRemoved():
 		return No
 	case node == nil:
 		return Unknown
@@ -134,6 +149,8 @@ func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTa
 		return Unknown, Unknown
 	case !s.hasFMajorityIn(c, from, quorum):
 		return No, No
+	case s.sealDependsOnUnlisted(c, from, tail.Placement):
+		return Unknown, Unknown
 	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.respondsToSeal(c, -1, m) }):
 		return Yes, Yes
 	}

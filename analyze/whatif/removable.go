@@ -86,7 +86,9 @@ func NewRemovalReport(version string, s *evidence.Capture, selectors []string) (
 	}
 	all := len(selectors) == 0
 	if all {
-		unknown := noderefs.Find(s.Snapshot, func(id cluster.NodeID) bool { return s.Nodes.Class(id) == cluster.Unknown })
+		unknown := noderefs.Find(s.Snapshot, func(id cluster.NodeID) bool {
+			return s.Nodes.Get(id) == nil && s.Nodes.Class(id).IsAbsent()
+		})
 		ids = slices.Concat(diagnosis.ConfiguredNodes(s), slices.DeleteFunc(unknown.ReferencedNodes(), func(id cluster.NodeID) bool {
 			return !unknown.Lookup(id).IsNeeded()
 		}))

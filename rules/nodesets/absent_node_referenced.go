@@ -27,7 +27,7 @@ var AbsentNodeReferenced = &lint.Rule{
 
 func checkAbsentNodeReferenced(pass *lint.Pass) {
 	pass.RequireDocuments(documents.BifrostConfig, documents.EpochMetadata)
-	index := references.Where(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.Class == cluster.Unknown })
+	index := references.Where(pass, func(m cluster.Member) bool { return m.Class.IsAbsent() })
 	for _, id := range index.ReferencedNodes() {
 		switch refs := index.Lookup(id); {
 		case refs.Nodesets.Count(noderefs.Untrimmed) > 0:
@@ -35,7 +35,11 @@ func checkAbsentNodeReferenced(pass *lint.Pass) {
 			reportUnknownNode(pass, refs)
 		case refs.IsNeeded():
 			uses, at := references.DescribeOtherUses(refs)
-			pass.ReportAs(lint.Predicate{One: "was removed too early: " + references.FormatDependents(pass, refs, "it")}, lint.Finding{
+			absence := "was removed too early: "
+			if pass.Snapshot.Nodes.Class(id) == cluster.Unlisted {
+				absence = isUnlisted.One + ": "
+			}
+			pass.ReportAs(lint.Predicate{One: absence + references.FormatDependents(pass, refs, "it")}, lint.Finding{
 				Subject:  lint.Subject{Node: &id},
 				Observed: "still referenced by " + uses,
 				Expected: "no references to a node when it is removed",

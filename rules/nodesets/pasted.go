@@ -15,7 +15,7 @@ import (
 // with one of the given presences, in a capture in which pasted restatectl output stands in for the
 // nodes configuration or the log metadata.
 //
-// Such output shows neither storage states nor trim points, so the findings make no statement about
+// Such output shows no trim points, so the findings make no statement about
 // quorums or data loss, and their steps only collect evidence.
 func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 	return func(pass *lint.Pass) {
@@ -41,7 +41,7 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots
 		Subject:  lint.Subject{Node: &id},
 		Affected: affected,
 		Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[0].ID),
-		Expected: "a nodeset of registered nodes",
+		Expected: "a nodeset of registered nodes that are not disabled",
 		Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
 			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
 		Pos:     loglets[0].Pos,
@@ -52,5 +52,6 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots
 var pastedAbsences = map[snapshots.Presence]lint.Predicate{
 	snapshots.Removed:          wasRemoved,
 	snapshots.Unknown:          isUnknown,
-	snapshots.RemovedOrUnknown: {One: "was removed or is unknown", Many: "were removed or are unknown"},
+	snapshots.RemovedOrUnknown: isUnlisted,
+	snapshots.Disabled:         wasDisabled,
 }

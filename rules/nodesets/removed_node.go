@@ -23,11 +23,11 @@ var RemovedNode = &lint.Rule{
 	Severity:   lint.Error,
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
-	RunPartial: reportPastedMembers(snapshots.Removed),
+	RunPartial: reportPastedMembers(snapshots.Removed, snapshots.Disabled),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
 	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
 	Run: func(pass *lint.Pass) {
-		index := references.Where(pass, func(m cluster.Member) bool { return m.Class == cluster.Removed || m.State.HoldsNoData() })
+		index := references.Where(pass, func(m cluster.Member) bool { return m.Class.MayBeRemoved() || m.State.HoldsNoData() })
 		for _, id := range index.ReferencedNodes() {
 			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
 				reportRemovedMember(pass, index, refs)
@@ -47,7 +47,12 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 		Why:      fmt.Sprintf("The copies of records on %v are out of reach. %s", id, idReuseWarning(id)),
 	}
 	absence, restore := wasRemoved, actions.List{}
-	if pass.Snapshot.Nodes.Class(id) == cluster.Registered {
+	switch pass.Snapshot.Nodes.Class(id) {
+	case cluster.Unlisted:
+		absence = isUnlisted
+		f.Why = "The table nodes shows no tombstones: only nodes_config tells a removed node from an unknown one. " +
+			idReuseWarning(id)
+	case cluster.Registered:
 		absence, f.Why = wasDisabled, fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
 		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id)).In(actions.DiskKept)
 	}
@@ -61,6 +66,7 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 var (
 	wasRemoved  = lint.Predicate{One: "was removed", Many: "were removed"}
 	wasDisabled = lint.Predicate{One: "was disabled", Many: "were disabled"}
+	isUnlisted  = lint.Predicate{One: "was removed or is unknown", Many: "were removed or are unknown"}
 	isUnknown   = lint.Predicate{One: "is not in the nodes configuration", Many: "are not in the nodes configuration"}
 )
 

@@ -52,10 +52,11 @@ type Checker struct {
 // NewChecker returns a checker for the effective nodeset: the members that are neither Removed nor
 // disabled. Unknown members count as provisioning nodes without a location, regardless of their
 // other fields; Undetermined members are taken as given. Of duplicate members, the first counts.
+// Unlisted members are left out, which is exact for write quorums and the best case for f-majorities.
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members)}
 	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
-		return member.Class == Removed || member.Class != Unknown && member.State.HoldsNoData()
+		return member.Class.MayBeRemoved() || member.Class != Unknown && member.State.HoldsNoData()
 	})
 	for i, member := range checker.effective {
 		if member.Class == Unknown {
@@ -200,10 +201,10 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 // MemberCounts counts the distinct members of a nodeset by their class and storage state.
 type MemberCounts struct {
 	Distinct int
-	// Undetermined, Unknown and Removed count the members of those classes, and Disabled the
-	// Registered members whose storage is disabled. If Undetermined is not 0, the evidence is too
+	// Undetermined, Unknown, Removed and Unlisted count the members of those classes, and Disabled
+	// the Registered members whose storage is disabled. If Undetermined is not 0, the evidence is too
 	// incomplete to decide quorums.
-	Undetermined, Unknown, Removed, Disabled int
+	Undetermined, Unknown, Removed, Unlisted, Disabled int
 	// Lost counts the members that have no usable copy of the records.
 	Lost int
 }
@@ -218,6 +219,8 @@ func (c *MemberCounts) Add(member Member) {
 		c.Unknown++
 	case member.Class == Removed:
 		c.Removed++
+	case member.Class == Unlisted:
+		c.Unlisted++
 	case member.Class != Registered:
 		c.Undetermined++
 	case member.State.HoldsNoData():
@@ -225,8 +228,8 @@ func (c *MemberCounts) Add(member Member) {
 	}
 }
 
-// Effective returns the number of members over which Restate computes quorums.
-func (c *MemberCounts) Effective() int { return c.Distinct - c.Removed - c.Disabled }
+// Effective returns the number of members over which Restate is known to compute quorums.
+func (c *MemberCounts) Effective() int { return c.Distinct - c.Removed - c.Unlisted - c.Disabled }
 
 // Shortfall describes a scope at which a set of nodes spans fewer failure domains than a
 // replication property requires.

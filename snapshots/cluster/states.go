@@ -23,9 +23,18 @@ const (
 	// joined after the capture or never existed. Restate treats it as a provisioning node without a
 	// location: it stays in the nodeset, but accepts no writes and never responds.
 	Unknown
+	// Unlisted is the class of an id that a list of the registered nodes lacks. Such a list, as in the
+	// SQL table nodes, shows no tombstones (Restate 1.3 to 1.8), so the node is Removed or Unknown.
+	Unlisted
 )
 
-var classNames = []string{"not captured", "registered", "removed", "unknown"}
+// MayBeRemoved reports whether the class is Removed or Unlisted.
+func (class Class) MayBeRemoved() bool { return class == Removed || class == Unlisted }
+
+// IsAbsent reports whether the node is known not to be registered.
+func (class Class) IsAbsent() bool { return class != Registered && class != Undetermined }
+
+var classNames = []string{"not captured", "registered", "removed", "unknown", "removed or unknown"}
 
 // String returns the class as reports print it.
 func (class Class) String() string { return classNames[class] }

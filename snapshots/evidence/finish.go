@@ -27,6 +27,9 @@ func (r *Reader) Capture() *Capture {
 
 	s.Origin.HasOnlySettings = s.HasOnlySettings()
 	s.Origin.NoNodeResponded = s.NoResponseReason() != ""
+	s.Origin.QueriedAllSegments = s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool {
+		return r.Kind == documents.LiveLogs && !r.Failed
+	})
 	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
 	if s.Live != nil {
 		supplement.Tables = slices.Collect(maps.Values(s.Live.cachedResults))

@@ -219,7 +219,7 @@ func detectDeployment(f *inputFile) decoder {
 	if err != nil && f.named && !isJSON && !errors.Is(err, serverconfig.ErrNotManifest) {
 		return rejectFile(f, err.Error())
 	} else if errors.Is(err, serverconfig.ErrNotRendered) && !isJSON {
-		return func(r *Reader) { r.AddGap(documents.SkippedInput(f.Name, err.Error())) }
+		return func(r *Reader) { r.metadata.AddGap(documents.SkippedInput(f.Name, err.Error())) }
 	} else if err != nil || isJSON && len(servers) == 0 {
 		return nil
 	}

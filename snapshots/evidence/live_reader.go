@@ -48,6 +48,8 @@ type resultReader struct {
 	cells        rowCells   // the current row; reused
 	table        *tableSpec // the table of the current row
 	lineRowCount int        // rows read outside of an array
+	// isFiltered is set while the rows come from a query for only a part of their table.
+	isFiltered bool
 	// unattributedErrors describes damaged rows that were read before their table was identified.
 	unattributedErrors []string
 }
@@ -161,6 +163,7 @@ func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResu
 	if res == nil || res.table != t || res.Source != r.source {
 		res = r.resultFor(t, start)
 	}
+	res.Complete = res.Complete && !r.isFiltered
 	r.cells.document, r.cells.Columns = res.Document, t.columns
 	if r.live.rowCount() >= maxRows {
 		r.cells.addProblem(fmt.Sprintf("the tables have more than %d rows", maxRows))

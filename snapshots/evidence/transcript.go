@@ -44,6 +44,8 @@ type pastedValue struct {
 	start   int
 	// isEmpty is set for null and [], which any program may print.
 	isEmpty bool
+	// isFiltered is set if the text shows that the query asked for only some rows.
+	isFiltered bool
 }
 
 // hasEvidence reports whether the text has anything that only restatectl prints.
@@ -96,6 +98,7 @@ func (t *transcript) findValues(source *text.Source, content []byte, from, depth
 		source, content = source.Masked(masked), masked
 	}
 	hasPrompt := sync.OnceValue(func() bool { return pasted.HasPrompt(unmasked) })
+	previousEnd := from
 	for span := range pasted.JSONValues(content, from) {
 		switch value := content[span.Start:span.End]; {
 		case len(t.values) == text.MaxElements:
@@ -103,10 +106,12 @@ func (t *transcript) findValues(source *text.Source, content []byte, from, depth
 			return
 		case string(value) == "null" || string(value) == "[]":
 			if hasPrompt() {
-				t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, true})
+				t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, true, false})
 			}
 		case isRestateJSON(value):
-			t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, false})
+			isFiltered := pasted.FollowsFilteredQuery(unmasked[min(previousEnd, span.Start):span.Start])
+			t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, false, isFiltered})
+			previousEnd = span.End
 		case !span.Broken && depth < maxWrapperDepth:
 			for offset, quoted := range pasted.JSONStrings(value) {
 				start := span.Start + offset // masking damages the escaped color codes in a string
@@ -193,6 +198,7 @@ func (r *Reader) addTranscript(f *inputFile, t *transcript, results *resultReade
 	for _, value := range t.values {
 		r.scanner.ResetToBytes(value.content, value.start)
 		results.source = value.source
+		results.isFiltered = value.isFiltered
 		// The readers record the errors in what they recognize.
 		if _, err := r.readValue(f, results); errors.Is(err, errTooManyValues) {
 			break

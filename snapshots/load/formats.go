@@ -20,6 +20,9 @@ type Formats interface {
 	// IdentifyText returns the role of any other file, and a key for each document in it that a
 	// capture can contain only once. isNamed is set if the file is a path argument.
 	IdentifyText(source *text.Source, head []byte, isNamed bool) (role Role, keys []string)
+	// SingleValue reports whether a file with RoleStore holds the value of one key instead of a whole
+	// store. key is "" if only the decoded value shows it.
+	SingleValue(fsys fs.FS, source *text.Source, head []byte) (key string, ok bool)
 	// IsStoreFileName reports whether the file at a path is named like a part of a copied store.
 	IsStoreFileName(name string) bool
 	// WALDir returns the directory of fsys with the write-ahead logs of the database in dir.
@@ -32,6 +35,8 @@ type metadataFormats struct{}
 func (metadataFormats) IdentifyStore(fs.FS, *text.Source, []byte) Role { return RoleOther }
 func (metadataFormats) IsStoreFileName(string) bool                    { return false }
 func (metadataFormats) WALDir(_ fs.FS, dir string) string              { return dir }
+
+func (metadataFormats) SingleValue(fs.FS, *text.Source, []byte) (string, bool) { return "", false }
 
 func (metadataFormats) IdentifyText(source *text.Source, head []byte, isNamed bool) (role Role, keys []string) {
 	if len(head) > 0 {

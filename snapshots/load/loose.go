@@ -29,6 +29,7 @@ type looseFile struct {
 func (f *finder) collectIfLoose(loc location, c classification) bool {
 	isLoose := slices.Contains([]Role{RoleDocument, RoleOutput, RoleListing, RoleRepository}, c.role) ||
 		c.role == RoleLFSPointer && hasDocumentName(loc.dir)
+	isLoose = isLoose || c.isSingleValue
 	if isLoose {
 		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
 	}

@@ -96,6 +96,8 @@ type classification struct {
 	role Role
 	keys []string // the documents in the file; see Formats.IdentifyText
 	err  error    // why the file, which may be or contain a capture, cannot be read
+	// isSingleValue is set for a path argument that holds one value of a store.
+	isSingleValue bool
 }
 
 // classify examines the start of the file name in fsys. named is set for a path argument.
@@ -114,6 +116,12 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		c.role, c.keys = f.formats.IdentifyText(source, head, named)
 	}
 	switch base := path.Base(name); {
+	case c.role == RoleStore && named:
+		key, ok := f.formats.SingleValue(fsys, source, head)
+		c.isSingleValue = ok
+		if ok && key != "" {
+			c.keys = []string{key}
+		}
 	case c.role == RoleLFSPointer:
 		c.err = errLFSPointer
 	case c.role < RoleStore && documents.IsRepositoryPath(name):

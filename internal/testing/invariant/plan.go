@@ -170,7 +170,7 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 		return false
 	}
 	isLost := func(m cluster.Member) bool {
-		return (m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
+		return (m.Class.MayBeRemoved() || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
 			!r.didFor(m.Node, actions.StartStandIn, actions.StartRemovedNode, actions.StartEmpty, actions.RecreateLostNode,
 				actions.RestoreOldDisk, actions.EnableLogServerReads)
 	}

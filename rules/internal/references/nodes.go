@@ -15,6 +15,8 @@ func RelatedNode(pass *lint.Pass, id cluster.NodeID) []lint.Evidence {
 	switch {
 	case nodes == nil || nodes.Len() == 0:
 		return nil
+	case nodes.Class(id) == cluster.Unlisted:
+		return lint.EvidenceAt(nodes.Document.Pos(nodes.Document.Offset, ""), "the table nodes does not list %v", id)
 	case node == nil:
 		return lint.EvidenceAt(nodes.Get(nodes.MaxID()).Pos, "the highest id in the nodes configuration is %v", nodes.MaxID())
 	case node.Removed:

@@ -61,3 +61,8 @@ func (Formats) IsStoreFileName(name string) bool {
 
 // WALDir implements load.Formats.
 func (Formats) WALDir(fsys fs.FS, dir string) string { return rocksdb.WALDir(fsys, dir) }
+
+// SingleValue implements load.Formats.
+func (Formats) SingleValue(fsys fs.FS, source *text.Source, head []byte) (key string, ok bool) {
+	return storescan.SingleValue(fsys, string(source.Name), head, source.Size)
+}

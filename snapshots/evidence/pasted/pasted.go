@@ -51,6 +51,8 @@ type Output struct {
 
 	loglets map[cluster.LogletID]*snapshots.Loglet
 	absent  map[cluster.NodeID]snapshots.Presence // nodes that restatectl itself reported as absent
+	// ineffective holds the nodeset members that `logs describe` omits from the effective nodeset.
+	ineffective map[cluster.NodeID]bool
 
 	// nodes holds the rows of the tables that show nodesVersion, the highest version of the nodes
 	// configuration. hasAllNodes is set if one of these tables lists every registered node.
@@ -89,9 +91,12 @@ func (o *Output) HasAllNodes() bool { return o != nil && o.hasAllNodes }
 
 // Presence returns what the text proves about the node id. It never returns Unknown.
 func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
-	switch _, listed := o.nodes[id]; {
+	node, listed := o.nodes[id]
+	switch {
 	case o.absent[id] != "":
 		return o.absent[id]
+	case node.StorageState.HoldsNoData(), listed && node.StorageState == "" && o.ineffective[id]:
+		return snapshots.Disabled
 	case listed:
 		return snapshots.Registered
 	case o.hasAllNodes:
@@ -104,6 +109,7 @@ func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
 func (o *Output) Add(t *Table) {
 	if o.loglets == nil {
 		o.loglets, o.absent, o.nodes = map[cluster.LogletID]*snapshots.Loglet{}, map[cluster.NodeID]snapshots.Presence{}, map[cluster.NodeID]Node{}
+		o.ineffective = make(map[cluster.NodeID]bool)
 	}
 	switch t.Command {
 	case Status, NodesList, SQLNodes, LogServers:
@@ -199,6 +205,7 @@ func (o *Output) addLogletRow(source *text.Source, row Row) {
 	// both stay zero if they are malformed
 	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
 	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
+	o.addIneffective(loglet.Nodeset, parseNodeset(cell("EFF-NODESET")))
 	switch known := o.loglets[id]; {
 	case err != nil || loglet.Nodeset == nil:
 		o.LacksNodesets = true
@@ -208,6 +215,16 @@ func (o *Output) addLogletRow(source *text.Source, row Row) {
 		o.Truncated = true
 	default:
 		o.loglets[id] = loglet
+	}
+}
+
+// addIneffective records the members of nodeset that effective lacks, which are removed or disabled.
+// effective is nil if the row does not show it.
+func (o *Output) addIneffective(nodeset, effective []cluster.NodeID) {
+	for _, id := range nodeset {
+		if effective != nil && !slices.Contains(effective, id) && len(o.ineffective) < maxEntries {
+			o.ineffective[id] = true
+		}
 	}
 }
 

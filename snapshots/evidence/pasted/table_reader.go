@@ -98,16 +98,33 @@ var (
 	nodesTitlePattern  = text.LazyRegexp(`^Node [Cc]onfiguration \(?v(\d{1,10})\)?$`)
 	missingNodePattern = text.LazyRegexp(`Node (N\d{1,9}) doesn't seem to exist in nodes configuration`)
 	rowCountPattern    = text.LazyRegexp(`^(\d{1,9}) rows?\. Query took`)
+	shownCountPattern  = text.LazyRegexp(`^(\d{1,9})/(\d{1,9}) segments shown`)
 	fieldPattern       = text.LazyRegexp(`^([A-Z][A-Za-z ]{1,20}): `)
 	// idPattern matches the id of a node, log, segment or partition, with which rows begin.
 	idPattern = text.LazyRegexp(`^N?\d[\d:]*$`)
 	// elisionPattern matches a line that a person put in place of omitted lines.
 	elisionPattern = text.LazyRegexp(`(?i)^[\[(<]?(?:\.\.\.|…|snip)`)
 	// filterPattern matches a command that drops rows: a pipe, or a clause of SQL.
-	filterPattern = text.LazyRegexp(`(?i)\||\b(?:where|limit|offset|join|having|except)\b`)
+	filterPattern = text.LazyRegexp(`\||` + sqlFilter)
+	// filteredQueryPattern matches a query that drops rows.
+	filteredQueryPattern = text.LazyRegexp(`(?i)\bselect\b.*` + sqlFilter)
 	// losslessPipePattern matches a pipe that keeps all rows.
 	losslessPipePattern = text.LazyRegexp(`\| *(?:tee|cat|pbcopy|xclip)\b`)
 )
+
+// sqlFilter is a regular expression for the words with which a query returns only a part of a table.
+const sqlFilter = `(?i)\b(?:where|limit|offset|join|having|except|logs_tail_segments)\b`
+
+// FollowsFilteredQuery reports whether the last command in before, the text since the previous
+// result, is a query for only a part of a table.
+func FollowsFilteredQuery(before []byte) bool {
+	command := bytes.LastIndex(before, []byte(" sql "))
+	if command < 0 {
+		return false
+	}
+	line, _, _ := bytes.Cut(before[command:], []byte("\n"))
+	return filteredQueryPattern().Match(line)
+}
 
 // readLine reads one line, which starts at the given byte offset.
 func (r *tableReader) readLine(line []byte, offset int) {
@@ -152,6 +169,10 @@ func (r *tableReader) readOtherLine(line word) {
 		return
 	} else if count := rowCountPattern().FindStringSubmatch(line.text); count != nil {
 		g.partial = g.partial || count[1] != strconv.Itoa(len(g.rows)-1)
+		r.endTable()
+	} else if shown := shownCountPattern().FindStringSubmatch(line.text); shown != nil {
+		total, _ := strconv.Atoi(shown[2]) // nine digits always fit
+		g.partial = g.partial || shown[1] != shown[2] || len(g.rows)-1 < total
 		r.endTable()
 	} else if first, _, _ := strings.Cut(line.text, " "); elisionPattern().MatchString(first) ||
 		!g.detached && idPattern().MatchString(first) { // omitted rows, or a row that cannot be split

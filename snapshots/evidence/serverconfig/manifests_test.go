@@ -51,9 +51,6 @@ b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
   14: RESTATE_AWS_REGION = <nil>
   2: cluster-name = orders
 `,
-		"values.yaml": `restate: 3 of 1.8.1, 1073741824 bytes, open false, lost "", renamed false, nowhere ""
-  6: RESTATE_CLUSTER_NAME = orders
-`,
 		"other.yml": "",
 	} {
 		file, err := os.ReadFile(filepath.Join("testdata", name))

@@ -135,7 +135,6 @@ func (replay *replayer) addProblem(offset int64, err error) {
 // far.
 type keyState struct {
 	value           stores.Value // Payload is nil while the key does not exist
-	etcdVersion     int64        // etcd's version of <key>, which counts its writes
 	versionValue    []byte       // value of <key>::version
 	versionRevision uint64       // revision of <key>::version; 0 while that key does not exist
 }
@@ -154,22 +153,22 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 		replay.addProblem(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
 		return
 	}
-	m := wire.Protobuf(value) // field 1 is the key, 4 the etcd version, 5 the value
+	m := wire.Protobuf(value) // field 1 is the key, and 5 the value
 	switch {
 	case m.Err() != nil:
 		replay.addProblem(0, fmt.Errorf("the value of revision %d: %w", revision, m.Err()))
 	case m.Bytes(1) == nil:
 		replay.addProblem(0, fmt.Errorf("the value of revision %d: it has no key", revision))
 	case len(key) == 18:
-		replay.applyWrite(revision, m.Bytes(1), nil, int64(m.Number(4)))
+		replay.applyWrite(revision, m.Bytes(1), nil)
 	default:
-		replay.applyWrite(revision, m.Bytes(1), append([]byte{}, m.Bytes(5)...), int64(m.Number(4)))
+		replay.applyWrite(revision, m.Bytes(1), append([]byte{}, m.Bytes(5)...))
 	}
 }
 
 // applyWrite applies a write of the etcd key name. Revisions must not decrease between calls. A nil
 // payload is a deletion.
-func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVersion int64) {
+func (replay *replayer) applyWrite(revision uint64, name, payload []byte) {
 	replay.revision = revision
 	prefixed, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
 	ns, key := replay.namespaceOf(prefixed)
@@ -193,7 +192,7 @@ func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVe
 	}
 	next := stores.Value{Key: key, Payload: payload, Revision: revision}
 	ns.history.RecordWrite(st.value, next)
-	st.value, st.etcdVersion = next, etcdVersion
+	st.value = next
 }
 
 // finalize adds the last state of each metadata key to the store, and reports keys whose version
@@ -221,8 +220,7 @@ func (replay *replayer) finalize() error {
 				problem("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
 			}
 			continue
-		case st.versionRevision == 0: // Restate 1.1 used etcd's version as the metadata version
-			st.value.Version = uint32(max(st.etcdVersion, 0))
+		case st.versionRevision == 0: // written by Restate 1.1, or exported without its version key
 			if hasVersionKeys {
 				problem("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
 			}

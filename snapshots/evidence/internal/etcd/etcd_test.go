@@ -124,7 +124,7 @@ func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
 		}
 	}
 	s, err := ReadRangeResponse("x", strings.NewReader(`{"header":{"revision":9},"kvs":[{"key":"!","mod_revision":3},{"key":"bm9kZXNfY29uZmln","mod_revision":4,"version":2,"value":"Ag=="},{"key":"eA=="}],"more":true,"count":7}`), 0)
-	if err != nil || len(s.Values) != 1 || s.Values[0].Version != 2 || len(s.Problems) != 3 {
+	if err != nil || len(s.Values) != 1 || s.Values[0].Version != 0 || len(s.Problems) != 3 {
 		t.Errorf("%+v, %v", s, err)
 	}
 }
@@ -312,12 +312,12 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 		},
 		"Restate 1.1": {
 			txns:   []txn{{nodes: []byte("a")}, {nodes: []byte("b")}, {nodes: []byte("c")}},
-			values: []stores.Value{{Key: nodes, Version: 3, Payload: []byte("c"), Revision: 4}},
+			values: []stores.Value{{Key: nodes, Payload: []byte("c"), Revision: 4}},
 			older:  2,
 		},
 		"without a version": {
 			txns: []txn{{nodes: []byte("a")}, {"pp_epoch_0": []byte("b"), "pp_epoch_0::version": encodeVersion(9)}},
-			values: []stores.Value{{Key: nodes, Version: 1, Payload: []byte("a"), Revision: 2},
+			values: []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2},
 				{Key: "pp_epoch_0", Version: 9, Payload: []byte("b"), Revision: 3}},
 			problems: []string{"there is no nodes_config::version: Restate 1.2 and later treat the key as missing"},
 		},

@@ -35,7 +35,6 @@ const maxRangeResponseBytes = 1 << 30
 type jsonKeyValue struct {
 	Key, Value  []byte
 	ModRevision json.Number `json:"mod_revision"`
-	Version     json.Number
 }
 
 func (k *jsonKeyValue) revision() uint64 {
@@ -78,8 +77,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 			replay.addProblem(0, fmt.Errorf("%.40q has no revision", k.Key))
 			continue
 		}
-		count, _ := k.Version.Int64()
-		replay.applyWrite(k.revision(), k.Key, append([]byte{}, k.Value...), count)
+		replay.applyWrite(k.revision(), k.Key, append([]byte{}, k.Value...))
 	}
 	if err := replay.finalize(); err != nil {
 		return nil, err

@@ -41,6 +41,20 @@ func IsStore(name string, head []byte, size int64) bool {
 		objectstore.DetectEncoding(name, head, size) != objectstore.UnknownEncoding
 }
 
+// SingleValue reports whether the file name of fsys, for which IsStore is true, holds the value of
+// one key instead of a whole store. key is "" if only the decoded value shows it.
+func SingleValue(fsys fs.FS, name string, head []byte, size int64) (key string, ok bool) {
+	if !etcd.IsRangeResponse(head) {
+		encoding := objectstore.DetectEncoding(name, head, size)
+		return objectstore.KeyFromFileName(name), encoding != objectstore.UnknownEncoding
+	}
+	found := Read(fsys, name).Stores
+	if len(found) != 1 || len(found[0].Values) != 1 {
+		return "", false
+	}
+	return found[0].Values[0].Key, true
+}
+
 // Read reads the stores among the named files. The RocksDB databases of all metadata servers are
 // combined into one store, and so are the objects in one directory.
 func Read(fsys fs.FS, files ...string) Result {
