@@ -30,11 +30,11 @@ type ConfigNoticeKind string
 
 // The reasons for a ConfigNotice.
 const (
-	// the entry matched no finding, although its rules were decided
+	// UnusedEntry matched no finding, although its rules were decided
 	UnusedEntry ConfigNoticeKind = "unused"
-	// the entry has expired and no longer suppresses findings
+	// ExpiredEntry has expired and no longer suppresses findings
 	ExpiredEntry ConfigNoticeKind = "expired"
-	// the file came with a capture, and could hide its problems
+	// BundledWithCapture means that the file came with a capture, and could hide its problems
 	BundledWithCapture ConfigNoticeKind = "bundled-with-capture"
 )
 

@@ -47,7 +47,8 @@ func (l *Locator) AddExamples(findings []*lint.Finding) {
 	counts := make(map[string]int)
 	for _, f := range findings {
 		limit := lint.MaxExamples
-		if counts[f.Rule]++; counts[f.Rule] > maxFindingsWithExamples {
+		counts[f.Rule]++
+		if counts[f.Rule] > maxFindingsWithExamples {
 			limit = 1
 		}
 		l.setExamples(f, limit)
@@ -61,13 +62,15 @@ func (l *Locator) setExamples(f *lint.Finding, limit int) {
 	active := f.Active()
 	for severity := lint.Error; severity >= lint.Note && len(examples) < min(limit, active.Len()); severity-- {
 		for example := range l.Examples(f, active.Filter(func(r lint.Range) bool { return r.Severity == severity })) {
-			if examples = append(examples, example); len(examples) == limit {
+			examples = append(examples, example)
+			if len(examples) == limit {
 				break
 			}
 		}
 	}
 	if len(examples) > 0 {
-		f.Pos, f.Evidence = examples[0].Pos, slices.Concat(examples, slices.DeleteFunc(slices.Clone(f.Evidence), lint.Evidence.IsExample))
+		f.Pos = examples[0].Pos
+		f.Evidence = slices.Concat(examples, f.OtherEvidence())
 	}
 }
 
@@ -100,26 +103,31 @@ func (l *Locator) Examples(f *lint.Finding, set lint.Set) iter.Seq[lint.Evidence
 func (l *Locator) locateSegment(e *lint.Evidence) {
 	s, subject := l.snapshot, &e.Subject
 	if loglet := l.pasted[cluster.NewLogletID(*subject.Log, *subject.Segment)]; loglet != nil {
-		e.Pos, e.Nodeset = loglet.Pos, make(lint.Nodeset, len(loglet.Nodeset))
+		e.Pos = loglet.Pos
+		e.Nodeset = make(lint.Nodeset, len(loglet.Nodeset))
 		for i, id := range loglet.Nodeset {
-			if e.Nodeset[i].Node = id; s.Presence(id).IsAbsent() {
+			e.Nodeset[i].Node = id
+			if s.Presence(id).IsAbsent() {
 				e.Nodeset[i].State = string(s.Presence(id))
 			}
 		}
 		return
 	}
 	log := cmp.Or(s.Logs.Get(*subject.Log), new(snapshots.Log))
-	i, found := slices.BinarySearchFunc(log.Segments, *subject.Segment, func(segment snapshots.Segment, index cluster.SegmentIndex) int {
+	byIndex := func(segment snapshots.Segment, index cluster.SegmentIndex) int {
 		return cmp.Compare(segment.Index, index)
-	})
+	}
+	i, found := slices.BinarySearchFunc(log.Segments, *subject.Segment, byIndex)
 	if !found { // the chain is corrupt
 		return
 	}
 	segment := &log.Segments[i]
-	if e.Pos = log.SegmentPos(i); segment.Placement == nil || s.Nodes == nil {
+	e.Pos = log.SegmentPos(i)
+	if segment.Placement == nil || s.Nodes == nil {
 		return
 	}
-	if e.Pos = log.ReplicationPos(i); len(segment.Placement.Nodeset) <= maxMembersInExample {
+	e.Pos = log.ReplicationPos(i)
+	if len(segment.Placement.Nodeset) <= maxMembersInExample {
 		e.Nodeset = lint.NodesetOf(l.model.Members(segment))
 	}
 	if subject.Node != nil {

@@ -69,9 +69,18 @@ func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind)
 func ListGaps(s *snapshots.Snapshot) []Gap {
 	gaps := make([]Gap, len(s.Gaps))
 	for i, gap := range s.Gaps {
-		gaps[i] = Gap{Kind: gap.Key, Source: gap.Source, Reason: gap.Reason, Null: gap.KeyNotFound, Damaged: gap.Damaged, Cause: gap.Cause}
+		gaps[i] = Gap{
+			Kind:    gap.Key,
+			Source:  gap.Source,
+			Reason:  gap.Reason,
+			Null:    gap.KeyNotFound,
+			Damaged: gap.Damaged,
+			Cause:   gap.Cause,
+		}
 	}
-	slices.SortStableFunc(gaps, func(a, b Gap) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source)) })
+	slices.SortStableFunc(gaps, func(a, b Gap) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source))
+	})
 	return gaps
 }
 
@@ -79,7 +88,12 @@ func ListGaps(s *snapshots.Snapshot) []Gap {
 func ListDocuments(s *snapshots.Snapshot) []Document {
 	documents := make([]Document, len(s.Documents))
 	for i, d := range s.Documents {
-		documents[i] = Document{Kind: d.Key(), Source: d.Source.Name, Bytes: d.Source.Original().Size, Version: uint32(d.Version)}
+		documents[i] = Document{
+			Kind:    d.Key(),
+			Source:  d.Source.Name,
+			Bytes:   d.Source.Original().Size,
+			Version: uint32(d.Version),
+		}
 	}
 	return documents
 }
@@ -126,13 +140,6 @@ func countInventory(s *snapshots.Snapshot) Inventory {
 		counts.Partitions = cmp.Or(s.Partitions.Len(), int(min(s.Partitions.Count, 1<<16)))
 	}
 	return counts
-}
-
-func boolToInt(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
 }
 
 // OrEmpty returns list, or an empty slice if list is nil, so that it encodes as [] in JSON.

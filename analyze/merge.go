@@ -7,10 +7,11 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
-// An origin records how a rule reported a finding. The engine keeps it only until the result is final.
+// An origin records how a rule reported a finding.
 type origin struct {
 	plural string // lint.Predicate.Many
 	// members are the findings about single logs or partitions that were merged into the finding, or nil.
@@ -24,84 +25,100 @@ type origin struct {
 //
 // It returns the remaining findings, in the order of their first members, and their causes. It adds
 // the merged findings to origins.
-func mergeFindings(findings []*lint.Finding, origins map[*lint.Finding]origin, causes CauseMap) ([]*lint.Finding, CauseMap) {
-	type group struct {
-		id      int
-		members []*lint.Finding
-		merged  *lint.Finding
+func mergeFindings(
+	findings []*lint.Finding, origins map[*lint.Finding]origin, causes CauseMap,
+) ([]*lint.Finding, CauseMap) {
+	m := newMerger(origins, causes)
+	groups := lists.GroupBy(findings, m.groupOf)
+	merged := make([]*lint.Finding, len(groups))
+	mergedByGroup := make(map[int]*lint.Finding, len(groups))
+	for i, members := range groups {
+		first := members[0]
+		merged[i] = first
+		if plural := origins[first].plural; canMerge(first, plural) {
+			merged[i] = merge(members, plural)
+			origins[merged[i]] = origin{plural: plural, members: members}
+		}
+		mergedByGroup[m.groupOf(first)] = merged[i]
 	}
-	isCause := make(map[*lint.Finding]bool)
-	for _, list := range causes {
-		for _, cause := range list {
-			isCause[cause] = true
-		}
-	}
-	groups, groupsByKey := make(map[*lint.Finding]*group, len(findings)), make(map[string]*group)
-	var groupOf func(f *lint.Finding) *group
-	groupOf = func(f *lint.Finding) *group {
-		if groups[f] != nil {
-			return groups[f]
-		}
-		own := &group{id: len(groups)}
-		groups[f] = own // also ends the recursion if custom rules declare a cycle
-		key, canMerge := mergeKey(f, origins[f].plural)
-		if !canMerge {
-			own.merged = f
-			return own
-		}
-		var ids []int
-		for _, cause := range causes[f] {
-			ids = append(ids, groupOf(cause).id)
-		}
-		slices.Sort(ids)
-		key += strconv.FormatBool(isCause[f])
-		for _, id := range slices.Compact(ids) {
-			key += " " + strconv.Itoa(id)
-		}
-		if groupsByKey[key] == nil {
-			groupsByKey[key] = own
-		}
-		groups[f] = groupsByKey[key]
-		return groups[f]
-	}
-	var ordered []*group
-	for _, f := range findings {
-		g := groupOf(f)
-		if g.members = append(g.members, f); len(g.members) == 1 {
-			ordered = append(ordered, g)
-		}
-	}
-	merged, mergedCauses := make([]*lint.Finding, len(ordered)), make(CauseMap)
-	for i, g := range ordered {
-		if g.merged == nil {
-			plural := origins[g.members[0]].plural
-			g.merged = merge(g.members, plural)
-			origins[g.merged] = origin{plural, g.members}
-		}
-		merged[i] = g.merged
-	}
-	for _, g := range ordered {
-		for _, cause := range causes[g.members[0]] {
-			mergedCauses[g.merged] = append(mergedCauses[g.merged], groups[cause].merged)
+
+	mergedCauses := make(CauseMap)
+	for i, members := range groups {
+		for _, cause := range causes[members[0]] {
+			mergedCauses[merged[i]] = append(mergedCauses[merged[i]], mergedByGroup[m.groupOf(cause)])
 		}
 	}
 	return merged, mergedCauses
 }
 
-// mergeKey returns a key that is equal for the findings of one rule that say the same about
-// different logs or partitions, and recommend the same kind of remediation. ok is false if f cannot
-// be merged, because it has no plural or is about something else.
-func mergeKey(f *lint.Finding, plural string) (key string, ok bool) {
-	unit, _ := f.Subject.Element()
-	if unit != lint.LogUnit && unit != lint.PartitionUnit || plural == "" || !f.Affected.IsZero() {
-		return "", false
+// A merger gives the same group number to the findings that become one.
+type merger struct {
+	origins     map[*lint.Finding]origin
+	causes      CauseMap
+	isCause     map[*lint.Finding]bool
+	groups      map[*lint.Finding]int
+	groupsByKey map[string]int
+}
+
+func newMerger(origins map[*lint.Finding]origin, causes CauseMap) *merger {
+	m := &merger{
+		origins:     origins,
+		causes:      causes,
+		isCause:     make(map[*lint.Finding]bool),
+		groups:      make(map[*lint.Finding]int, len(origins)),
+		groupsByKey: make(map[string]int),
 	}
+	for _, list := range causes {
+		for _, cause := range list {
+			m.isCause[cause] = true
+		}
+	}
+	return m
+}
+
+// groupOf returns the group number of f, which depends on those of its causes.
+func (m *merger) groupOf(f *lint.Finding) int {
+	if group, isKnown := m.groups[f]; isKnown {
+		return group
+	}
+	own := len(m.groups)
+	m.groups[f] = own // also ends the recursion if custom rules declare a cycle
+	plural := m.origins[f].plural
+	if !canMerge(f, plural) {
+		return own
+	}
+
+	key := mergeKey(f, plural) + strconv.FormatBool(m.isCause[f])
+	for _, group := range lists.SortedUnion(lists.Map(m.causes[f], m.groupOf)) {
+		key += " " + strconv.Itoa(group)
+	}
+	if _, exists := m.groupsByKey[key]; !exists {
+		m.groupsByKey[key] = own
+	}
+	m.groups[f] = m.groupsByKey[key]
+	return m.groups[f]
+}
+
+// canMerge reports whether f is about one log or partition, and has a title for several of them.
+func canMerge(f *lint.Finding, plural string) bool {
+	unit, _ := f.Subject.Element()
+	isLogOrPartition := unit == lint.LogUnit || unit == lint.PartitionUnit
+	return isLogOrPartition && plural != "" && f.Affected.IsZero()
+}
+
+// mergeKey returns a key that is equal for the findings of one rule that say the same about
+// different logs or partitions, and recommend the same kind of remediation.
+func mergeKey(f *lint.Finding, plural string) string {
+	unit, _ := f.Subject.Element()
 	words := []string{f.Rule, f.Fault.Kind, string(unit), f.Subject.WithoutElement().Key(), plural}
 	for i := range f.Actions {
 		action := &f.Actions[i]
-		words = action.Warning.AppendTemplates(action.Command.AppendTemplates(action.Do.AppendTemplates(append(words, string(action.Kind)))))
+		words = append(words, string(action.Kind))
+		words = action.Do.AppendTemplates(words)
+		words = action.Command.AppendTemplates(words)
+		words = action.Warning.AppendTemplates(words)
 	}
-	return strings.Join(words, "\x00"), true
+	return strings.Join(words, "\x00")
 }
 
 // merge returns one finding that affects the logs or partitions of members, which must have the same
@@ -109,7 +126,8 @@ func mergeKey(f *lint.Finding, plural string) (key string, ok bool) {
 func merge(members []*lint.Finding, plural string) *lint.Finding {
 	merged := *members[0]
 	unit, _ := merged.Subject.Element()
-	merged.Subject, merged.Evidence = merged.Subject.WithoutElement(), slices.DeleteFunc(slices.Clone(merged.Evidence), lint.Evidence.IsExample)
+	merged.Subject = merged.Subject.WithoutElement()
+	merged.Evidence = merged.OtherEvidence()
 	ranges := make([]lint.Range, len(members))
 	for i, f := range members {
 		_, ranges[i] = f.Subject.Element()
@@ -122,17 +140,19 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 	}
 	merged.SetAffected(lint.NewSet(unit, ranges...))
 	if others := merged.Affected.Without(lint.NewSet(unit, ranges[0])); !others.IsZero() {
-		merged.Title, merged.Actions = wording.Capitalize(merged.Affected.String())+" "+plural, mergedActions(members, others)
+		merged.Title = wording.Capitalize(merged.Affected.String()) + " " + plural
+		merged.Actions = mergedActions(members, others)
 	}
 	return &merged
 }
 
 // mergedActions returns the actions of members. The planner merges them across logs and partitions,
-// unless they have their own wording. Those are taken from the first member alone, and others are
-// the elements of the remaining members.
+// unless they have their own wording. Such actions are taken from the first member alone, followed
+// by the advice to repeat them for others, the logs or partitions of the remaining members.
 func mergedActions(members []*lint.Finding, others lint.Set) actions.List {
 	first := members[0]
-	list, wordingDiffers := slices.Clone(first.Actions), false
+	list := slices.Clone(first.Actions)
+	wordingDiffers := false
 	for _, f := range members[1:] {
 		for i, action := range f.Actions {
 			if !action.IsWorded() {

@@ -21,15 +21,15 @@ type Model interface {
 // A CauseMap maps a finding to the findings that explain it. A cause can be listed twice.
 type CauseMap map[*lint.Finding][]*lint.Finding
 
-// MetadataModel is the Model that knows only the documents.
-type MetadataModel struct{ Snapshot *snapshots.Snapshot }
+// metadataModel is the Model that knows only the documents. It links no findings and adds no facts.
+type metadataModel struct{ Snapshot *snapshots.Snapshot }
 
 // Members returns the members as the nodes configuration describes them.
-func (m MetadataModel) Members(segment *snapshots.Segment) []cluster.Member {
+func (m metadataModel) Members(segment *snapshots.Segment) []cluster.Member {
 	return m.Snapshot.Nodes.Members(segment.Placement.Nodeset)
 }
 
-func (MetadataModel) UntrimmableLogs() []cluster.LogID              { return nil }
-func (MetadataModel) Causes([]*lint.Rule, []*lint.Finding) CauseMap { return nil }
-func (MetadataModel) AddFacts(func(Entity) Facts)                   {}
-func (MetadataModel) Plan(actions.List) []actions.Step              { return nil }
+func (metadataModel) UntrimmableLogs() []cluster.LogID              { return nil }
+func (metadataModel) Causes([]*lint.Rule, []*lint.Finding) CauseMap { return nil }
+func (metadataModel) AddFacts(func(Entity) Facts)                   {}
+func (metadataModel) Plan(actions.List) []actions.Step              { return nil }

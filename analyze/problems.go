@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/wording"
+	"restate-lint/internal/lists"
 )
 
 // A Problem groups root-cause findings with all findings that they explain.
@@ -64,58 +64,80 @@ func GroupProblems(findings []lint.Finding) []*Problem { return grouper{}.proble
 
 // problems returns the value of Result.Problems. A finding whose causes are all suppressed becomes a
 // root cause itself.
-func (g grouper) problems(findings []lint.Finding) (problems []*Problem) {
+func (g grouper) problems(findings []lint.Finding) []*Problem {
 	effects := newEffectIndex(findings)
-	type group struct {
-		rule         string
-		isolatedNote bool   // a note without effects, which output may hide
-		settingFix   string // the key of the first step, for findings about settings
+	unsuppressedAt := func(indexes []int32) []*lint.Finding {
+		all := lists.Map(indexes, func(i int32) *lint.Finding { return &findings[i] })
+		return lists.Filter(all, func(f *lint.Finding) bool { return f.Suppressed == nil })
 	}
-	unsuppressed := make([]int32, 0, len(findings))
+	var problems []*Problem
+	for _, causes := range groupRootCauses(findings, effects) {
+		problems = append(problems, g.newProblem(unsuppressedAt(causes), unsuppressedAt(effects.explainedBy(causes))))
+	}
+	slices.SortFunc(problems, g.compareProblems)
+	return problems
+}
+
+// groupRootCauses returns the indexes of the unsuppressed findings that no other explains, in one
+// list for each problem.
+func groupRootCauses(findings []lint.Finding, effects effectIndex) [][]int32 {
+	var unsuppressed []int32
 	for i := range findings {
 		if findings[i].Suppressed == nil {
 			unsuppressed = append(unsuppressed, int32(i))
 		}
 	}
-	explained, groups := effects.explainedBy(unsuppressed), make(map[group][]int32)
-	for _, i := range unsuppressed {
-		if _, isEffect := slices.BinarySearch(explained, i); isEffect {
-			continue
-		}
+	explained := effects.explainedBy(unsuppressed)
+	roots := lists.Filter(unsuppressed, func(i int32) bool {
+		_, isEffect := slices.BinarySearch(explained, i)
+		return !isEffect
+	})
+
+	type problemKey struct {
+		rule         string
+		isolatedNote bool   // a note without effects, which output may hide
+		settingFix   string // the key of the first action, for findings about settings
+	}
+	return lists.GroupBy(roots, func(i int32) problemKey {
 		f := &findings[i]
-		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
-		if f.Subject.Document == "restate.toml" && len(f.Actions) > 0 {
+		key := problemKey{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects.direct[i]) == 0}
+		if f.Subject.IsSetting() && len(f.Actions) > 0 {
 			key.settingFix = f.Actions[0].Do.Key()
 		}
-		groups[key] = append(groups[key], i)
-	}
-	for _, causes := range groups {
-		p := new(Problem)
-		for _, i := range causes {
-			p.Causes = append(p.Causes, &findings[i])
-		}
-		var explained []*lint.Finding
-		for _, i := range effects.explainedBy(causes) {
-			if findings[i].Suppressed == nil {
-				explained = append(explained, &findings[i])
-			}
-		}
-		p.Title, p.Effects = g.title(p.Causes), g.byRule(explained)
-		for _, f := range p.Findings() {
-			p.Severity = max(p.Severity, f.Severity)
-			p.Outage = p.Outage || f.Severity == lint.Error && g.urgencyOf(f).Topic == lint.TopicOutage
-		}
-		problems = append(problems, p)
-	}
-	slices.SortFunc(problems, func(a, b *Problem) int {
-		return cmp.Or(boolToInt(b.Outage)-boolToInt(a.Outage), -cmp.Compare(a.Severity, b.Severity),
-			-cmp.Compare(g.urgencyOf(a.Causes[0]).Priority, g.urgencyOf(b.Causes[0]).Priority), cmp.Compare(a.Rule(), b.Rule()),
-			cmp.Compare(a.Causes[0].Fingerprint, b.Causes[0].Fingerprint))
+		return key
 	})
-	return problems
 }
 
-// An effectIndex finds the effects of findings, all by index.
+func (g grouper) newProblem(causes, effects []*lint.Finding) *Problem {
+	p := &Problem{Title: g.title(causes), Causes: causes, Effects: g.byRule(effects)}
+	for _, f := range p.Findings() {
+		p.Severity = max(p.Severity, f.Severity)
+		if f.Severity == lint.Error && g.urgencyOf(f).Topic == lint.TopicOutage {
+			p.Outage = true
+		}
+	}
+	return p
+}
+
+// compareProblems defines the order of Result.Problems.
+func (g grouper) compareProblems(a, b *Problem) int {
+	return cmp.Or(
+		cmp.Compare(boolToInt(b.Outage), boolToInt(a.Outage)),
+		cmp.Compare(b.Severity, a.Severity),
+		cmp.Compare(g.urgencyOf(b.Causes[0]).Priority, g.urgencyOf(a.Causes[0]).Priority),
+		cmp.Compare(a.Rule(), b.Rule()),
+		cmp.Compare(a.Causes[0].Fingerprint, b.Causes[0].Fingerprint),
+	)
+}
+
+func boolToInt(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// An effectIndex finds the effects of the findings in a list, which it identifies by index.
 type effectIndex struct {
 	direct  [][]int32 // for each finding, the findings that it directly explains
 	reached []bool    // scratch space of explainedBy, all false between calls
@@ -141,7 +163,8 @@ func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
 	addEffectsOf := func(cause int32) {
 		for _, i := range effects.direct[cause] {
 			if !effects.reached[i] {
-				explained, effects.reached[i] = append(explained, i), true
+				effects.reached[i] = true
+				explained = append(explained, i)
 			}
 		}
 	}
@@ -157,29 +180,6 @@ func (effects effectIndex) explainedBy(causes []int32) (explained []int32) {
 	slices.Sort(explained)
 	return explained
 }
-
-// verdictTitle returns the sentence that stands for a non-empty list of findings of one rule in the
-// verdict. If they report the same problem of several nodes or partitions, it names them all.
-// Otherwise it is the title of the first finding.
-func (g grouper) verdictTitle(findings []*lint.Finding) string {
-	first := findings[0]
-	var partitions lint.Set
-	for _, f := range findings {
-		if f.Affected.Unit == lint.PartitionUnit && g.pluralOf(f) == g.pluralOf(first) {
-			partitions = lint.Union(partitions, f.Active())
-		}
-	}
-	if first.Subject.Node != nil && g.pluralOf(first) != "" && len(groupFindings(findings, g.pluralOf)) == 1 {
-		return g.title(findings)
-	}
-	if partitions.Len() < 2 || g.pluralOf(first) == "" {
-		return first.Title
-	}
-	return wording.Capitalize(partitions.String()) + " " + g.pluralOf(first)
-}
-
-// TitleOf returns one sentence for a non-empty list of findings of one rule.
-func (r *Result) TitleOf(findings []*lint.Finding) string { return r.grouper.verdictTitle(findings) }
 
 // UrgencyOf returns the urgency of the rule that reported f.
 func (r *Result) UrgencyOf(f *lint.Finding) lint.Urgency { return r.grouper.urgencyOf(f) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 )
 
@@ -57,11 +58,14 @@ func FindProfile(name string) *Profile {
 
 // Selects reports whether the profile includes the rule.
 func (p *Profile) Selects(rule *lint.Rule) bool {
-	matches := func(pattern string) bool { ok, _ := path.Match(pattern, rule.ID); return ok }
-	if len(p.Rules) > 0 && !slices.ContainsFunc(p.Rules, matches) || slices.ContainsFunc(p.Skip, matches) {
+	matches := func(pattern string) bool {
+		ok, _ := path.Match(pattern, rule.ID) // a malformed pattern matches nothing
+		return ok
+	}
+	isIncluded := len(p.Rules) == 0 || slices.ContainsFunc(p.Rules, matches)
+	if !isIncluded || slices.ContainsFunc(p.Skip, matches) {
 		return false
 	}
-	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Requires, func(kind documents.Kind) bool {
-		return !slices.Contains(p.Documents, kind)
-	})
+	isAllowed := func(kind documents.Kind) bool { return slices.Contains(p.Documents, kind) }
+	return len(p.Documents) == 0 || lists.All(rule.Requires, isAllowed)
 }

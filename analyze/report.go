@@ -6,7 +6,6 @@ package analyze
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -57,7 +56,31 @@ type Summary struct {
 	Crashed    int
 }
 
-// A Result holds the health status, rule outcomes and findings of one capture.
+// Add adds the findings and rule outcomes of result to the counts.
+func (s *Summary) Add(result *Result) {
+	for i := range result.Findings {
+		switch f := &result.Findings[i]; {
+		case f.Suppressed != nil:
+			s.Suppressed++
+		case f.Severity == lint.Error:
+			s.Error++
+		case f.Severity == lint.Warning:
+			s.Warning++
+		case f.Severity == lint.Note:
+			s.Note++
+		}
+	}
+	for _, o := range result.Outcomes {
+		switch o.State {
+		case Undecided:
+			s.Undecided++
+		case Crashed:
+			s.Crashed++
+		}
+	}
+}
+
+// A Result holds the rule outcomes and findings of one capture.
 type Result struct {
 	Name text.Untrusted
 	// Path is the capture's path relative to the root of its repository, with forward slashes. It
@@ -161,9 +184,9 @@ type Inventory struct {
 	Removed    int
 	Logs       int
 	Partitions int
-	// distinct, in ascending order
+	// Releases are the distinct releases of the nodes, in ascending order.
 	Releases []cluster.Release
-	// a registered node does not report its release
+	// ReleasesUnknown is true if a registered node does not report its release
 	ReleasesUnknown bool
 }
 
@@ -180,71 +203,4 @@ func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 			return
 		}
 	}
-}
-
-// ResolvePositions fills in the line and column of every position in the findings. It reads each
-// source once, and returns the joined read errors.
-func (r *Result) ResolvePositions() error {
-	var all []*text.Position
-	for i := range r.Findings {
-		all = append(all, FindingPositions(&r.Findings[i])...)
-	}
-	_, err := ResolvePositions(all)
-	return err
-}
-
-// FindingPositions returns pointers to the positions of the findings and of their evidence.
-func FindingPositions(findings ...*lint.Finding) (all []*text.Position) {
-	for _, f := range findings {
-		all = append(all, &f.Pos)
-		for i := range f.Evidence {
-			all = append(all, &f.Evidence[i].Pos)
-		}
-	}
-	return all
-}
-
-// ResolvePositions fills in the line and column of the given positions, and returns their source
-// lines, keyed by the resolved position. It reads each source once. If a source is unreadable, the
-// other positions are still resolved, and the errors are joined.
-func ResolvePositions(all []*text.Position) (map[text.Position]text.Line, error) {
-	bySource, found := make(map[*text.Source][]*text.Position), make(map[text.Position]text.Line)
-	for _, at := range all {
-		if at.Source != nil {
-			bySource[at.Source] = append(bySource[at.Source], at)
-		}
-	}
-	var errs error
-	for source, positions := range bySource {
-		wanted := make([]text.Position, len(positions))
-		for i, at := range positions {
-			wanted[i] = *at
-		}
-		lines, err := source.Lines(wanted)
-		errs = errors.Join(errs, err)
-		for i, at := range positions {
-			if lines[i].Pos.Line > 0 {
-				*at = lines[i].Pos
-				found[*at] = lines[i]
-			}
-		}
-	}
-	return found, errs
-}
-
-// HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
-// errors of the sources that could not be read.
-func (r *Result) HashSources() error {
-	var errs error
-	hashes := make(map[text.Untrusted]string)
-	for i, d := range r.Snapshot.Documents {
-		hash, known := hashes[d.Source.Name]
-		if !known {
-			var err error
-			hash, err = d.Source.SHA256()
-			errs, hashes[d.Source.Name] = errors.Join(errs, err), hash
-		}
-		r.Documents[i].SHA256 = hash
-	}
-	return errs
 }

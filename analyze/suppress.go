@@ -2,21 +2,22 @@ package analyze
 
 import (
 	"cmp"
-	"slices"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 // suppress applies match, which is Options.Suppress, and counts the findings of each outcome. A
 // rule's outcome becomes Suppressed once all its findings are, unless the rule crashed.
-func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression, origins map[string]origin) {
+func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression) {
 	found, suppressed := make(map[string]int), make(map[string]int)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if found[f.Rule]++; match == nil {
+		found[f.Rule]++
+		if match == nil {
 			continue
 		}
 		if whole := match(f); whole != nil {
@@ -26,36 +27,41 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression, origins m
 		if f.Suppressed != nil {
 			suppressed[f.Rule]++
 		} else if f.Active().Len() < f.Affected.Len() {
-			f.Actions = activeActions(r.Snapshot, f, origins[f.Fingerprint])
+			f.Actions = activeActions(r.Snapshot, f, r.grouper.origins[f.Fingerprint])
 		}
 	}
 	for i := range r.Outcomes {
 		o := &r.Outcomes[i]
-		if o.Findings, o.Suppressed = found[o.Rule], suppressed[o.Rule]; o.State == Found && o.Suppressed == o.Findings {
+		o.Findings = found[o.Rule]
+		o.Suppressed = suppressed[o.Rule]
+		if o.State == Found && o.Suppressed == o.Findings {
 			o.State = Suppressed
 		}
 	}
 }
 
 // activeActions returns the actions of the unsuppressed part of f.
-func activeActions(s *snapshots.Snapshot, f *lint.Finding, from origin) (list actions.List) {
+func activeActions(s *snapshots.Snapshot, f *lint.Finding, from origin) actions.List {
 	active := f.Active()
 	if from.members != nil {
-		isSuppressed := func(member *lint.Finding) bool { return active.Find(&member.Subject) == nil }
-		return merge(slices.DeleteFunc(slices.Clone(from.members), isSuppressed), from.plural).Actions
+		isActive := func(member *lint.Finding) bool { return active.Find(&member.Subject) != nil }
+		return merge(lists.Filter(from.members, isActive), from.plural).Actions
 	}
-	partitions := make(map[cluster.PartitionID]bool) // all affected segments of their logs are suppressed
+
+	// A partition counts as suppressed if all affected segments of its log are.
+	isSuppressed := make(map[cluster.PartitionID]bool)
 	for log := range f.Affected.Logs().Without(active.Logs()).Elements {
-		partitions[s.Partitions.IDOfLog(cluster.LogID(log.First))] = true
+		isSuppressed[s.Partitions.IDOfLog(cluster.LogID(log.First))] = true
 	}
+	var remaining actions.List
 	for _, action := range f.Actions {
 		args := &action.Args
 		isGeneral := len(args.Logs)+len(args.Partitions) == 0
-		args.Logs = slices.DeleteFunc(slices.Clone(args.Logs), func(id cluster.LogID) bool { return partitions[s.Partitions.IDOfLog(id)] })
-		args.Partitions = slices.DeleteFunc(slices.Clone(args.Partitions), func(id cluster.PartitionID) bool { return partitions[id] })
+		args.Logs = lists.Filter(args.Logs, func(id cluster.LogID) bool { return !isSuppressed[s.Partitions.IDOfLog(id)] })
+		args.Partitions = lists.Filter(args.Partitions, func(id cluster.PartitionID) bool { return !isSuppressed[id] })
 		if isGeneral || len(args.Logs)+len(args.Partitions) > 0 {
-			list = append(list, action)
+			remaining = append(remaining, action)
 		}
 	}
-	return list
+	return remaining
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
@@ -16,21 +17,8 @@ const maxJoinedTitles = 3
 // their own, because output may hide them.
 func (g grouper) byRule(findings []*lint.Finding) (groups []Group) {
 	key := func(f *lint.Finding) string { return f.Rule + strconv.FormatBool(f.Severity == lint.Note) }
-	for _, members := range groupFindings(findings, key) {
+	for _, members := range lists.GroupBy(findings, key) {
 		groups = append(groups, Group{g.title(members), members})
-	}
-	return groups
-}
-
-// groupFindings groups the findings with the same key, in order of their first occurrence.
-func groupFindings(findings []*lint.Finding, key func(*lint.Finding) string) (groups [][]*lint.Finding) {
-	index := make(map[string]int)
-	for _, f := range findings {
-		i, seen := index[key(f)]
-		if !seen {
-			i, index[key(f)], groups = len(groups), len(groups), append(groups, nil)
-		}
-		groups[i] = append(groups[i], f)
 	}
 	return groups
 }
@@ -38,37 +26,38 @@ func groupFindings(findings []*lint.Finding, key func(*lint.Finding) string) (gr
 // title returns one title for a non-empty list of findings of one rule: a plural sentence
 // ("N3 and N5 are dead"), a few titles joined, or the first title and a count.
 func (g grouper) title(findings []*lint.Finding) string {
-	first, groups := findings[0], groupFindings(findings, g.pluralOf)
+	first := findings[0]
+	byPlural := lists.GroupBy(findings, g.pluralOf)
+	isUnmergedElement := func(f *lint.Finding) bool { return f.Affected.IsZero() && isNamedByElements(f) }
 	switch {
 	case len(findings) == 1:
 		return first.Title
-	case g.pluralOf(first) != "" && len(groups) == 1:
+	case g.pluralOf(first) != "" && len(byPlural) == 1:
 		return wording.Capitalize(formatSubjects(findings)) + " " + g.pluralOf(first)
-	case isNamedByElements(first) && len(groups) > 1 && len(groups) <= maxJoinedTitles:
-		titles := make([]string, len(groups))
-		for i, group := range groups {
-			titles[i] = g.title(group)
-		}
-		return strings.Join(titles, ". ")
-	case len(findings) > maxJoinedTitles ||
-		slices.ContainsFunc(findings, func(f *lint.Finding) bool { return f.Affected.IsZero() && isNamedByElements(f) }):
-		others := slices.DeleteFunc(slices.Clone(findings[1:]), func(f *lint.Finding) bool {
-			return isNamedByElements(f) && formatSubjects([]*lint.Finding{f}) == formatSubjects(findings[:1])
-		})
-		if len(others) == 0 {
-			return first.Title + " (and " + wording.Count(len(findings)-1, "similar finding") + ")"
-		}
-		return first.Title + ". Also affected: " + formatSubjects(others)
+	case isNamedByElements(first) && len(byPlural) > 1 && len(byPlural) <= maxJoinedTitles:
+		return strings.Join(lists.Map(byPlural, g.title), ". ")
+	case len(findings) > maxJoinedTitles || slices.ContainsFunc(findings, isUnmergedElement):
+		return titleWithOthers(findings)
 	}
-	var titles []string
-	for _, f := range findings {
-		titles = append(titles, f.Title)
-	}
+	titles := lists.Map(findings, func(f *lint.Finding) string { return f.Title })
 	return strings.Join(slices.Compact(titles), ". ")
 }
 
-// formatSubjects lists the subjects of findings compactly: "logs 0-2 and 7", "partition 3" or "N4
-// (restate-3) and N5".
+// titleWithOthers returns the title of the first finding, followed by the subjects of the others,
+// or by their number if they have the same subject.
+func titleWithOthers(findings []*lint.Finding) string {
+	firstSubject := formatSubjects(findings[:1])
+	others := lists.Filter(findings[1:], func(f *lint.Finding) bool {
+		return !isNamedByElements(f) || formatSubjects([]*lint.Finding{f}) != firstSubject
+	})
+	if len(others) == 0 {
+		return findings[0].Title + " (and " + wording.Count(len(findings)-1, "similar finding") + ")"
+	}
+	return findings[0].Title + ". Also affected: " + formatSubjects(others)
+}
+
+// formatSubjects lists the subjects of findings compactly: "logs 0-2 and 7", "partition 3" or
+// "N4 and N5".
 func formatSubjects(findings []*lint.Finding) string {
 	sets := make(map[lint.Unit][]lint.Set)
 	var parts, others []string
@@ -93,3 +82,24 @@ func formatSubjects(findings []*lint.Finding) string {
 // isNamedByElements reports whether a title names f by its segments, logs or partitions, and not by
 // another subject.
 func isNamedByElements(f *lint.Finding) bool { return !f.Elements().IsZero() && !f.IsAboutMember() }
+
+// TitleOf returns the sentence that stands for a non-empty list of findings of one rule in the
+// verdict. If they report the same problem of several nodes or partitions, it names them all.
+// Otherwise it is the title of the first finding.
+func (r *Result) TitleOf(findings []*lint.Finding) string {
+	g := r.grouper
+	first := findings[0]
+	var partitions lint.Set
+	for _, f := range findings {
+		if f.Affected.Unit == lint.PartitionUnit && g.pluralOf(f) == g.pluralOf(first) {
+			partitions = lint.Union(partitions, f.Active())
+		}
+	}
+	if first.Subject.Node != nil && g.pluralOf(first) != "" && len(lists.GroupBy(findings, g.pluralOf)) == 1 {
+		return g.title(findings)
+	}
+	if partitions.Len() < 2 || g.pluralOf(first) == "" {
+		return first.Title
+	}
+	return wording.Capitalize(partitions.String()) + " " + g.pluralOf(first)
+}

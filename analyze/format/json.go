@@ -3,7 +3,6 @@ package format
 import (
 	"bufio"
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 
@@ -22,12 +21,7 @@ var jsonFormat = Format{
 	needsHashes:   true,
 	escapesItself: true,
 	makePrinter:   newJSONPrinter,
-	WriteAnswer: func(w io.Writer, _ Options, a page.Answer) (err error) {
-		for _, value := range a.JSONValues {
-			err = errors.Join(err, escape.EncodeJSON(w, value()))
-		}
-		return err
-	},
+	WriteAnswer:   func(w io.Writer, _ Options, a page.Answer) error { return a.WriteJSON(w) },
 }
 
 // newJSONPrinter returns a Printer that writes a report.Report. It encodes each result at once,

@@ -1,8 +1,6 @@
 package lint
 
-import (
-	"slices"
-)
+import "restate-lint/internal/lists"
 
 // Active returns the unsuppressed part of Affected, or all of it if the finding is suppressed.
 func (f *Finding) Active() Set {
@@ -29,7 +27,9 @@ func (f *Finding) Elements() Set {
 // of the most severe unsuppressed range, and is suppressed if all ranges are.
 func (f *Finding) SetAffected(set Set) {
 	worst := set.Worst()
-	f.Affected, f.Severity, f.Suppressed = set, worst.Severity, worst.Suppressed
+	f.Affected = set
+	f.Severity = worst.Severity
+	f.Suppressed = worst.Suppressed
 }
 
 // Part returns a copy of the finding that affects only set, which must be a non-empty subset of
@@ -39,7 +39,9 @@ func (f *Finding) Part(set Set) *Finding {
 	part.SetAffected(set)
 	if set.Len() < f.Affected.Len() {
 		part.Title += " (here: " + set.String() + ")"
-		part.Evidence = slices.DeleteFunc(slices.Clone(f.Evidence), func(e Evidence) bool { return e.IsExample() && set.Find(&e.Subject) == nil })
+		part.Evidence = lists.Filter(f.Evidence, func(e Evidence) bool {
+			return !e.IsExample() || set.Find(&e.Subject) != nil
+		})
 	}
 	return &part
 }
@@ -47,7 +49,8 @@ func (f *Finding) Part(set Set) *Finding {
 // Suppress suppresses each element of f.Affected for which match returns non-nil. The subject that
 // match receives is that of the finding, narrowed to the element.
 func (f *Finding) Suppress(match func(Subject) *Suppression) {
-	marked, changed := Set{Unit: f.Affected.Unit}, false
+	marked := Set{Unit: f.Affected.Unit}
+	changed := false
 	for element := range f.Affected.Elements {
 		if element.Suppressed == nil {
 			element.Suppressed = match(f.Subject.WithElement(marked.Unit, element))

@@ -2,8 +2,8 @@ package lint
 
 import (
 	"fmt"
-	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -29,7 +29,12 @@ const MaxExamples = 12
 
 // Examples returns the part of f.Evidence that consists of examples, the most severe first.
 func (f *Finding) Examples() []Evidence {
-	return slices.DeleteFunc(slices.Clone(f.Evidence), func(e Evidence) bool { return !e.IsExample() })
+	return lists.Filter(f.Evidence, Evidence.IsExample)
+}
+
+// OtherEvidence returns f.Evidence without the examples.
+func (f *Finding) OtherEvidence() []Evidence {
+	return lists.Filter(f.Evidence, func(e Evidence) bool { return !e.IsExample() })
 }
 
 // EvidenceAt returns a list with the value at pos, whose message is formatted as by fmt.Sprintf.

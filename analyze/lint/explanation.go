@@ -71,7 +71,7 @@ type Topic int
 // The topics, the most urgent first.
 const (
 	TopicOutage  Topic = iota + 1 // a part of the cluster is unavailable
-	TopicUnknown                  // it may be
+	TopicUnknown                  // a part of the cluster may be unavailable
 	TopicFault                    // a node, a replica or the metadata store is down or impaired
 	TopicData
 	TopicRedundancy

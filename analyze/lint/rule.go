@@ -4,17 +4,12 @@
 package lint
 
 import (
-	"cmp"
-	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/text"
 )
 
 // A Category groups rules by topic.
@@ -146,175 +141,6 @@ func (r *Rule) SeverityFor(reported Severity, settings Settings) Severity {
 		return min(reported, settings.Severity)
 	}
 	return settings.Severity
-}
-
-// A Pass is one run of a rule on one capture. It provides the input and collects the findings.
-type Pass struct {
-	Snapshot *snapshots.Snapshot
-	// Model is what is known about the cluster. Rules query it instead of computing quorums
-	// themselves.
-	Model Model
-
-	rule       *Rule
-	request    Request
-	usedTarget bool
-	fault      Fault // set during ForFault
-	// Findings holds the reported findings in order, including those reported before a panic.
-	Findings []Finding
-	// Plurals has Predicate.Many, or "", for each of Findings.
-	Plurals []string
-	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
-	MissingDocuments []documents.Kind
-	// Crash is the panic message of the rule, or empty if the rule did not panic.
-	Crash string
-
-	ReportedPositions map[text.Position]bool // lets a rule report each setting's position only once
-}
-
-// A Request holds the parameters of a Pass. The zero value selects the defaults.
-type Request struct {
-	// Target is the Restate release of a planned upgrade, or zero.
-	Target cluster.Release
-	// Options holds the configured values of the rule's options, by name.
-	Options map[string]int64
-}
-
-// Check runs the rule on a capture and returns the finished pass.
-// If the rule panics, the pass records the panic and keeps the earlier findings.
-func (r *Rule) Check(snapshot *snapshots.Snapshot, model Model, request Request) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Model: model, rule: r, request: request}
-	pass.ReportedPositions = make(map[text.Position]bool)
-	defer func() {
-		if panicValue := recover(); panicValue != nil {
-			pass.Crash = fmt.Sprint(panicValue)
-		}
-	}()
-	checks, _ := r.ChecksFor(model) // with the wrong model, all functions are nil
-	if checks.ReportFaults != nil {
-		checks.ReportFaults(pass)
-	}
-	run := checks.RunPartial
-	if _, canRun := CheckRequirements(snapshot, r.Requires...); canRun {
-		run = checks.Run
-	}
-	if run != nil {
-		run(pass)
-	}
-	return pass
-}
-
-// Target returns the Restate release of a planned upgrade. If it is zero, rules check against the
-// running release.
-func (p *Pass) Target() cluster.Release {
-	p.usedTarget = true
-	return p.request.Target
-}
-
-// DependsOnTarget reports whether the rule has called Target. If it has not, its findings are the
-// same for every target.
-func (p *Pass) DependsOnTarget() bool { return p.usedTarget }
-
-// Report adds a finding, which must have a title. A rule about segments reports each cause once, with
-// all its segments in Affected. The engine adds their nodesets and positions as examples.
-func (p *Pass) Report(finding Finding) { p.ReportAs(Predicate{}, finding) }
-
-// ForFault calls report, and sets Finding.Fault in the findings that it adds.
-func (p *Pass) ForFault(fault Fault, report func()) {
-	p.fault = fault
-	report()
-	p.fault = Fault{}
-}
-
-// A Predicate is what a title says about its subject.
-type Predicate struct {
-	// One follows one subject, as in "is down", and Many several, as in "are down". Many may be empty.
-	One, Many string
-}
-
-// maxEvidence limits the evidence that a rule can give for one finding.
-const maxEvidence = MaxExamples
-
-// ReportAs adds a finding. Unless the finding has a title, it gets its subject followed by says.One.
-//
-// The engine states findings with the same says.Many in one sentence. If they are about single logs
-// or partitions, and have the same causes, it merges them into one finding.
-func (p *Pass) ReportAs(says Predicate, finding Finding) {
-	if finding.Title == "" {
-		finding.Title = wording.Capitalize(finding.Subject.DisplayName()) + " " + says.One
-	}
-	if !finding.Affected.IsZero() {
-		finding.SetAffected(finding.Affected.Map(func(r *Range) { r.Severity = cmp.Or(r.Severity, finding.Severity, p.rule.Severity) }))
-	}
-	finding.Fault = p.fault
-	finding.Evidence = slices.Clone(finding.Evidence[:min(len(finding.Evidence), maxEvidence)])
-	p.Findings, p.Plurals = append(p.Findings, finding), append(p.Plurals, says.Many)
-}
-
-// maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
-const maxDetailedFindings = 256
-
-// WantsDetails reports whether the next finding should have actions. Rules
-// whose findings are not bounded by the size of a real cluster ask it, because hostile input can
-// name thousands of unknown nodes. No limit applies to the findings, or to the sets they affect.
-func (p *Pass) WantsDetails() bool { return len(p.Findings) < maxDetailedFindings }
-
-// MarkMissing records that the rule needs a document that is absent, incomplete or undecodable.
-// Unless the rule reports a finding, its outcome is then undecided.
-func (p *Pass) MarkMissing(kind documents.Kind) {
-	if !slices.Contains(p.MissingDocuments, kind) {
-		p.MissingDocuments = append(p.MissingDocuments, kind)
-	}
-}
-
-// Require returns known. If known is false, it also marks the document kind as missing.
-func (p *Pass) Require(known bool, kind documents.Kind) bool {
-	if !known {
-		p.MarkMissing(kind)
-	}
-	return known
-}
-
-// RequireDocuments marks as missing each of the documents that is absent or incomplete, and reports
-// whether a check that needs them can run. See CheckRequirements.
-func (p *Pass) RequireDocuments(kinds ...documents.Kind) bool {
-	missing, canRun := CheckRequirements(p.Snapshot, kinds...)
-	for _, kind := range missing {
-		p.MarkMissing(kind)
-	}
-	return canRun
-}
-
-// CheckRequirements returns the required documents that are absent or incomplete, and whether a
-// check that needs them can still run. A check can run on partial logs, partial query results and a
-// partial snapshot repository, and is then undecided unless it reports a finding. It cannot run on
-// a partial nodes configuration, in which registered nodes would appear unknown.
-func CheckRequirements(snapshot *snapshots.Snapshot, required ...documents.Kind) (missing []documents.Kind, canRun bool) {
-	canRun = true
-	for _, kind := range required {
-		if snapshot.IsFullyCaptured(kind) {
-			continue
-		}
-		missing = append(missing, kind)
-		usableIfPartial := kind == documents.BifrostConfig && snapshot.Logs != nil ||
-			(kind.IsLive() || kind == documents.SnapshotRepository) && snapshot.Document(kind) != nil
-		canRun = canRun && usableIfPartial
-	}
-	return missing, canRun
-}
-
-// IsComplete reports whether the document was captured completely and has not been marked as
-// missing. Only then can a rule conclude anything from the absence of an entry.
-func (p *Pass) IsComplete(kind documents.Kind) bool {
-	return p.Snapshot.IsFullyCaptured(kind) && !slices.Contains(p.MissingDocuments, kind)
-}
-
-// Option returns the configured value of the named option, or its default. It panics if the option
-// is neither configured nor declared by the rule.
-func (p *Pass) Option(name string) int64 {
-	if value, ok := p.request.Options[name]; ok {
-		return value
-	}
-	return p.rule.Option(name).Default
 }
 
 // CustomRulePrefix begins the id of each rule that is not part of restate-lint.

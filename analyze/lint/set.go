@@ -50,14 +50,22 @@ func (r Range) EffectiveSeverity() Severity {
 	return r.Severity
 }
 
-// start and end map the ranges of all logs to one line of numbers.
+// start and end return sort keys for the first and the last element: the log in the high 32 bits,
+// and the index or id in the low ones.
 func (r Range) start() uint64 { return uint64(r.Log)<<32 | uint64(r.First) }
 func (r Range) end() uint64   { return uint64(r.Log)<<32 | uint64(r.Last) }
 
 // isContinuedBy reports whether next begins right after r, and is affected in the same way.
 func (r Range) isContinuedBy(next Range) bool {
-	return r.Log == next.Log && r.end()+1 == next.start() && r.Severity == next.Severity &&
-		(r.Suppressed == next.Suppressed || r.Suppressed != nil && next.Suppressed != nil && *r.Suppressed == *next.Suppressed)
+	isAdjacent := r.Log == next.Log && r.end()+1 == next.start()
+	return isAdjacent && r.Severity == next.Severity && isSameSuppression(r.Suppressed, next.Suppressed)
+}
+
+func isSameSuppression(a, b *Suppression) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }
 
 // compareWeight orders ranges from the least to the most severe, with suppressed ranges first.
@@ -99,10 +107,14 @@ func Union(sets ...Set) Set {
 	left, right := Union(sets[:len(sets)/2]...), Union(sets[len(sets)/2:]...)
 	union := Set{cmp.Or(left.Unit, right.Unit), make([]Range, 0, len(left.Ranges)+len(right.Ranges))}
 	for a, b := range Align(left, right) {
-		if a == nil || b != nil && compareWeight(*b, *a) > 0 {
-			a = b
+		switch {
+		case b == nil:
+			union.Append(*a)
+		case a == nil, compareWeight(*b, *a) > 0:
+			union.Append(*b)
+		default:
+			union.Append(*a)
 		}
-		union.Append(*a)
 	}
 	return union
 }
@@ -146,7 +158,8 @@ func (s Set) Find(subject *Subject) *Range {
 func (s Set) Elements(yield func(Range) bool) {
 	for _, r := range s.Ranges {
 		for id, last := uint64(r.First), uint64(r.Last); id <= last; id++ {
-			if r.First, r.Last = uint32(id), uint32(id); !yield(r) {
+			r.First, r.Last = uint32(id), uint32(id)
+			if !yield(r) {
 				return
 			}
 		}
@@ -197,7 +210,8 @@ func (s Set) Intersect(other Set) Set {
 	common := Set{Unit: s.Unit}
 	if other.IsZero() {
 		return common
-	} else if slices.Equal(s.Ranges, other.Ranges) { // the usual case when nothing has changed
+	}
+	if slices.Equal(s.Ranges, other.Ranges) { // the usual case when nothing has changed
 		return s
 	}
 	from, to := other.Ranges[0].start(), other.Ranges[len(other.Ranges)-1].end()
@@ -238,7 +252,8 @@ func Align(a, b Set) iter.Seq2[*Range, *Range] {
 			var found [2]*Range
 			for i, ranges := range rest {
 				if len(ranges) > 0 && ranges[0].start() <= start {
-					pieces[i], found[i] = ranges[0], &pieces[i]
+					pieces[i] = ranges[0]
+					found[i] = &pieces[i]
 					pieces[i].First, pieces[i].Last = uint32(start), uint32(end)
 					if ranges[0].end() == end {
 						rest[i] = ranges[1:]

@@ -89,8 +89,9 @@ func (index *Index) Lookup(id cluster.NodeID) *NodeRefs {
 // being the sequencer of a sealed segment do not count. Neither does a leader pin: with Restate
 // 1.8.1, another worker leads in place of an absent node.
 func (n *NodeRefs) IsNeeded() bool {
-	return n.Nodesets.Count(Untrimmed)+n.SequencerOf.Count(Open)+len(n.CurrentReplicaOf)+
-		len(n.NextReplicaOf)+len(n.FrozenLeaderOf) > 0
+	byLog := n.Nodesets.Count(Untrimmed) > 0 || n.SequencerOf.Count(Open) > 0
+	byPartition := len(n.CurrentReplicaOf) > 0 || len(n.NextReplicaOf) > 0 || len(n.FrozenLeaderOf) > 0
+	return byLog || byPartition
 }
 
 // IsInUse reports whether the node is needed, or is still listed in a trimmed segment that the next
@@ -130,7 +131,8 @@ func (index *Index) addSegment(ref Segment) {
 		for k, id := range segment.Placement.Nodeset {
 			if index.want(id) {
 				n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberPos(ref.ChainIndex, k) })
-				n.Nodesets, index.unwanted = appendOnce(n.Nodesets, ref), nil
+				n.Nodesets = appendOnce(n.Nodesets, ref)
+				index.unwanted = nil
 			}
 		}
 	}
@@ -141,6 +143,7 @@ func (index *Index) addSegment(ref Segment) {
 }
 
 func (index *Index) addEpoch(epoch *snapshots.Epoch) {
+	// The references to a node that was not requested go to an entry that is discarded.
 	entry := func(id cluster.NodeID, pos text.Position) *NodeRefs {
 		if !index.want(id) {
 			return new(NodeRefs)

@@ -1,9 +1,14 @@
 package page
 
-import "strings"
+import (
+	"io"
+	"strings"
 
-// A Answer is the printable result of a command other than check, such as whatif or diff. Write it
-// with Format.WriteAnswer or TextOptions.Render.
+	"restate-lint/snapshots/text/escape"
+)
+
+// An Answer is the printable result of a command other than check, such as whatif or diff. Write it
+// with Options.Render, WriteJSON or a format of package format.
 type Answer struct {
 	// JSONValues return the documents of the JSON format. No other format calls them.
 	JSONValues []func() any
@@ -14,10 +19,13 @@ type Answer struct {
 	SkipComment bool
 }
 
-// NewAnswer returns a PrintableAnswer whose JSON form is value and whose page is built by show. show
+// NewAnswer returns an Answer whose JSON form is value and whose page is built by show. show
 // receives a sanitized copy of value.
 func NewAnswer[T any](value *T, show func(*Page, *T)) Answer {
-	return Answer{JSONValues: []func() any{func() any { return value }}, BuildPage: func(p *Page) { show(p, SanitizedCopy(value)) }}
+	return Answer{
+		JSONValues: []func() any{func() any { return value }},
+		BuildPage:  func(p *Page) { show(p, SanitizedCopy(value)) },
+	}
 }
 
 // WithJSON returns the answer with the result of value as its JSON form.
@@ -26,6 +34,17 @@ func (a Answer) WithJSON(value func() any) Answer {
 	return a
 }
 
+// WriteJSON writes the JSON documents of the answer to w, and returns the first error.
+func (a Answer) WriteJSON(w io.Writer) error {
+	for _, value := range a.JSONValues {
+		if err := escape.EncodeJSON(w, value()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ToPage builds the page of the answer.
 func (a Answer) ToPage(t Options) *Page {
 	p := &Page{Options: t}
 	a.BuildPage(p)

@@ -16,11 +16,13 @@ func RenderMarkdown(p *Page) []byte {
 	var out bytes.Buffer
 	inList := false
 	for i, b := range p.Blocks {
-		if b.Kind == BlankBlock || b.Kind == EventsBlock && len(b.Events.Rows()) == 0 {
+		hasNoEvents := b.Kind == EventsBlock && len(b.Events.Rows()) == 0
+		if b.Kind == BlankBlock || hasNoEvents {
 			continue
 		}
 		item := b.Kind == ItemBlock || b.IsNested
-		if i > 0 && (!item || !inList) {
+		continuesList := item && inList
+		if i > 0 && !continuesList {
 			out.WriteByte('\n')
 		}
 		inList = item
@@ -65,14 +67,15 @@ func markdownBlock(b *Block) (lines []string) {
 	}
 	if b.Kind == ParagraphBlock && !b.IsNested {
 		return []string{markdownInline(Join(b.Label, " ", b.Body), "**")}
-	} else if item := markdownInline(Join(Bold.Span(b.Label.String()), " ", b.Body), "**"); item != "" {
+	}
+	if item := markdownInline(Join(Bold.Span(b.Label.String()), " ", b.Body), "**"); item != "" {
 		return []string{"- " + item}
 	}
 	return nil // a lone dash would turn the previous line into a heading
 }
 
 // markdownInline renders rich text as one line of Markdown. Bold and coloured spans are enclosed in
-// mark.
+// emphasisDelimiter.
 func markdownInline(w RichText, emphasisDelimiter string) (line string) {
 	for _, s := range w.PortableSpans() {
 		core := strings.TrimSpace(s.Text)
@@ -114,7 +117,8 @@ func markdownStep(mark string, step actions.StepText) (lines []string) {
 			lines = append(lines, "")
 		}
 		for _, line := range part {
-			lines, mark = append(lines, mark+line), strings.Repeat(" ", len(mark))
+			lines = append(lines, mark+line)
+			mark = strings.Repeat(" ", len(mark))
 		}
 	}
 	add(step.Do, escapeMarkdown(step.Do))
@@ -138,7 +142,11 @@ func fencedCodeBlock(command string) []string {
 // markdownSpecialPattern matches text that Markdown interprets: user and issue mentions, list and
 // heading markers at the start of a line, links, and inline markup. It also matches an underscore
 // within a word, as in nodes_config, so that escapeMarkdown can skip it.
-var markdownSpecialPattern = text.LazyRegexp("[@#!]*@[@#!]*|[#!]+[0-9]|^(?:[-+=]|[0-9]+[.)]|[#!]+)|://|(?i:www)\\.|[0-9A-Za-z]_[0-9A-Za-z]|[\\\\`*_\\[\\]<>|~$&]")
+var markdownSpecialPattern = text.LazyRegexp(`[@#!]*@[@#!]*|[#!]+[0-9]` + // mentions
+	`|^(?:[-+=]|[0-9]+[.)]|[#!]+)` + // markers
+	`|://|(?i:www)\.` + // links
+	`|[0-9A-Za-z]_[0-9A-Za-z]` +
+	"|[\\\\`*_\\[\\]<>|~$&]")
 
 // escapeMarkdown escapes one line of text so that it renders literally in a paragraph, list or
 // table cell: without markup, HTML, links, or mentions of users and issues.

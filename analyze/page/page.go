@@ -32,22 +32,23 @@ type Options struct {
 	Width int
 }
 
-// A Page is human-readable output as a format-independent list of blocks. renderText,
-// renderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each
+// A Page is human-readable output as a format-independent list of blocks. RenderText,
+// RenderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each
 // renderer adds the escaping of its own syntax.
 type Page struct {
 	Options
 	Blocks []*Block
-	// the list item under which further indented blocks are nested, or nil
+	// openItem is the list item under which further indented blocks are nested, or nil
 	openItem *Block
 	// IsComment is set for a report that will be posted, for example on a pull request. Such a page
-	// has no source excerpts and at most maxCommentProblems problems.
+	// has no source excerpts and a limited number of problems.
 	IsComment bool
 }
 
 // A BlockKind determines how a block is rendered and which of its fields are used.
 type BlockKind string
 
+// The kinds of blocks.
 const (
 	BlankBlock     BlockKind = "blank"     // an empty line, in terminal output only
 	HeadingBlock   BlockKind = "heading"   // uses Level and Body
@@ -63,7 +64,7 @@ const (
 type Block struct {
 	Kind        BlockKind
 	Label, Body RichText
-	// IsHeadline marks a block that states the main result of a PrintableAnswer. IsNested marks a block
+	// IsHeadline marks a block that states the main result of an Answer. IsNested marks a block
 	// that belongs to the preceding list item.
 	IsHeadline, IsNested bool
 	Level                int
@@ -81,14 +82,16 @@ type Block struct {
 	// A body that exceeds the terminal width is wrapped, unless NoWrap keeps it on one line or
 	// Truncate shortens it.
 	NoWrap, Truncate bool
-	// IsExcerptOfPlan is true for the steps of a finding, which have only the numbers that the plan gave them.
+	// IsExcerptOfPlan is true if Steps are those of one finding. A step that is not in the numbered
+	// plan of the report then gets a dash instead of a number.
 	IsExcerptOfPlan bool
 }
 
 // stepNumber returns the prefix of the step at index i, such as "1. ", or "" if the block is not
 // numbered. A step of a plan keeps the number that it has there.
 func (b *Block) stepNumber(i int) string {
-	switch hasNumbers := slices.ContainsFunc(b.Steps, func(step actions.Step) bool { return step.Number > 0 }); {
+	hasNumbers := slices.ContainsFunc(b.Steps, func(step actions.Step) bool { return step.Number > 0 })
+	switch {
 	case !b.Numbered:
 		return ""
 	case !hasNumbers && !b.IsExcerptOfPlan:
@@ -149,6 +152,7 @@ type EventRow struct {
 	CausedOutage bool
 }
 
+// AddBlock adds b, and returns it for further changes.
 func (p *Page) AddBlock(b Block) *Block {
 	b.IsNested = p.openItem != nil && b.Indent > p.openItem.Indent
 	if !b.IsNested {
@@ -161,6 +165,7 @@ func (p *Page) AddBlock(b Block) *Block {
 	return &b
 }
 
+// AddBlankLine adds an empty line, which only a terminal shows.
 func (p *Page) AddBlankLine() { p.AddBlock(Block{Kind: BlankBlock}) }
 
 // AddHeading adds a heading. level is 1 for the page, 2 for a capture or a rule, and 3 for a
@@ -176,6 +181,7 @@ func (p *Page) AddSection(title string, more ...any) {
 	p.AddHeading(3, Bold.Span(title), Join(more...))
 }
 
+// AddLine adds a paragraph without a blank line before it. parts are those of Join.
 func (p *Page) AddLine(parts ...any) *Block { return p.AddIndented(0, parts...) }
 
 // AddParagraph adds a blank line and a paragraph.
@@ -195,10 +201,12 @@ func (p *Page) AddLabelled(indent int, label any, parts ...any) *Block {
 	return p.AddBlock(Block{Kind: ParagraphBlock, Indent: indent, Label: Join(label), Body: Join(parts...)})
 }
 
+// AddItem adds a list item. Its name is padded to width columns.
 func (p *Page) AddItem(indent, width int, name any, parts ...any) *Block {
 	return p.AddBlock(Block{Kind: ItemBlock, Indent: indent, LabelWidth: width, Label: Join(name), Body: Join(parts...)})
 }
 
+// AddBullet adds a list item without a name.
 func (p *Page) AddBullet(indent int, parts ...any) {
 	p.AddItem(indent, 0, Plain.TerminalSpan("-"), parts...)
 }
@@ -274,6 +282,7 @@ func (t Options) TruncateList(list []string, limit int) []string {
 	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.GroupDigits(len(list)-limit)))
 }
 
+// MaxTableRows limits the rows of a table, unless ShowAll is set.
 const MaxTableRows = 40
 
 // FormatCells formats values as table cells. Pointers are dereferenced, nil becomes an empty cell,
@@ -292,7 +301,7 @@ func FormatCells(values ...any) []string {
 }
 
 // AddTable adds a table with the column headers in names and a row for each item. Empty columns are
-// dropped. Unless ShowAll is set, rows beyond maxTableRows are replaced by their count and hint.
+// dropped. Unless ShowAll is set, rows beyond MaxTableRows are replaced by their count and hint.
 func AddTable[T any](p *Page, names []string, items []T, row func(*T) []string, hint string) {
 	shown := items
 	if !p.ShowAll {
@@ -318,6 +327,7 @@ func AddTable[T any](p *Page, names []string, items []T, row func(*T) []string, 
 	}
 }
 
+// ShowAllHint is the usual hint of AddTable.
 const ShowAllHint = "--all shows them"
 
 // LabelledBody returns the label of the block, if it has one, followed by its body.

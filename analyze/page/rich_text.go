@@ -5,11 +5,13 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 )
 
 // A Style is the emphasis or colour of a span. Its value is the CSS class in HTML output.
 type Style string
 
+// The styles. On a terminal, Red, Amber and Cyan are also bold.
 const (
 	Plain    Style = ""
 	Bold     Style = "strong"
@@ -20,10 +22,11 @@ const (
 	Cyan     Style = "note"
 	Code     Style = "code"
 	BoldCode Style = "strong code"
-	// trusted Markdown from rule documentation, which is not escaped
+	// RawMarkdown is trusted Markdown from rule documentation, which is not escaped
 	RawMarkdown Style = "authored"
 )
 
+// SeverityStyles has the colour of each severity.
 var SeverityStyles = [...]Style{lint.Error: Red, lint.Warning: Amber, lint.Note: Cyan}
 
 // A Span is a run of text in one style.
@@ -37,7 +40,10 @@ type Span struct {
 	MarkupOnly bool
 }
 
+// Span returns text in this style.
 func (s Style) Span(text string) Span { return Span{Text: text, Style: s} }
+
+// TerminalSpan is like Span, for decoration that Markdown and HTML omit.
 func (s Style) TerminalSpan(text string) Span {
 	return Span{Text: text, Style: s, terminalOnly: true}
 }
@@ -45,7 +51,7 @@ func (s Style) TerminalSpan(text string) Span {
 // RichText is a paragraph made of styled spans.
 type RichText []Span
 
-// Join concatenates styledSpan and richText values and drops empty spans. Any other value is
+// Join concatenates Span and RichText values and drops empty spans. Any other value is
 // formatted with fmt.Sprint as plain text.
 func Join(parts ...any) (all RichText) {
 	for _, part := range parts {
@@ -63,9 +69,10 @@ func Join(parts ...any) (all RichText) {
 
 // PortableSpans returns the spans that all formats render, without terminal-only decoration.
 func (w RichText) PortableSpans() RichText {
-	return slices.DeleteFunc(slices.Clone(w), func(s Span) bool { return s.terminalOnly })
+	return lists.Filter(w, func(s Span) bool { return !s.terminalOnly })
 }
 
+// String returns the text without styles and terminal decoration.
 func (w RichText) String() (text string) {
 	for _, s := range w.PortableSpans() {
 		text += s.Text

@@ -26,7 +26,8 @@ func RenderText(p *Page) []byte {
 }
 
 func (s *terminalWriter) writeBlock(b *Block) {
-	prefix, text := strings.Repeat(" ", b.Indent), s.colourize(b.Body)
+	prefix := strings.Repeat(" ", b.Indent)
+	text := s.colourize(b.Body)
 	if len(b.Label) > 0 {
 		prefix += PadRight(s.colourize(b.Label), b.LabelWidth) + " "
 	}
@@ -93,7 +94,8 @@ func (s *terminalWriter) colourize(w RichText) (text string) {
 	for _, part := range w {
 		if part.MarkupOnly {
 			continue
-		} else if part.Style == RawMarkdown {
+		}
+		if part.Style == RawMarkdown {
 			part.Text = strings.ReplaceAll(part.Text, "**", "")
 		}
 		text += s.Palette.paint(part.Style, part.Text)
@@ -165,11 +167,12 @@ const maxEventNameWidth, maxEventTextWidth = 12, 40
 func (s *terminalWriter) writeEvents(events []EventRow) {
 	nameWidth, textWidth := 0, 0
 	for _, e := range events {
-		nameWidth, textWidth = max(nameWidth, min(DisplayWidth(e.Name), maxEventNameWidth)), max(textWidth,
-			min(DisplayWidth(e.Description), maxEventTextWidth))
+		nameWidth = max(nameWidth, min(DisplayWidth(e.Name), maxEventNameWidth))
+		textWidth = max(textWidth, min(DisplayWidth(e.Description), maxEventTextWidth))
 	}
 	for _, e := range events {
-		clock, effect := "  "+e.Time+"  ", e.Effect
+		clock := "  " + e.Time + "  "
+		effect := e.Effect
 		if e.CausedOutage {
 			effect = s.Palette.paint(Red, effect)
 		}

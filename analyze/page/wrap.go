@@ -11,6 +11,7 @@ import (
 // maxLineWidth is the column at which text wraps, unless the terminal is narrower.
 const maxLineWidth = 110
 
+// HardSpace prints as a space, at which a line is not wrapped.
 const HardSpace = text.NoBreakSpace
 
 // BindLabels replaces the space before each parenthesis with a non-breaking one, so that "N4
@@ -34,14 +35,17 @@ func DisplayWidth(text string) int {
 // Wrap splits text at spaces into lines of at most width columns. A longer word gets a line of its
 // own. The result has at least one line.
 func Wrap(text string, width int) []string {
-	lines, used := []string{""}, 0
+	lines := []string{""}
+	used := 0 // the columns of the last line
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' }) {
-		size, last := DisplayWidth(word), len(lines)-1
+		size := DisplayWidth(word)
+		last := len(lines) - 1
 		switch {
 		case used == 0:
 			lines[last] = word
 		case used+1+size > width:
-			lines, used = append(lines, word), 0
+			lines = append(lines, word)
+			used = 0
 		default:
 			lines[last] += " " + word
 			used++
@@ -65,6 +69,7 @@ func replaceHardSpaces(line string, width int) string {
 	return strings.ReplaceAll(line, HardSpace, space)
 }
 
+// PadRight appends spaces to text until it is width columns wide.
 func PadRight(text string, width int) string {
 	return text + strings.Repeat(" ", max(width-DisplayWidth(text), 0))
 }

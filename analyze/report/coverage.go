@@ -17,13 +17,16 @@ import (
 // maxInputsNamed is the number of loose files up to which a report names each of them.
 const maxInputsNamed = 3
 
+// maxContentsNamed limits the kinds of content that a report names for more files than that.
+const maxContentsNamed = 100
+
 // AddInputs adds a line that says what was read from loose files. Unless ShowAll is set, it does so
-// only if that is news: if a file is not exactly one metadata document, as with pasted text.
+// only if a file is not exactly one metadata document, as with pasted text.
 func AddInputs(p *page.Page, inputs []snapshots.Input) {
-	isNews := func(in snapshots.Input) bool {
+	needsExplanation := func(in snapshots.Input) bool {
 		return len(in.Contents) != 1 || !documents.Kind(in.Contents[0]).IsStored()
 	}
-	if !p.ShowAll && !slices.ContainsFunc(inputs, isNews) {
+	if !p.ShowAll && !slices.ContainsFunc(inputs, needsExplanation) {
 		return
 	}
 	var perFile, all []string
@@ -31,7 +34,8 @@ func AddInputs(p *page.Page, inputs []snapshots.Input) {
 		var contents []string
 		for _, content := range input.Contents {
 			name := escape.Sanitize(string(content))
-			if contents = append(contents, name); !slices.Contains(all, name) && len(all) < 100 {
+			contents = append(contents, name)
+			if !slices.Contains(all, name) && len(all) < maxContentsNamed {
 				all = append(all, name)
 			}
 		}
@@ -55,8 +59,9 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 	var missing, commands []string
 	for _, export := range c.Missing {
 		kind := text.Untrusted(export.Kind).String()
-		command := message.New("restatectl metadata get -k {}", wording.ShellQuote(kind)).RedirectTo(text.Untrusted(export.File).String())
-		missing, commands = append(missing, kind), append(commands, command.String())
+		command := message.New("restatectl metadata get -k {}", wording.ShellQuote(kind))
+		missing = append(missing, kind)
+		commands = append(commands, command.RedirectTo(text.Untrusted(export.File).String()).String())
 	}
 	scope := "No nodeset was checked: "
 	if c.Nodesets == analyze.PastedNodesets {

@@ -57,7 +57,8 @@ func addExcerpt(p *page.Page, f *lint.Finding, line text.Line, gutter int) {
 	if strings.Trim(text, "[]{}, ") == "" { // a line with only brackets is not worth showing
 		return
 	}
-	bar, mark := page.Faint.Span("|"), "^"
+	bar := page.Faint.Span("|")
+	mark := "^"
 	if f.Subject.Node != nil {
 		mark += " " + f.Subject.Node.String()
 	}
@@ -91,14 +92,21 @@ func addFinding(p *page.Page, f *lint.Finding, lines map[text.Position]text.Line
 	}
 	if len(f.Steps) > 0 {
 		p.AddItem(gutter+1, 0, label("remediation")).NoWrap = true
-		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: gutter + 3, Steps: f.Steps, Numbered: true, IsExcerptOfPlan: true})
+		p.AddBlock(page.Block{
+			Kind:            page.StepsBlock,
+			Indent:          gutter + 3,
+			Steps:           f.Steps,
+			Numbered:        true,
+			IsExcerptOfPlan: true,
+		})
 	}
 }
 
 // formatSuppression returns a description such as "by configuration: being drained (storage team,
 // until 2027-01-31)".
 func formatSuppression(s *lint.Suppression) string {
-	return "by " + string(s.By) + ": " + s.Reason + wording.Parenthesize(wording.JoinNonEmpty(", ", s.Owner, wording.If(s.Expires != "", "until "+s.Expires)))
+	terms := wording.JoinNonEmpty(", ", s.Owner, wording.If(s.Expires != "", "until "+s.Expires))
+	return "by " + string(s.By) + ": " + s.Reason + wording.Parenthesize(terms)
 }
 
 // MaxRangeLinesShown limits the lines of ranges among the details of a finding.
@@ -189,7 +197,8 @@ func DescribeEvidence(e lint.Evidence, space string) string {
 	if e.Nodeset != nil {
 		nodeset = "nodeset " + StyledNodeset(e.Nodeset, space).String()
 	}
-	return wording.JoinNonEmpty(": ", wording.If(e.IsExample(), e.Subject.DisplayName()), wording.JoinNonEmpty("; ", nodeset, e.Message))
+	subject := wording.If(e.IsExample(), e.Subject.DisplayName())
+	return wording.JoinNonEmpty(": ", subject, wording.JoinNonEmpty("; ", nodeset, e.Message))
 }
 
 // FindingParagraph joins the title of f, its first nodeset, the observed value and the explanation.

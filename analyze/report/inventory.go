@@ -23,7 +23,7 @@ func AddInventory(p *page.Page, clusterName text.Untrusted, counts *analyze.Inve
 // maxNodeNamesShown limits the legend of node names.
 const maxNodeNamesShown = 12
 
-// AddLegend adds the result of legend, unless it is empty.
+// AddLegend adds the result of Legend, unless it is empty.
 func AddLegend(p *page.Page, names []analyze.NodeName, involved []cluster.NodeID) {
 	if line := Legend(p.Options, names, involved); line != "" {
 		p.AddLine(line)
@@ -66,12 +66,14 @@ func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, dama
 	if counts.ReleasesUnknown {
 		releases = append(releases, "an unknown version")
 	}
-	name, restate := clusterName.String(), "Restate "+wording.JoinAnd(releases)
+	name := clusterName.String()
+	restate := "Restate " + wording.JoinAnd(releases)
 	if len(counts.Releases) == 0 {
 		restate = "Restate version unknown"
 	}
 	if counts.Nodes <= 0 {
-		name, restate = cmp.Or(name, "cluster of unknown name"), ""
+		name = cmp.Or(name, "cluster of unknown name")
+		restate = ""
 	}
 	nodes := formatCapturedCount(counts.Nodes-counts.Removed, "node", slices.Contains(damaged, documents.NodesConfig)) +
 		wording.If(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
@@ -94,6 +96,7 @@ func formatCapturedCount(n int, noun string, isDamaged bool) string {
 	return wording.Count(n, noun)
 }
 
+// MaxGapsShown limits the lists of missing and unreadable input.
 const MaxGapsShown = 12
 
 // AddGaps lists missing and unreadable documents. Documents that the capture never requested share
@@ -127,7 +130,8 @@ func FormatGapSource(gap analyze.Gap) string {
 // IsExpectedGap reports whether a healthy capture may have this gap: a null schema registry (no
 // deployments), or the rule book, which is absent up to Restate 1.7.
 func IsExpectedGap(gap analyze.Gap) bool {
-	return gap.Kind == string(documents.SchemaRegistry) && gap.Null || gap.Kind == "rule_book"
+	hasNoDeployments := gap.Kind == string(documents.SchemaRegistry) && gap.Null
+	return hasNoDeployments || gap.Kind == "rule_book"
 }
 
 // requiredKinds are the metadata documents that every cluster has.
@@ -136,10 +140,16 @@ var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostCon
 // IsUnreadable reports whether gap is a document that could not be read, or a required document
 // that is null.
 func IsUnreadable(gap analyze.Gap) bool {
-	return gap.IsUnreadable() || gap.Source != "" && gap.Kind != "" && !IsExpectedGap(gap) &&
-		(!gap.Null || slices.Contains(requiredKinds, documents.Kind(gap.Kind)))
+	switch {
+	case gap.IsUnreadable():
+		return true
+	case gap.Source == "", gap.Kind == "", IsExpectedGap(gap):
+		return false
+	}
+	return !gap.Null || slices.Contains(requiredKinds, documents.Kind(gap.Kind))
 }
 
+// AddUndecidedParts adds a line for each section of an answer that could not be computed.
 func AddUndecidedParts(p *page.Page, parts []analyze.UndecidedPart) {
 	for i, u := range parts {
 		if i == 0 {
@@ -150,16 +160,16 @@ func AddUndecidedParts(p *page.Page, parts []analyze.UndecidedPart) {
 	}
 }
 
-// A missingDocument is a kind of document that was not captured, with the rules that are undecided
+// A MissingDocument is a kind of document that was not captured, with the rules that are undecided
 // without it.
-type missingDocument struct {
+type MissingDocument struct {
 	Document string
 	Rules    []string
 }
 
 // MissingDocuments returns the documents that undecided rules need, ordered by descending number of
 // rules. A rule that needs several documents is listed under each.
-func MissingDocuments(r *analyze.Result) (list []missingDocument) {
+func MissingDocuments(r *analyze.Result) (list []MissingDocument) {
 	absent := make(map[string][]string)
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
@@ -169,8 +179,8 @@ func MissingDocuments(r *analyze.Result) (list []missingDocument) {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(absent)) {
-		list = append(list, missingDocument{kind, absent[kind]})
+		list = append(list, MissingDocument{kind, absent[kind]})
 	}
-	slices.SortStableFunc(list, func(a, b missingDocument) int { return len(b.Rules) - len(a.Rules) })
+	slices.SortStableFunc(list, func(a, b MissingDocument) int { return len(b.Rules) - len(a.Rules) })
 	return list
 }

@@ -32,13 +32,16 @@ func NewContent(r *analyze.Result, steps []Step) Content {
 		Unchecked: []UncheckedRule{},
 	}
 	plan := StepIndex{Steps: analyze.OrEmpty(steps)}
-	c.Findings = lists.Map(r.Findings, func(f lint.Finding) Finding { return NewFinding(&f, lists.Map(f.Steps, plan.IDOf)) })
+	c.Findings = lists.Map(r.Findings, func(f lint.Finding) Finding {
+		return NewFinding(&f, lists.Map(f.Steps, plan.IDOf))
+	})
 	c.Plan = plan.Steps
 	for _, export := range r.Coverage.Missing {
 		c.Coverage.Missing = append(c.Coverage.Missing, export.Kind)
 	}
 	for _, o := range r.Outcomes {
-		if o.State == analyze.Undecided || o.State == analyze.Crashed || o.Incomplete && o.Findings > 0 {
+		mayHaveMoreFindings := o.Incomplete && o.Findings > 0
+		if o.State == analyze.Undecided || o.State == analyze.Crashed || mayHaveMoreFindings {
 			c.Unchecked = append(c.Unchecked, UncheckedRule{Rule: o.Rule, Missing: o.Missing, Crash: o.Crash})
 		}
 	}
@@ -48,11 +51,21 @@ func NewContent(r *analyze.Result, steps []Step) Content {
 // NewFinding converts f, whose steps have the given ids.
 func NewFinding(f *lint.Finding, steps []int) Finding {
 	converted := Finding{
-		Rule: f.Rule, Severity: f.Severity, Fingerprint: f.Fingerprint, Subject: Subject(f.Subject), Title: f.Title, Why: f.Why,
-		Affected: NewSet(f.Affected), CausedBy: f.CausedBy, Steps: steps, Suppressed: (*Suppression)(f.Suppressed),
+		Rule:        f.Rule,
+		Severity:    f.Severity,
+		Fingerprint: f.Fingerprint,
+		Subject:     Subject(f.Subject),
+		Title:       f.Title,
+		Why:         f.Why,
+		Affected:    NewSet(f.Affected),
+		CausedBy:    f.CausedBy,
+		Steps:       steps,
+		Suppressed:  (*Suppression)(f.Suppressed),
 	}
 	evidence := f.Evidence
-	if isListed := len(evidence) > 0 && evidence[0].Message == f.Observed; !isListed && (f.Observed != "" || f.Pos.File != "") {
+	hasObservation := f.Observed != "" || f.Pos.File != ""
+	isListed := len(evidence) > 0 && evidence[0].Message == f.Observed
+	if hasObservation && !isListed {
 		evidence = append([]lint.Evidence{{Message: f.Observed, Pos: f.Pos}}, evidence...)
 	}
 	for _, e := range evidence {
@@ -66,6 +79,7 @@ func NewFinding(f *lint.Finding, steps []int) Finding {
 	return converted
 }
 
+// NewSet converts set. The empty set gives the zero value, which JSON omits.
 func NewSet(set lint.Set) Set {
 	if set.IsZero() {
 		return Set{}
@@ -79,6 +93,7 @@ func NewSet(set lint.Set) Set {
 	})}
 }
 
+// NewStep converts s, without its stage.
 func NewStep(s actions.Step) Step {
 	s.Args.Count, s.Args.Total, s.Args.Text = 0, 0, "" // they only fill in the wording
 	var checks []string
@@ -96,7 +111,8 @@ func NewStep(s actions.Step) Step {
 func NewPlan(repairs, later []actions.Step) []Step {
 	steps := lists.Map(slices.Concat(repairs, later), NewStep)
 	for i := range steps {
-		if steps[i].Stage = Repair; i >= len(repairs) {
+		steps[i].Stage = Repair
+		if i >= len(repairs) {
 			steps[i].Stage = Later
 		}
 	}
@@ -121,8 +137,10 @@ func (index *StepIndex) IDOf(s actions.Step) int {
 	step := NewStep(s)
 	content := fmt.Sprint(step)
 	if index.separate[content] == 0 {
-		step.ID, step.Stage = len(index.Steps)+1, Separate
-		index.Steps, index.separate[content] = append(index.Steps, step), step.ID
+		step.ID = len(index.Steps) + 1
+		step.Stage = Separate
+		index.Steps = append(index.Steps, step)
+		index.separate[content] = step.ID
 	}
 	return index.separate[content]
 }

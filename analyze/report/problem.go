@@ -9,13 +9,15 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
 const (
 	maxCommentProblems = 30
-	MaxNodesetsShown   = 4 // for each group of findings
+	// MaxNodesetsShown limits the nodesets under one group of findings.
+	MaxNodesetsShown = 4
 	// ProblemIndent is the column at which the text of a problem starts, to the right of its
 	// severity.
 	ProblemIndent = 11
@@ -63,9 +65,10 @@ func (p *ProblemList) addProblem(problem *analyze.Problem) {
 	}
 	if first.Subject.Deployment != "" && first.Observed != "" {
 		// the title has no room for the other deployments, or the SDK, that the step refers to
-		p.AddLabelled(ProblemIndent, "Found:", first.Observed).LabelWidth = page.StepLabelWidth - 1
+		p.addDetail("Found:", first.Observed)
 	}
-	if !p.addNodesets(ProblemIndent, problem.Causes) && first.Pos.File != "" {
+	hasNodesets := p.addNodesets(ProblemIndent, problem.Causes)
+	if !hasNodesets && first.Pos.File != "" {
 		p.AddIndented(ProblemIndent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
 	}
 	for _, effects := range problem.Effects {
@@ -73,7 +76,7 @@ func (p *ProblemList) addProblem(problem *analyze.Problem) {
 			continue
 		}
 		p.listedEffects = append(p.listedEffects, effects.Title)
-		p.AddLabelled(ProblemIndent, "Effect:", effects.Title, RuleTag(effects.Findings[0])).LabelWidth = page.StepLabelWidth - 1
+		p.addDetail("Effect:", effects.Title, RuleTag(effects.Findings[0]))
 		if effects.Findings[0].IsAboutMember() {
 			p.addNodesets(ProblemIndent+2, effects.Findings)
 		}
@@ -83,7 +86,12 @@ func (p *ProblemList) addProblem(problem *analyze.Problem) {
 	}
 }
 
-// formatPos is like the function formatPos, and includes the directory of the capture.
+// addDetail adds a line under a problem, with its label in the same column as those of steps.
+func (p *ProblemList) addDetail(label string, parts ...any) {
+	p.AddLabelled(ProblemIndent, label, parts...).LabelWidth = page.StepLabelWidth - 1
+}
+
+// formatPos is like the function FormatPos, and includes the directory of the capture.
 func (p *ProblemList) formatPos(at *text.Position) string {
 	return wording.If(at.File != "" && p.CaptureDir != "" && p.CaptureDir != ".", p.CaptureDir+"/") + FormatPos(at)
 }
@@ -91,26 +99,33 @@ func (p *ProblemList) formatPos(at *text.Position) string {
 // addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
 // earlier problem that has the same commands.
 func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
-	own := slices.DeleteFunc(slices.Clone(problem.Causes[0].Steps), func(step actions.Step) bool { return step.Number > 0 })
-	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
-	switch {
-	case len(own) == 0:
-	case slices.ContainsFunc(p.listedSteps, isListed):
-		p.AddLabelled(ProblemIndent, p.fixLabel(problem), "The same steps as above.").LabelWidth = page.StepLabelWidth - 1
-	default:
-		if slices.ContainsFunc(own, func(step actions.Step) bool { return step.Command != nil }) {
-			p.listedSteps = append(p.listedSteps, own)
-		}
-		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: ProblemIndent, Steps: own, InstructionLabel: p.fixLabel(problem)})
+	own := lists.Filter(problem.Causes[0].Steps, func(step actions.Step) bool { return step.Number == 0 })
+	if len(own) == 0 {
+		return
 	}
+	label := p.fixLabel(problem)
+	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
+	if slices.ContainsFunc(p.listedSteps, isListed) {
+		p.addDetail(label, "The same steps as above.")
+		return
+	}
+	if slices.ContainsFunc(own, func(step actions.Step) bool { return step.Command != nil }) {
+		p.listedSteps = append(p.listedSteps, own)
+	}
+	p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: ProblemIndent, Steps: own, InstructionLabel: label})
 }
 
 // RuleTag returns the id of the finding's rule in brackets, after a space.
 func RuleTag(f *lint.Finding) page.RichText {
-	return page.Join(page.Faint.TerminalSpan(" ["), page.Span{Text: " ", Style: page.Plain, MarkupOnly: true}, page.Code.Span(f.Rule),
-		page.Faint.TerminalSpan("]"))
+	return page.Join(
+		page.Faint.TerminalSpan(" ["),
+		page.Span{Text: " ", Style: page.Plain, MarkupOnly: true},
+		page.Code.Span(f.Rule),
+		page.Faint.TerminalSpan("]"),
+	)
 }
 
+// AddSeverityItem adds the first line of a problem: its severity in the style s, and its title.
 func AddSeverityItem(p *page.Page, s page.Style, severity lint.Severity, title ...any) {
 	p.AddItem(2, ProblemIndent-3, s.Span(severity.String()), title...)
 }
@@ -119,19 +134,22 @@ func AddSeverityItem(p *page.Page, s page.Style, severity lint.Severity, title .
 // holds the listed segments and logs by unit. The zero value has listed nothing.
 type NodesetLister struct{ listed map[lint.Unit]lint.Set }
 
-func (l *NodesetLister) has(o *lint.Evidence) bool {
-	unit, _ := o.Subject.Element()
-	return l.listed[unit].Find(&o.Subject) != nil
+func (l *NodesetLister) has(row *lint.Evidence) bool {
+	unit, _ := row.Subject.Element()
+	return l.listed[unit].Find(&row.Subject) != nil
 }
 
-// Next returns up to maxNodesetsShown examples of findings that are not listed yet, the most severe
+// Next returns up to MaxNodesetsShown examples of findings that are not listed yet, the most severe
 // first, and the elements that remain unlisted. It considers only the elements of the given unit
 // that have at least minSeverity, or the severity of their finding.
-func (l *NodesetLister) Next(findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity) (rows []lint.Evidence, rest lint.Set) {
+func (l *NodesetLister) Next(
+	findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity,
+) (rows []lint.Evidence, rest lint.Set) {
 	var examples []lint.Evidence
 	var sets []lint.Set
 	for _, f := range findings {
-		if elements, least := f.Elements(), min(minSeverity, f.Severity); elements.Unit == unit {
+		if elements := f.Elements(); elements.Unit == unit {
+			least := min(minSeverity, f.Severity)
 			examples = append(examples, f.Examples()...)
 			sets = append(sets, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }))
 		}
@@ -139,15 +157,19 @@ func (l *NodesetLister) Next(findings []*lint.Finding, unit lint.Unit, minSeveri
 	all := lint.Union(sets...)
 	examples = slices.DeleteFunc(examples, func(e lint.Evidence) bool { return all.Find(&e.Subject) == nil })
 	slices.SortStableFunc(examples, func(a, b lint.Evidence) int {
-		return cmp.Or(cmp.Compare(all.Find(&b.Subject).Severity, all.Find(&a.Subject).Severity), lint.CompareSubjects(&a.Subject, &b.Subject))
+		return cmp.Or(
+			cmp.Compare(all.Find(&b.Subject).Severity, all.Find(&a.Subject).Severity),
+			lint.CompareSubjects(&a.Subject, &b.Subject),
+		)
 	})
 	if l.listed == nil {
 		l.listed = make(map[lint.Unit]lint.Set)
 	}
 	for i := 0; i < len(examples) && len(rows) < MaxNodesetsShown; i++ {
-		if o := &examples[i]; !l.has(o) {
-			_, element := o.Subject.Element()
-			rows, l.listed[unit] = append(rows, *o), lint.Union(l.listed[unit], lint.NewSet(unit, element))
+		if row := &examples[i]; !l.has(row) {
+			_, element := row.Subject.Element()
+			rows = append(rows, *row)
+			l.listed[unit] = lint.Union(l.listed[unit], lint.NewSet(unit, element))
 		}
 	}
 	return rows, all.Without(l.listed[unit])
@@ -171,17 +193,18 @@ func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
 	}
 	rows, rest := p.listedNodesets.Next(findings, unit, p.MinSeverity)
 	nameWidth, nodesetWidth := 0, 0
-	for _, o := range rows {
-		nameWidth, nodesetWidth = max(nameWidth, page.DisplayWidth(o.Subject.DisplayName())), max(nodesetWidth, page.DisplayWidth(o.Nodeset.String()))
+	for _, row := range rows {
+		nameWidth = max(nameWidth, page.DisplayWidth(row.Subject.DisplayName()))
+		nodesetWidth = max(nodesetWidth, page.DisplayWidth(row.Nodeset.String()))
 	}
-	for _, o := range rows {
-		name := o.Subject.DisplayName()
+	for _, row := range rows {
+		name := row.Subject.DisplayName()
 		gap := columnGap(":", nameWidth-page.DisplayWidth(name))
-		if o.Nodeset != nil {
-			p.AddItem(indent, 0, "", name, gap, StyledNodeset(o.Nodeset, page.HardSpace),
-				columnGap("", nodesetWidth-page.DisplayWidth(o.Nodeset.String())), page.Faint.Span(p.formatPos(&o.Pos)))
+		if row.Nodeset != nil {
+			p.AddItem(indent, 0, "", name, gap, StyledNodeset(row.Nodeset, page.HardSpace),
+				columnGap("", nodesetWidth-page.DisplayWidth(row.Nodeset.String())), page.Faint.Span(p.formatPos(&row.Pos)))
 		} else { // a sealed log
-			p.AddItem(indent, 0, "", name, gap, o.Message)
+			p.AddItem(indent, 0, "", name, gap, row.Message)
 		}
 	}
 	if !rest.IsZero() {
@@ -193,7 +216,11 @@ func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
 // columnGap returns the separator of two columns: on a terminal, two spaces and padding more; in
 // other formats, punctuation and one space.
 func columnGap(punctuation string, padding int) page.RichText {
-	return page.Join(page.Span{Text: punctuation, MarkupOnly: true}, page.Plain.TerminalSpan(strings.Repeat(page.HardSpace, padding+1)), " ")
+	return page.Join(
+		page.Span{Text: punctuation, MarkupOnly: true},
+		page.Plain.TerminalSpan(strings.Repeat(page.HardSpace, padding+1)),
+		" ",
+	)
 }
 
 // StyledNodeset returns "[N1, N4 (removed)]" with the states in colour. space separates a member from
@@ -201,8 +228,10 @@ func columnGap(punctuation string, padding int) page.RichText {
 func StyledNodeset(nodeset lint.Nodeset, space string) (spans page.RichText) {
 	plain := []byte("[")
 	for i, member := range nodeset {
-		if plain = append(plain, wording.If(i > 0, ", ")+member.Node.String()...); member.State != "" {
-			spans, plain = append(spans, page.Join(string(plain), space, page.Red.Span("("+member.State+")"))...), nil
+		plain = append(plain, wording.If(i > 0, ", ")+member.Node.String()...)
+		if member.State != "" {
+			spans = append(spans, page.Join(string(plain), space, page.Red.Span("("+member.State+")"))...)
+			plain = nil
 		}
 	}
 	return page.Join(spans, string(plain)+"]")

@@ -51,20 +51,24 @@ func (t *Tally) Add(r *analyze.Result) {
 // FormatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (2 not
 // shown)". Problems below the severity show count as not shown.
 func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
-	counts, comma, hidden := t.problemsBySeverity, "", 0
+	counts := t.problemsBySeverity
+	hidden := 0
 	for severity := lint.Error; severity >= lint.Note; severity-- {
 		if severity < show {
 			hidden += counts[severity]
 		}
 		if n := counts[severity]; n > 0 {
-			found, comma = page.Join(found, comma, page.SeverityStyles[severity].Span(wording.Count(n, severity.String()))), ", "
+			count := page.SeverityStyles[severity].Span(wording.Count(n, severity.String()))
+			found = page.Join(found, wording.If(len(found) > 0, ", "), count)
 		}
 	}
-	suppressed := wording.JoinNonEmpty(", ", wording.If(t.Suppressed > 0, wording.Count(t.Suppressed, "suppressed finding")),
+	suppressed := wording.JoinNonEmpty(", ",
+		wording.If(t.Suppressed > 0, wording.Count(t.Suppressed, "suppressed finding")),
 		wording.If(t.partlySuppressed > 0, wording.Count(t.partlySuppressed, "partly suppressed finding")))
 	switch {
 	case len(found) > 0:
-		return page.Join(found, wording.If(hidden > 0, " ("+wording.GroupDigits(hidden)+" not shown)"), wording.If(suppressed != "", " · "+suppressed))
+		notShown := wording.If(hidden > 0, " ("+wording.GroupDigits(hidden)+" not shown)")
+		return page.Join(found, notShown, wording.If(suppressed != "", " · "+suppressed))
 	case suppressed != "":
 		return page.Join(suppressed)
 	case t.hasUnreadable:
@@ -75,8 +79,10 @@ func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
 
 // FormatGrouping returns "grouped from 9 findings", or "" if each problem is one finding.
 func (t *Tally) FormatGrouping() string {
-	counts, findings := t.problemsBySeverity, t.Error+t.Warning+t.Note
-	return wording.If(findings > counts[lint.Error]+counts[lint.Warning]+counts[lint.Note], "grouped from "+wording.Count(findings, "finding"))
+	counts := t.problemsBySeverity
+	problems := counts[lint.Error] + counts[lint.Warning] + counts[lint.Note]
+	findings := t.Error + t.Warning + t.Note
+	return wording.If(findings > problems, "grouped from "+wording.Count(findings, "finding"))
 }
 
 var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "with findings", analyze.Crashed: "CRASHED"}

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -44,8 +43,11 @@ func addResult(p *page.Page, r *analyze.Result) {
 // MinSeverity.
 func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Problem) {
 	for _, p := range r.Problems {
-		if shown := *p; p.Severity >= t.MinSeverity {
-			shown.Effects = slices.DeleteFunc(slices.Clone(p.Effects), func(g analyze.Group) bool { return g.Findings[0].Severity < t.MinSeverity })
+		if p.Severity >= t.MinSeverity {
+			shown := *p
+			shown.Effects = lists.Filter(p.Effects, func(g analyze.Group) bool {
+				return g.Findings[0].Severity >= t.MinSeverity
+			})
 			problems = append(problems, &shown)
 		}
 	}
@@ -55,7 +57,10 @@ func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Pro
 // VisibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
 // at least MinSeverity. It returns nil unless ShowSuppressed is set.
 func VisibleSuppressed(t page.Options, findings []lint.Finding) (list []*lint.Finding) {
-	for i := 0; t.ShowSuppressed && i < len(findings); i++ {
+	if !t.ShowSuppressed {
+		return nil
+	}
+	for i := range findings {
 		if f := suppressedPart(&findings[i]); f != nil && f.Severity >= t.MinSeverity {
 			list = append(list, f)
 		}
@@ -73,7 +78,14 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 	if suppressed.IsZero() {
 		return nil
 	}
-	return (&lint.Finding{Rule: f.Rule, Fingerprint: f.Fingerprint, Subject: f.Subject, Title: f.Title, Affected: f.Affected}).Part(suppressed)
+	bare := lint.Finding{
+		Rule:        f.Rule,
+		Fingerprint: f.Fingerprint,
+		Subject:     f.Subject,
+		Title:       f.Title,
+		Affected:    f.Affected,
+	}
+	return bare.Part(suppressed)
 }
 
 // AddFindings adds every finding in full if ShowAll is set, and otherwise a section with the
@@ -91,6 +103,7 @@ func (p *ProblemList) AddFindings(problems []*analyze.Problem, suppressed []*lin
 	}
 }
 
+// AddRuleCrashes adds a paragraph for each rule that panicked.
 func AddRuleCrashes(p *page.Page, r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
@@ -149,12 +150,12 @@ func (c fakeCapture) check(a *config.Suppressor) *diagnosis.Result {
 	var selected []*lint.Rule
 	for _, rule := range rules.All() {
 		selected = append(selected, &lint.Rule{ID: rule.ID, Severity: lint.Warning, Run: func(pass *lint.Pass) {
-			for _, f := range c.findings {
-				if f.Rule == rule.ID {
-					pass.Report(f)
-				}
+			own := lists.Filter(c.findings, func(f lint.Finding) bool { return f.Rule == rule.ID })
+			for _, f := range own {
+				pass.Report(f)
 			}
-			if pass.Require(c.state != analyze.Undecided, documents.NodesConfig); c.state == analyze.Crashed && len(pass.Findings) == 0 {
+			pass.Require(c.state != analyze.Undecided, documents.NodesConfig)
+			if c.state == analyze.Crashed && len(own) == 0 {
 				panic("broken")
 			}
 		}})

@@ -62,17 +62,13 @@ func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 // an empty position, explanation or list of actions.
 func reportSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
-	if pass.ReportedPositions[f.Pos] {
-		return
-	}
-	pass.ReportedPositions[f.Pos] = true
 	written := config.Spelling(setting)
 	f.Subject = lint.SettingSubject(phrases.SubjectPart(setting))
 	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
 	if f.Actions == nil {
 		f.Actions = advice.New(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
 	}
-	pass.Report(f)
+	pass.ReportOnce(f)
 }
 
 // configuredCopies returns the number of copies that default-replication asks for, or 0 if that
