@@ -70,9 +70,21 @@ func sanitizeValue(v reflect.Value) {
 	}
 }
 
-// mayHavePrintedText returns false for ids, of which a report can have millions, and for the types
-// that are never printed unescaped.
+// mayHavePrintedText returns false for ids, of which a report can have millions, and for the input
+// itself, which is never printed unescaped.
 func mayHavePrintedText(t reflect.Type) bool {
 	isID := t.Kind() == reflect.Uint32 || t.Kind() == reflect.Uint64
-	return !isID && t != reflect.TypeFor[text.Source]() && t != reflect.TypeFor[snapshots.Snapshot]()
+	return !isID && t != reflect.TypeFor[text.Source]() && !isCapture(t)
+}
+
+// isCapture reports whether t is snapshots.Snapshot, or extends it by embedding it first.
+func isCapture(t reflect.Type) bool {
+	if t == reflect.TypeFor[snapshots.Snapshot]() {
+		return true
+	}
+	if t.Kind() != reflect.Struct || t.NumField() == 0 {
+		return false
+	}
+	first := t.Field(0)
+	return first.Anonymous && first.Type == reflect.TypeFor[*snapshots.Snapshot]()
 }
