@@ -265,11 +265,16 @@ func (s *Snapshot) addUndecodableLogsGap() {
 			ids = append(ids, log.ID)
 		}
 	}
-	if len(ids) > 0 {
-		d := s.Logs.Document
-		s.Gaps = append(s.Gaps, documents.Gap{
-			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable,
-			Reason: "segments of " + wording.NounWithIDs("log", slices.Compact(ids)) + " are malformed, or come from a later Restate release",
-		})
+	if len(ids) == 0 {
+		return
 	}
+	d := s.Logs.Document
+	logs := wording.NounWithIDs("log", slices.Compact(ids))
+	s.Gaps = append(s.Gaps, documents.Gap{
+		Key:    d.Key(),
+		Kind:   d.Kind,
+		Source: d.Source.Name,
+		Cause:  documents.Undecodable,
+		Reason: "segments of " + logs + " are malformed, or come from a later Restate release",
+	})
 }

@@ -46,7 +46,8 @@ func (n *NodesConfiguration) withTombstonesOf(stored *NodesConfiguration) *Nodes
 // n was captured.
 func (n *NodesConfiguration) addJoinedNodes(newer *NodesConfiguration) {
 	for _, node := range newer.Registered(func(node *Node) bool { return n.Get(node.ID) == nil }) {
-		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
+		n.nodes = append(n.nodes, node)
+		n.NameLookup = append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})
 	}
 	n.setNodes(n.nodes)
 }
@@ -60,19 +61,23 @@ func (s *Snapshot) fillFromCachedMetadata() {
 	}
 	s.cachedDocuments = make(map[documents.Kind]*documents.Document)
 	if s.Logs == nil && cached.Logs != nil {
-		s.Logs, s.cachedDocuments[documents.BifrostConfig] = cached.Logs, cached.Logs.Document
+		s.Logs = cached.Logs
+		s.cachedDocuments[documents.BifrostConfig] = cached.Logs.Document
 	}
 	if s.Partitions == nil && cached.Partitions != nil {
-		s.Partitions, s.cachedDocuments[documents.PartitionTable] = cached.Partitions, cached.Partitions.Document
+		s.Partitions = cached.Partitions
+		s.cachedDocuments[documents.PartitionTable] = cached.Partitions.Document
 	}
 	if len(s.Epochs) == 0 && len(cached.Epochs) > 0 {
-		s.Epochs, s.cachedDocuments[documents.EpochMetadata] = cached.Epochs, cached.Epochs[0].Document
+		s.Epochs = cached.Epochs
+		s.cachedDocuments[documents.EpochMetadata] = cached.Epochs[0].Document
 	}
 	if cached.Nodes == nil {
 		return
 	}
 	if s.Nodes == nil {
-		s.Nodes, s.cachedDocuments[documents.NodesConfig] = cached.Nodes, cached.Nodes.Document
+		s.Nodes = cached.Nodes
+		s.cachedDocuments[documents.NodesConfig] = cached.Nodes.Document
 		return
 	}
 	cached.Nodes = cached.Nodes.withTombstonesOf(s.Nodes)
@@ -87,16 +92,16 @@ func (s *Snapshot) fillFromCachedMetadata() {
 // document.
 func (s *Snapshot) EffectiveMetadata() CachedMetadata {
 	used := s.Cached
-	outdated := func(stored, cached *documents.Document) bool {
+	prefersCached := func(stored, cached *documents.Document) bool {
 		return cached.Complete && cached.Version > 0 && cached.Version != stored.Version
 	}
-	if used.Nodes == nil || !outdated(s.Nodes.Document, used.Nodes.Document) {
+	if used.Nodes == nil || !prefersCached(s.Nodes.Document, used.Nodes.Document) {
 		used.Nodes = s.Nodes
 	}
-	if used.Logs == nil || !outdated(s.Logs.Document, used.Logs.Document) {
+	if used.Logs == nil || !prefersCached(s.Logs.Document, used.Logs.Document) {
 		used.Logs = s.Logs
 	}
-	if used.Partitions == nil || !outdated(s.Partitions.Document, used.Partitions.Document) {
+	if used.Partitions == nil || !prefersCached(s.Partitions.Document, used.Partitions.Document) {
 		used.Partitions = s.Partitions
 	}
 	return used

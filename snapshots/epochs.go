@@ -80,35 +80,40 @@ type PartitionConfiguration struct {
 	Pos, ReplicationPos text.Position
 }
 
-// decodeEpoch decodes an epoch metadata document. It returns nil if the partition is unknown: until
-// the first leader is elected, only the store key or the file name identifies it.
+// decodeEpoch decodes an epoch metadata document. It returns nil if the partition is unknown.
 func decodeEpoch(d *documents.RawDocument) *Epoch {
-	stored, isStored := documents.ParseEpochKey(d.StoreKey)
-	named, isNamed := documents.ParseEpochKey(documents.KeyFromFileName(string(d.Source.Name)))
-	if isStored {
-		named, isNamed = stored, true
-	}
-	e := &Epoch{Document: d.Document, Partition: named, Epoch: cluster.LeaderEpoch(d.Version)}
-	leader := d.Fields.Get("leader_metadata", "leader")
-	if leader.IsObject() {
-		id, ok := text.ExactUint(leader.Get("partition_id"), math.MaxUint16)
-		switch {
-		case isStored && (!ok || cluster.PartitionID(id) != stored):
-			leader.ReportInvalid(fmt.Sprintf("a leader of partition %d, to which this epoch metadata belongs", stored))
-		case ok:
-			e.Partition, isNamed = cluster.PartitionID(id), true
-		default:
-			leader.ReportInvalid("a leader with a partition id from 0 to 65535")
-		}
-	}
-	d.Partition = e.Partition
-	if !isNamed {
+	id, isKnown := partitionOfEpoch(d)
+	d.Partition = id
+	if !isKnown {
 		d.AddGap("the partition id is missing")
 		return nil
 	}
+	e := &Epoch{Document: d.Document, Partition: id, Epoch: cluster.LeaderEpoch(d.Version)}
 	d.Fields.NameSuffix = " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
 	e.decode(d.Fields)
 	return e
+}
+
+// partitionOfEpoch returns the partition that epoch metadata belongs to. The key in the store
+// decides, then the id in the leader's claim, and last the file name. The document itself names no
+// partition until the first leader is elected.
+func partitionOfEpoch(d *documents.RawDocument) (id cluster.PartitionID, isKnown bool) {
+	leader := d.Fields.Get("leader_metadata", "leader")
+	claimed, isValid := text.ExactUint(leader.Get("partition_id"), math.MaxUint16)
+	if stored, isStored := documents.ParseEpochKey(d.StoreKey); isStored {
+		agrees := isValid && cluster.PartitionID(claimed) == stored
+		if leader.IsObject() && !agrees {
+			leader.ReportInvalid(fmt.Sprintf("a leader of partition %d, to which this epoch metadata belongs", stored))
+		}
+		return stored, true
+	}
+	if leader.IsObject() {
+		if isValid {
+			return cluster.PartitionID(claimed), true
+		}
+		leader.ReportInvalid("a leader with a partition id from 0 to 65535")
+	}
+	return documents.ParseEpochKey(documents.KeyFromFileName(string(d.Source.Name)))
 }
 
 // decode fills e from an epoch metadata document or from a row of the table partitions.
@@ -129,6 +134,7 @@ func (e *Epoch) decode(fields *text.Object) {
 	e.Affinity = decodeAffinity(leadership.Optional("affinity", "leadership affinity", nil).Object())
 }
 
+// decodeAffinity decodes {"Node": id} or {"Location": text}. It returns nil for anything else.
 func decodeAffinity(fields *text.Object) *Affinity {
 	if node := fields.Get("Node", "leadership affinity"); !node.IsNull() {
 		if id, ok := node.UintUpTo(math.MaxUint32); ok {
@@ -140,13 +146,16 @@ func decodeAffinity(fields *text.Object) *Affinity {
 	return nil
 }
 
+// decodeFreeze decodes {"reason": text}. It returns nil if v is missing or null.
 func decodeFreeze(v text.Value) *Freeze {
 	if v.IsNull() {
 		return nil
 	}
-	return &Freeze{Reason: v.Object().Optional("reason", "", nil).WithName("reason of the " + v.Name()).Text(), Pos: v.Pos()}
+	reason := v.Object().Optional("reason", "", nil).WithName("reason of the " + v.Name())
+	return &Freeze{Reason: reason.Text(), Pos: v.Pos()}
 }
 
+// decodeConfiguration decodes the field "current" or "next". It returns nil if there is none.
 func decodeConfiguration(fields *text.Object) *PartitionConfiguration {
 	if !fields.Found {
 		return nil

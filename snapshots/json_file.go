@@ -79,5 +79,6 @@ func isOnlyNull(source *text.Source) bool {
 
 // ExportHint tells the user how to obtain usable input. It ends the error for any input that is not
 // understood.
-const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` and `restatectl metadata get -k nodes_config`, " +
+const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
+	"and `restatectl metadata get -k nodes_config`, " +
 	"or take a full capture with `restate-lint capture`"

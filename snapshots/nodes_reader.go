@@ -34,33 +34,25 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintPos)
 	n.hasFingerprintField = fingerprint.Exists()
 	modified := d.Fields.Optional("modified_at", "modification time", nil)
-	n.Fingerprint, n.ModifiedAt = text.Uint[cluster.Fingerprint](fingerprint), text.Uint[cluster.HLC](modified)
+	n.Fingerprint = text.Uint[cluster.Fingerprint](fingerprint)
+	n.ModifiedAt = text.Uint[cluster.HLC](modified)
 	text.ReportRounded(fingerprint, modified)
 	for feature := range d.Fields.Optional("features", "feature", &n.FeaturesPos).Elements(text.MaxElements) {
 		n.Features = append(n.Features, feature.Text().String())
 	}
 	for name, entry := range d.Fields.Optional("name_lookup", "name lookup", nil).Object().All() {
 		if id, ok := entry.WithName("id of node " + text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32); ok {
-			n.NameLookup = append(n.NameLookup, NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()})
+			lookup := NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()}
+			n.NameLookup = append(n.NameLookup, lookup)
 		}
 	}
 	return n
 }
 
 // sortAndDeduplicate sorts the nodes by id, keeps one entry per id, and reports the others as
-// anomalies. Restate prints entries in random order, so their content decides which one is kept,
-// and their position only breaks ties.
+// anomalies.
 func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
-	rank := func(node *Node) int {
-		return map[cluster.Class]int{cluster.Registered: 2, cluster.Removed: 1}[node.class()]
-	}
-	distinct := sorted.MergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
-		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
-			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.StorageState, b.StorageState),
-			cmp.Compare(a.WorkerState, b.WorkerState),
-			cmp.Compare(a.MetadataServerState, b.MetadataServerState), a.Location.Compare(b.Location),
-			cmp.Compare(a.Pos.Offset, b.Pos.Offset))
-	}, func(_ **Node, other *Node) {
+	distinct := sorted.MergeDuplicates(n.nodes, compareNodeIDs, compareDuplicateNodes, func(_ **Node, other *Node) {
 		n.HasDuplicateIDs = true
 		fields.AddAnomaly(text.Anomaly{
 			Kind:     text.InvalidValue,
@@ -71,6 +63,24 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 		})
 	})
 	n.setNodes(distinct)
+}
+
+// compareDuplicateNodes returns a positive number if a is to be kept instead of b, which has the
+// same id. The higher generation wins, then a node over a tombstone. Restate prints entries in random
+// order, so the other fields break ties before the position does.
+func compareDuplicateNodes(a, b *Node) int {
+	rank := map[cluster.Class]int{cluster.Registered: 2, cluster.Removed: 1}
+	return cmp.Or(
+		cmp.Compare(a.Generation.Generation, b.Generation.Generation),
+		cmp.Compare(rank[a.class()], rank[b.class()]),
+		cmp.Compare(b.Name, a.Name),
+		cmp.Compare(b.Address, a.Address),
+		cmp.Compare(b.StorageState, a.StorageState),
+		cmp.Compare(b.WorkerState, a.WorkerState),
+		cmp.Compare(b.MetadataServerState, a.MetadataServerState),
+		b.Location.Compare(a.Location),
+		cmp.Compare(b.Pos.Offset, a.Pos.Offset),
+	)
 }
 
 // decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. On failure ok is false, and
@@ -103,11 +113,14 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 func (node *Node) decode(fields *text.Object) {
 	fields.NameSuffix = " of " + node.ID.String()
 	name := fields.Get("name", "name")
-	node.Name, node.NamePos = name.Text(), name.Pos()
+	node.Name = name.Text()
+	node.NamePos = name.Pos()
 	node.Address = fields.Optional("address", "address", &node.AddressPos).Text()
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationPos = generation.Pos()
-	if run, ok := documents.DecodeGenerationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
+	run, ok := documents.DecodeGenerationalNodeID(generation)
+	isPossible := run.ID == node.ID && run.Generation > 0
+	if ok && !isPossible {
 		generation.ReportInvalid("a generation" + fields.NameSuffix + ", counted from 1")
 	} else {
 		node.Generation = run
@@ -121,7 +134,8 @@ func (node *Node) decode(fields *text.Object) {
 		cluster.StorageStates, cluster.StorageProvisioning)
 	node.WorkerState = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerStatePos),
 		cluster.WorkerStates, cluster.WorkerProvisioning)
-	metadataState := state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataServerStatePos)
+	metadataState := state("metadata_server_config", "metadata_server_state", "metadata server state",
+		&node.MetadataServerStatePos)
 	node.MetadataServerState = text.Enum(metadataState, cluster.MetadataServerStates, "")
 	node.Roles = decodeRoles(fields.Optional("roles", "role", &node.RolesPos))
 	node.Location = text.ParseString(fields.Optional("location", "location", &node.LocationPos), cluster.ParseLocation,

@@ -24,15 +24,20 @@ type PartialMetadata struct {
 func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 	if s.Partial == nil {
 		return nil
-	} else if s.Logs == nil {
+	}
+	if s.Logs == nil {
 		return s.Partial.Loglets
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
 			if placement := segment.Placement; placement != nil {
 				loglets = append(loglets, &Loglet{
-					ID: cluster.NewLogletID(log.ID, segment.Index), Sealed: !log.IsOpen(i), Sequencer: segment.Sequencer,
-					Replication: placement.Replication, Nodeset: placement.Nodeset, Pos: log.MemberPos(i, 0),
+					ID:          cluster.NewLogletID(log.ID, segment.Index),
+					Sealed:      !log.IsOpen(i),
+					Sequencer:   segment.Sequencer,
+					Replication: placement.Replication,
+					Nodeset:     placement.Nodeset,
+					Pos:         log.MemberPos(i, 0),
 				})
 			}
 		}
@@ -60,12 +65,12 @@ func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 	return Unverified
 }
 
-// A Loglet is a replicated loglet whose nodeset the text shows.
+// A Loglet is a replicated loglet with its nodeset, taken out of the chain of its log.
 type Loglet struct {
 	ID cluster.LogletID
 	// Sealed is set if the loglet's segment is known to be sealed.
 	Sealed bool
-	// Sequencer and Replication are zero if the text does not show them.
+	// Sequencer and Replication are zero if the pasted table does not show them.
 	Sequencer   cluster.GenerationalNodeID
 	Replication cluster.Replication
 	Nodeset     []cluster.NodeID

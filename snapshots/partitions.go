@@ -88,7 +88,10 @@ func (p *Partitions) ids() (ids []cluster.PartitionID) {
 	for _, partition := range p.partitions {
 		ids = append(ids, partition.ID)
 	}
-	for id := uint64(0); len(p.partitions) == 0 && id < min(p.Count, math.MaxUint16+1); id++ {
+	if len(ids) > 0 {
+		return ids
+	}
+	for id := range min(p.Count, math.MaxUint16+1) {
 		ids = append(ids, cluster.PartitionID(id))
 	}
 	return ids
@@ -98,7 +101,9 @@ func (p *Partitions) ids() (ids []cluster.PartitionID) {
 // "log_id": …}]; Restate 1.0 wrote no entries.
 func decodePartitions(d *documents.RawDocument) *Partitions {
 	p := &Partitions{Document: d.Document, ReplicationPos: d.Fields.Pos()}
-	var ends []text.Value // only ends reveal rounding: a start may be a power of two
+	// Only the last key of a range shows whether a tool has rounded the numbers. The first may be a
+	// power of two, which a float represents exactly.
+	var ends []text.Value
 	d.DecodeList("partitions", func(entry text.Value) bool {
 		key, config, ok := entry.Pair()
 		if !ok {
@@ -115,7 +120,8 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 		fields := config.WithName("partition " + strconv.FormatUint(id, 10)).Object()
 		if fields.Found {
 			partition, end := decodePartition(cluster.PartitionID(id), fields)
-			p.partitions, ends = append(p.partitions, partition), append(ends, end)
+			p.partitions = append(p.partitions, partition)
+			ends = append(ends, end)
 		}
 		return fields.Found
 	})
@@ -128,7 +134,8 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 	}
 	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationPos); v.IsObject() {
 		limit := v.Object().Get("limit", v.Name())
-		p.Replication, p.ReplicationPos = decodeReplication(limit), limit.Pos()
+		p.Replication = decodeReplication(limit)
+		p.ReplicationPos = limit.Pos()
 	} else if v.Str != "everywhere" {
 		v.ReportInvalid(`"everywhere" or {"limit": …}`)
 	}
@@ -165,7 +172,8 @@ func decodeReplication(v text.Value) cluster.Replication {
 	case v.Type == gjson.String:
 		property, err = cluster.ParseReplication(v.Str)
 	case v.IsObject():
-		if property, err = decodeReplicationObject(v.Result); err == nil {
+		property, err = decodeReplicationObject(v.Result)
+		if err == nil {
 			err = property.Validate()
 		}
 	}
@@ -179,24 +187,28 @@ func decodeReplication(v text.Value) cluster.Replication {
 // decodeReplicationObject decodes the format {"node": 3, "zone": 2}, and the prototype format of
 // Restate 1.1, {"replication_factor": 2, …}. It fails on an unknown scope or an invalid factor, but
 // does not check that the factors are consistent.
-func decodeReplicationObject(result gjson.Result) (property cluster.Replication, problem error) {
+func decodeReplicationObject(result gjson.Result) (property cluster.Replication, err error) {
 	for key, factor := range result.ForEach {
-		name, scope := strings.ToLower(key.Str), property.FactorByName(key.Str)
+		name := strings.ToLower(key.Str)
+		scope := property.FactorByName(key.Str)
 		if name == "replication_factor" {
 			scope = &property.Node
 		}
-		switch n, ok := text.ExactUint(factor, math.MaxUint8); {
-		case name == "extra_copies" || name == "durability":
+		if name == "extra_copies" || name == "durability" {
+			continue // the other fields of the prototype format
+		}
+		n, ok := text.ExactUint(factor, math.MaxUint8)
+		switch {
 		case scope == nil:
-			problem = fmt.Errorf("%s is not a scope (node, zone, region)", text.Excerpt(key))
+			err = fmt.Errorf("%s is not a scope (node, zone, region)", text.Excerpt(key))
 		case !ok || n < 1:
-			problem = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Excerpt(factor), key.Str)
+			err = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Excerpt(factor), key.Str)
 		default:
 			*scope = uint8(n)
 		}
 	}
-	if problem != nil {
-		return cluster.Replication{}, problem
+	if err != nil {
+		return cluster.Replication{}, err
 	}
 	return property, nil
 }

@@ -78,22 +78,25 @@ func (s *Snapshot) DifferingCopies(kept *documents.Document) []*documents.Docume
 		}
 	}
 	if len(copies) == 0 {
-		return nil // without reading kept again
+		return nil // FindDifferent would read the file of kept again
 	}
 	return kept.FindDifferent(copies...)
 }
 
-// HasDamagedFiles reports whether any captured file is partly or wholly unreadable. See
-// documents.Gap.IsUnreadable. Undecodable segments do not count, because the model has each of them.
+// HasDamagedFiles reports whether any captured file is partly or wholly unreadable. A file with
+// undecodable segments does not count: it was read to its end, and Log.Defects lists the segments.
 func (s *Snapshot) HasDamagedFiles() bool {
-	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.IsUnreadable() && gap.Cause != documents.Undecodable })
+	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
+		return gap.IsUnreadable() && gap.Cause != documents.Undecodable
+	})
 }
 
 // HasInexactNumbers reports whether document has rounded or invalid values, so that its numbers
 // cannot serve as evidence.
 func (s *Snapshot) HasInexactNumbers(document *documents.Document) bool {
-	return slices.ContainsFunc(s.Anomalies, func(o Anomaly) bool {
-		return o.Document == document && (o.Kind == text.RoundedNumber || o.Kind == text.InvalidValue)
+	return slices.ContainsFunc(s.Anomalies, func(anomaly Anomaly) bool {
+		isInexact := anomaly.Kind == text.RoundedNumber || anomaly.Kind == text.InvalidValue
+		return isInexact && anomaly.Document == document
 	})
 }
 
@@ -104,19 +107,16 @@ func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
 
 // Document returns the first document of the given kind, or nil.
 func (s *Snapshot) Document(kind documents.Kind) *documents.Document {
-	return s.findDocument(func(d *documents.Document) bool { return d.Kind == kind })
+	for _, d := range s.Documents {
+		if d.Kind == kind {
+			return d
+		}
+	}
+	return nil
 }
 
 // DocumentByKey returns the document with a metadata key, such as "pp_epoch_3", or nil.
 func (s *Snapshot) DocumentByKey(key string) *documents.Document { return s.documentsByKey[key] }
-
-// findDocument returns the first document that satisfies match, or nil.
-func (s *Snapshot) findDocument(match func(*documents.Document) bool) *documents.Document {
-	if i := slices.IndexFunc(s.Documents, match); i >= 0 {
-		return s.Documents[i]
-	}
-	return nil
-}
 
 // IsFullyCaptured reports whether the document of the given kind is present and complete. Only then
 // does the absence of an entry from it prove anything. EpochMetadata requires a document for every
@@ -125,12 +125,14 @@ func (s *Snapshot) IsFullyCaptured(kind documents.Kind) bool {
 	if cached := s.cachedDocuments[kind]; cached != nil {
 		return cached.Complete
 	}
+	isIncomplete := func(d *documents.Document) bool { return d.Kind == kind && !d.Complete }
+	isOfKind := func(gap documents.Gap) bool { return gap.Kind == kind }
 	switch {
-	case s.findDocument(func(d *documents.Document) bool { return d.Kind == kind && !d.Complete }) != nil,
-		kind == documents.EpochMetadata && len(s.partitionsWithoutEpoch()) > 0:
+	case slices.ContainsFunc(s.Documents, isIncomplete):
 		return false
-	case kind == documents.SnapshotRepository &&
-		slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.SnapshotRepository }):
+	case kind == documents.EpochMetadata && len(s.partitionsWithoutEpoch()) > 0:
+		return false
+	case kind == documents.SnapshotRepository && slices.ContainsFunc(s.Gaps, isOfKind):
 		return false
 	}
 	return s.Document(kind) != nil || slices.Contains(s.Origin.OtherKinds, kind)
@@ -173,6 +175,10 @@ func (s *Snapshot) HasNoSchema() bool {
 // not been set since.
 func (s *Snapshot) HasNoPartitions() bool {
 	table := s.EffectiveMetadata().Partitions
-	return table != nil && table.Document.Complete && table.Document.Version > 0 && table.Count == 0 && len(table.partitions) == 0 &&
-		len(s.Epochs) == 0 && !s.HasInexactNumbers(table.Document)
+	if table == nil || table.Count > 0 || table.Len() > 0 || len(s.Epochs) > 0 {
+		return false
+	}
+	// A damaged table may look empty too.
+	d := table.Document
+	return d.Complete && d.Version > 0 && !s.HasInexactNumbers(d)
 }

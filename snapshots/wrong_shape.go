@@ -13,31 +13,35 @@ import (
 // from a store and truncated documents are never rejected, and neither are documents in which only
 // some entries are malformed: those may show real corruption.
 func (d *PendingDocument) WrongShapeReason() string {
-	var problem string
-	switch {
-	case d.StoreKey != "" || d.ReadErr != nil:
-	case d.Kind == documents.NodesConfig && d.Complete:
-		problem = d.nodesShapeProblem()
-	case d.Kind == documents.BifrostConfig:
-		problem = d.logsShapeProblem()
-	}
-	if problem == "" {
+	if d.StoreKey != "" || d.ReadErr != nil {
 		return ""
 	}
-	return fmt.Sprintf("not in the format of `restatectl metadata get -k %s`: %s (see snapshots/examples/%[1]s.json in the "+
-		"restate-lint repository)", d.Kind, problem)
+	var mismatch string
+	switch {
+	case d.Kind == documents.NodesConfig && d.Complete:
+		mismatch = d.nodesShapeMismatch()
+	case d.Kind == documents.BifrostConfig:
+		mismatch = d.logsShapeMismatch()
+	}
+	if mismatch == "" {
+		return ""
+	}
+	return fmt.Sprintf("not in the format of `restatectl metadata get -k %s`: %s "+
+		"(see snapshots/examples/%[1]s.json in the restate-lint repository)", d.Kind, mismatch)
 }
 
-const problemNoVersion = `"version" is missing`
+const mismatchNoVersion = `"version" is missing`
 
-func (d *PendingDocument) nodesShapeProblem() string {
+func (d *PendingDocument) nodesShapeMismatch() string {
 	entries := d.Lists["nodes"]
 	anyHas := func(path string) bool {
-		return slices.ContainsFunc(entries, func(entry text.Value) bool { return entry.IsArray() && entry.Get(path).Exists() })
+		return slices.ContainsFunc(entries, func(entry text.Value) bool {
+			return entry.IsArray() && entry.Get(path).Exists()
+		})
 	}
 	switch {
 	case !d.SeenFields["version"]:
-		return problemNoVersion
+		return mismatchNoVersion
 	case !d.HasList("nodes"):
 		return `the list "nodes" is missing`
 	case len(entries) > 0 && !anyHas("1"):
@@ -54,10 +58,10 @@ func (d *PendingDocument) nodesShapeProblem() string {
 	return ""
 }
 
-func (d *PendingDocument) logsShapeProblem() string {
+func (d *PendingDocument) logsShapeMismatch() string {
 	switch {
 	case !d.SeenFields["version"]:
-		return problemNoVersion
+		return mismatchNoVersion
 	case d.logs == nil:
 		return `the list "logs" is missing`
 	case d.shape.entryCount > 0 && d.shape.pairCount == 0:
@@ -65,7 +69,8 @@ func (d *PendingDocument) logsShapeProblem() string {
 	case d.shape.entryCount > 0 && d.shape.chainCount == 0:
 		return `"chain" is missing in every log`
 	case d.shape.hasSegmentFields && !d.shape.hasSegmentShape:
-		return `"kind" or the string "params" is missing in every segment, which must be [base LSN, {"kind": …, "params": "…"}]`
+		return `"kind" or the string "params" is missing in every segment, ` +
+			`which must be [base LSN, {"kind": …, "params": "…"}]`
 	}
 	return ""
 }

@@ -32,7 +32,11 @@ func ParseEndpoint[Address ~string](input Address) (Endpoint, bool) {
 	if err != nil || parsed.Hostname() == "" {
 		return Endpoint{}, false
 	}
-	e := Endpoint{Scheme: strings.ToLower(parsed.Scheme), Host: strings.ToLower(parsed.Hostname()), Port: parsed.Port()}
+	e := Endpoint{
+		Scheme: strings.ToLower(parsed.Scheme),
+		Host:   strings.ToLower(parsed.Hostname()),
+		Port:   parsed.Port(),
+	}
 	if ip, err := netip.ParseAddr(e.Host); err == nil {
 		e.IP = ip.Unmap()
 		e.Host = e.IP.String()

@@ -12,7 +12,7 @@ type IDMap[ID ~uint32, V any] struct {
 	dense []V // indexed by id
 	// sparse holds the ids that would leave most of dense empty. All of them are beyond dense.
 	sparse map[ID]V
-	writes int
+	writes int // the number of calls of Set, which bounds the length of dense
 }
 
 // Get returns the value for id, or the zero value if there is none.
@@ -33,7 +33,8 @@ func (m *IDMap[ID, V]) Set(id ID, value V) {
 	case m.sparse != nil:
 		m.sparse[id] = value
 	case uint(id) < uint(2*m.writes+slack):
-		m.dense = append(append(m.dense, make([]V, int(id)-len(m.dense))...), value)
+		m.dense = append(m.dense, make([]V, int(id)-len(m.dense))...)
+		m.dense = append(m.dense, value)
 	default:
 		m.sparse = map[ID]V{id: value}
 	}

@@ -1,9 +1,6 @@
 package cluster
 
-import (
-	"strconv"
-	"strings"
-)
+import "strconv"
 
 // Member is one entry of a nodeset, with what the input shows about its node. State, Location and
 // Defect are meaningful only if Class is Registered.
@@ -58,7 +55,8 @@ const (
 func (member Member) Holding() (_ Holding, mark string) {
 	if member.Class == Undetermined {
 		return MayHoldCopies, member.Class.String()
-	} else if member.Class != Registered {
+	}
+	if member.Class != Registered {
 		return LostCopies, member.Class.String()
 	}
 	state := member.State
@@ -121,18 +119,6 @@ func (member Member) Label() string {
 		return mark
 	}
 	return member.Class.String()
-}
-
-// FormatMembers formats members with their marks: "[N1, N3 (data-loss), N4 (removed)]".
-func FormatMembers(members []Member) string {
-	printed := make([]string, len(members))
-	for i, member := range members {
-		printed[i] = member.Node.String()
-		if _, mark := member.Holding(); mark != "" {
-			printed[i] += " (" + mark + ")"
-		}
-	}
-	return "[" + strings.Join(printed, ", ") + "]"
 }
 
 // MayBeWriteQuorum reports whether the distinct members may have been the write quorum of a record,

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"restate-lint/snapshots/cluster"
@@ -102,7 +103,7 @@ func describeVerdicts(members []cluster.Member, replication cluster.Replication,
 		count.Add(member)
 	}
 	checker := cluster.NewChecker(members, replication)
-	printed := fmt.Sprintf("%s %d effective", cluster.FormatMembers(cluster.Distinct(members)), count.Effective())
+	printed := fmt.Sprintf("%s %d effective", formatMembers(cluster.Distinct(members)), count.Effective())
 	for _, some := range []struct {
 		name  string
 		value int
@@ -129,10 +130,20 @@ func ExampleChecker() {
 		{Node: 1, Class: cluster.Registered, State: cluster.StorageDataLoss},
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 2})
-	fmt.Println(cluster.FormatMembers(members))
 	fmt.Printf("%d effective, writable: %v, seal: %s\n", len(checker.Effective()),
 		isWritable(checker, cluster.Release{}), checker.FMajority(cluster.Member.CanRespond))
 	// Output:
-	// [N3, N4 (removed), N1 (data-loss)]
 	// 2 effective, writable: false, seal: success
+}
+
+// formatMembers formats members with their marks: "[N1, N3 (data-loss), N4 (removed)]".
+func formatMembers(members []cluster.Member) string {
+	printed := make([]string, len(members))
+	for i, member := range members {
+		printed[i] = member.Node.String()
+		if _, mark := member.Holding(); mark != "" {
+			printed[i] += " (" + mark + ")"
+		}
+	}
+	return "[" + strings.Join(printed, ", ") + "]"
 }

@@ -28,7 +28,8 @@ type pooledDomain struct {
 
 // NewPool returns the pool of the given servers. Only their ids and locations matter.
 func NewPool(servers []Member) *Pool {
-	pool, domains := new(Pool), make(map[Location]*pooledDomain)
+	pool := new(Pool)
+	domains := make(map[Location]*pooledDomain)
 	pooled := make([]pooledServer, len(servers))
 	for i, server := range servers {
 		for _, scope := range scopes[1:] {
@@ -77,11 +78,12 @@ func (pool *Pool) failuresToBreak(scope Scope, factor int) (failures int) {
 	pool.sizes = pool.sizes[:0]
 	for _, member := range pool.members {
 		switch domain := member.domains[scope]; {
-		case domain == nil:
+		case domain == nil: // a server without a label is in no domain
 		case domain.lastQuery == pool.queries:
 			pool.sizes[domain.index]++
 		default:
-			domain.lastQuery, domain.index = pool.queries, len(pool.sizes)
+			domain.lastQuery = pool.queries
+			domain.index = len(pool.sizes)
 			pool.sizes = append(pool.sizes, 1)
 		}
 	}

@@ -56,7 +56,8 @@ type Checker struct {
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members)}
 	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
-		return member.Class.MayBeRemoved() || member.Class != Unknown && member.State.HoldsNoData()
+		isDisabled := member.Class != Unknown && member.State.HoldsNoData()
+		return member.Class.MayBeRemoved() || isDisabled
 	})
 	for i, member := range checker.effective {
 		if member.Class == Unknown {
@@ -82,7 +83,8 @@ func RemoveDuplicates(members []Member) []Member {
 	if len(members) > maxSearched {
 		seen = make(map[NodeID]bool, len(members))
 	}
-	kept, ids := members[:0], make([]NodeID, 0, maxSearched)
+	kept := members[:0]
+	ids := make([]NodeID, 0, maxSearched)
 	for _, member := range members {
 		switch {
 		case seen[member.Node] || slices.Contains(ids, member.Node):
@@ -174,11 +176,14 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 			continue
 		}
 		needed := max(len(checker.domains[scope])-factor, 0) + 1
-		// complete domains in which no member, and every member, lost data
+		// Of the domains whose members are all selected, an intact one has no member that lost data,
+		// and a lossy one has only such members.
 		intactDomains, lossyDomains := 0, 0
 		for _, domain := range checker.domains[scope] {
+			if slices.ContainsFunc(domain, out) {
+				continue
+			}
 			switch {
-			case slices.ContainsFunc(domain, out):
 			case !slices.ContainsFunc(domain, lossy):
 				intactDomains++
 			case !slices.ContainsFunc(domain, authoritative):
@@ -192,7 +197,8 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 			return SuccessWithRisk
 		}
 	}
-	if slices.ContainsFunc(checker.effective, func(member Member) bool { return authoritative(member) && out(member) }) {
+	isMissed := func(member Member) bool { return authoritative(member) && out(member) }
+	if slices.ContainsFunc(checker.effective, isMissed) {
 		return NoFMajority
 	}
 	return BestEffort

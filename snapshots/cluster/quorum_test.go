@@ -400,7 +400,7 @@ func TestChecker_NeverPanics(t *testing.T) {
 		replication := cluster.Replication{rapid.Uint8().Draw(t, "node"), rapid.Uint8().Draw(t, "zone"), rapid.Uint8().Draw(t, "region")}
 		checker := cluster.NewChecker(members, replication)
 		checker.FMajority(cluster.Member.CanRespond)
-		if strings.Contains(cluster.FormatMembers(members), "\x1b") {
+		if strings.Contains(formatMembers(members), "\x1b") {
 			t.Fatal("a state from the capture is printed as it is")
 		}
 		if isWritable(checker, cluster.Release{}) && len(checker.Shortfalls()) > 0 {

@@ -42,13 +42,21 @@ type Replication struct {
 // factor. Each factor must fit those read before it: one for a bigger scope may not exceed one for
 // a smaller scope.
 func ParseReplication(input string) (Replication, error) {
+	replication, err := parseReplication(input)
+	if err != nil {
+		return Replication{}, fmt.Errorf("invalid replication %q: %w", input, err)
+	}
+	return replication, nil
+}
+
+func parseReplication(input string) (Replication, error) {
 	if factor, ok := parseFactor(input); ok {
 		return Replication{Node: factor}, nil
 	}
 	list, opened := strings.CutPrefix(input, "{")
 	list, closed := strings.CutSuffix(list, "}")
 	if !opened || !closed {
-		return Replication{}, fmt.Errorf("invalid replication %q: want a factor of 1 to 255 or {scope: factor, …}", input)
+		return Replication{}, errors.New("want a factor of 1 to 255 or {scope: factor, …}")
 	}
 	var replication Replication
 	for entry := range strings.SplitSeq(list, ",") {
@@ -56,15 +64,15 @@ func ParseReplication(input string) (Replication, error) {
 		name, digits = strings.TrimSpace(name), strings.TrimSpace(digits)
 		given := replication.FactorByName(name)
 		if given == nil {
-			return Replication{}, fmt.Errorf("invalid replication %q: scope %q is not node, zone or region", input, name)
+			return Replication{}, fmt.Errorf("scope %q is not node, zone or region", name)
 		}
 		factor, ok := parseFactor(digits)
 		if !ok {
-			return Replication{}, fmt.Errorf("invalid replication %q: factor %q is not a number from 1 to 255", input, digits)
+			return Replication{}, fmt.Errorf("factor %q is not a number from 1 to 255", digits)
 		}
 		*given = factor
 		if err := replication.Validate(); err != nil {
-			return Replication{}, fmt.Errorf("invalid replication %q: %w", input, err)
+			return Replication{}, err
 		}
 	}
 	return replication, nil

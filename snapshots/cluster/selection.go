@@ -51,7 +51,11 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 			largestScope, factor = scope, given
 		}
 	}
-	selection := Selection{Shortfalls: shortfalls(candidates, replication), candidates: candidates, largestScope: largestScope}
+	selection := Selection{
+		Shortfalls:   shortfalls(candidates, replication),
+		candidates:   candidates,
+		largestScope: largestScope,
+	}
 	perDomain := make(map[Location]int)
 	for _, candidate := range candidates {
 		domain, located := candidate.Location.Domain(largestScope)
@@ -69,7 +73,8 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 			selection.Size += min(nodes, max(copies-factor+1, 1))
 		}
 	}
-	selection.Size = min(max(selection.Size, min(NodesetSize(replication, target), len(candidates))), MaxNodesetSize)
+	wanted := min(NodesetSize(replication, target), len(candidates))
+	selection.Size = min(max(selection.Size, wanted), MaxNodesetSize)
 	if largestScope == RegionScope && replication.Zone > 0 {
 		selection.MayBeRejected = selection.fewestZones() < int(replication.Zone)
 	}
@@ -79,7 +84,8 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 // fewestZones returns the smallest number of zones that a nodeset can span if Restate spreads it
 // evenly over the regions.
 func (selection Selection) fewestZones() (zones int) {
-	// For each region, whether each pick adds a zone if the largest zones are used up first.
+	// In the worst case, Restate uses up the largest zones of a region first. addsZone[r][n] is then
+	// true if the n-th node that it picks from region r is the first of its zone.
 	var addsZone [][]bool
 	for _, region := range DomainsAt(RegionScope, selection.candidates) {
 		byZone := DomainsAt(ZoneScope, region)
@@ -133,7 +139,7 @@ func (selection Selection) Nodeset() (chosen []Member) {
 func (selection Selection) ToleratedFailures(replication Replication) int {
 	// Restate spreads a nodeset evenly over the domains of the largest constrained scope, so all
 	// nodesets have domains of the same sizes there. It does not spread over the zones of a region.
-	if replication.Zone > 0 && replication.Region > 0 {
+	if replication.constrainsZonesAndRegions() {
 		return -1
 	}
 	nodeset := selection.Nodeset()
@@ -145,7 +151,7 @@ func (selection Selection) ToleratedFailures(replication Replication) int {
 // Unlike ToleratedFailures, it considers where the failures are, so it also covers the loss of a
 // whole zone. replication must be the property that was passed to SelectNodeset.
 func (selection Selection) AlwaysHasWriteQuorum(replication Replication, responds func(Member) bool) bool {
-	if !selection.Possible() || replication.Zone > 0 && replication.Region > 0 {
+	if !selection.Possible() || replication.constrainsZonesAndRegions() {
 		return false
 	}
 	sizes, failed := make(map[Location]int), make(map[Location]int)
@@ -167,7 +173,8 @@ func (selection Selection) AlwaysHasWriteQuorum(replication Replication, respond
 	nodes, domains := 0, 0
 	for domain, size := range sizes {
 		if responsive := min(size, fullRounds) - failed[domain]; responsive > 0 {
-			nodes, domains = nodes+responsive, domains+1
+			nodes += responsive
+			domains++
 		}
 	}
 	return nodes >= replication.Copies() && domains >= int(max(replication.Zone, replication.Region))
@@ -201,12 +208,18 @@ func SelectReplicas(candidates []Member, replication Replication) Selection {
 	return selection
 }
 
+func (replication Replication) constrainsZonesAndRegions() bool {
+	return replication.Zone > 0 && replication.Region > 0
+}
+
 // hasRequiredLabels reports whether location has a label at every scope that the property
 // constrains.
 func (replication Replication) hasRequiredLabels(location Location) bool {
 	_, inZone := location.Domain(ZoneScope)
 	_, inRegion := location.Domain(RegionScope)
-	return (inZone || replication.Zone == 0) && (inRegion || replication.Region == 0)
+	lacksZone := replication.Zone > 0 && !inZone
+	lacksRegion := replication.Region > 0 && !inRegion
+	return !lacksZone && !lacksRegion
 }
 
 // IsWeakerThan reports whether the property guarantees less than other at some scope: fewer copies,
@@ -232,7 +245,8 @@ func (replication Replication) impliedFactors() Replication {
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
 	lowered := lowerReplication(replication, servers, MaxRecommendedCopies)
 	for SelectNodeset(servers, lowered, 0).MayBeRejected {
-		lowered.Node, lowered.Zone = uint8(lowered.Copies()), lowered.Zone-1
+		lowered.Node = uint8(lowered.Copies())
+		lowered.Zone--
 		lowered = lowerReplication(lowered, servers, MaxRecommendedCopies) // drops implied factors
 	}
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
@@ -256,7 +270,7 @@ func maxPartitionCopies(have int) int { return min(have, 2) }
 func lowerReplication(replication Replication, members []Member, maxFactor func(have int) int) (lowered Replication) {
 	nodes := len(members)
 	zones, regions := len(DomainsAt(ZoneScope, members)), len(DomainsAt(RegionScope, members))
-	everyZone := !slices.ContainsFunc(members, func(m Member) bool { return m.Location.Zone == "" })
+	allHaveZones := !slices.ContainsFunc(members, func(m Member) bool { return m.Location.Zone == "" })
 	clamp := func(wanted, have int) int {
 		if wanted > have {
 			return maxFactor(have)
@@ -267,10 +281,11 @@ func lowerReplication(replication Replication, members []Member, maxFactor func(
 	region := clamp(int(replication.Region), regions)
 	zone := max(clamp(max(int(replication.Zone), int(replication.Region)), zones), region)
 	copies := replication.Copies()
-	if replication.Zone == 0 && replication.Region == 0 && everyZone && copies > nodes {
+	if replication.Zone == 0 && replication.Region == 0 && allHaveZones && copies > nodes {
 		zone = min(maxFactor(zones), maxFactor(nodes))
 	}
 	node := max(clamp(copies, nodes), zone, 1)
+	// Leave out the factors that the others imply.
 	if region > 1 {
 		lowered.Region = uint8(region)
 	}

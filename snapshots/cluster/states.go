@@ -159,7 +159,8 @@ func (state StorageState) Authoritative() bool { return !state.AwaitsRepair() }
 // it. Where that depends on the release, the result is true if it holds for some in the range.
 func (state StorageState) AcceptsWrites(release ReleaseRange) bool {
 	traits := state.traits()
-	return traits.writes && (traits.writesSince == 0 || release.MayHave(traits.writesSince))
+	releaseAllows := traits.writesSince == 0 || release.MayHave(traits.writesSince)
+	return traits.writes && releaseAllows
 }
 
 // CanRespond reports whether a running node in this state takes part in sealing and in finding the
@@ -194,7 +195,9 @@ var workerTable = map[WorkerState]stage{
 var WorkerStates = statesByStage(workerTable)
 
 func statesByStage[State ~string](table map[State]stage) []State {
-	return slices.SortedFunc(maps.Keys(table), func(a, b State) int { return cmp.Or(cmp.Compare(table[a], table[b]), cmp.Compare(a, b)) })
+	return slices.SortedFunc(maps.Keys(table), func(a, b State) int {
+		return cmp.Or(cmp.Compare(table[a], table[b]), cmp.Compare(a, b))
+	})
 }
 
 // Known reports whether the state is one of WorkerStates.

@@ -148,13 +148,18 @@ func (d *Document) Text() ([]byte, error) {
 // or unreadable document always differs.
 func (d *Document) FindDifferent(others ...*Document) (differing []*Document) {
 	want, err := d.contentHashes()
-	for _, other := range others {
-		same := err == nil && d.Complete && other.Complete && d.Kind == other.Kind && d.Version == other.Version
-		if same {
-			got, err := other.contentHashes()
-			same = err == nil && slices.Equal(got, want)
+	if err != nil || !d.Complete {
+		return slices.Clone(others)
+	}
+	isSame := func(other *Document) bool {
+		if !other.Complete || other.Kind != d.Kind || other.Version != d.Version {
+			return false
 		}
-		if !same {
+		got, err := other.contentHashes()
+		return err == nil && slices.Equal(got, want)
+	}
+	for _, other := range others {
+		if !isSame(other) {
 			differing = append(differing, other)
 		}
 	}
@@ -180,7 +185,7 @@ func (d *Document) contentHashes() (hashes []string, err error) {
 			entries = []any{value}
 		}
 		for _, entry := range entries {
-			// sorts object keys, and cannot fail
+			// Marshal sorts the keys of objects. It cannot fail on values that were just decoded.
 			text, _ := json.Marshal([]any{name, isList, entry})
 			hash := sha256.Sum256(text)
 			hashes = append(hashes, string(hash[:]))

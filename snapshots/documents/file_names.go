@@ -18,7 +18,7 @@ func IsDocumentFileName(name string) bool {
 	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
 }
 
-// SniffSize is the number of leading bytes of a file that Reader.Identify needs.
+// SniffSize is the number of leading bytes from which the content of a file is identified.
 const SniffSize = 64 << 10
 
 // TextFileKind returns the kind of a non-JSON file, based on the path at which `restate-lint
@@ -26,10 +26,11 @@ const SniffSize = 64 << 10
 func TextFileKind(name string) Kind {
 	dir, base := path.Split(name)
 	dir = path.Base(dir)
+	isStatus := base == StatusFile || base == MetadataServersFile
 	switch {
 	case dir == "snapshots" && path.Ext(base) == ".txt":
 		return SnapshotRepository
-	case dir == "restatectl" && (base == StatusFile || base == MetadataServersFile):
+	case dir == "restatectl" && isStatus:
 		return StatusOutput
 	case dir == "config" && path.Ext(base) == ".toml":
 		return ServerConfigs
@@ -51,7 +52,8 @@ func TableForFile(name string) Kind {
 // GapForFile returns a gap for an unreadable file. The key and kind of the gap are inferred from
 // the file name.
 func GapForFile(name, reason string) Gap {
-	key, kind := KeyFromFileName(name), TextFileKind(name)
+	key := KeyFromFileName(name)
+	kind := TextFileKind(name)
 	switch {
 	case KindOf(key) != "":
 		return Gap{Key: key, Kind: KindOf(key), Source: text.Untrusted(name), Reason: reason}

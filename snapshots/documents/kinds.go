@@ -56,6 +56,12 @@ const (
 	LiveConfig Kind = "sql/config"
 )
 
+var liveKinds = []Kind{LiveNodes, LiveLogs, LivePartitions, LiveProcessors, LiveReplicaSets, LiveLoglets, LiveConfig}
+
+// StatusOutput is the document kind for the human-readable output of `restatectl status` and
+// `restatectl nodes list --extra`.
+const StatusOutput Kind = "status"
+
 // The kinds of the observations that `restate-lint capture` makes of the partitions at work. Their
 // rows look like query results, but mirror no table. Both are optional.
 const (
@@ -108,9 +114,3 @@ func ParseEpochKey(key string) (id cluster.PartitionID, ok bool) {
 	n, err := strconv.ParseUint(digits, 10, 16)
 	return cluster.PartitionID(n), err == nil
 }
-
-var liveKinds = []Kind{LiveNodes, LiveLogs, LivePartitions, LiveProcessors, LiveReplicaSets, LiveLoglets, LiveConfig}
-
-// StatusOutput is the document kind for the human-readable output of `restatectl status` and
-// `restatectl nodes list --extra`.
-const StatusOutput Kind = "status"

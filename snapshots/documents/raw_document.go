@@ -3,6 +3,7 @@ package documents
 import (
 	"fmt"
 	"math"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,8 +12,11 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// MaxGaps limits the number of problems recorded for one document or one log.
+// MaxGaps limits the number of gaps recorded for one document or one log.
 const MaxGaps = 1_000
+
+// maxSeenFields limits the field names that are remembered to detect a duplicate key.
+const maxSeenFields = 1_000
 
 // A RawDocument holds the top-level fields of a JSON object whose kind may not be known yet. For a
 // damaged document it holds the readable part.
@@ -43,8 +47,10 @@ type ListReader func(scanner *text.Scanner, name string) (done bool, err error)
 // Errors are recorded in ReadErr and Gaps.
 func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList ListReader) {
 	*d = RawDocument{
-		Document: &Document{Source: source, Offset: scanner.Offset(), Complete: true},
-		Lists:    make(map[string][]text.Value), ListComplete: make(map[string]bool), SeenFields: make(map[string]bool),
+		Document:     &Document{Source: source, Offset: scanner.Offset(), Complete: true},
+		Lists:        make(map[string][]text.Value),
+		ListComplete: make(map[string]bool),
+		SeenFields:   make(map[string]bool),
 	}
 	d.Fields = text.NewObject(source, d.Offset, "", "document", &d.Anomalies)
 	start := scanner.CompactOffset()
@@ -53,7 +59,8 @@ func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList 
 		d.AddGap(d.ReadErr.Error())
 		return
 	}
-	d.Size, d.CompactSize = scanner.Offset()-d.Offset, scanner.CompactOffset()-start
+	d.Size = scanner.Offset() - d.Offset
+	d.CompactSize = scanner.CompactOffset() - start
 }
 
 // ReadList reads the next array into Lists[name], element by element. label is the noun for an
@@ -61,7 +68,8 @@ func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList 
 func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error {
 	whole := true
 	err := scanner.EachElement('[', text.MaxElements, func(n int) error {
-		v, ok, err := d.ReadValue(scanner, "/"+name+"/"+strconv.Itoa(n), label, "entry "+strconv.Itoa(n)+" of "+name)
+		index := strconv.Itoa(n)
+		v, ok, err := d.ReadValue(scanner, "/"+name+"/"+index, label, "entry "+index+" of "+name)
 		whole = whole && ok
 		if ok {
 			d.Lists[name] = append(d.Lists[name], v)
@@ -75,14 +83,17 @@ func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error 
 // ReadObject reads the next object into o and adds its field names to seen. Each field is parsed
 // separately, so that a damaged field does not hide the others. Arrays that readList consumes are
 // not added to o.
-func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader) error {
+func (d *RawDocument) ReadObject(
+	scanner *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader,
+) error {
 	return scanner.EachField(func(name string, offset int64) error {
 		pointer := func() string { return o.Pointer() + "/" + text.EscapePointer(name) }
 		if seen[name] {
-			o.AddAnomaly(text.Anomaly{Kind: text.DuplicateKey, Pos: d.Pos(offset, pointer()), Value: strconv.Quote(name)})
+			pos := d.Pos(offset, pointer())
+			o.AddAnomaly(text.Anomaly{Kind: text.DuplicateKey, Pos: pos, Value: strconv.Quote(name)})
 			return scanner.Skip()
 		}
-		if len(seen) < 1000 {
+		if len(seen) < maxSeenFields {
 			seen[name] = true
 		}
 		if c, _ := scanner.Peek(); c == '[' {
@@ -101,7 +112,9 @@ func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map
 // ReadValue parses the next value and gives it the JSON pointer and the name label. For invalid
 // JSON it records a gap at the described location and returns ok == false. After an error, the rest
 // of the document cannot be read.
-func (d *RawDocument) ReadValue(scanner *text.Scanner, pointer, label, location string) (v text.Value, ok bool, err error) {
+func (d *RawDocument) ReadValue(
+	scanner *text.Scanner, pointer, label, location string,
+) (v text.Value, ok bool, err error) {
 	raw, offset, err := scanner.ReadValue()
 	if err != nil {
 		return v, false, err
@@ -119,7 +132,8 @@ func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) (fai
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
 			failed++
-			d.AddGap(fmt.Sprintf("entry %s of %s (byte %d): cannot be decoded", v.Pointer()[len(name)+2:], name, v.Pos().Offset))
+			index := path.Base(v.Pointer())
+			d.AddGap(fmt.Sprintf("entry %s of %s (byte %d): cannot be decoded", index, name, v.Pos().Offset))
 		}
 	}
 	return failed

@@ -8,24 +8,33 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// IsSnapshotDataPath reports whether name is the path of an SST file in the folder of a snapshot.
-func IsSnapshotDataPath(name string) bool { return path.Ext(name) == ".sst" && IsRepositoryPath(name) }
+// A RepositoryPath is the parsed path of a file in a repository. The file's content may contradict
+// its path.
+type RepositoryPath struct {
+	// Root is the repository's path prefix. Folder is the snapshot's folder, or "" for latest.json.
+	Root, Folder string
+	Partition    cluster.PartitionID
+	// Name is the base name of the file, or "" if the path is a folder.
+	Name string
+}
 
-// ParseRepositoryPath splits the path of a file or folder in a snapshot repository into its components. ok is
-// false if the path does not fit the repository layout.
+// ParseRepositoryPath splits the path of a file or folder in a snapshot repository into its
+// components. ok is false if the path does not fit the repository layout.
 func ParseRepositoryPath(name string) (file RepositoryPath, ok bool) {
 	elements := strings.Split(strings.TrimSuffix(name, "/"), "/")
 	n := len(elements)
 	isFolder := strings.HasSuffix(name, "/")
 	switch {
 	case n >= 2 && !isFolder && elements[n-1] == "latest.json":
-		file.Name, elements = elements[n-1], elements[:n-1]
+		file.Name = elements[n-1]
+		elements = elements[:n-1]
 	case n >= 3 && !isFolder && isSnapshotFolderName(elements[n-2]):
 		file.Name = elements[n-1]
 		file.Folder = elements[n-2]
 		elements = elements[:n-2]
 	case n >= 2 && isSnapshotFolderName(elements[n-1]):
-		file.Folder, elements = elements[n-1], elements[:n-1]
+		file.Folder = elements[n-1]
+		elements = elements[:n-1]
 	default:
 		return file, false
 	}
@@ -57,12 +66,5 @@ func isSnapshotFolderName(name string) bool {
 	return ok && err == nil && strings.HasPrefix(id, "snap_")
 }
 
-// A RepositoryPath is the parsed path of a file in a repository. The file's content may contradict
-// its path.
-type RepositoryPath struct {
-	// Root is the repository's path prefix. Folder is the snapshot's folder, or "" for latest.json.
-	Root, Folder string
-	Partition    cluster.PartitionID
-	// Name is the base name of the file, or "" if the path is a folder.
-	Name string
-}
+// IsSnapshotDataPath reports whether name is the path of an SST file in the folder of a snapshot.
+func IsSnapshotDataPath(name string) bool { return path.Ext(name) == ".sst" && IsRepositoryPath(name) }

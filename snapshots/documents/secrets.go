@@ -5,8 +5,11 @@ import (
 )
 
 // secretWords lists the lower-case substrings that mark a name as that of a secret.
-var secretWords = []string{"authorization", "password", "passwd", "pwd", "passphrase", "secret", "token", "cookie",
-	"api-key", "apikey", "api_key", "access-key", "access_key", "accesskey", "credential", "private", "jaas", "signature", "bearer"}
+var secretWords = []string{
+	"authorization", "password", "passwd", "pwd", "passphrase", "secret", "token", "cookie",
+	"api-key", "apikey", "api_key", "access-key", "access_key", "accesskey",
+	"credential", "private", "jaas", "signature", "bearer",
+}
 
 // IsSecretName reports whether the name of a setting, header or property suggests that its value is
 // a password or token.
@@ -14,7 +17,7 @@ func IsSecretName(name string) bool {
 	name = strings.ToLower(name)
 	for i := range len(name) {
 		for _, word := range secretWordsByInitial[name[i]] {
-			// the second letter rules out most words without a call
+			// Comparing the second letter first is faster, and rules out most words.
 			if len(word) <= len(name)-i && word[1] == name[i+1] && strings.HasPrefix(name[i:], word) {
 				return true
 			}

@@ -201,7 +201,8 @@ func (s *Capture) excuseOlderReleases() {
 	remaining := m.failedRequests[:0]
 	for _, failed := range m.failedRequests {
 		if failed.readsNodeTable && len(failed.MissingNodes) > 0 {
-			if failed.MissingNodes = slices.DeleteFunc(failed.MissingNodes, lacksTables); len(failed.MissingNodes) == 0 {
+			failed.MissingNodes = slices.DeleteFunc(failed.MissingNodes, lacksTables)
+			if len(failed.MissingNodes) == 0 {
 				continue
 			}
 		}
@@ -215,7 +216,8 @@ func (s *Capture) excuseOlderReleases() {
 		if r.Failed || !r.readsNodeTable || !slices.ContainsFunc(r.failingNodes, lacksTables) {
 			continue
 		}
-		if r.failingNodes = slices.DeleteFunc(r.failingNodes, lacksTables); len(r.failingNodes)+len(r.missingNodes) > 0 {
+		r.failingNodes = slices.DeleteFunc(r.failingNodes, lacksTables)
+		if len(r.failingNodes)+len(r.missingNodes) > 0 {
 			reasons[r.Kind] = m.describePartialResult(r)
 		} else {
 			reasons[r.Kind], r.ErrorText = "", ""
@@ -224,7 +226,8 @@ func (s *Capture) excuseOlderReleases() {
 	gaps := s.Gaps[:0]
 	for _, gap := range s.Gaps {
 		if reason, ok := reasons[gap.Kind]; ok && gap.Source == m.Source.Name && gap.Cause == "" {
-			if gap.Reason = reason; reason == "" {
+			gap.Reason = reason
+			if reason == "" {
 				continue
 			}
 		}

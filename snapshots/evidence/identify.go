@@ -38,7 +38,8 @@ const (
 // would with the same value of named. keys identifies the documents in head that a capture can
 // contain only once. Identify discards everything that r has read.
 func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class FileClass, keys []string) {
-	if r.scanner.Reset(bytes.NewReader(head)); nextIsDump(&r.scanner) {
+	r.scanner.Reset(bytes.NewReader(head))
+	if nextIsDump(&r.scanner) {
 		return DumpFile, nil
 	} else if isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return DocumentFile, nil

@@ -96,7 +96,8 @@ func (r *Reader) readValue(f *inputFile, results *resultReader) (recognized bool
 			return kept || !results.cells.Found, nil
 		}
 	}
-	if f.valueCount++; f.valueCount > text.MaxElements {
+	f.valueCount++
+	if f.valueCount > text.MaxElements {
 		r.addFileGap(f, errTooManyValues.Error())
 		return true, errTooManyValues
 	}

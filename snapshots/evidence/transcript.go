@@ -62,7 +62,12 @@ func (f *inputFile) mayContainPastedJSON() bool {
 // searchText returns the output of restatectl in f, from the byte offset from on.
 func searchText(f *inputFile, from int64) *transcript {
 	t := new(transcript)
-	if t.tooLarge = f.Size > maxTextSize || !f.expected && f.Size > maxAuxiliaryFileSize; t.tooLarge {
+	limit := int64(maxAuxiliaryFileSize)
+	if f.expected {
+		limit = maxTextSize
+	}
+	if f.Size > limit {
+		t.tooLarge = true
 		return t
 	}
 	content := f.content(maxTextSize)

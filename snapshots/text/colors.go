@@ -18,7 +18,9 @@ func mayHaveColors(output []byte) bool {
 			return false
 		}
 		output = bytes.TrimLeft(after, "0123456789;")
-		if bytes.HasSuffix(before, []byte("^")) || len(output) < len(after) && bytes.HasPrefix(output, []byte("m")) {
+		hasSpelledEscape := bytes.HasSuffix(before, []byte("^"))
+		hasColorNumbers := len(output) < len(after) && bytes.HasPrefix(output, []byte("m"))
+		if hasSpelledEscape || hasColorNumbers {
 			return true
 		}
 	}

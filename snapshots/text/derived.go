@@ -42,18 +42,22 @@ func (s *Source) Original() *Source {
 
 // parentLines takes lines of the derived source, and returns the corresponding lines of its parent.
 func (d *derivation) parentLines(lines []Line) ([]Line, error) {
-	positions, order := make([]Position, len(lines)), make([]int, len(lines))
+	positions := make([]Position, len(lines))
+	order := make([]int, len(lines))
 	for i := range lines {
-		positions[i], order[i] = lines[i].Pos, i
+		positions[i] = lines[i].Pos
+		order[i] = i
 		positions[i].Source = d.parent
 	}
 	if d.quoted != "" {
 		// One pass over the string converts all offsets.
 		slices.SortFunc(order, func(a, b int) int { return cmp.Compare(positions[a].Offset, positions[b].Offset) })
-		decoded, escaped := int64(0), 1
+		decoded := int64(0) // the previous offset in the content
+		escaped := 1        // the same place in d.quoted
 		for _, i := range order {
 			escaped += escapedOffset(d.quoted[escaped-1:], int(positions[i].Offset-decoded)) - 1
-			decoded, positions[i].Offset = positions[i].Offset, d.offset+int64(escaped)
+			decoded = positions[i].Offset
+			positions[i].Offset = d.offset + int64(escaped)
 		}
 	}
 	parentLines, err := d.parent.Lines(positions)

@@ -35,7 +35,10 @@ var (
 func CutDuration(input string) (sum time.Duration, rest string) {
 	for input != "" {
 		part := durationPartPattern().FindStringSubmatch(input)
-		i := slices.IndexFunc(durationUnits, func(u durationUnit) bool { return part != nil && slices.Contains(u.names, part[3]) })
+		if part == nil {
+			break
+		}
+		i := slices.IndexFunc(durationUnits, func(u durationUnit) bool { return slices.Contains(u.names, part[3]) })
 		if i < 0 {
 			break
 		}
@@ -44,7 +47,8 @@ func CutDuration(input string) (sum time.Duration, rest string) {
 		if float64(sum)+length >= 1<<62 {
 			break
 		}
-		sum, input = sum+time.Duration(length), input[len(part[0]):]
+		sum += time.Duration(length)
+		input = input[len(part[0]):]
 	}
 	return sum, input
 }

@@ -23,10 +23,15 @@ func scanFlatRow(text []byte, add func(name string, value gjson.Result) bool) in
 		}
 		value := scanScalar(rest[len(name.Raw)+1:])
 		rest = rest[len(name.Raw)+1+len(value.Raw):]
-		switch {
-		case value.Raw == "" || rest[0] != ',' && rest[0] != '}' || !add(name.Str, value):
+		isLast := rest[0] == '}'
+		isDelimited := isLast || rest[0] == ','
+		if value.Raw == "" || !isDelimited {
 			return 0
-		case rest[0] == '}':
+		}
+		if wantsMore := add(name.Str, value); !wantsMore {
+			return 0
+		}
+		if isLast {
 			return length
 		}
 	}

@@ -82,7 +82,8 @@ func (s *Source) ownLines(positions []Position) ([]Line, error) {
 		at.resolveField(field[:min(fieldContext, len(field))])
 		index := int(at.Offset - scanner.Offset())
 		line, start := advanceLine(ahead[:index], scanner.Offset(), number, start)
-		at.Line, at.Column = int64(line), at.Offset-start+1
+		at.Line = int64(line)
+		at.Column = at.Offset - start + 1
 		lines[i].Pos = at
 		if !s.HasSecrets {
 			lines[i].setExcerpt(ahead, index)
@@ -102,7 +103,8 @@ func advanceLine(text []byte, offset int64, number int, start int64) (int, int64
 
 // setExcerpt sets Text and StartColumn from text, in which the position is at index.
 func (l *Line) setExcerpt(text []byte, index int) {
-	first, last := max(index-lineContext, 0, index-int(l.Pos.Column)+1), min(index+lineContext, len(text))
+	first := max(index-lineContext, 0, index-int(l.Pos.Column)+1)
+	last := min(index+lineContext, len(text))
 	l.StartColumn = l.Pos.Column - int64(index-first)
 	if end := bytes.IndexByte(text[index:last], '\n'); end >= 0 {
 		last = index + end
@@ -137,19 +139,27 @@ func (p *Position) resolveField(text []byte) {
 func escapedOffset(quoted string, index int) int {
 	i := 1 // skip the opening quote
 	for index > 0 && i < len(quoted) {
-		size, width := 1, 1
-		if quoted[i] == '\\' && i+1 < len(quoted) {
-			size = 2
-			if quoted[i+1] == 'u' && i+6 <= len(quoted) {
-				size = 6
-				if half := quoted[i+2] | 0x20; half == 'd' && quoted[i+3] >= '8' && strings.HasPrefix(quoted[i+6:], `\u`) {
-					size = min(12, len(quoted)-i) // a surrogate pair
-				}
-				width = len(gjson.Parse(`"` + quoted[i:i+size] + `"`).Str)
-			}
-		}
+		size, width := nextEscapeSize(quoted[i:])
 		i += size
 		index -= width
 	}
 	return i
+}
+
+// nextEscapeSize returns the size in bytes of the escape sequence at the start of rest, a part of a
+// JSON string, and the size of what it decodes to. Both are 1 if rest starts with no escape.
+func nextEscapeSize(rest string) (escaped, decoded int) {
+	const unicodeEscapeSize = len(`\u0000`)
+	if rest[0] != '\\' || len(rest) == 1 {
+		return 1, 1
+	}
+	if rest[1] != 'u' || len(rest) < unicodeEscapeSize {
+		return 2, 1
+	}
+	escaped = unicodeEscapeSize
+	isSurrogate := strings.EqualFold(rest[2:3], "d") && rest[3] >= '8'
+	if isSurrogate && strings.HasPrefix(rest[unicodeEscapeSize:], `\u`) {
+		escaped = min(2*unicodeEscapeSize, len(rest))
+	}
+	return escaped, len(gjson.Parse(`"` + rest[:escaped] + `"`).Str)
 }

@@ -93,7 +93,8 @@ func (s *Scanner) fill() (shift int, more bool) {
 	}
 	shift = s.pos
 	s.end = copy(s.buf, s.buf[s.pos:s.end])
-	s.base, s.pos = s.base+int64(shift), 0
+	s.base += int64(shift)
+	s.pos = 0
 	if s.end > len(s.buf)/2 && len(s.buf) < MaxValueSize {
 		grown := make([]byte, min(2*len(s.buf), MaxValueSize))
 		copy(grown, s.buf[:s.end])
@@ -133,7 +134,10 @@ func (s *Scanner) Lookahead(n int) []byte {
 func (s *Scanner) Advance(n int) { s.pos += n }
 
 // AdvanceJSON is like Advance for n bytes of JSON, of which spaces are white space between tokens.
-func (s *Scanner) AdvanceJSON(n, spaces int) { s.pos, s.spaces = s.pos+n, s.spaces+int64(spaces) }
+func (s *Scanner) AdvanceJSON(n, spaces int) {
+	s.pos += n
+	s.spaces += int64(spaces)
+}
 
 // ReadLine consumes and returns the next line, including its line ending. The result is valid until
 // the next read. Of a line longer than MaxValueSize, only the start is returned.
@@ -191,9 +195,11 @@ func (s *Scanner) EachField(read func(name string, offset int64) error) error {
 			return &SyntaxError{offset, "not a field name"}
 		}
 		name := gjson.ParseBytes(raw).Str
-		if c, ok := s.Peek(); !ok {
+		c, ok := s.Peek()
+		if !ok {
 			return s.unexpectedEndError()
-		} else if c != ':' {
+		}
+		if c != ':' {
 			return &SyntaxError{s.Offset(), fmt.Sprintf("found %q, expected ':'", c)}
 		}
 		s.pos++
@@ -239,7 +245,8 @@ func (s *Scanner) EachElement(opener byte, limit int, read func(n int) error) er
 // valid until the next read.
 func (s *Scanner) ReadValue() (raw []byte, offset int64, err error) {
 	length, err := s.scanValue(true)
-	raw, offset = s.buf[s.pos:s.pos+length], s.Offset()
+	raw = s.buf[s.pos : s.pos+length]
+	offset = s.Offset()
 	s.pos += length
 	return raw, offset, err
 }
@@ -253,7 +260,8 @@ func (s *Scanner) Skip() error {
 
 // byteClasses maps each byte to its role in JSON syntax, for scanValue.
 var byteClasses = [256]uint8{
-	' ': classSeparator, '\t': classSeparator, '\r': classSeparator, '\n': classSeparator, ',': classSeparator, ':': classSeparator,
+	' ': classSeparator, '\t': classSeparator, '\r': classSeparator, '\n': classSeparator,
+	',': classSeparator, ':': classSeparator,
 	'"': classQuote, '{': classOpenBracket, '[': classOpenBracket, '}': classCloseBracket, ']': classCloseBracket,
 }
 
@@ -288,8 +296,10 @@ func scanStringRest(text []byte, escaped bool) (length int, escapes, closed bool
 func (s *Scanner) scanValue(keep bool) (length int, err error) {
 	s.Peek()
 	var closers [maxDepth]byte
-	depth, i := 0, s.pos
-	more := func() bool {
+	depth := 0
+	i := s.pos
+	// refill reads more input when i has reached the end of the buffer, and adjusts i.
+	refill := func() bool {
 		if !keep {
 			s.pos = i
 		}
@@ -298,7 +308,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 		return ok
 	}
 	for {
-		if i == s.end && !more() {
+		if i == s.end && !refill() {
 			return 0, s.unexpectedEndError()
 		}
 		c := s.buf[i]
@@ -321,7 +331,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 		case classQuote:
 			i++
 			for escaped, closed := false, false; !closed; {
-				if i == s.end && !more() {
+				if i == s.end && !refill() {
 					return 0, s.unexpectedEndError()
 				}
 				var length int
@@ -340,7 +350,7 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 		default:
 			for byteClasses[s.buf[i]] == classScalar {
 				i++
-				if i == s.end && !more() {
+				if i == s.end && !refill() {
 					break
 				}
 			}

@@ -100,20 +100,22 @@ func OpenRegular(fsys fs.FS, name string) (f fs.File, size int64, err error) {
 	}); ok {
 		return opener.OpenRegular(name)
 	}
-	if size, err = RegularSize(fs.Stat(fsys, name)); err == nil {
-		f, err = fsys.Open(name)
+	size, err = RegularSize(fs.Stat(fsys, name))
+	if err != nil {
+		return nil, 0, err
 	}
+	f, err = fsys.Open(name)
 	return f, size, err
 }
 
 // RegularSize takes the results of a Stat call and returns the file's size in bytes. It fails if
 // err is not nil or the file is not regular.
 func RegularSize(info fs.FileInfo, err error) (int64, error) {
-	if err == nil && !info.Mode().IsRegular() {
-		err = errors.New("not a regular file")
-	}
 	if err != nil {
 		return 0, err
+	}
+	if !info.Mode().IsRegular() {
+		return 0, errors.New("not a regular file")
 	}
 	return info.Size(), nil
 }
@@ -163,7 +165,7 @@ func (s *Source) Head(limit int64) []byte {
 // UnwrapPathError returns the cause of an fs.PathError, and any other error unchanged. Dropping the
 // path keeps reports independent of where the capture is stored.
 func UnwrapPathError(err error) error {
-	if pathError := (*fs.PathError)(nil); errors.As(err, &pathError) {
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		return pathError.Err
 	}
 	return err

@@ -26,11 +26,14 @@ const (
 
 // String returns a plain word unchanged, and any other string as Quoted does.
 func (u Untrusted) String() string {
-	if len(u) > maxStringLength || strings.HasPrefix(string(u), "::") || strings.Contains(string(u), "##[") {
+	isCICommand := strings.HasPrefix(string(u), "::") || strings.Contains(string(u), "##[")
+	if len(u) > maxStringLength || isCICommand {
 		return u.Quoted()
 	}
 	for _, r := range u {
-		if (r < 'a' || r > 'z') && r != '-' && r != '.' && needsQuoting(r) { // most characters need no call
+		isLowerCase := 'a' <= r && r <= 'z'
+		isCommon := isLowerCase || r == '-' || r == '.' // faster to test than needsQuoting
+		if !isCommon && needsQuoting(r) {
 			return u.Quoted()
 		}
 	}

@@ -74,10 +74,7 @@ type Value struct {
 func Parse(raw []byte, source *Source, offset int64, pointer, label string, anomalies *[]Anomaly) (Value, error) {
 	v := Value{pointerPrefix: pointer, label: label, source: source, anomalies: anomalies}
 	if !utf8.Valid(raw) {
-		at := 0
-		for r, size := utf8.DecodeRune(raw); r != utf8.RuneError || size > 1; r, size = utf8.DecodeRune(raw[at:]) {
-			at += size
-		}
+		at := indexInvalidUTF8(raw)
 		v.AddAnomaly(Anomaly{
 			Kind:     InvalidUTF8,
 			Pos:      source.Pos(offset+int64(at), pointer),
@@ -91,17 +88,33 @@ func Parse(raw []byte, source *Source, offset int64, pointer, label string, anom
 			return v, ErrNotJSON
 		}
 		raw = clean
-		v.AddAnomaly(Anomaly{Kind: ControlCharacter, Pos: source.Pos(offset+int64(at), pointer), Expected: "an escape such as \\u001b"})
+		v.AddAnomaly(Anomaly{
+			Kind:     ControlCharacter,
+			Pos:      source.Pos(offset+int64(at), pointer),
+			Expected: "an escape such as \\u001b",
+		})
 	}
 	v.Result = gjson.ParseBytes(raw)
 	v.Index += int(offset)
 	return v, nil
 }
 
+// indexInvalidUTF8 returns the index of the first byte of raw that is not valid UTF-8, or len(raw).
+func indexInvalidUTF8(raw []byte) (index int) {
+	for {
+		r, size := utf8.DecodeRune(raw[index:])
+		if r == utf8.RuneError && size <= 1 {
+			return index
+		}
+		index += size
+	}
+}
+
 // replaceControlChars returns a copy of raw in which control characters inside strings are replaced
 // by spaces, which preserves all offsets. first is the index of the first replacement, or -1.
 func replaceControlChars(raw []byte) (clean []byte, first int) {
-	clean, first = bytes.Clone(raw), -1
+	clean = bytes.Clone(raw)
+	first = -1
 	inString, escaped := false, false
 	for i, c := range clean {
 		switch {
@@ -197,7 +210,8 @@ func Excerpt(result gjson.Result) string {
 // child returns the Value for an element or field of v. Its JSON pointer is parent followed by
 // token.
 func (v Value) child(result gjson.Result, parent, token string) Value {
-	v.Result, v.optional = result, false
+	v.Result = result
+	v.optional = false
 	v.pointerPrefix, v.pointerToken = parent, token
 	return v
 }
@@ -246,7 +260,9 @@ func (v Value) Object() *Object {
 }
 
 func (o *Object) parseFields() {
-	o.Found, o.NameSuffix = o.IsObject() || o.InRow() && !o.IsNull(), o.labelSuffix
+	isFilledCell := o.InRow() && !o.IsNull()
+	o.Found = o.IsObject() || isFilledCell
+	o.NameSuffix = o.labelSuffix
 	if o.InRow() || o.IsOmitted() {
 		return
 	}
@@ -255,16 +271,19 @@ func (o *Object) parseFields() {
 		o.ReportInvalid("an object")
 		return
 	}
-	fields, seen := make([]field, 0, 16), make(map[string]bool)
+	fields := make([]field, 0, 16)
+	seen := make(map[string]bool)
 	for key, result := range o.ForEach {
 		if len(fields) == MaxElements {
 			o.ReportInvalid(fmt.Sprintf("an object of at most %d fields", MaxElements))
 			break
 		}
 		if seen[key.Str] {
-			o.child(key, o.fieldPointerPrefix, key.Str).AddAnomaly(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
+			duplicate := o.child(key, o.fieldPointerPrefix, key.Str)
+			duplicate.AddAnomaly(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
 		} else {
-			seen[key.Str], fields = true, append(fields, field{key.Str, result})
+			seen[key.Str] = true
+			fields = append(fields, field{key.Str, result})
 		}
 	}
 	o.fields = append([]field(nil), fields...)
@@ -272,7 +291,8 @@ func (o *Object) parseFields() {
 
 // NewObject returns an empty Object, to be filled with Set. The parameters are as for Parse.
 func NewObject(source *Source, offset int64, pointer, label string, anomalies *[]Anomaly) *Object {
-	v := Value{Result: gjson.Result{Index: int(offset)}, pointerPrefix: pointer, label: label, source: source, anomalies: anomalies}
+	v := Value{pointerPrefix: pointer, label: label, source: source, anomalies: anomalies}
+	v.Index = int(offset)
 	return &Object{Value: v, Found: true, fieldPointerPrefix: pointer + "/"}
 }
 
@@ -359,7 +379,8 @@ func (r *Row) Read(scanner *Scanner, source *Source, number int) (same bool, err
 		Found:  true,
 		fields: before[:0],
 	}
-	r.number, r.Problems = number, nil
+	r.number = number
+	r.Problems = nil
 	same = true
 	add := func(name string, value gjson.Result) bool {
 		same = same && len(r.fields) < len(before) && before[len(r.fields)].name == name
@@ -372,7 +393,8 @@ func (r *Row) Read(scanner *Scanner, source *Source, number int) (same bool, err
 		var raw []byte
 		raw, _, err = scanner.ReadValue()
 		row := gjson.ParseBytes(raw)
-		r.fields, r.Found = r.fields[:0], row.IsObject() && gjson.Valid(row.Raw)
+		r.fields = r.fields[:0]
+		r.Found = row.IsObject() && gjson.Valid(row.Raw)
 		row.ForEach(func(name, value gjson.Result) bool { return add(name.Str, value) })
 	}
 	return same && len(r.fields) == len(before), err
@@ -391,7 +413,8 @@ func (v Value) Elements(limit int) iter.Seq[Value] {
 			v.ReportInvalid("an array")
 			return
 		}
-		inside, i := v.Pointer()+"/", 0
+		inside := v.Pointer() + "/"
+		i := 0
 		v.ForEach(func(_, result gjson.Result) bool {
 			if i == limit {
 				v.ReportInvalid(fmt.Sprintf("an array of at most %d elements", limit))
@@ -430,7 +453,7 @@ func (v Value) Pair() (first, second Value, ok bool) {
 // EmbeddedObject parses the string v as a JSON object, and fails if it is not one. Anomalies found
 // while parsing are recorded at their position inside the string.
 func (v Value) EmbeddedObject() (*Object, error) {
-	// gjson validates recursively
+	// gjson validates recursively, so deep nesting would exhaust the stack.
 	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth {
 		return nil, errTooDeep
 	}
@@ -453,10 +476,13 @@ func (v Value) EmbeddedObject() (*Object, error) {
 // UintUpTo decodes an integer from 0 to limit. For any other value ok is false, and an anomaly is
 // recorded unless v is omitted.
 func (v Value) UintUpTo(limit uint64) (n uint64, ok bool) {
+	if v.IsOmitted() {
+		return 0, false
+	}
 	n, rounded, ok := ParseUint(v.Result)
+	isRoundedCell := rounded && v.InRow() // a row has no list of anomalies
 	switch {
-	case v.IsOmitted():
-	case !ok || n > limit || rounded && v.InRow():
+	case !ok || n > limit || isRoundedCell:
 		v.ReportInvalid("an integer from 0 to " + strconv.FormatUint(limit, 10))
 		return 0, false
 	case rounded:
@@ -504,8 +530,12 @@ func ParseUint(result gjson.Result) (n uint64, rounded, ok bool) {
 // shortest form. A single number does so by chance about once in 1,000, but not all numbers of a
 // document.
 func LooksRounded(n uint64) bool {
+	if n <= 1<<53 {
+		return false
+	}
 	f := float64(n)
-	return n > 1<<53 && (f < 1<<64 && uint64(f) == n || strconv.FormatFloat(f, 'f', -1, 64) == strconv.FormatUint(n, 10))
+	isExactFloat := f < 1<<64 && uint64(f) == n
+	return isExactFloat || strconv.FormatFloat(f, 'f', -1, 64) == strconv.FormatUint(n, 10)
 }
 
 // ReportRounded records a RoundedNumber anomaly for each of the numbers above 2^53, provided that
@@ -514,13 +544,13 @@ func ReportRounded(numbers ...Value) {
 	var large []Value
 	for _, v := range numbers {
 		n, rounded, ok := ParseUint(v.Result)
-		switch {
-		case !ok || rounded || n <= 1<<53: // UintUpTo has reported floating-point notation
-		case !LooksRounded(n):
-			return
-		default:
-			large = append(large, v)
+		if !ok || rounded || n <= 1<<53 {
+			continue // UintUpTo reports invalid numbers and floating-point notation
 		}
+		if !LooksRounded(n) {
+			return
+		}
+		large = append(large, v)
 	}
 	for _, v := range large {
 		v.AddAnomaly(Anomaly{Kind: RoundedNumber, Value: Excerpt(v.Result)})

@@ -249,7 +249,8 @@ func (r *tableReader) endTable() {
 			t.Rows = append(t.Rows, Row{t.Columns, cells})
 		}
 	}
-	if t.Command = recognize(t.Columns); t.Command != "" {
+	t.Command = recognize(t.Columns)
+	if t.Command != "" {
 		r.tables = append(r.tables, t)
 	}
 }

@@ -44,7 +44,8 @@ func JSONListingAsText(listing []byte) (lines []byte) {
 	var scanner text.Scanner
 	scanner.Reset(bytes.NewReader(listing))
 	err := scanJSONListing(&scanner, func(name string, size *uint64) {
-		if name = trimScheme(name); documents.IsRepositoryPath(name) {
+		name = trimScheme(name)
+		if documents.IsRepositoryPath(name) {
 			lines = appendListingLine(lines, name, size)
 		}
 	})
@@ -114,7 +115,8 @@ func (l *jsonListing) readObject(outermost bool) error {
 	if c, ok := l.scanner.Peek(); ok && c != '{' {
 		return errNotListing
 	}
-	if l.objectCount++; l.objectCount > maxListingLines {
+	l.objectCount++
+	if l.objectCount > maxListingLines {
 		return errLongListing
 	}
 	var name string

@@ -180,7 +180,8 @@ func (r *Repository) FindDamagedFile(
 		if !root.listsDataFiles || folder == nil || !folder.HasMetadata || folder.FileCount > maxSnapshotFiles {
 			continue
 		}
-		if snapshot, file, size = r.findDamagedFileIn(folder, partition, path); snapshot != nil {
+		snapshot, file, size = r.findDamagedFileIn(folder, partition, path)
+		if snapshot != nil {
 			return snapshot, file, size
 		}
 	}

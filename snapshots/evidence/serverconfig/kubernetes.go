@@ -253,7 +253,8 @@ func parseContainer(v *yamlValue, declared []string, configs namespaceView) work
 		if limit > 0 && resource.str("resource") == "limits.memory" && slices.Contains([]string{"", "0", "1"}, resource.str("divisor")) {
 			value, setAtRuntime = strconv.FormatUint(limit, 10), false
 		}
-		if w.podValues[name] = w.expandReferences(value); setAtRuntime && value == "" {
+		w.podValues[name] = w.expandReferences(value)
+		if setAtRuntime && value == "" {
 			w.podValues[name] = "${" + entry.str("valueFrom", "fieldRef", "fieldPath") + "}"
 		}
 		w.variables = append(w.variables, variable{name, value, setAtRuntime, offset})

@@ -32,7 +32,8 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 	slices.SortStableFunc(processes, func(a, b *Process) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
 	latest, joined := make(map[cluster.NodeID]*Process), make(map[cluster.NodeID]*Process)
 	for _, p := range processes {
-		if latest[p.Node.ID] = p; p.Node.Generation != 0 {
+		latest[p.Node.ID] = p
+		if p.Node.Generation != 0 {
 			joined[p.Node.ID] = p
 		}
 	}

@@ -158,7 +158,8 @@ func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
 	}
 	length, line, err := bufio.ScanLines(text[skipped:], atEOF)
 	if skipped+length == 0 && len(text) >= maxLineLength {
-		if skipped = bytes.LastIndexByte(text, 0) + 1; skipped == 0 {
+		skipped = bytes.LastIndexByte(text, 0) + 1
+		if skipped == 0 {
 			length, line, r.inCutLine = cutLineLength, text[:cutLineLength], true
 		}
 	}

@@ -57,7 +57,12 @@ func Sanitize(text string) string {
 // command needs. Almost all text is.
 func isPlainASCII(text string) bool {
 	for i := range len(text) {
-		if c := text[i]; c < ' ' || c > '~' || (c == ':' || c == '#') && i > 0 && text[i-1] == c {
+		c := text[i]
+		if c < ' ' || c > '~' {
+			return false
+		}
+		isMarker := c == ':' || c == '#'
+		if isMarker && i > 0 && text[i-1] == c {
 			return false
 		}
 	}
@@ -71,14 +76,20 @@ const legacyCommandPrefix = "##["
 // wrapping can turn any space into the start of a line.
 var workflowCommandPattern = text.LazyRegexp(`(^|\s)::([A-Za-z])`)
 
+// HasWorkflowCommand reports whether GitHub Actions would execute a part of text in a log.
 func HasWorkflowCommand(text string) bool {
-	return strings.Count(text, "::") > 1 && workflowCommandPattern().MatchString(text) || strings.Contains(text, legacyCommandPrefix)
+	hasCommand := strings.Count(text, "::") > 1 && workflowCommandPattern().MatchString(text)
+	return hasCommand || strings.Contains(text, legacyCommandPrefix)
 }
 
 // isUnsafeRune reports whether r must be escaped before printing: control, invisible and
 // private-use characters, and all spaces except the ASCII and the non-breaking space.
 func isUnsafeRune(r rune) bool {
-	return r < ' ' || r > '~' && string(r) != text.NoBreakSpace && (!strconv.IsPrint(r) || text.IsInvisible(r))
+	if r <= '~' {
+		return r < ' '
+	}
+	isHidden := !strconv.IsPrint(r) || text.IsInvisible(r)
+	return isHidden && string(r) != text.NoBreakSpace
 }
 
 // escapeJSON applies the protections of Sanitize to encoded JSON. It uses JSON escapes, so the
@@ -88,13 +99,15 @@ func escapeJSON(text []byte) []byte {
 		text = bytes.ReplaceAll(text, []byte(legacyCommandPrefix), []byte(`\u0023#[`))
 	}
 	var escaped []byte
-	copied := 0 // the length of the start of text that escaped stands for
+	copied := 0 // text[:copied] has been written to escaped
 	for i, c := range text {
-		if ' ' <= c && c <= '~' || c == '\n' || !utf8.RuneStart(c) {
+		isPrintableASCII := ' ' <= c && c <= '~'
+		if isPrintableASCII || c == '\n' || !utf8.RuneStart(c) {
 			continue
 		}
 		if r, size := utf8.DecodeRune(text[i:]); isUnsafeRune(r) {
-			escaped, copied = append(escaped, text[copied:i]...), i+size
+			escaped = append(escaped, text[copied:i]...)
+			copied = i + size
 			for _, unit := range utf16.Encode([]rune{r}) {
 				escaped = fmt.Appendf(escaped, `\u%04x`, unit)
 			}
@@ -123,7 +136,8 @@ func MarshalJSON(value any, prefix, indent string) ([]byte, error) {
 // indentJSON is like json.Indent for valid JSON without white space. It is several times faster,
 // because it does not validate its input.
 func indentJSON(compact []byte, prefix, indent string) []byte {
-	out, lineStart := make([]byte, 0, 2*len(compact)), []byte("\n"+prefix)
+	out := make([]byte, 0, 2*len(compact))
+	lineStart := []byte("\n" + prefix)
 	for i := 0; i < len(compact); i++ {
 		switch c := compact[i]; c {
 		case '"':
@@ -136,7 +150,8 @@ func indentJSON(compact []byte, prefix, indent string) []byte {
 			out = append(out, compact[start:i+1]...)
 		case '{', '[':
 			if next := compact[i+1]; next == '}' || next == ']' {
-				out, i = append(out, c, next), i+1
+				out = append(out, c, next)
+				i++
 			} else {
 				lineStart = append(lineStart, indent...)
 				out = append(append(out, c), lineStart...)

@@ -152,7 +152,8 @@ func (b *readBudget) decompressRecord(dst, compressed []byte) ([]byte, error) {
 	limit := int(min(*b, maxBlockBytes))
 	// the first size is enough for most records
 	for size := max(cap(dst), 16*len(compressed), 1<<10); ; size *= 4 {
-		if size = min(size, limit); cap(dst) < size {
+		size = min(size, limit)
+		if cap(dst) < size {
 			dst = make([]byte, 0, size)
 		}
 		plain, err := zstdDecoder().DecodeAll(compressed, dst[:0:size])
