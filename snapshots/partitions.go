@@ -2,15 +2,9 @@ package snapshots
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"iter"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
-
-	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -95,120 +89,4 @@ func (p *Partitions) ids() (ids []cluster.PartitionID) {
 		ids = append(ids, cluster.PartitionID(id))
 	}
 	return ids
-}
-
-// decodePartitions decodes a partition_table document. Its entries are [id, {"key_range": …,
-// "log_id": …}]; Restate 1.0 wrote no entries.
-func decodePartitions(d *documents.RawDocument) *Partitions {
-	p := &Partitions{Document: d.Document, ReplicationPos: d.Fields.Pos()}
-	// Only the last key of a range shows whether a tool has rounded the numbers. The first may be a
-	// power of two, which a float represents exactly.
-	var ends []text.Value
-	d.DecodeList("partitions", func(entry text.Value) bool {
-		key, config, ok := entry.Pair()
-		if !ok {
-			return false
-		}
-		key = key.WithName("partition id")
-		id, ok := key.UintUpTo(math.MaxUint32)
-		if !ok {
-			return false
-		}
-		if id > math.MaxUint16 {
-			key.ReportInvalid("a partition id from 0 to 65535")
-		}
-		fields := config.WithName("partition " + strconv.FormatUint(id, 10)).Object()
-		if fields.Found {
-			partition, end := decodePartition(cluster.PartitionID(id), fields)
-			p.partitions = append(p.partitions, partition)
-			ends = append(ends, end)
-		}
-		return fields.Found
-	})
-	p.buildIndex()
-	text.ReportRounded(ends...)
-	count := d.Required("num_partitions", "number of partitions")
-	p.Count = text.Uint[uint64](count)
-	if p.Count > math.MaxUint16+1 {
-		count.ReportInvalid("a number of partitions from 0 to 65536")
-	}
-	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationPos); v.IsObject() {
-		limit := v.Object().Get("limit", v.Name())
-		p.Replication = decodeReplication(limit)
-		p.ReplicationPos = limit.Pos()
-	} else if v.Str != "everywhere" {
-		v.ReportInvalid(`"everywhere" or {"limit": …}`)
-	}
-	return p
-}
-
-// decodePartition decodes an entry of the partition table or a row of the SQL table partitions. end
-// is the JSON value of the last key, for detecting rounded numbers.
-func decodePartition(id cluster.PartitionID, fields *text.Object) (p *Partition, end text.Value) {
-	fields.NameSuffix = " of " + fields.Name()
-	keys := fields.Get("key_range", "key range").Object()
-	end = keys.Get("end", "last key")
-	p = &Partition{
-		ID:    id,
-		Start: text.Uint[uint64](keys.Get("start", "first key")),
-		End:   text.Uint[uint64](end),
-		Log:   cluster.LogID(id),
-		Pos:   fields.Pos(),
-	}
-	if log, ok := fields.Optional("log_id", "log", nil).UintUpTo(math.MaxUint32); ok {
-		p.Log = cluster.LogID(log)
-	}
-	return p, end
-}
-
-// decodeReplication decodes a replication property in any of its formats: 3, "{node: 3}" or
-// {"node": 3}. For anything else it records an anomaly and returns the zero value.
-func decodeReplication(v text.Value) cluster.Replication {
-	var property cluster.Replication
-	err := errors.New("unrecognized format")
-	switch {
-	case v.Type == gjson.Number:
-		property, err = cluster.ParseReplication(v.Raw)
-	case v.Type == gjson.String:
-		property, err = cluster.ParseReplication(v.Str)
-	case v.IsObject():
-		property, err = decodeReplicationObject(v.Result)
-		if err == nil {
-			err = property.Validate()
-		}
-	}
-	if err != nil {
-		v.ReportInvalid("a replication property such as {node: 2}")
-		return cluster.Replication{}
-	}
-	return property
-}
-
-// decodeReplicationObject decodes the format {"node": 3, "zone": 2}, and the prototype format of
-// Restate 1.1, {"replication_factor": 2, …}. It fails on an unknown scope or an invalid factor, but
-// does not check that the factors are consistent.
-func decodeReplicationObject(result gjson.Result) (property cluster.Replication, err error) {
-	for key, factor := range result.ForEach {
-		name := strings.ToLower(key.Str)
-		scope := property.FactorByName(key.Str)
-		if name == "replication_factor" {
-			scope = &property.Node
-		}
-		if name == "extra_copies" || name == "durability" {
-			continue // the other fields of the prototype format
-		}
-		n, ok := text.ExactUint(factor, math.MaxUint8)
-		switch {
-		case scope == nil:
-			err = fmt.Errorf("%s is not a scope (node, zone, region)", text.Excerpt(key))
-		case !ok || n < 1:
-			err = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Excerpt(factor), key.Str)
-		default:
-			*scope = uint8(n)
-		}
-	}
-	if err != nil {
-		return cluster.Replication{}, err
-	}
-	return property, nil
 }

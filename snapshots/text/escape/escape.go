@@ -1,4 +1,3 @@
-// Package escape makes untrusted text safe to print, as plain text or as JSON.
 package escape
 
 import (

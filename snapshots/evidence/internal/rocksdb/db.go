@@ -1,15 +1,3 @@
-// Package rocksdb is a read-only parser for RocksDB directories: the manifest, SST files, blob
-// files and write-ahead logs (WALs), as left by a stopped or killed process or by a file copy.
-// Package datadir uses it to read the data directories of Restate nodes. It takes no lock, and
-// needs the OPTIONS file only to find WALs in another directory.
-//
-// Every checksum is verified. Corrupt, truncated, missing and unsupported parts are reported by
-// DB.Problems, and the rest of the database is still read. All input is untrusted: lengths are
-// checked before allocation, and a database may decompress to at most 255 times its size. Memory
-// use depends on the number of keys and on the largest value, not on the size of the database.
-//
-// The package supports the features that Restate uses: block-based tables of format versions 5 and
-// 6 with XXH3 checksums and a single-level index, with uncompressed, LZ4 or ZSTD blocks and blobs.
 package rocksdb
 
 import (

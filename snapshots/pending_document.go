@@ -3,8 +3,6 @@ package snapshots
 import (
 	"math"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -97,41 +95,4 @@ func (d *PendingDocument) detectKind() documents.Kind {
 		return documents.EpochMetadata
 	}
 	return ""
-}
-
-// decodeLogs completes the log metadata of d: it sorts the logs by id and decodes the default
-// provider.
-func decodeLogs(d *PendingDocument) *Logs {
-	if d.logs == nil {
-		d.logs = &Logs{Document: d.Document}
-		d.ReportMissing("list of logs")
-	}
-	d.logs.sortByID()
-	config := d.Fields.Optional("config", "logs configuration", nil).Object()
-	d.logs.DefaultProvider = decodeProvider(config.Optional("default_provider", "default provider", nil))
-	return d.logs
-}
-
-// decodeProvider decodes a loglet provider, "local" or {"replicated": …}. It returns nil if v is
-// missing or has another shape.
-func decodeProvider(v text.Value) *Provider {
-	provider := &Provider{Kind: Replicated, Pos: v.Pos()}
-	if v.Type == gjson.String {
-		provider.Kind = parseLogletKind(text.Enum(v, logletKindNames[Replicated:SealMarker], ""))
-		return provider
-	}
-	replicated := v.Object().Get("replicated", "replicated provider")
-	if replicated.IsNull() {
-		replicated.ReportInvalid(`a provider: "local" or {"replicated": …}`)
-		return nil
-	}
-	fields := replicated.Object()
-	replication := fields.Optional("replication_property", "default log replication", &provider.Pos)
-	provider.Replication = decodeReplication(replication)
-	size := fields.Optional("target_nodeset_size", "target nodeset size", nil)
-	provider.TargetNodesetSize = text.Uint[uint16](size)
-	if provider.TargetNodesetSize > cluster.MaxNodesetSize {
-		size.ReportInvalid("a nodeset size from 0 to 128")
-	}
-	return provider
 }

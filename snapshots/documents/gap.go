@@ -1,0 +1,89 @@
+package documents
+
+import (
+	"errors"
+	"fmt"
+
+	"restate-lint/snapshots/text"
+)
+
+// A Gap records that a document, or part of one, is missing, unreadable, truncated or of unknown
+// shape.
+type Gap struct {
+	// Key is the metadata key of the affected document, or "" if unknown.
+	Key string
+	// Kind is the kind of the affected document, or "" if unknown.
+	Kind Kind
+	// Source names the file that should have contained the document. It is "" if nothing was
+	// captured.
+	Source text.Untrusted
+	Reason string
+	// KeyNotFound is set if the metadata store is known not to have the key.
+	KeyNotFound bool
+	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
+	// schema registry because of the compact encoding of Restate 1.8.
+	Empty, CompactEncoding bool
+	// Damaged is set if the data was captured but is partly or wholly unreadable, because its file
+	// was truncated, emptied or overwritten. It is not set for input that may well be intact; see
+	// IsUnreadable.
+	Damaged bool
+	Cause   GapCause
+}
+
+// Values of Gap.Reason that several readers use.
+const (
+	ReasonKeyNotFound = "null: the key does not exist in the metadata store"
+	ReasonNotDocument = `not a Restate metadata document: it has no field such as "nodes" or "logs"`
+)
+
+// SkippedInput returns the gap for a file or folder that looks like evidence but was not read.
+func SkippedInput(source text.Untrusted, reason string) Gap {
+	return Gap{Source: source, Reason: reason, Cause: Skipped}
+}
+
+// IsUnreadable reports whether input was supplied but could not be read: it is damaged, or it is
+// unsupported, undecodable or incompletely copied.
+func (g Gap) IsUnreadable() bool { return g.Damaged || g.Cause.PreventsReading() }
+
+// A GapCause classifies a gap that results from a failed request, from skipped input, or from input
+// that cannot be read although it is not damaged. It is "" for all other gaps.
+type GapCause string
+
+// The causes of gaps. The values appear in JSON reports.
+const (
+	StoreUnresponsive GapCause = "store-unresponsive" // no request to the metadata store succeeded
+	FailedRequest     GapCause = "failed-request"     // restatectl exited with an error
+	Skipped           GapCause = "skipped"            // see SkippedInput
+	// Unsupported input has a format that restate-lint does not know, or exceeds one of its limits.
+	Unsupported GapCause = "unsupported"
+	// NotCopied means that a store keeps some of its files in a directory that is not in the input.
+	NotCopied GapCause = "not-copied"
+	// Undecodable means that a file was read completely, but some of its log segments were not
+	// understood.
+	Undecodable GapCause = "undecodable"
+)
+
+// PreventsReading reports whether the cause keeps restate-lint from reading input that may well be
+// intact. Such input must never be treated as lost.
+func (c GapCause) PreventsReading() bool {
+	return c == Unsupported || c == NotCopied || c == Undecodable
+}
+
+// CauseOf returns Unsupported for an error that matches errors.ErrUnsupported, and otherwise "".
+func CauseOf(err error) GapCause {
+	if errors.Is(err, errors.ErrUnsupported) {
+		return Unsupported
+	}
+	return ""
+}
+
+// String formats the gap as "key (source): reason", leaving out an empty key or source.
+func (g Gap) String() string {
+	switch {
+	case g.Source == "":
+		return g.Key + ": " + g.Reason
+	case g.Key == "":
+		return g.Source.String() + ": " + g.Reason
+	}
+	return fmt.Sprintf("%s (%s): %s", g.Key, g.Source, g.Reason)
+}

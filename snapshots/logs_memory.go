@@ -1,0 +1,78 @@
+package snapshots
+
+import (
+	"slices"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// sortByID sorts the logs by id, and moves them into the same order in memory. Restate prints logs
+// in random order, so each of the many passes over them would otherwise miss the CPU cache for
+// every log.
+func (l *Logs) sortByID() {
+	order := make([]uint64, len(l.logs)) // the id in the upper half, and the index in the lower
+	segmentCount := 0
+	for i, log := range l.logs {
+		order[i] = uint64(log.ID)<<32 | uint64(i)
+		segmentCount += len(log.Segments)
+	}
+	slices.Sort(order)
+	logs := make([]Log, len(order))
+	for i, key := range order {
+		logs[i] = *l.logs[uint32(key)]
+	}
+	for i := range logs {
+		l.logs[i] = &logs[i]
+	}
+	const shortChain = 8 // longer chains have enough locality by themselves
+	if segmentCount < shortChain*len(logs) {
+		packSegments(logs, segmentCount)
+	}
+}
+
+// packSegments moves the count segments of logs, and their placements, into consecutive memory.
+func packSegments(logs []Log, count int) {
+	segments := make([]Segment, 0, count)
+	for i := range logs {
+		segments = append(segments, logs[i].Segments...)
+		logs[i].Segments = slices.Clip(segments[len(segments)-len(logs[i].Segments):])
+	}
+	var store placementStore
+	var original, copied *Placement
+	for i := range segments {
+		if placement := segments[i].Placement; placement != nil {
+			if placement != original {
+				original = placement
+				copied = store.add(placement, placement.Nodeset)
+			}
+			segments[i].Placement = copied
+		}
+	}
+}
+
+// A placementStore allocates placements and their nodesets in batches, because many segments have
+// a nodeset of their own. The zero value is ready to use.
+type placementStore struct {
+	placements []Placement
+	ids        []cluster.NodeID
+}
+
+// maxPlacementBatch is the largest number of placements that a placementStore allocates at once.
+const maxPlacementBatch = 256
+
+// add returns a copy of prototype that has a copy of nodeset as its nodeset.
+func (s *placementStore) add(prototype *Placement, nodeset []cluster.NodeID) *Placement {
+	if len(s.placements) == cap(s.placements) {
+		s.placements = make([]Placement, 0, min(2*cap(s.placements)+1, maxPlacementBatch))
+	}
+	if cap(s.ids)-len(s.ids) < len(nodeset) {
+		s.ids = make([]cluster.NodeID, 0, len(nodeset)+8*cap(s.placements))
+	}
+	s.placements = append(s.placements, *prototype)
+	s.ids = append(s.ids, nodeset...)
+	placement := &s.placements[len(s.placements)-1]
+	if len(nodeset) > 0 {
+		placement.Nodeset = slices.Clip(s.ids[len(s.ids)-len(nodeset):])
+	}
+	return placement
+}

@@ -1,0 +1,38 @@
+package text
+
+// An AnomalyKind classifies how a value differs from what Restate writes.
+type AnomalyKind uint8
+
+// The kinds of anomalies.
+const (
+	// DuplicateKey means that an object repeats a key. The first value is used.
+	DuplicateKey AnomalyKind = iota + 1
+	// ControlCharacter means that a string contains a raw control character, which JSON forbids and
+	// restatectl never prints.
+	ControlCharacter
+	// InvalidUTF8 means that the text is not valid UTF-8.
+	InvalidUTF8
+	// RoundedNumber means that an integer was rewritten by a tool that uses 64-bit floats, such as
+	// JavaScript or jq up to 1.6.
+	RoundedNumber
+	// UnknownValue means that an enum has an unrecognized value, perhaps from a newer Restate.
+	UnknownValue
+	// InvalidValue means that a value is missing, of the wrong type, out of range or otherwise
+	// impossible.
+	InvalidValue
+)
+
+// An Anomaly is a value that Restate would not have written. It does not stop parsing.
+type Anomaly struct {
+	Kind AnomalyKind
+	Pos  Position
+	// Subject names the value in Restate's terms, such as "storage state of N3".
+	Subject string
+	// Value is the offending text, truncated.
+	Value string
+	// Expected describes a valid value, such as "an array".
+	Expected string
+}
+
+// MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.
+const MaxAnomalies = 10_000

@@ -1,0 +1,58 @@
+package text
+
+import "github.com/tidwall/gjson"
+
+// A ColumnMap maps a document field, given as {parent field, field}, to the table column that holds
+// the same value.
+type ColumnMap map[[2]string]string
+
+// A Row is a row of an SQL table that can be decoded like the document entry from which it derives.
+// Every column is optional, and invalid values are recorded in Problems instead of as anomalies.
+type Row struct {
+	Object
+	// Columns lists the columns whose names differ from those of their fields. The parent of a
+	// top-level field is "".
+	Columns  ColumnMap
+	Problems []string
+
+	number int
+}
+
+// maxColumns limits the number of columns read from one row.
+const maxColumns = 1000
+
+// Read consumes the next JSON value as the row with index number, and sets Found to whether it is a
+// valid object. same reports whether the row has the same columns as the previous one, as most do.
+func (r *Row) Read(scanner *Scanner, source *Source, number int) (same bool, err error) {
+	scanner.Peek()
+	before := r.fields
+	r.Object = Object{
+		Value:  Value{Result: gjson.Result{Index: int(scanner.Offset())}, source: source, row: r},
+		Found:  true,
+		fields: before[:0],
+	}
+	r.number = number
+	r.Problems = nil
+	same = true
+	add := func(name string, value gjson.Result) bool {
+		same = same && len(r.fields) < len(before) && before[len(r.fields)].name == name
+		r.Set(name, value)
+		return len(r.fields) < maxColumns
+	}
+	if length := scanFlatRow(scanner.Lookahead(1), add); length > 0 {
+		scanner.Advance(length)
+	} else {
+		var raw []byte
+		raw, _, err = scanner.ReadValue()
+		row := gjson.ParseBytes(raw)
+		r.fields = r.fields[:0]
+		r.Found = row.IsObject() && gjson.Valid(row.Raw)
+		row.ForEach(func(name, value gjson.Result) bool { return add(name.Str, value) })
+	}
+	return same && len(r.fields) == len(before), err
+}
+
+// Cell returns the value of column, which is null if the row lacks it.
+func (r *Row) Cell(column string) Value {
+	return Value{Result: r.find(column), label: column, optional: true, source: r.source, row: r}
+}
