@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
@@ -19,7 +20,7 @@ func TestPosition_Fields(t *testing.T) {
 	table := `{"version":1,"num_partitions":0,"partitions":[],"replication":{"limit":"{zone: 2}"}}`
 	epoch := `{"version":3,"leader_metadata":{"node_id":[1,2],"partition_id":4},"current":{"version":1,"replication":"{node: 2}","replica_set":[1,2]},
  "next":{"version":2},"placement_policy":{"freeze":{"reason":"hardware swap"}}}`
-	s, err := readFileMap(map[string]string{"nodes": nodes, "table": table, "epoch": epoch})
+	s, err := testsnapshot.ReadFiles(map[string]string{"nodes": nodes, "table": table, "epoch": epoch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func TestPosition_Fields(t *testing.T) {
 }
 
 func TestPosition_MissingFieldPointsAtDocument(t *testing.T) {
-	s, err := readFileMap(map[string]string{
+	s, err := testsnapshot.ReadFiles(map[string]string{
 		"nodes": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`,
 		"table": `{"version":1,"num_partitions":0,"partitions":[]}`,
 	})
@@ -96,7 +97,7 @@ func TestRead_PlacementFreeze(t *testing.T) {
 		`null`:                                  nil,
 		`"frozen"`:                              nil,
 	} {
-		s, err := readFileMap(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"next":null,"placement_policy":` + policy + `}`})
+		s, err := testsnapshot.ReadFiles(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"next":null,"placement_policy":` + policy + `}`})
 		if err != nil {
 			t.Fatal(err)
 		}

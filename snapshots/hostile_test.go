@@ -20,6 +20,7 @@ import (
 
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -51,8 +52,8 @@ func capturedDocuments(t testing.TB, document string) map[string][]byte {
 // dumpLogs renders each log of s, in document order.
 func dumpLogs(t testing.TB, s *evidence.Capture) (logs []string) {
 	for _, log := range logsInDocumentOrder(s.Logs) {
-		d := dumper{t: t}
-		d.writeLog(log)
+		d := testsnapshot.Dumper{T: t}
+		d.WriteLog(log)
 		logs = append(logs, d.String())
 	}
 	return logs
@@ -76,13 +77,13 @@ func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
 	for _, name := range []string{"bifrost_config.json", "nodes_config.json", "partition_table.json",
 		"pp_epoch_0.json", "schema_registry.json"} {
 		document := capturedDocuments(t, name)[damageTargetCapture]
-		whole, err := readFileMap(map[string]string{name: string(document)})
+		whole, err := testsnapshot.ReadFiles(map[string]string{name: string(document)})
 		if err != nil || len(whole.Documents) != 1 {
 			t.Fatal(name, err)
 		}
 		logs, ends := dumpLogs(t, whole), logEndOffsets(document)
 		for end := 0; end < len(bytes.TrimSpace(document)); end += 1 + end%3 {
-			s, _ := readFileMap(map[string]string{name: string(document[:end])})
+			s, _ := testsnapshot.ReadFiles(map[string]string{name: string(document[:end])})
 			if len(sourceGaps(s)) == 0 {
 				t.Fatalf("%s cut at %d: no gap names it: %v", name, end, s.Gaps)
 			}
@@ -104,12 +105,12 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 	}
 	name, random := "bifrost_config.json", property.Rand(4)
 	document := capturedDocuments(t, name)[damageTargetCapture]
-	whole, _ := readFileMap(map[string]string{name: string(document)})
+	whole, _ := testsnapshot.ReadFiles(map[string]string{name: string(document)})
 	logs, ends := dumpLogs(t, whole), logEndOffsets(document)
 	for i := bytes.Index(document, []byte(`"logs"`)) + 8; i < len(document); i += 1 + random.IntN(3) {
 		damaged := bytes.Clone(document)
 		damaged[i] ^= 1 << random.IntN(8)
-		s, _ := readFileMap(map[string]string{name: string(damaged)})
+		s, _ := testsnapshot.ReadFiles(map[string]string{name: string(damaged)})
 		some := dumpLogs(t, s)
 		for k, log := range logs {
 			if ends[k] > i {
@@ -125,7 +126,7 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 		for i := 0; i < len(document); i += 1 {
 			damaged := bytes.Clone(document)
 			damaged[i] ^= 1 << random.IntN(8)
-			_, _ = readFileMap(map[string]string{name: string(damaged)}) // must not panic
+			_, _ = testsnapshot.ReadFiles(map[string]string{name: string(damaged)}) // must not panic
 		}
 	}
 }
@@ -155,7 +156,7 @@ func TestRead_RejectsDeepNesting(t *testing.T) {
 		for _, nested := range []string{strings.Repeat("[", depth),
 			strings.Repeat("[", depth) + strings.Repeat("]", depth), strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth)} {
 			text := strings.NewReplacer("%s", nested, "%q", quoted.Replace(nested)).Replace(text)
-			s, err := readFileMap(map[string]string{"b.json": text})
+			s, err := testsnapshot.ReadFiles(map[string]string{"b.json": text})
 			defects, seal, first := 0, false, false
 			for log := range s.Logs.All() {
 				defects += len(log.Defects)
@@ -352,11 +353,11 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	}
 	for _, c := range captures[:2] {
 		s, err := gather.Read(c)
-		want := dumpSnapshot(t, s, err)
+		want := testsnapshot.Dump(t, s, err)
 		for name, wrap := range readers {
 			c.FS = wrappedFS{c.FS, wrap}
 			s, err := gather.Read(c)
-			if got := dumpSnapshot(t, s, err); got != want {
+			if got := testsnapshot.Dump(t, s, err); got != want {
 				t.Errorf("%s, %s: got\n%s\nwant\n%s", c.Name, name, got, want)
 			}
 		}
@@ -400,7 +401,7 @@ func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 func TestRead_TruncationIsOneGap(t *testing.T) {
 	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
 	for end := strings.Index(text, "[["); end < len(text); end++ {
-		s, err := readFileMap(map[string]string{"b.json": text[:end]})
+		s, err := testsnapshot.ReadFiles(map[string]string{"b.json": text[:end]})
 		if got := sourceGaps(s); err != nil || len(got) != 1 || s.IsFullyCaptured(documents.BifrostConfig) {
 			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
 		}
@@ -413,7 +414,7 @@ func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
 	const good = `[1,{"kind":"local","index":0,"params":"0_0"}]`
 	for _, element := range []string{`"x"`, `7`, `null`, `{}`, `[]`, `[5]`, `[5,{},6]`, `[5,"x"]`} {
 		for _, chain := range []string{good + "," + element, element + "," + good} {
-			s, _ := readFileMap(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good +
+			s, _ := testsnapshot.ReadFiles(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good +
 				`]}],[1,{"chain":[` + chain + `]}]]}`})
 			for log := range s.Logs.All() {
 				if log.ID == 0 {

@@ -23,7 +23,7 @@ func describeLogs(document []byte, general bool) string {
 	if general {
 		document = bytes.ReplaceAll(document, []byte(usual), []byte(unusual))
 	}
-	s, _ := readFiles(map[string]string{"bifrost_config.json": string(document)})
+	s := readFiles(map[string]string{"bifrost_config.json": string(document)})
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Gaps)
 	if s.Logs != nil && s.Logs.Document.Complete {
@@ -150,7 +150,7 @@ func TestDocument_CompactSizeOmitsWhiteSpace(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, _ := readFiles(map[string]string{filepath.Base(file): string(document)})
+		s := readFiles(map[string]string{filepath.Base(file): string(document)})
 		for _, d := range s.Documents {
 			if want := evidence.CompactJSONSize(bytes.NewReader(document)); d.Complete && d.CompactSize != want {
 				t.Errorf("%s has the compact size %d, want %d", file, d.CompactSize, want)

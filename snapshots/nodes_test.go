@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -14,7 +15,7 @@ import (
 
 func readNodeEntries(t *testing.T, entries ...string) *evidence.Capture {
 	t.Helper()
-	s, err := readFileMap(map[string]string{"n.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` +
+	s, err := testsnapshot.ReadFiles(map[string]string{"n.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` +
 		strings.Join(entries, ",") + `]}`})
 	if err != nil || s.Nodes == nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
 )
@@ -66,7 +67,7 @@ func TestPosition_SegmentFields(t *testing.T) {
 	}
 	nodeset := regexp.MustCompile(`\\"nodeset\\":\[([0-9,]*)\]`)
 	for name, document := range capturedDocuments(t, "bifrost_config.json") {
-		s, err := readFileMap(map[string]string{"b.json": string(document)})
+		s, err := testsnapshot.ReadFiles(map[string]string{"b.json": string(document)})
 		if err != nil || s.Logs == nil {
 			t.Errorf("%s: no logs", name)
 			continue
@@ -151,7 +152,7 @@ func TestPosition_AfterEscapeSequences(t *testing.T) {
 		`{\"\ud83d\ude00\":1,\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
 	} {
 		document := `{"version":1,"logs":[[0,{"chain":["x",[1,{"kind":"replicated","index":0,"params":"` + params + `"}]]}]]}`
-		s, _ := readFileMap(map[string]string{"b.json": document})
+		s, _ := testsnapshot.ReadFiles(map[string]string{"b.json": document})
 		for log := range s.Logs.All() {
 			if len(log.Segments) != 2 || log.Segments[1].Placement == nil {
 				t.Fatalf("%s: got %v, %v", params, log.Segments, log.Defects)

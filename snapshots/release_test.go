@@ -3,6 +3,8 @@ package snapshots_test
 import (
 	"fmt"
 	"testing"
+
+	"restate-lint/internal/testing/testsnapshot"
 )
 
 func TestRelease_IsTheRangeThatFitsTheCapture(t *testing.T) {
@@ -28,7 +30,7 @@ func TestRelease_IsTheRangeThatFitsTheCapture(t *testing.T) {
 		if c.name == "rolled back" {
 			files["bifrost_config.json"] = `{"version":1,"logs":[[0,{"chain":[[1,{"kind":"local","params":"0"}]],"state":"Open"}]]}`
 		}
-		s, err := readFileMap(files)
+		s, err := testsnapshot.ReadFiles(files)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"golang.org/x/tools/txtar"
+
+	"restate-lint/internal/testing/testsnapshot"
 )
 
 var updateShapes = flag.Bool("update-shapes", false, "write what is read into the files of testdata/shapes")
 
 // Each txtar file in testdata/shapes is one capture, with a comment that describes the case. Its
-// file "want" is the expected output of dumpSnapshot for the other files.
+// file "want" is the expected output of testsnapshot.Dump for the other files.
 func TestRead_DocumentShapes(t *testing.T) {
 	archives, err := filepath.Glob("testdata/shapes/*.txtar")
 	if err != nil || len(archives) == 0 {
@@ -25,8 +27,8 @@ func TestRead_DocumentShapes(t *testing.T) {
 			files := readTxtar(t, name)
 			want := files["want"]
 			delete(files, "want")
-			s, err := readFileMap(files)
-			got := dumpSnapshot(t, s, err)
+			s, err := testsnapshot.ReadFiles(files)
+			got := testsnapshot.Dump(t, s, err)
 			if got == want {
 				return
 			}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -43,7 +44,7 @@ func TestCaptured_RequiresCompleteDocuments(t *testing.T) {
 			documents.NodesConfig, true},
 	}
 	for _, test := range tests {
-		s, err := readFileMap(test.files)
+		s, err := testsnapshot.ReadFiles(test.files)
 		if err != nil {
 			t.Fatal(test.name, err)
 		}
@@ -57,7 +58,7 @@ func TestNodes_LookupByID(t *testing.T) {
 	text := `{"version":1,"cluster_name":"prod","name_lookup":{},"nodes":[[7,"Tombstone"],
 		[2,{"Node":{"name":"b","current_generation":[2,1],"address":"a","roles":[],"binary_version":"1.7.12"}}],
 		[9,{"Node":{"name":"c","current_generation":[9,1],"address":"a","roles":[],"binary_version":"1.6.2"}}]]}`
-	s, err := readFileMap(map[string]string{"n": text})
+	s, err := testsnapshot.ReadFiles(map[string]string{"n": text})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +95,7 @@ func TestPartitions_LookupByID(t *testing.T) {
 	for _, id := range []int{5, 0, 2} {
 		files[fmt.Sprintf("e%d", id)] = fmt.Sprintf(`{"version":%d,"leader_metadata":{"partition_id":%d,"node_id":[1,1]}}`, id+1, id)
 	}
-	s, err := readFileMap(files)
+	s, err := testsnapshot.ReadFiles(files)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func TestPartitions_LookupByID(t *testing.T) {
 }
 
 func TestLog_HeadAndTail(t *testing.T) {
-	s, err := readFileMap(map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
+	s, err := testsnapshot.ReadFiles(map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
 		[1,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"local","index":1,"params":"2"}]]}],
 		[2,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"sealed","index":0,"params":"{}"}]]}]]}`})
 	if err != nil {
@@ -144,7 +145,7 @@ func TestLog_HeadAndTail(t *testing.T) {
 func TestSource_HashAndOpenAtOffset(t *testing.T) {
 	content := strings.Repeat("some text\n", 1000)
 	want := sha256.Sum256([]byte(content))
-	for _, fsys := range []wrappedFS{{newMapFS(map[string]string{"x": content}), func(r io.Reader) io.Reader { return r }}} {
+	for _, fsys := range []wrappedFS{{testsnapshot.MapFS(map[string]string{"x": content}), func(r io.Reader) io.Reader { return r }}} {
 		source := text.NewSource(fsys, "x")
 		if got, err := source.SHA256(); err != nil || got != hex.EncodeToString(want[:]) {
 			t.Errorf("got %s, %v", got, err)
@@ -173,7 +174,7 @@ func TestSource_HashAndOpenAtOffset(t *testing.T) {
 // Documents are compared by content, regardless of whitespace and of the order of fields and nodes.
 func TestDocument_ComparisonIgnoresLayout(t *testing.T) {
 	document := func(text string) *documents.Document {
-		s, err := readFileMap(map[string]string{"x": text})
+		s, err := testsnapshot.ReadFiles(map[string]string{"x": text})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +208,7 @@ func TestRead_FindsDuplicateKeysInLargeObjects(t *testing.T) {
 		names = append(names, fmt.Sprintf(`"node/%d~":%d`, i, i))
 	}
 	names = append(names, `"node/3~":7`, `"node/99~":8`)
-	s, err := readFileMap(map[string]string{"n": `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{` +
+	s, err := testsnapshot.ReadFiles(map[string]string{"n": `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{` +
 		strings.Join(names, ",") + `}}`})
 	if err != nil || len(s.Nodes.NameLookup) != 100 {
 		t.Fatal(err, len(s.Nodes.NameLookup))
@@ -228,11 +229,11 @@ func readEpochs(t testing.TB, partitions int) time.Duration {
 		epochs.Write(c.Epoch(id))
 	}
 	start := time.Now()
-	s, err := readFileMap(map[string]string{"p": table, "e": epochs.String()})
+	s, err := testsnapshot.ReadFiles(map[string]string{"p": table, "e": epochs.String()})
 	if err != nil || len(s.Epochs) != c.Logs || !s.IsFullyCaptured(documents.EpochMetadata) || len(s.Duplicates) > 0 {
 		t.Errorf("%d epochs, %v", len(s.Epochs), err)
 	}
-	s, err = readFileMap(map[string]string{"p": table, "e": string(c.Epoch(7))})
+	s, err = testsnapshot.ReadFiles(map[string]string{"p": table, "e": string(c.Epoch(7))})
 	if err != nil || len(s.Gaps) != 4 || s.IsFullyCaptured(documents.EpochMetadata) {
 		t.Errorf("%d gaps, %v", len(s.Gaps), err)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -31,7 +32,7 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 		`,"new":1`:                            "truncated in the middle",
 		``:                                    "truncated in the middle",
 	} {
-		s, err := readFileMap(map[string]string{"b.json": logsDocument(1, suffix)})
+		s, err := testsnapshot.ReadFiles(map[string]string{"b.json": logsDocument(1, suffix)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +53,7 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 func TestRead_PrefersCompleteOverTruncatedDocument(t *testing.T) {
 	for _, cut := range []string{``, `,"x":`, `,"modified_at":nul}`} {
 		for _, names := range [][2]string{{"a.json", "b.json"}, {"b.json", "a.json"}} {
-			s, err := readFileMap(map[string]string{
+			s, err := testsnapshot.ReadFiles(map[string]string{
 				names[0]: logsDocument(9, cut),
 				names[1]: logsDocument(3, `}`),
 				"c.json": logsDocument(2, `}`),
@@ -69,11 +70,11 @@ func TestRead_PrefersCompleteOverTruncatedDocument(t *testing.T) {
 			}
 		}
 	}
-	s, _ := readFileMap(map[string]string{"a.json": logsDocument(3, `,"x":`)})
+	s, _ := testsnapshot.ReadFiles(map[string]string{"a.json": logsDocument(3, `,"x":`)})
 	if gaps := sourceGaps(s); len(gaps) != 1 {
 		t.Errorf("gaps %q", gaps)
 	}
-	s, _ = readFileMap(map[string]string{"a.json": logsDocument(3, `,"x":`), "b.json": logsDocument(2, `,"x":`)})
+	s, _ = testsnapshot.ReadFiles(map[string]string{"a.json": logsDocument(3, `,"x":`), "b.json": logsDocument(2, `,"x":`)})
 	if gaps := sourceGaps(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.IsFullyCaptured(documents.BifrostConfig) {
 		t.Errorf("both cut: kept %v, gaps %q", s.Logs.Document.Version, gaps)
 	}
@@ -87,7 +88,7 @@ func TestRead_ValidatesUnknownFields(t *testing.T) {
 		`[1,,2]`: false, `{"a":1,}`: false,
 		`"` + strings.Repeat("a", 1<<20) + `"`: true,
 	} {
-		s, err := readFileMap(map[string]string{"n.json": head + value + `}`})
+		s, err := testsnapshot.ReadFiles(map[string]string{"n.json": head + value + `}`})
 		if gaps := sourceGaps(s); err != nil || s.IsFullyCaptured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
 			t.Errorf("%.40s: %v, gaps %q", value, err, gaps)
 		}

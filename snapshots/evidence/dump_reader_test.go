@@ -1,4 +1,4 @@
-package snapshots_test
+package evidence_test
 
 import (
 	"os"
@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -60,18 +61,18 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 		"an unknown field":         {`"format":1`, `"format":1,"more":{"a":[1,{}]}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := readFileMap(map[string]string{"a.json": strings.Replace(whole, test.from, test.to, 1)})
+			s, err := testsnapshot.ReadFiles(map[string]string{"a.json": strings.Replace(whole, test.from, test.to, 1)})
 			if err != nil || !strings.Contains(whole, test.from) {
 				t.Fatal(err)
 			}
-			if got := dumpSnapshot(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) ||
+			if got := testsnapshot.Dump(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) ||
 				s.Live.Node(3).State != evidence.Dead {
 				t.Error(got)
 			}
 		})
 	}
-	if s, err := readFileMap(map[string]string{"a.json": whole[:len(whole)*3/4]}); err != nil || s.Live == nil ||
-		!strings.Contains(dumpSnapshot(t, s, nil), "truncated in the middle") {
+	if s, err := testsnapshot.ReadFiles(map[string]string{"a.json": whole[:len(whole)*3/4]}); err != nil || s.Live == nil ||
+		!strings.Contains(testsnapshot.Dump(t, s, nil), "truncated in the middle") {
 		t.Errorf("half of it: %v %v", err, s.Gaps)
 	}
 }
@@ -79,7 +80,7 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 // restatectl emits many kinds of warnings. Only some of them mean that a node is unreachable.
 func TestStatusDump_OnlyConnectWarningsMarkNodeOffline(t *testing.T) {
 	for warning, want := range map[string]int{"N1: cannot fetch metadata": 0, "N1: tcp connect error": 1} {
-		s, err := readFileMap(map[string]string{"a.json": strings.Replace(string(statusDump()), `"warnings":[]}`,
+		s, err := testsnapshot.ReadFiles(map[string]string{"a.json": strings.Replace(string(statusDump()), `"warnings":[]}`,
 			`"warnings":["`+warning+`"]}`, 1)})
 		if err != nil {
 			t.Fatal(err)
@@ -99,7 +100,7 @@ func TestStatusDump_OnlyConnectWarningsMarkNodeOffline(t *testing.T) {
 // If a status dump has no tables, node liveness is taken from its first sample.
 func TestStatusDump_FallsBackToSamples(t *testing.T) {
 	whole := string(statusDump())
-	s, err := readFileMap(map[string]string{"a.json": strings.Replace(whole, `"tables":{"logs"`, `"other":{"logs"`, 1)})
+	s, err := testsnapshot.ReadFiles(map[string]string{"a.json": strings.Replace(whole, `"tables":{"logs"`, `"other":{"logs"`, 1)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,9 +116,9 @@ func FuzzStatusDump(f *testing.F) {
 	f.Add(whole[len(whole)-3000:])
 	f.Add([]byte(`{"written_by":"1","samples":[{"cluster_state":"IgQIARIA","tables":{"loglet_workers":{"Ok":[{}]}}}],"logs":{"version":1,"logs":[]}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, err := readFileMap(map[string]string{"a.json": string(data)})
-		again, _ := readFileMap(map[string]string{"a.json": string(data)})
-		if dumpSnapshot(t, s, err)+dumpLive(t, s, true) != dumpSnapshot(t, again, err)+dumpLive(t, again, true) {
+		s, err := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
+		again, _ := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
+		if testsnapshot.Dump(t, s, err)+dumpLive(t, s, true) != testsnapshot.Dump(t, again, err)+dumpLive(t, again, true) {
 			t.Error("two reads of the same input differ")
 		}
 	})
@@ -126,11 +127,11 @@ func FuzzStatusDump(f *testing.F) {
 // Two status dumps describe different moments, so they are never merged.
 func TestStatusDump_SecondDumpInFileIsGap(t *testing.T) {
 	dump := string(statusDump())
-	one, err := readFileMap(map[string]string{"a.json": dump})
+	one, err := testsnapshot.ReadFiles(map[string]string{"a.json": dump})
 	if err != nil {
 		t.Fatal(err)
 	}
-	both, err := readFileMap(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
+	both, err := testsnapshot.ReadFiles(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
 	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+
 		"gap: a.json: a second status dump, from another time: check it separately\n" {
 		t.Errorf("%v\n%s", err, dumpLive(t, both, true))

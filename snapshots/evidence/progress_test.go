@@ -1,10 +1,11 @@
-package snapshots_test
+package evidence_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -53,7 +54,7 @@ func TestProgress_OfLeader(t *testing.T) {
 			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 40.5, "N1:1", 2, 110)}, evidence.NotCompared, 0,
 		},
 	} {
-		s, err := readFileMap(map[string]string{"logs.json": sampledLogs, "samples.json": "[" + strings.Join(test.rows, ",") + "]"})
+		s, err := testsnapshot.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": "[" + strings.Join(test.rows, ",") + "]"})
 		if err != nil || s.HasDamagedFiles() {
 			t.Fatal(name, err, s.Gaps)
 		}
@@ -72,7 +73,7 @@ func TestProgress_LimitsSamplesAndObservers(t *testing.T) {
 	for i := range 100 {
 		rows = append(rows, leaderRow(fmt.Sprint("N", i+1), 1, 10, 10, "N1:1", 2, 1), leaderRow(fmt.Sprint("N", i+1), 2+i/20*250, 13, 13, "N1:1", 2, 1))
 	}
-	s, err := readFileMap(map[string]string{"samples.json": strings.Join(rows, "\n")})
+	s, err := testsnapshot.ReadFiles(map[string]string{"samples.json": strings.Join(rows, "\n")})
 	if err != nil || len(s.Progress.CompleteObservers(false)) != 16 || !s.HasDamagedFiles() {
 		t.Errorf("%v: observers %v, gaps %v", err, s.Progress.CompleteObservers(false), s.Gaps)
 	}
@@ -82,7 +83,7 @@ func FuzzProgress(f *testing.F) {
 	f.Add(leaderRow("N1", 1, 10, 9, "N1:1", 2, 110) + "\n" + tailRow("N1", "0_1", 12) + "\n" + leaderRow("N1", 2, 13, 13, "N1:1", 2, 110))
 	f.Add(`[{"plain_node_id":"N1","partition_id":0,"ingress_read":"responded"},{"plain_node_id":"N1","partition_id":0,"ingress_read":"timed-out"}]`)
 	f.Fuzz(func(t *testing.T, data string) {
-		s, _ := readFileMap(map[string]string{"logs.json": sampledLogs, "samples.json": data})
+		s, _ := testsnapshot.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": data})
 		for _, gap := range s.Gaps {
 			if strings.Contains(gap.Reason, "internal error") {
 				t.Fatal(gap)

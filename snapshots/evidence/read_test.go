@@ -1,4 +1,4 @@
-package snapshots_test
+package evidence_test
 
 import (
 	"maps"

@@ -1,4 +1,4 @@
-package snapshots_test
+package evidence_test
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -27,53 +28,53 @@ var updateLive = flag.Bool("update-live", false, "write what is read into the fi
 // dumpLive renders the query results in s, one fact per line. If withPositions is false, the output
 // does not depend on the layout of the files.
 func dumpLive(t testing.TB, s *evidence.Capture, withPositions bool) string {
-	d := dumper{t: t}
+	d := testsnapshot.Dumper{T: t}
 	at := func(at text.Position) string {
 		if !withPositions {
 			return ""
 		}
-		return fmt.Sprintf(", at %s %s", d.formatPos(at), at.Pointer)
+		return fmt.Sprintf(", at %s %s", d.FormatPos(at), at.Pointer)
 	}
 	kinds := make(map[documents.Kind]bool)
 	for _, document := range s.Documents {
 		if document.Kind.IsLive() && withPositions {
-			d.writeLine("%s, complete %t, %s", document.Key(), document.Complete, d.formatPos(document.Pos(document.Offset, "")))
+			d.WriteLine("%s, complete %t, %s", document.Key(), document.Complete, d.FormatPos(document.Pos(document.Offset, "")))
 		}
 		kinds[document.Kind] = true
 	}
 	if l := s.Live; l != nil {
 		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
 			if view := l.ReportedVersion(kind); view != nil {
-				d.writeLine("view of %s: %v%s", kind, view.Version, at(view.Pos()))
+				d.WriteLine("view of %s: %v%s", kind, view.Version, at(view.Pos()))
 			}
 		}
 		for _, n := range l.Nodes {
-			d.writeLine("%v, generation %d, %q%s", n.ID, n.Generation, n.State, at(n.Pos()))
+			d.WriteLine("%v, generation %d, %q%s", n.ID, n.Generation, n.State, at(n.Pos()))
 		}
 		for _, p := range l.Processors {
-			d.writeLine("processor of %d on %v: effective %q, replay %q, broken %q, %v, applied %d, archived %d%s", p.Partition,
+			d.WriteLine("processor of %d on %v: effective %q, replay %q, broken %q, %v, applied %d, archived %d%s", p.Partition,
 				p.Node, p.EffectiveMode, p.ReplayStatus, p.BrokenReason, p.LeaderEpoch, p.LastAppliedLSN, p.ArchivedLSN, at(p.Pos()))
 		}
 		for _, w := range l.Loglets {
-			d.writeLine("loglet %v on %v: local tail %d, global tail %d, trim point %d, sealed %t%s", w.Loglet, w.Node,
+			d.WriteLine("loglet %v on %v: local tail %d, global tail %d, trim point %d, sealed %t%s", w.Loglet, w.Node,
 				w.LocalTail, w.GlobalTail, w.TrimPoint, w.Sealed, at(w.Pos()))
 		}
 		if s.Logs != nil {
 			for log := range s.Logs.All() {
 				if point := log.TrimPoint; point.LSN > 0 {
-					d.writeLine("log %d is trimmed up to %d, says %v of %v", log.ID, point.LSN, point.Report.Server, point.Report.Loglet)
+					d.WriteLine("log %d is trimmed up to %d, says %v of %v", log.ID, point.LSN, point.Report.Server, point.Report.Loglet)
 				}
 			}
 		}
 	}
 	for _, oddity := range s.Anomalies {
 		if oddity.Document.Kind.IsLive() && withPositions {
-			d.writeLine("odd: %s", d.formatAnomaly(oddity))
+			d.WriteLine("odd: %s", d.FormatAnomaly(oddity))
 		}
 	}
 	for _, gap := range s.Gaps {
 		if gap.Source != "" && withPositions {
-			d.writeLine("gap: %s", gap)
+			d.WriteLine("gap: %s", gap)
 		}
 	}
 	return d.String()
@@ -103,7 +104,7 @@ func TestRead_QueryResults(t *testing.T) {
 					files[file.Name] = string(file.Data)
 				}
 			}
-			s, _ := readFileMap(files)
+			s, _ := testsnapshot.ReadFiles(files)
 			got := dumpLive(t, s, true)
 			if got == want {
 				return
@@ -162,12 +163,12 @@ func TestRead_JSONAndJSONLinesAreEquivalent(t *testing.T) {
 		if !ok {
 			t.Fatalf("%s is no array of objects", path)
 		}
-		array, err := readFileMap(map[string]string{"a.json": string(data)})
+		array, err := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 			continue
 		}
-		byLine, err := readFileMap(map[string]string{"a.jsonl": string(lines)})
+		byLine, err := testsnapshot.ReadFiles(map[string]string{"a.jsonl": string(lines)})
 		if err != nil {
 			t.Errorf("%s, one row on a line: %v", path, err)
 			continue
@@ -188,7 +189,7 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 		if table == "logs_tail_segments" {
 			table = "logs"
 		}
-		s, err := readFileMap(map[string]string{"anything.txt": string(data)})
+		s, err := testsnapshot.ReadFiles(map[string]string{"anything.txt": string(data)})
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 			continue
@@ -245,7 +246,7 @@ func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
 }
 
 func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
-	s, err := readFileMap(map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`})
+	s, err := testsnapshot.ReadFiles(map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`})
 	if err != nil || s.Live != nil {
 		t.Fatal(err, s.Live)
 	}
@@ -320,8 +321,8 @@ func FuzzReadLive(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, _ := readFileMap(map[string]string{"a.json": string(data)})
-		if again, _ := readFileMap(map[string]string{"a.json": string(data)}); dumpLive(t, s, true) != dumpLive(t, again, true) {
+		s, _ := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
+		if again, _ := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)}); dumpLive(t, s, true) != dumpLive(t, again, true) {
 			t.Error("two reads of the same input differ")
 		}
 		if s.Live == nil {

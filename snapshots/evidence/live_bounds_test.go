@@ -1,4 +1,4 @@
-package snapshots_test
+package evidence_test
 
 import (
 	"fmt"
@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
 // Only a limited number of the damaged rows before the first valid row are reported.
 func TestRead_LimitsGapsForDamagedRows(t *testing.T) {
-	s, _ := readFileMap(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
+	s, _ := testsnapshot.ReadFiles(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
 	if gaps := slices.DeleteFunc(s.Gaps, func(g documents.Gap) bool { return g.Source == "" }); len(gaps) == 0 || len(gaps) > 20 {
 		t.Errorf("%d gaps", len(gaps))
 	}
@@ -29,7 +30,7 @@ func TestTrimPoint_StaysWithinSegment(t *testing.T) {
 		offset uint32
 		want   cluster.LSN
 	}{{"0_0", 4294967295, 99}, {"0_0", 7, 16}, {"0_0", 90, 99}, {"0_1", 4294967295, 100 + 4294967295 - 1}} {
-		s, err := readFileMap(map[string]string{
+		s, err := testsnapshot.ReadFiles(map[string]string{
 			"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + segment(10, 0) + "," + segment(100, 1) + `]}]]}`,
 			"l.json": fmt.Sprintf(`[{"plain_node_id":"N1","loglet_id":%q,"trim_point":%d}]`, test.loglet, test.offset),
 		})

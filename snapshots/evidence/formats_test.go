@@ -1,4 +1,4 @@
-package snapshots_test
+package evidence_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/text"
@@ -15,7 +16,7 @@ import (
 const markerText = `{"cluster_name":"c","cluster_fingerprint":12591687028427125161,"max_version":"1.7.12","current_version":"1.7.11","min_forward_compatible_version":"1.6.0","is_provisioned":true,"use_multi_db_layout":true}`
 
 func TestRead_KeepsEveryClusterMarker(t *testing.T) {
-	s, _ := readFileMap(map[string]string{"config/n2/.cluster-marker": markerText, "config/n1/marker": markerText})
+	s, _ := testsnapshot.ReadFiles(map[string]string{"config/n2/.cluster-marker": markerText, "config/n1/marker": markerText})
 	if len(s.Markers) != 2 || len(s.Duplicates) != 0 || len(s.Documents) != 2 {
 		t.Fatalf("%d markers, %d rivals, %d documents", len(s.Markers), len(s.Duplicates), len(s.Documents))
 	}
@@ -33,7 +34,7 @@ func TestRead_KeepsEveryClusterMarker(t *testing.T) {
 
 func TestRead_DamagedMarkerIsGap(t *testing.T) {
 	for _, text := range []string{markerText[:20], markerText[:150], "", "x"} {
-		s, _ := readFileMap(map[string]string{".cluster-marker": text})
+		s, _ := testsnapshot.ReadFiles(map[string]string{".cluster-marker": text})
 		if len(s.Gaps) == 0 || s.Gaps[0].Source != ".cluster-marker" {
 			t.Errorf("%q: gaps %v", text, s.Gaps)
 		}
@@ -42,7 +43,7 @@ func TestRead_DamagedMarkerIsGap(t *testing.T) {
 
 func TestRead_DetectsServerConfigByContent(t *testing.T) {
 	const config = "# a comment\n\nnode-name = \"n1\"\ndisable-telemetry = false\n[worker.invoker]\nretry-policy = { type = \"none\" }\n[worker.snapshots]\ndestination = 'file:///x'\n[[kafka-clusters]]\nname = \"k\"\nbrokers = [\"a\", 1, \"b\"]\n[metadata-client]\naddresses = [\"a\", 1, \"b\"]\n[common]\nquiet = false\n"
-	s, _ := readFileMap(map[string]string{
+	s, _ := testsnapshot.ReadFiles(map[string]string{
 		"config/anything":       config,
 		"config/pyproject.toml": "[project]\nname = \"x\"\n",
 		"config/broken.toml":    "node-name = \n",
@@ -111,7 +112,7 @@ func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
 		"no end of a text":    {config + "a = \"\"\"" + strings.Repeat("x", 1<<20), false},
 		"nothing but a table": {"[worker]\n", true},
 	} {
-		s, _ := readFileMap(map[string]string{"restate.toml": test.text})
+		s, _ := testsnapshot.ReadFiles(map[string]string{"restate.toml": test.text})
 		for _, c := range s.Configs {
 			c.Pos("worker.nothing")
 		}
@@ -137,7 +138,7 @@ func TestRead_DetectsDirectoryListingByContent(t *testing.T) {
 		"json":       {"{\"log-store\": 1}\n", 0, false},
 		"restatectl": {"Logs v5\nlog-store\n", 0, false},
 	} {
-		s, _ := readFileMap(map[string]string{"listing.txt": c.text})
+		s, _ := testsnapshot.ReadFiles(map[string]string{"listing.txt": c.text})
 		if c.nodes == 0 {
 			if len(s.Listings) != 0 {
 				t.Errorf("%s: mistaken for a listing", name)

@@ -1,0 +1,209 @@
+package testsnapshot
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/text"
+)
+
+// MapFS returns an in-memory file system with the given contents, keyed by path.
+func MapFS(files map[string]string) fstest.MapFS {
+	fsys := make(fstest.MapFS)
+	for name, text := range files {
+		fsys[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	return fsys
+}
+
+// ReadFiles reads files as one capture, in name order.
+func ReadFiles(files map[string]string) (*evidence.Capture, error) {
+	fsys := MapFS(files)
+	names := make([]string, 0, len(files))
+	for name := range files {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return gather.ReadFS("test", fsys, names...)
+}
+
+// Dump renders err and the metadata model of s, one fact per line.
+func Dump(t testing.TB, s *evidence.Capture, err error) string {
+	d := Dumper{T: t}
+	if err != nil {
+		d.WriteLine("error: %v", err)
+	}
+	for _, document := range s.Documents {
+		state := ""
+		if !document.Complete {
+			state = ", incomplete"
+		}
+		d.WriteLine("%s %v%s, %s", document.Key(), document.Version, state, d.FormatPos(document.Pos(document.Offset, "")))
+	}
+	for _, rival := range s.Duplicates {
+		d.WriteLine("kept %s %v of %s, not %v of %s%s", rival.Kept.Key(), rival.Kept.Version,
+			d.FormatPos(rival.Kept.Pos(rival.Kept.Offset, "")),
+			rival.Discarded.Version, d.FormatPos(rival.Discarded.Pos(rival.Discarded.Offset, "")),
+			strings.TrimSuffix(fmt.Sprintf(" %q", rival.ClusterNames), ` ["" ""]`))
+	}
+	d.writeNodes(s.Nodes)
+	d.writePartitions(s.Partitions)
+	for _, epoch := range s.Epochs {
+		d.writeEpoch(epoch)
+	}
+	oddities := slices.Clone(s.Anomalies)
+	if s.Logs != nil {
+		d.writeProvider(s.Logs.DefaultProvider)
+		for log := range s.Logs.All() {
+			d.WriteLog(log)
+			oddities = append(oddities, log.Anomalies...)
+		}
+	}
+	for _, oddity := range oddities {
+		d.WriteLine("odd: %s", d.FormatAnomaly(oddity))
+	}
+	for _, gap := range s.Gaps {
+		d.WriteLine("gap: %s", gap)
+	}
+	return d.String()
+}
+
+// A Dumper collects lines of text. It fails T if a source cannot be read.
+type Dumper struct {
+	strings.Builder
+	T testing.TB
+}
+
+// WriteLine appends a line, formatted as by fmt.Sprintf.
+func (d *Dumper) WriteLine(format string, values ...any) { fmt.Fprintf(d, format+"\n", values...) }
+
+// FormatPos renders a position as source:line:column.
+func (d *Dumper) FormatPos(at text.Position) string {
+	lines, err := at.Source.Lines([]text.Position{at})
+	if err != nil {
+		d.T.Fatal(err)
+	}
+	return fmt.Sprintf("%s:%d:%d", at.Source.Name, lines[0].Pos.Line, lines[0].Pos.Column)
+}
+
+// TextAt returns up to 24 bytes of the source line, starting at a position.
+func (d *Dumper) TextAt(at text.Position) string {
+	lines, err := at.Source.Lines([]text.Position{at})
+	if err != nil {
+		d.T.Fatal(err)
+	}
+	text := lines[0].Text[min(lines[0].Pos.Column-lines[0].StartColumn, int64(len(lines[0].Text))):]
+	return string(text[:min(len(text), 24)])
+}
+
+var anomalyNames = map[text.AnomalyKind]string{
+	text.DuplicateKey: "duplicate key", text.ControlCharacter: "control character", text.InvalidUTF8: "invalid UTF-8",
+	text.RoundedNumber: "rounded number", text.UnknownValue: "unknown value", text.InvalidValue: "invalid value",
+}
+
+// FormatAnomaly renders an anomaly with its position and the text there.
+func (d *Dumper) FormatAnomaly(o snapshots.Anomaly) string {
+	text := fmt.Sprintf("%s: %s at %s %s %q", anomalyNames[o.Kind], o.Subject, d.FormatPos(o.Pos), o.Pos.Pointer, d.TextAt(o.Pos))
+	if o.Value != "" {
+		text += ", is " + o.Value
+	}
+	if o.Expected != "" {
+		text += ", want " + o.Expected
+	}
+	return text
+}
+
+func (d *Dumper) writeNodes(nodes *snapshots.NodesConfiguration) {
+	if nodes == nil {
+		return
+	}
+	d.WriteLine("cluster %q, fingerprint %d, modified %d, features %v", string(nodes.ClusterName),
+		uint64(nodes.Fingerprint), uint64(nodes.ModifiedAt), nodes.Features)
+	for node := range nodes.All() {
+		if node.Unreadable {
+			d.WriteLine("  %v unreadable at %s", node.ID, d.FormatPos(node.Pos))
+			continue
+		}
+		if node.Removed {
+			d.WriteLine("  %v removed at %s", node.ID, d.FormatPos(node.Pos))
+			continue
+		}
+		d.WriteLine("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v", node.ID, string(node.Name),
+			node.Generation, d.FormatPos(node.Pos), string(node.Address), node.Roles, node.Location, node.StorageState,
+			node.WorkerState, node.MetadataServerState, node.Release)
+	}
+	for _, lookup := range nodes.NameLookup {
+		d.WriteLine("  name %q is %v", string(lookup.Name), lookup.Node)
+	}
+}
+
+func (d *Dumper) writePartitions(table *snapshots.Partitions) {
+	if table == nil {
+		return
+	}
+	d.WriteLine("%d partitions, replication %v", table.Count, table.Replication)
+	for partition := range table.All() {
+		d.WriteLine("  partition %d: keys %d to %d, log %d, at %s", partition.ID, partition.Start, partition.End,
+			partition.Log, d.FormatPos(partition.Pos))
+	}
+}
+
+func (d *Dumper) writeEpoch(epoch *snapshots.Epoch) {
+	leader := "none"
+	if epoch.Leader != nil {
+		leader = fmt.Sprintf("%v at %s", epoch.Leader.Node, d.FormatPos(epoch.Leader.Pos))
+	}
+	d.WriteLine("epoch of partition %d: %v, leader %s", epoch.Partition, epoch.Epoch, leader)
+	d.writeConfiguration("current", epoch.Current)
+	d.writeConfiguration("next", epoch.Next)
+}
+
+func (d *Dumper) writeConfiguration(name string, c *snapshots.PartitionConfiguration) {
+	if c != nil {
+		d.WriteLine("  %s %v: replication %v, replicas %v at %s", name, c.Version, c.Replication, c.ReplicaSet, d.FormatPos(c.Pos))
+	}
+}
+
+func (d *Dumper) writeProvider(provider *snapshots.Provider) {
+	if provider != nil {
+		d.WriteLine("default provider %v, replication %v, nodeset size %d", provider.Kind, provider.Replication, provider.TargetNodesetSize)
+	}
+}
+
+// WriteLog appends a log with its segments and their defects.
+func (d *Dumper) WriteLog(log *snapshots.Log) {
+	d.WriteLine("log %d at %s", log.ID, d.FormatPos(log.Pos()))
+	for i, segment := range log.Segments {
+		text := fmt.Sprintf("  %d: LSN %d, %v, index %d", i, segment.BaseLSN, segment.Kind, segment.Index)
+		switch segment.Kind {
+		case snapshots.Local, snapshots.InMemory:
+			text += fmt.Sprintf(", loglet %v", segment.Loglet)
+		case snapshots.Replicated:
+			text += fmt.Sprintf(", loglet %v", segment.Loglet)
+			if p := segment.Placement; p != nil {
+				text += fmt.Sprintf(", sequencer %v, replication %v, nodeset %v", segment.Sequencer, p.Replication, p.Nodeset)
+				if p.ReplicationErr != nil {
+					text += ", invalid: " + p.ReplicationErr.Error()
+				}
+			}
+		case snapshots.SealMarker:
+			if log.Seal != nil {
+				text += fmt.Sprintf(", permanent %t", log.Seal.Permanent)
+			}
+		}
+		if log.IsOpen(i) {
+			text += ", open"
+		}
+		d.WriteLine("%s, at %s", text, d.FormatPos(log.SegmentPos(i)))
+	}
+	for _, defect := range log.Defects {
+		at := log.ParamsPos(defect.Segment)
+		d.WriteLine("  defect in %d at %s %s: %s", defect.Segment, d.FormatPos(at), at.Pointer, defect.Reason)
+	}
+}
