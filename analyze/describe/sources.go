@@ -126,7 +126,7 @@ func describeStores(s *evidence.Capture) []Store {
 		d := Store{
 			Store: s.StoreName(store), Kind: string(store.Kind), Format: store.Format, Bytes: store.Size,
 			Values: len(store.Values), OlderValues: store.SupersededCount + len(store.Deleted),
-			OtherKeys: store.UnrelatedKeyCount, Problems: len(store.Problems),
+			OtherKeys: store.UnrelatedKeyCount, Problems: len(store.ReadErrors),
 		}
 		if store.LogServer != nil {
 			d.Loglets = len(store.LogServer.Loglets)

@@ -11,8 +11,8 @@
 //   - In a replica: up to its applied LSN while it runs, and up to its durable LSN after a crash.
 //     A worker that leaves a replica set keeps its store, which no table shows.
 //
-// A [Gap] is a range of LSNs that is on no log server. A new replica starts from the newest
-// snapshot and replays the log, so it can be built only if the snapshot covers every gap.
+// A [Hole] is a range of LSNs that is on no log server. A new replica starts from the newest
+// snapshot and replays the log, so it can be built only if the snapshot covers every hole.
 // Otherwise the data is [AtRisk]. It is [Lost] if no present or former replica can have the records
 // either. The exception is the durability mode replica-set-only, in which Restate trims what all
 // replicas have flushed: see [Partition.TrimmedByDesign].
@@ -120,7 +120,7 @@ func New(s *evidence.Capture, mayStillStart func(cluster.PartitionID, cluster.No
 // for each log, with the id of the log.
 func (m *Model) Partitions() []*Partition { return m.partitions }
 
-// Partition returns the partition with the given id, or a partition without gaps and replicas if
+// Partition returns the partition with the given id, or a partition without holes and replicas if
 // there is none.
 func (m *Model) Partition(id cluster.PartitionID) *Partition {
 	i, found := slices.BinarySearchFunc(m.partitions, id, func(p *Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })

@@ -73,32 +73,32 @@ var inferences = []*Inference{
 	{
 		Name: "no-destination", MeasuredOn: on181,
 		Source:    "After a log was trimmed by hand in a cluster without a snapshot destination, a new replica never started.",
-		appliesTo: func(p *Partition) bool { return p.LastGap() != nil && p.model.Destinations == NoDestination },
+		appliesTo: func(p *Partition) bool { return p.LastHole() != nil && p.model.Destinations == NoDestination },
 	},
 	{
 		Name: "different-destinations", MeasuredOn: on181,
 		Source:    "With different destinations, Restate trimmed without a warning, and only the node that took a snapshot could use it.",
-		appliesTo: func(p *Partition) bool { return p.LastGap() != nil && p.model.Destinations == DifferentDestinations },
+		appliesTo: func(p *Partition) bool { return p.LastHole() != nil && p.model.Destinations == DifferentDestinations },
 	},
 	{
 		Name:      "different-endpoints",
 		Source:    "Two endpoints may be two object stores, or two addresses of one.",
 		Doubt:     "The workers reach the snapshot repository through different endpoints, which may be different object stores.",
-		appliesTo: func(p *Partition) bool { return p.LastGap() != nil && p.model.Destinations == DifferentEndpoints },
+		appliesTo: func(p *Partition) bool { return p.LastHole() != nil && p.model.Destinations == DifferentEndpoints },
 	},
 	{
 		Name: "unreported-snapshot", MeasuredOn: on181,
 		Source: "archived_log_lsn was below the newest snapshot after a change of leader, so it is only a lower bound.",
 		appliesTo: func(p *Partition) bool {
-			return p.LastGap() != nil && p.snapshotCovers(p.LastGap().Last) == Unknown
+			return p.LastHole() != nil && p.snapshotCovers(p.LastHole().Last) == Unknown
 		},
 	},
 	{
 		Name: "no-leader-created-snapshot", MeasuredOn: on181,
 		Source: "Creating or importing a snapshot advanced durable_log_lsn, on that replica only.",
 		appliesTo: func(p *Partition) bool {
-			gap := p.LastGap()
-			return gap != nil && p.SnapshotLSN < gap.Last && p.noLeaderCreatedSnapshot(gap.Last)
+			hole := p.LastHole()
+			return hole != nil && p.SnapshotLSN < hole.Last && p.noLeaderCreatedSnapshot(hole.Last)
 		},
 	},
 	{
@@ -120,8 +120,8 @@ var inferences = []*Inference{
 		Name: "former-replica", MeasuredOn: on181,
 		Source: "A replica that left the replica set kept its store and resumed from it. No table showed that store meanwhile.",
 		appliesTo: func(p *Partition) bool {
-			gap := p.LastGap()
-			return gap != nil && len(gap.Holders) == 0 && len(gap.PossibleHolders) > 0
+			hole := p.LastHole()
+			return hole != nil && len(hole.Holders) == 0 && len(hole.PossibleHolders) > 0
 		},
 	},
 }

@@ -15,10 +15,10 @@ type Partition struct {
 	// Log is the partition's log, or nil if it was not captured.
 	Log *snapshots.Log
 	// Trimmed is the trimmed start of the log, or nil if the log is not known to be trimmed.
-	Trimmed *Gap
+	Trimmed *Hole
 	// Missing spans the records above the trim point that no member of their nodeset has, from the
 	// first to the last. It is nil if the capture proves no such loss.
-	Missing *Gap
+	Missing *Hole
 	// SnapshotLSN is a lower bound for the LSN of the newest snapshot, or 0 if none is known.
 	SnapshotLSN cluster.LSN
 	// Tail is the highest LSN that a log server or a replica reported, or that the chain implies.
@@ -30,7 +30,7 @@ type Partition struct {
 	// AheadOfLog are the nodes whose replicas are parked because they applied records that the log
 	// no longer has, in ascending order.
 	AheadOfLog []cluster.NodeID
-	// TrimmedByDesign is true if the mode is ReplicaSetOnly, the trimmed records are the only gap,
+	// TrimmedByDesign is true if the mode is ReplicaSetOnly, the trimmed records are the only hole,
 	// and no present or pending replica lacks them on disk. The partition then survives crashes
 	// without a snapshot, but a new replica still needs one. A defective snapshot is never by
 	// design, because the operator relies on a backup that does not exist.
@@ -47,13 +47,13 @@ type Partition struct {
 	lastLocalLSN cluster.LSN
 }
 
-// A Gap is a range of records that are on no log server, with the other places that may have them.
+// A Hole is a range of records that are on no log server, with the other places that may have them.
 // Its lists are in ascending order.
-type Gap struct {
+type Hole struct {
 	// Range excludes the records that the newest snapshot is known to cover, unless it covers all.
 	Range
 	// Covered is whether every worker that can be given a new replica can read a usable snapshot
-	// that includes the gap.
+	// that includes the hole.
 	Covered Tristate
 	// Holders are the nodes whose replicas have applied the records.
 	Holders []cluster.NodeID
@@ -66,7 +66,7 @@ type Gap struct {
 	lost bool // no snapshot and no replica can have the records
 }
 
-// maxPossibleHolders limits Gap.PossibleHolders, which would otherwise grow with the product of
+// maxPossibleHolders limits Hole.PossibleHolders, which would otherwise grow with the product of
 // partitions and workers.
 const maxPossibleHolders = 16
 
@@ -97,10 +97,10 @@ func (m *Model) newPartition(
 	p.readSnapshot()
 	trimPoint := TrimPoint(m.capture, log)
 	if trimPoint > 0 {
-		p.Trimmed = p.newGap(Range{cluster.OldestLSN, trimPoint}, true)
+		p.Trimmed = p.newHole(Range{cluster.OldestLSN, trimPoint}, true)
 	}
 	if missing, found := p.findMissingRecords(trimPoint); found {
-		p.Missing = p.newGap(missing, false)
+		p.Missing = p.newHole(missing, false)
 		if missing.Last >= log.Tail().BaseLSN { // the open segment may have had later records too
 			p.Missing.Covered = min(p.Missing.Covered, Unknown)
 		}
@@ -111,35 +111,35 @@ func (m *Model) newPartition(
 	return p
 }
 
-// newGap determines which snapshots and replicas have the given records. trimmed is true if the
+// newHole determines which snapshots and replicas have the given records. trimmed is true if the
 // records were trimmed, and false if their log servers lost them.
-func (p *Partition) newGap(records Range, trimmed bool) *Gap {
-	gap := &Gap{Range: records, Covered: p.snapshotCoversForAll(records.Last)}
-	if gap.Covered != Yes && p.SnapshotLSN >= records.First && p.SnapshotLSN < records.Last {
-		gap.First = p.SnapshotLSN + 1
+func (p *Partition) newHole(records Range, trimmed bool) *Hole {
+	hole := &Hole{Range: records, Covered: p.snapshotCoversForAll(records.Last)}
+	if hole.Covered != Yes && p.SnapshotLSN >= records.First && p.SnapshotLSN < records.Last {
+		hole.First = p.SnapshotLSN + 1
 	}
 	for i := range p.processors {
 		processor := &p.processors[i]
 		if processor.BrokenReason == "" && max(processor.LastAppliedLSN, processor.DurableLSN) >= records.Last {
-			gap.Holders = append(gap.Holders, processor.Node.ID)
+			hole.Holders = append(hole.Holders, processor.Node.ID)
 			if processor.DurableLSN < records.Last {
-				gap.Unflushed = append(gap.Unflushed, processor.Node.ID)
+				hole.Unflushed = append(hole.Unflushed, processor.Node.ID)
 			}
 		}
 	}
-	if gap.Covered != Yes {
-		gap.PossibleHolders = p.possibleHolders(gap, trimmed)
-		gap.lost = len(p.processors) > 0 && len(gap.Holders)+len(gap.PossibleHolders) == 0 && !p.anySnapshotMayCover(records.Last)
+	if hole.Covered != Yes {
+		hole.PossibleHolders = p.possibleHolders(hole, trimmed)
+		hole.lost = len(p.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0 && !p.anySnapshotMayCover(records.Last)
 	}
-	return gap
+	return hole
 }
 
-// possibleHolders returns the nodes that may have the records of gap although they did not report
+// possibleHolders returns the nodes that may have the records of hole although they did not report
 // them.
-func (p *Partition) possibleHolders(gap *Gap, trimmed bool) (nodes []cluster.NodeID) {
+func (p *Partition) possibleHolders(hole *Hole, trimmed bool) (nodes []cluster.NodeID) {
 	for i := range p.processors {
 		processor := &p.processors[i]
-		_, isHolder := slices.BinarySearch(gap.Holders, processor.Node.ID)
+		_, isHolder := slices.BinarySearch(hole.Holders, processor.Node.ID)
 		if !isHolder && (trimmed && p.isOutdated(processor) || processor.BrokenReason != "" || p.opening[processor.Node.ID]) {
 			nodes = append(nodes, processor.Node.ID)
 		}
@@ -198,9 +198,9 @@ func (p *Partition) TrimPoint() cluster.LSN {
 	return p.Trimmed.Last
 }
 
-// LastGap returns the gap with the highest LSNs, or nil if the log is complete. A snapshot or a
-// replica that includes this gap also includes the other one.
-func (p *Partition) LastGap() *Gap {
+// LastHole returns the hole with the highest LSNs, or nil if the log is complete. A snapshot or a
+// replica that includes this hole also includes the other one.
+func (p *Partition) LastHole() *Hole {
 	if p.Missing != nil {
 		return p.Missing
 	}
@@ -210,11 +210,11 @@ func (p *Partition) LastGap() *Gap {
 // CanRebuild reports whether a correct replica can be built from the newest snapshot and the log,
 // on every worker that can be given a new replica.
 func (p *Partition) CanRebuild() Tristate {
-	switch gap := p.LastGap(); {
+	switch hole := p.LastHole(); {
 	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0:
 		return No
-	case gap != nil:
-		return gap.Covered
+	case hole != nil:
+		return hole.Covered
 	}
 	return Yes
 }
@@ -222,17 +222,17 @@ func (p *Partition) CanRebuild() Tristate {
 // Safety returns the safety of the partition's data. It does not consider records that have fewer
 // copies than their replication property requires; see [Model.Members].
 func (p *Partition) Safety() Safety {
-	switch gap := p.LastGap(); {
-	case gap != nil && gap.lost:
+	switch hole := p.LastHole(); {
+	case hole != nil && hole.lost:
 		return Lost
 	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.Missing != nil && p.Missing.Covered != Yes, p.LeftLocalLog == Yes:
 		return AtRisk
-	case gap == nil, gap.Covered == Yes, p.TrimmedByDesign && len(gap.Holders) > 0:
+	case hole == nil, hole.Covered == Yes, p.TrimmedByDesign && len(hole.Holders) > 0:
 		if p.LeftLocalLog == Unknown {
 			return Undecided
 		}
 		return Safe
-	case gap.Covered == Unknown, p.TrimmedByDesign:
+	case hole.Covered == Unknown, p.TrimmedByDesign:
 		return Undecided
 	}
 	return AtRisk
@@ -246,10 +246,10 @@ func (p *Partition) DisksToKeep() []cluster.NodeID {
 	if p.LeftLocalLog == Yes { // each node that has led the partition has a part of its history
 		nodes = slices.Concat(nodes, []cluster.NodeID{p.model.firstWorker}, p.model.Workers[:min(len(p.model.Workers), maxPossibleHolders)])
 	}
-	if gap := p.LastGap(); gap != nil && gap.Covered != Yes {
-		nodes = append(nodes, gap.Holders...)
-		for _, id := range gap.PossibleHolders {
-			if len(gap.Holders) == 0 || p.model.draining[id] {
+	if hole := p.LastHole(); hole != nil && hole.Covered != Yes {
+		nodes = append(nodes, hole.Holders...)
+		for _, id := range hole.PossibleHolders {
+			if len(hole.Holders) == 0 || p.model.draining[id] {
 				nodes = append(nodes, id)
 			}
 		}
@@ -273,7 +273,7 @@ type Start struct {
 // replica continues from its applied LSN if that is at or above the trim point, even if a newer
 // snapshot exists. Any other node is assumed to have no store, and starts from the newest snapshot.
 func (p *Partition) StartOn(node cluster.NodeID) Start {
-	processor, gap := p.processorOn(node), p.LastGap()
+	processor, hole := p.processorOn(node), p.LastHole()
 	switch {
 	case processor != nil && processor.BrokenReason != "":
 		return Start{Possible: No}
@@ -287,14 +287,14 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 		}
 		return start
 	}
-	start := Start{Possible: Yes, NeedsSnapshot: gap != nil, ReplayAfter: max(p.SnapshotLSN, p.TrimPoint())}
+	start := Start{Possible: Yes, NeedsSnapshot: hole != nil, ReplayAfter: max(p.SnapshotLSN, p.TrimPoint())}
 	switch {
 	case p.SnapshotAheadOfLog:
 		start.Possible = No
-	case gap != nil && p.model.Destinations == DifferentDestinations:
-		start.Possible = p.snapshotCoversFor(node, gap.Last)
-	case gap != nil:
-		start.Possible = gap.Covered
+	case hole != nil && p.model.Destinations == DifferentDestinations:
+		start.Possible = p.snapshotCoversFor(node, hole.Last)
+	case hole != nil:
+		start.Possible = hole.Covered
 	}
 	if readable := p.canReadLocalSegments(node, start.ReplayAfter); readable != Yes {
 		start.Possible = min(start.Possible, max(readable, p.snapshotCoversFor(node, p.lastLocalLSN)))

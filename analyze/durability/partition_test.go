@@ -111,7 +111,7 @@ func TestTrimmedByDesign_NotIfPendingReplicaHasNoStore(t *testing.T) {
 }
 
 func TestPartition_UnknownIDHasNoGap(t *testing.T) {
-	if p := newModel(healthyGroundTruth(3, durability.Balanced, true).capture(t)).Partition(7); p.ID != 7 || p.LastGap() != nil {
+	if p := newModel(healthyGroundTruth(3, durability.Balanced, true).capture(t)).Partition(7); p.ID != 7 || p.LastHole() != nil {
 		t.Errorf("got %+v", p)
 	}
 }

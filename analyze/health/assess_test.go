@@ -385,7 +385,7 @@ func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 	request := evidence.Request{Key: string(documents.NodesConfig), Kind: documents.NodesConfig}
 	for _, failed := range []bool{false, true} {
 		request.Failed = failed
-		s.Manifest = &evidence.Manifest{Requests: []evidence.Request{request}}
+		s.Record = &evidence.CaptureRecord{Requests: []evidence.Request{request}}
 		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
 			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c)
 		}

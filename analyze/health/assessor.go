@@ -82,8 +82,8 @@ func (a *assessor) isDownOrImpaired(id cluster.NodeID) bool {
 // restatectl failed, it returns the node on which restatectl ran.
 func (a *assessor) brokenLinkPeers(id cluster.NodeID) []cluster.NodeID {
 	ends := a.status.UnreachablePeers(id)
-	if len(ends) == 0 && a.evidence.Node(id).Flaky && a.snapshot.Manifest != nil && a.snapshot.Manifest.Node != 0 {
-		return []cluster.NodeID{a.snapshot.Manifest.Node}
+	if len(ends) == 0 && a.evidence.Node(id).Flaky && a.snapshot.Record != nil && a.snapshot.Record.Node != 0 {
+		return []cluster.NodeID{a.snapshot.Record.Node}
 	}
 	return ends
 }

@@ -36,7 +36,7 @@ func (a *assessor) addOutages() {
 	if st.Metadata.State == Unavailable {
 		c := Condition{Kind: MetadataUnavailable}
 		switch {
-		case st.Metadata.Members > 0 || !a.snapshot.Manifest.MetadataStoreUnresponsive():
+		case st.Metadata.Members > 0 || !a.snapshot.Record.MetadataStoreUnresponsive():
 		case st.HasStoreDefect(integrity.StoreLostEncoding):
 			c.Cause = causeStoreUnreadable
 		default:

@@ -84,7 +84,7 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 		return FromUndecided, message.New("some records may have no copy on the nodes that are up")
 	case covered == sim.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
-	case data.LastGap() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||
+	case data.LastHole() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||
 		!known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
 	case log == nil || log.TrimPoint.Report == nil:

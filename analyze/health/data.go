@@ -69,7 +69,7 @@ func (st *Status) assessPartitionData() {
 
 // addPartitionData adds the durability of one partition to Data, SnapshotCoverage and DataRisks.
 func (st *Status) addPartitionData(p *durability.Partition) {
-	verdict, gap := p.Safety(), p.LastGap()
+	verdict, gap := p.Safety(), p.LastHole()
 	st.worsenData(dataBySafety[verdict])
 	switch {
 	case verdict == durability.Safe, verdict == durability.Undecided && p.CanRebuild() == sim.Yes:

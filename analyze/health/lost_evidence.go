@@ -168,7 +168,7 @@ var queryNames = map[documents.Kind]string{
 }
 
 // newLostEvidence describes a failed request. The command is built from constants and checked
-// values, because the commands in a manifest are untrusted.
+// values, because the commands in a capture record are untrusted.
 func newLostEvidence(e *sim.Evidence, failed *evidence.FailedRequest) LostEvidence {
 	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost}
 	for _, id := range failed.MissingNodes {
@@ -238,7 +238,7 @@ func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster
 	// An unreliable connection is explanation enough for settings, but not for state that the same
 	// fault may have changed, unless the capture observed that state in another way.
 	anyFailureExplains := hasCompleteSamples(e.Snapshot) || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
-		e.Snapshot.Manifest != nil && len(e.UnreachablePeers(e.Snapshot.Manifest.Node)) > 0
+		e.Snapshot.Record != nil && len(e.UnreachablePeers(e.Snapshot.Record.Node)) > 0
 	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
 		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
 	})

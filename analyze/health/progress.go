@@ -58,9 +58,9 @@ func (a *assessor) recordObservations() {
 	}
 	st.Observed = &ObservedStates{Logs: []cluster.LogID{}, Partitions: []cluster.PartitionID{}}
 	if st.Metadata.State == Unavailable {
-		st.Observed.Metadata = a.snapshot.Manifest.MetadataStoreUnresponsive()
+		st.Observed.Metadata = a.snapshot.Record.MetadataStoreUnresponsive()
 	} else if st.Metadata.State != Unknown {
-		st.Observed.Metadata = a.snapshot.Manifest.MetadataStoreResponded()
+		st.Observed.Metadata = a.snapshot.Record.MetadataStoreResponded()
 	}
 	for _, partition := range e.EffectivePartitions {
 		observed, state := e.ObservedAvailability(partition.ID), st.Partitions.State(partition.ID)

@@ -84,10 +84,10 @@ var Requirements = []Requirement{
 		},
 		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			s := st.evidence.Snapshot
-			if s.Manifest.MetadataStoreUnresponsive() {
+			if s.Record.MetadataStoreUnresponsive() {
 				return false // the failure is the observation of an outage
 			} else if failed.Kind == evidence.StoreProbe {
-				return !s.Manifest.MetadataStoreResponded() // the capture then requests no document
+				return !s.Record.MetadataStoreResponded() // the capture then requests no document
 			}
 			return s.Document(failed.Kind) == nil
 		},
@@ -222,7 +222,7 @@ func lacksRows(e *sim.Evidence, failed *evidence.FailedRequest, hasRows func(*si
 // belongs to partition, accepts no appends. That needs a partition without progress, and missing
 // rows of a node that writes or stores the open segment. Rows that a failed connection withheld
 // always count, because the network fault may affect other nodes too. missing are nodes whose rows
-// are absent although the manifest may not say so.
+// are absent although the capture record may not say so.
 func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID) bool {
 	if e.HasRecentProgress(partition) {
 		return false

@@ -10,7 +10,7 @@ import (
 )
 
 // silentFailures returns the queries whose results lack rows that a running node must have,
-// although no warning says so. A capture without a manifest has no warnings at all.
+// although no warning says so. A capture without a record of its requests has no warnings at all.
 func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
 	s := e.Snapshot
 	if !e.HasLivenessData || s.Live == nil {
@@ -71,10 +71,10 @@ func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
 }
 
 // shouldRespond reports whether n is running, and no observed fault explains why a query would lack
-// its rows of table. A failed connection does not explain missing loglets if a manifest would have
+// its rows of table. A failed connection does not explain missing loglets if a capture record would have
 // recorded its warning.
 func shouldRespond(e *sim.Evidence, n *sim.Node, table documents.Kind) bool {
-	wouldWarn := table == documents.LiveLoglets && e.Snapshot.Manifest != nil && len(e.Snapshot.Manifest.Requests) > 0
+	wouldWarn := table == documents.LiveLoglets && e.Snapshot.Record != nil && len(e.Snapshot.Record.Requests) > 0
 	connects := n.FailureReason == "" && len(e.UnreachablePeers(n.ID)) == 0
 	row := e.Snapshot.Live.Node(n.ID)
 	return n.Running == sim.Yes && !n.Starting && !n.CrashLooping && !n.ClockSkewed &&

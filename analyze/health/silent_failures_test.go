@@ -16,7 +16,7 @@ import (
 )
 
 // Each case removes rows from the capture of a healthy cluster, and adds no warning to the
-// manifest.
+// capture record.
 func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 	type row = map[string]any
 	all := func(row) bool { return true }

@@ -52,8 +52,8 @@ func (a *assessor) decideStates() {
 	}
 	if up := a.upNodes(anyNode); !st.hasAssumedFailures && len(up) > 0 && a.isOutageOneSided() && (proof == nil || st.HasOutageIn(proof[:1])) {
 		st.Basis, st.Observer = SingleObserver, up[0]
-		if a.snapshot.Manifest != nil && st.IsUp(a.snapshot.Manifest.Node) {
-			st.Observer = a.snapshot.Manifest.Node
+		if a.snapshot.Record != nil && st.IsUp(a.snapshot.Record.Node) {
+			st.Observer = a.snapshot.Record.Node
 		}
 	}
 }
@@ -76,7 +76,7 @@ func (a *assessor) outageProof() sim.Scenarios {
 func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 	store := a.predicted.metadata
 	if store.State == Unavailable && proof != nil && proof.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
-		!a.snapshot.Manifest.MetadataStoreUnresponsive() {
+		!a.snapshot.Record.MetadataStoreUnresponsive() {
 		store.State = Unknown
 	}
 	votesLost := slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool {

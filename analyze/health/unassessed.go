@@ -72,7 +72,7 @@ func (st *Status) addCaptureFailure(s *evidence.Capture, reason evidence.Failure
 		reason = evidence.ConnectionRefused
 	}
 	c := Condition{Kind: captureFailureKinds[reason], Cause: Cause(reason), Name: "this address"}
-	if m := s.Manifest; m != nil && len(m.Addresses) > 0 {
+	if m := s.Record; m != nil && len(m.Addresses) > 0 {
 		c.Name = wording.JoinOr(m.Addresses)
 	}
 	st.add(c)

@@ -78,7 +78,7 @@ func StoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 	}
 	if mismatch := ClusterMismatch(s); mismatch != nil {
 		// Only one run of the capture script rules out that the operator mixed the files.
-		if successfulRequest(s.Manifest, string(documents.NodesConfig)) == nil || !matchesFinalVersion(s, s.Nodes.Document) {
+		if successfulRequest(s.Record, string(documents.NodesConfig)) == nil || !matchesFinalVersion(s, s.Nodes.Document) {
 			return nil
 		}
 		return []StoreDefect{{Kind: StoreForeign, Document: documents.NodesConfig, Key: string(documents.NodesConfig),
@@ -95,7 +95,7 @@ func StoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 			defect.Kind, defect.Pos = StoreFull, rejected.Source.Pos(rejected.Offset, "")
 		case kind == documents.BifrostConfig && rejected != nil && rejected.Reason == serverlog.ReasonWriteTooLarge:
 			defect.Kind, defect.Pos = StoreRejectsWrite, rejected.Source.Pos(rejected.Offset, "")
-		case s.Manifest.FirstWithLostEncoding() == kind:
+		case s.Record.FirstWithLostEncoding() == kind:
 			defect.Kind = StoreLostEncoding
 		case required && isAbsentFromProvisionedStore(s, kind):
 			defect.Kind = StoreLacksDocument
@@ -147,7 +147,7 @@ func SuspectedStoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 // than the captured one, if the second read, which would have told a race from a restore, failed.
 func FailedRereads(s *evidence.Capture) (failed []evidence.FailedRequest) {
 	for _, lead := range versionLeads(s) {
-		if !lead.proven && s.Manifest.IsFinalVersionLost(lead.Key) {
+		if !lead.proven && s.Record.IsFinalVersionLost(lead.Key) {
 			failed = append(failed, evidence.FailedRequest{Kind: evidence.FinalVersionRequest, Key: lead.Key})
 		}
 	}
@@ -180,13 +180,13 @@ func isChangedByOperators(kind documents.Kind) bool {
 // matchesFinalVersion reports whether d is compatible with the version that the store returned at
 // the end of the capture. It returns true if the capture did not read the version again.
 func matchesFinalVersion(s *evidence.Capture, d *documents.Document) bool {
-	final, reread := s.Manifest.FinalVersion(d.Key())
+	final, reread := s.Record.FinalVersion(d.Key())
 	return !reread || final >= d.Version
 }
 
 // isKeyAbsent reports whether the store is known not to have the document of the given kind.
 func isKeyAbsent(s *evidence.Capture, kind documents.Kind) bool {
-	final, _ := s.Manifest.FinalVersion(string(kind))
+	final, _ := s.Record.FinalVersion(string(kind))
 	return final == 0 && s.Document(kind) == nil &&
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
 }
@@ -201,7 +201,7 @@ func isAbsentFromProvisionedStore(s *evidence.Capture, kind documents.Kind) bool
 // isTooLargeToRead reports whether a node failed to read the document because of its size, or a
 // copy of etcd shows that it would.
 func isTooLargeToRead(s *evidence.Capture, kind documents.Kind) bool {
-	if s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r evidence.Request) bool { return r.Kind == kind && r.TooLarge }) {
+	if s.Record != nil && slices.ContainsFunc(s.Record.Requests, func(r evidence.Request) bool { return r.Kind == kind && r.TooLarge }) {
 		return true
 	}
 	return slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
@@ -321,7 +321,7 @@ func hasDroppedSegments(s *evidence.Capture, id cluster.PartitionID) bool {
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
 // proves the defect. stored is the captured document, or nil if the store lacks it.
 func appendLead(s *evidence.Capture, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
-	final, reread := s.Manifest.FinalVersion(defect.Key)
+	final, reread := s.Record.FinalVersion(defect.Key)
 	if reread {
 		defect.Stored = uint64(final)
 	}
@@ -342,7 +342,7 @@ const maxOperatorRace = 10 * time.Second
 // rulesOutRace reports whether a capture that did not read the versions again still shows that the
 // nodes' lead is not a change between the two reads.
 func rulesOutRace(s *evidence.Capture, defect *StoreDefect, view nodeView) bool {
-	read, query := answeredRequest(s.Manifest, defect.Key), successfulRequest(s.Manifest, string(view.table))
+	read, query := answeredRequest(s.Record, defect.Key), successfulRequest(s.Record, string(view.table))
 	if read == nil || query == nil || read.Start.IsZero() || query.LatestEnd.IsZero() {
 		return false
 	}
@@ -366,7 +366,7 @@ func rulesOutRace(s *evidence.Capture, defect *StoreDefect, view nodeView) bool 
 
 // answeredRequest returns the request for key if it succeeded or found that the key does not exist,
 // and otherwise nil. m may be nil.
-func answeredRequest(m *evidence.Manifest, key string) *evidence.Request {
+func answeredRequest(m *evidence.CaptureRecord, key string) *evidence.Request {
 	if m == nil {
 		return nil
 	}
@@ -378,7 +378,7 @@ func answeredRequest(m *evidence.Manifest, key string) *evidence.Request {
 
 // successfulRequest returns the request for key if it succeeded, and otherwise nil. m
 // may be nil.
-func successfulRequest(m *evidence.Manifest, key string) *evidence.Request {
+func successfulRequest(m *evidence.CaptureRecord, key string) *evidence.Request {
 	if request := answeredRequest(m, key); request != nil && !request.Failed {
 		return request
 	}

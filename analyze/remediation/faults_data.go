@@ -30,7 +30,7 @@ func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.Lis
 	var drained []cluster.NodeID
 	for _, id := range ids {
 		p := e.Durability.Partition(id)
-		gap := p.LastGap()
+		gap := p.LastHole()
 		isUncovered := gap != nil && gap.Covered != sim.Yes
 		isStranded := isUncovered && len(gap.Holders) == 0 && len(e.Snapshot.Live.ProcessorsOf(id)) > 0
 		if p.SnapshotAheadOfLog {
@@ -84,7 +84,7 @@ func (p *triage) admitUnusableReplicas(c *health.Condition) actions.List {
 		return p.evidence.Node(id) != nil && p.evidence.Node(id).WorkerState.IsDraining()
 	}
 	return actions.NoKnownRepair.UnlessEmpty(message.Partitions(filter(c.Partitions, func(id cluster.PartitionID) bool {
-		gap := p.evidence.Durability.Partition(id).LastGap()
+		gap := p.evidence.Durability.Partition(id).LastHole()
 		return p.status.Partitions.State(id) == health.Unavailable && gap != nil && gap.Covered == sim.No &&
 			len(gap.Holders) == 0 && !slices.ContainsFunc(gap.PossibleHolders, isDrained)
 	})...))

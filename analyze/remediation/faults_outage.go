@@ -109,7 +109,7 @@ func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (list ac
 func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.List {
 	s := p.snapshot
 	failing := filter(stopped, func(id cluster.PartitionID) bool {
-		gap := p.evidence.Durability.Partition(id).LastGap()
+		gap := p.evidence.Durability.Partition(id).LastHole()
 		// see ProtectDataActions
 		isExplained := gap != nil && gap.Covered == sim.No && !p.status.HasForeignSnapshots()
 		return p.evidence.PartitionState(id).CannotStart && !isExplained

@@ -202,7 +202,7 @@ func (p *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
 		len(p.missing.startable)+len(p.missing.dataLost)+len(p.status.Impaired) > 0
 	switch {
 	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // repairStore has the step
-	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
+	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Record.MetadataStoreUnresponsive():
 		list = append(list, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
 	case len(p.votersWithoutRole()) > 0:
 		list = append(list, actions.RestoreMetadataRole.For(message.Nodes(p.votersWithoutRole()...)))

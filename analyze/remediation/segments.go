@@ -158,7 +158,7 @@ var captureIsFull = &precondition{
 // isFullCapture reports whether the input has the state of the replicas, or a capture tried to get it.
 func isFullCapture(status *health.Status) bool {
 	s := status.Evidence().Snapshot
-	return status.Basis != health.MetadataOnly && (s.Manifest != nil || s.Live != nil && len(s.Live.Processors) > 0)
+	return status.Basis != health.MetadataOnly && (s.Record != nil || s.Live != nil && len(s.Live.Processors) > 0)
 }
 
 // logsAreComplete requires that no replica has applied records that one of Args.Logs lacks. New

@@ -147,8 +147,8 @@ func varyKillInvocations(_ *definition, _ *model, args *message.Args) message.Me
 
 // varyProvision adds the address that the capture used.
 func varyProvision(_ *definition, m *model, args *message.Args) message.Message {
-	if manifest := m.snapshot().Manifest; manifest != nil && len(manifest.Addresses) > 0 && message.IsShellSafeAddress(string(manifest.Addresses[0])) {
-		args.Text = " --address " + string(manifest.Addresses[0])
+	if record := m.snapshot().Record; record != nil && len(record.Addresses) > 0 && message.IsShellSafeAddress(string(record.Addresses[0])) {
+		args.Text = " --address " + string(record.Addresses[0])
 	}
 	return nil
 }

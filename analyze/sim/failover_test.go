@@ -167,7 +167,7 @@ func TestQueryRules(t *testing.T) {
 			return nodes{s.state.Leader}
 		}},
 		{ruleReplicaNeedsRepository, No, func(s subject) nodes {
-			s.Durability.Partition(0).Trimmed = &durability.Gap{Range: durability.Range{First: 1, Last: 1}, Covered: Yes}
+			s.Durability.Partition(0).Trimmed = &durability.Hole{Range: durability.Range{First: 1, Last: 1}, Covered: Yes}
 			s.Snapshot.Live.Settings = []evidence.Setting{{Node: 1, Key: evidence.SettingSnapshotIntervalRecords, Value: "10"}}
 			s.Snapshot.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
 			// snapshots are overdue
@@ -184,7 +184,7 @@ func TestQueryRules(t *testing.T) {
 	} {
 		t.Run(row.rule.Name, func(t *testing.T) {
 			e := NewEvidence(testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar"))
-			e.Snapshot.Manifest = nil // its responses would prove a metadata quorum
+			e.Snapshot.Record = nil // its responses would prove a metadata quorum
 			s := subject{Evidence: e, state: e.PartitionState(0), log: e.logState(0)}
 			s.state.recentlyApplied = false
 			s.others = slices.DeleteFunc(nodes{1, 2, 3}, func(id cluster.NodeID) bool { return id == s.state.Leader })

@@ -84,14 +84,14 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
 		node.Flaky, node.UnreachableFromClient = unknownPeerFailed && signals.reachedByUnknownPeer ||
-			clientFailed && e.Snapshot.Manifest.IsMetadataStoreSlow(), clientFailed
+			clientFailed && e.Snapshot.Record.IsMetadataStoreSlow(), clientFailed
 		e.hasFlakyNode = e.hasFlakyNode || unknownPeerFailed && signals.reachedByUnknownPeer
 	case dead && (storageLost || singleHost || provenDown):
 		node.Running = No
 	case dead:
 		node.Running = Unknown
 	case !unreached && (clientFailed || unknownPeerFailed):
-		node.Flaky = unknownPeerFailed || e.Snapshot.Manifest.IsMetadataStoreSlow()
+		node.Flaky = unknownPeerFailed || e.Snapshot.Record.IsMetadataStoreSlow()
 		node.UnreachableFromClient = clientFailed
 	}
 }

@@ -116,7 +116,7 @@ func (e *Evidence) inferRoleStates() {
 			e.doubts = addReason(e.doubts, ruleRoleState, node.ID)
 		}
 		node.MetadataStoreUnreachable = e.Snapshot.MetadataStore.IsExternal &&
-			slices.Contains(e.Snapshot.Manifest.NodesWithoutStoreAccess(), node.ID)
+			slices.Contains(e.Snapshot.Record.NodesWithoutStoreAccess(), node.ID)
 		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.HasRole(cluster.RoleLogServer)
 		node.AcceptsRecords = !node.Starting && !e.Snapshot.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
 	}

@@ -56,7 +56,7 @@ func (e *Evidence) collectObservations() *observed {
 			o.nodes[i].responded = true
 		}
 	}
-	for _, id := range e.Snapshot.Manifest.RelayingNodes() {
+	for _, id := range e.Snapshot.Record.RelayingNodes() {
 		if i := e.nodeIndex(id); i >= 0 && !isReplaced(i) {
 			o.nodes[i].responded = true
 		}

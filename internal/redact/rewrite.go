@@ -74,7 +74,7 @@ func (r *rewriter) redactFile(f gather.File) (*gather.File, error) {
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Manifest != nil || f.Name == gather.StoreSummaryFile ||
+		s.Record != nil || f.Name == gather.StoreSummaryFile ||
 		len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing

@@ -105,7 +105,7 @@ type Suppression struct {
 // customRules are the caller's own rules, which the file may configure like built-in rules. Without
 // any, entries for ids that start with lint.CustomRulePrefix are accepted and have no effect.
 //
-// The error is a *multierror.Error with one *Problem per mistake, sorted by position and printed
+// The error is a *multierror.Error with one *Mistake per mistake, sorted by position and printed
 // one per line. Unknown keys and values of the wrong type do not hide other mistakes; a YAML syntax
 // error does.
 func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
@@ -113,14 +113,14 @@ func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 	c := &validator{file: f}
 	usable, errs := decode(text, f)
 	for _, err := range errs {
-		c.problems = append(c.problems, newDecodeProblem(name, err))
+		c.mistakes = append(c.mistakes, newDecodeMistake(name, err))
 	}
 	if !usable {
 		return nil, c.err()
 	}
 	f.customRules = customRules
 	if f.Version != formatVersion {
-		c.addProblem(Position{}, "the file must contain \"version: %d\"", formatVersion)
+		c.addMistake(Position{}, "the file must contain \"version: %d\"", formatVersion)
 	}
 	for id, rule := range f.Rules {
 		c.checkRule(id, rule)
@@ -134,38 +134,38 @@ func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 	if f.Profile.Value != "" && f.FindProfile(f.Profile.Value) == nil {
 		c.checkOneOf(f.Profile.Position, f.Profile.Value, "a profile", f.ProfileNames())
 	}
-	if len(c.problems) > 0 {
+	if len(c.mistakes) > 0 {
 		return nil, c.err()
 	}
 	return f, nil
 }
 
-// A validator collects the problems of a decoded configuration file.
+// A validator collects the mistakes of a decoded configuration file.
 type validator struct {
 	file     *File
-	problems []*Problem
+	mistakes []*Mistake
 }
 
-func (c *validator) addProblem(pos Position, message string, args ...any) {
-	c.problems = append(c.problems, &Problem{c.file.Name, pos, fmt.Sprintf(message, args...)})
+func (c *validator) addMistake(pos Position, message string, args ...any) {
+	c.mistakes = append(c.mistakes, &Mistake{c.file.Name, pos, fmt.Sprintf(message, args...)})
 }
 
-// err returns the problems, sorted by position. Beyond maxReportedProblems, it only counts them.
+// err returns the mistakes, sorted by position. Beyond maxReportedMistakes, it only counts them.
 func (c *validator) err() error {
-	slices.SortFunc(c.problems, func(a, b *Problem) int {
+	slices.SortFunc(c.mistakes, func(a, b *Mistake) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Message, b.Message))
 	})
 	errs := &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
-	for _, problem := range c.problems[:min(len(c.problems), maxReportedProblems)] {
-		errs = multierror.Append(errs, problem)
+	for _, mistake := range c.mistakes[:min(len(c.mistakes), maxReportedMistakes)] {
+		errs = multierror.Append(errs, mistake)
 	}
-	if omitted := len(c.problems) - maxReportedProblems; omitted > 0 {
-		errs = multierror.Append(errs, &Problem{File: c.file.Name, Message: fmt.Sprintf("and %d more", omitted)})
+	if omitted := len(c.mistakes) - maxReportedMistakes; omitted > 0 {
+		errs = multierror.Append(errs, &Mistake{File: c.file.Name, Message: fmt.Sprintf("and %d more", omitted)})
 	}
 	return errs.ErrorOrNil()
 }
 
-// checkOneOf adds a problem if value is not in allowed. kind describes the allowed values in the
+// checkOneOf adds a mistake if value is not in allowed. kind describes the allowed values in the
 // message, such as "a severity".
 func (c *validator) checkOneOf(pos Position, value, kind string, allowed []string) {
 	if slices.Contains(allowed, value) {
@@ -175,12 +175,12 @@ func (c *validator) checkOneOf(pos Position, value, kind string, allowed []strin
 	if hint == "" && len(allowed) > 0 && len(allowed) <= 12 {
 		hint = "; choose one of " + strings.Join(allowed, ", ")
 	}
-	c.addProblem(pos, "%q is not %s%s", value, kind, hint)
+	c.addMistake(pos, "%q is not %s%s", value, kind, hint)
 }
 
 func (c *validator) checkRequired(pos Position, key, text string) {
 	if strings.TrimSpace(text) == "" {
-		c.addProblem(pos, "%q is missing", key)
+		c.addMistake(pos, "%q is missing", key)
 	}
 }
 
@@ -207,18 +207,18 @@ func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
 			}
 			c.checkOneOf(entry.Position, name, "an option of "+id, names)
 		} else if value < option.Min || value > option.Max {
-			c.addProblem(entry.Position, "%s must be between %d and %d", name, option.Min, option.Max)
+			c.addMistake(entry.Position, "%s must be between %d and %d", name, option.Min, option.Max)
 		}
 	}
 }
 
-// checkRulePattern adds a problem if pattern is malformed or matches no rule id.
+// checkRulePattern adds a mistake if pattern is malformed or matches no rule id.
 func (c *validator) checkRulePattern(pos Position, pattern string) {
 	if len(c.file.customRules) == 0 && strings.HasPrefix(pattern, lint.CustomRulePrefix) {
 		return
 	}
 	if _, err := rules.Matching(c.file.knownRules(), pattern); err != nil {
-		c.addProblem(pos, "%v", err)
+		c.addMistake(pos, "%v", err)
 	}
 }
 
@@ -239,7 +239,7 @@ func (c *validator) checkProfile(i int) {
 		c.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
 	}
 	if slices.Index(c.file.ProfileNames(), p.Name) < len(analyze.Profiles())+i {
-		c.addProblem(pos, "the profile %q is already defined", p.Name)
+		c.addMistake(pos, "the profile %q is already defined", p.Name)
 	}
 }
 
@@ -268,11 +268,11 @@ func (c *validator) checkSuppression(entry *Located[Suppression]) {
 	}
 	for _, pattern := range []string{s.Entity, s.Capture} {
 		if err := validatePattern(pattern); err != nil {
-			c.addProblem(pos, "%q is not a valid pattern: %v", pattern, err)
+			c.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
 		}
 	}
 	if _, err := time.Parse(time.DateOnly, s.Expires); s.Expires != "" && err != nil {
-		c.addProblem(pos, "%q is not a date such as 2027-01-31", s.Expires)
+		c.addMistake(pos, "%q is not a date such as 2027-01-31", s.Expires)
 	}
 }
 
@@ -397,7 +397,7 @@ func FindForCapture(capturePath string) (path string, nearCapture bool, err erro
 }
 
 // Read reads and parses the configuration file at path. name identifies the file in messages.
-// customRules and errors are as for Parse; an I/O error is returned as a *Problem too.
+// customRules and errors are as for Parse; an I/O error is returned as a *Mistake too.
 func Read(path, name string, customRules ...*lint.Rule) (*File, error) {
 	var text []byte
 	file, err := os.Open(path)
@@ -406,7 +406,7 @@ func Read(path, name string, customRules ...*lint.Rule) (*File, error) {
 		text, err = io.ReadAll(io.LimitReader(file, maxFileBytes+1))
 	}
 	if err != nil {
-		return nil, &Problem{File: name, Message: safefile.StripPath(err).Error()}
+		return nil, &Mistake{File: name, Message: safefile.StripPath(err).Error()}
 	}
 	return Parse(name, text, customRules...)
 }

@@ -234,7 +234,7 @@ func TestParse_ErrorWrapsProblems(t *testing.T) {
 	if !ok || len(all.Errors) != 2 {
 		t.Fatalf("got %#v", err)
 	}
-	var first *config.Problem
+	var first *config.Mistake
 	if !errors.As(err, &first) || first.File != "my.yaml" || first.Line != 2 {
 		t.Errorf("got %+v", first)
 	}

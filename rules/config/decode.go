@@ -25,11 +25,11 @@ const (
 	maxFileBytes         = 64 << 10
 	maxFlowDepth         = 16 // nesting depth of brackets and braces
 	maxIndicatorsPerLine = 64 // YAML indicators "- ", "? " and ": " per line
-	maxReportedProblems  = 20 // problems listed in one error
+	maxReportedMistakes  = 20 // mistakes listed in one error
 )
 
-// A Problem is a mistake in a configuration file, with its source position.
-type Problem struct {
+// A Mistake is an error in a configuration file, with its source position.
+type Mistake struct {
 	File string
 	Position
 	Message string
@@ -41,7 +41,7 @@ type Position struct{ Line, Column int }
 
 // Error returns "file:line:column: message", with control characters escaped. The position is
 // omitted if it is zero.
-func (p *Problem) Error() string {
+func (p *Mistake) Error() string {
 	position := ""
 	if p.Line > 0 {
 		position = fmt.Sprintf(":%d:%d", p.Line, p.Column)
@@ -49,12 +49,12 @@ func (p *Problem) Error() string {
 	return escape.Sanitize(text.Untrusted(p.File).String() + position + ": " + p.Message)
 }
 
-func newDecodeProblem(file string, err error) *Problem {
+func newDecodeMistake(file string, err error) *Mistake {
 	yamlErr, ok := errors.AsType[yaml.Error](err)
 	if !ok {
-		return &Problem{File: file, Message: err.Error()}
+		return &Mistake{File: file, Message: err.Error()}
 	}
-	p := &Problem{File: file, Position: positionOf(yamlErr.GetToken()), Message: yamlErr.GetMessage()}
+	p := &Mistake{File: file, Position: positionOf(yamlErr.GetToken()), Message: yamlErr.GetMessage()}
 	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
 		p.Message = "expected " + describeKind(typeErr.DstType.Kind())
 	}

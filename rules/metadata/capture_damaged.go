@@ -168,7 +168,7 @@ func reportClusterMismatch(pass *diagnosis.Pass) {
 func reportUnreadableStores(pass *diagnosis.Pass) {
 	var all []lint.Finding
 	for _, store := range pass.Snapshot.Stores {
-		for _, problem := range store.Problems {
+		for _, problem := range store.ReadErrors {
 			if isTornTail(store, problem) || problem.Cause.PreventsReading() {
 				continue
 			}
@@ -183,7 +183,7 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 				Observed: reason,
 				Expected: "a complete, readable store",
 				Why:      "The values read from the store may be outdated or incomplete.",
-				Pos:      pass.Snapshot.ProblemPos(store, problem),
+				Pos:      pass.Snapshot.ReadErrorPos(store, problem),
 				Actions:  advice.New(actions.Recapture, "Copy the whole store again while no process writes to it."),
 			})
 		}
@@ -199,8 +199,8 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 }
 
 // formatStorePosition returns the file and, if known, the byte offset of a problem in a store.
-func formatStorePosition(s *evidence.Capture, store *stores.Store, problem stores.Problem) string {
-	place := s.ProblemFile(store, problem).String()
+func formatStorePosition(s *evidence.Capture, store *stores.Store, problem stores.ReadError) string {
+	place := s.ReadErrorFile(store, problem).String()
 	if problem.Offset > 0 {
 		place += fmt.Sprintf(", byte %d", problem.Offset)
 	}

@@ -21,12 +21,12 @@ var EtcdMemberUnreachable = &lint.Rule{
 }
 
 func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
-	manifest := pass.Snapshot.Manifest
+	record := pass.Snapshot.Record
 	// if no read succeeded, the whole store is unavailable, which the verdict reports
-	if !manifest.MetadataStoreResponded() || len(manifest.EtcdConnectFailures) == 0 {
+	if !record.MetadataStoreResponded() || len(record.EtcdConnectFailures) == 0 {
 		return
 	}
-	failures := manifest.EtcdConnectFailures
+	failures := record.EtcdConnectFailures
 	var addresses []text.Untrusted
 	for _, failure := range failures {
 		if failure.Address != "" {

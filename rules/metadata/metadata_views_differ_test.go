@@ -17,7 +17,7 @@ func TestMayHaveChangedDuringCapture_NodesConfiguration(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Module("rules/testdata/policy-frozen/pinned-elsewhere.txtar"))
 	modified, _ := s.Nodes.ModifiedAt.Time()
 	for after, want := range map[time.Duration]bool{-time.Second: true, 0: true, time.Second: false} {
-		s.Manifest = &evidence.Manifest{CapturedAt: modified.Add(after)}
+		s.Record = &evidence.CaptureRecord{CapturedAt: modified.Add(after)}
 		if mayHaveChangedDuringCapture(s, documents.NodesConfig) != want || mayHaveChangedDuringCapture(s, documents.PartitionTable) {
 			t.Errorf("captured %v after the modification: want %t", after, want)
 		}
@@ -48,7 +48,7 @@ func TestMayHaveChangedDuringCapture_LogsUnlessUncachedSegmentIsOld(t *testing.T
 	}{{1, maxRecordsOfNewSegment, true}, {1, maxRecordsOfNewSegment + 1, false}, {2, maxRecordsOfNewSegment + 1, true}} {
 		s, cached := testcapture.ReadFile(t, path), testcapture.ReadFile(t, path).Logs
 		cached.Get(0).Segments = cached.Get(0).Segments[:test.cachedSegments]
-		s.Manifest, s.Cached.Logs = &evidence.Manifest{CapturedAt: time.Unix(1, 0)}, cached
+		s.Record, s.Cached.Logs = &evidence.CaptureRecord{CapturedAt: time.Unix(1, 0)}, cached
 		s.Live.Loglets = []evidence.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
 		if got := mayHaveChangedDuringCapture(s, documents.BifrostConfig); got != test.want {
 			t.Errorf("%+v: got %t", test, got)

@@ -29,7 +29,7 @@ func reportPastedDataLoss(pass *diagnosis.Pass) {
 // if there is no nodes configuration with which the health of the cluster could be assessed.
 func reportPastedDownNodes(pass *diagnosis.Pass) {
 	s := pass.Snapshot
-	if s.Pasted == nil || s.Nodes != nil || s.Manifest != nil {
+	if s.Pasted == nil || s.Nodes != nil || s.Record != nil {
 		return
 	}
 	for _, observation := range s.ReportedDown() {

@@ -26,8 +26,8 @@ func capturePos(s *evidence.Capture) text.Position {
 		return lint.DocumentPos(cmp.Or(s.Document(documents.NodesConfig), s.Documents[0]))
 	case len(s.Gaps) > 0:
 		return text.Position{File: s.Gaps[0].Source}
-	case s.Manifest != nil && s.Manifest.Source != nil:
-		return s.Manifest.Source.Pos(0, "")
+	case s.Record != nil && s.Record.Source != nil:
+		return s.Record.Source.Pos(0, "")
 	}
 	return text.Position{}
 }

@@ -12,7 +12,7 @@ import (
 
 // describeHolders returns one or two sentences that name the records of gap and the disks that have
 // them.
-func describeHolders(gap *durability.Gap) string {
+func describeHolders(gap *durability.Hole) string {
 	switch {
 	case len(gap.Unflushed) > 0:
 		return fmt.Sprintf("Only the %s on %s %s known to have %v. %s not flushed them, and would lose them in a crash.",

@@ -18,16 +18,16 @@ import (
 
 const (
 	maxNameLength = 1024 // bytes in the name of a member
-	maxProblems   = 1000 // recorded per archive
+	maxReadErrors = 1000 // recorded per archive
 )
 
 // An archive is an fs.FS of the members of one archive file.
 type archive struct {
-	fsys     fs.FS
-	path     string // path of the archive file in fsys
-	budget   *extractionBudget
-	nodes    map[string]*memberNode // keyed by cleaned member name
-	problems []Problem
+	fsys       fs.FS
+	path       string // path of the archive file in fsys
+	budget     *extractionBudget
+	nodes      map[string]*memberNode // keyed by cleaned member name
+	readErrors []ReadError
 }
 
 // A memberNode is a member or a directory in the tree of an archive. It implements fs.FileInfo.
@@ -47,7 +47,7 @@ func (n *memberNode) Sys() any           { return nil }
 
 // openArchive makes one pass over the archive file name in fsys. It indexes the members, and adds
 // those that cannot be read in place to kept. It never fails: an unreadable archive is empty and
-// has a Problem that gives the reason.
+// has a ReadError that gives the reason.
 func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, kept *storage) *archive {
 	a := &archive{fsys: fsys, path: name, budget: budget, nodes: make(map[string]*memberNode)}
 	a.nodes["."] = &memberNode{name: ".", mode: fs.ModeDir, children: make(map[string]*memberNode)}
@@ -55,7 +55,7 @@ func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, ke
 		return a.readMember(h, r, kept)
 	})
 	if err != nil {
-		a.addProblem(".", describeError(err))
+		a.addReadError(".", describeError(err))
 	}
 	return a
 }
@@ -82,34 +82,34 @@ func (a *archive) readMember(h memberHeader, r io.Reader, kept *storage) error {
 	return nil // zip members are independent; a damaged tar fails again on the next header
 }
 
-// addProblem records a problem with the member name, or with the archive itself if name is ".".
-// Problems beyond maxProblems are dropped, except for a limit that ends the pass.
-func (a *archive) addProblem(name string, err error) {
+// addReadError records a read error with the member name, or with the archive itself if name is ".".
+// ReadErrors beyond maxReadErrors are dropped, except for a limit that ends the pass.
+func (a *archive) addReadError(name string, err error) {
 	endsPass := name == "." && errors.Is(err, errors.ErrUnsupported)
-	if len(a.problems) < maxProblems || endsPass {
-		a.problems = append(a.problems, Problem{name, err})
+	if len(a.readErrors) < maxReadErrors || endsPass {
+		a.readErrors = append(a.readErrors, ReadError{name, err})
 	}
 }
 
 // addMember inserts n into the archive's tree under the cleaned name of h. It resolves hard links,
-// and records invalid names, name conflicts and damage as problems.
+// and records invalid names, name conflicts and damage as read errors.
 func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 	name := cleanMemberName(h.name)
 	switch {
 	case len(h.name) > maxNameLength:
-		a.addProblem(".", fmt.Errorf("skipped a member whose name is longer than %d bytes: %q", maxNameLength,
+		a.addReadError(".", fmt.Errorf("skipped a member whose name is longer than %d bytes: %q", maxNameLength,
 			text.Truncate(h.name, 80)))
 		return nil
 	case n.mode.IsDir():
 		_, err := a.ensureDir(name)
 		return err
 	case name == ".":
-		a.addProblem(".", fmt.Errorf("skipped a member without a name: %q", text.Truncate(h.name, 80)))
+		a.addReadError(".", fmt.Errorf("skipped a member without a name: %q", text.Truncate(h.name, 80)))
 		return nil
 	case h.linkTarget != "":
 		target := a.nodes[cleanMemberName(h.linkTarget)]
 		if target == nil || !target.mode.IsRegular() {
-			a.addProblem(".", fmt.Errorf("%q is a link to %q, which does not precede it in the archive",
+			a.addReadError(".", fmt.Errorf("%q is a link to %q, which does not precede it in the archive",
 				text.Truncate(h.name, 80), text.Truncate(h.linkTarget, 80)))
 			return nil
 		}
@@ -120,17 +120,17 @@ func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 		return err
 	}
 	if existing := a.nodes[name]; existing != nil && existing.mode.IsDir() {
-		a.addProblem(name, errFileAndDirectory)
+		a.addReadError(name, errFileAndDirectory)
 		return nil
 	} else if existing != nil {
-		a.addProblem(name, errors.New("occurs more than once in the archive: the last occurrence is used"))
+		a.addReadError(name, errors.New("occurs more than once in the archive: the last occurrence is used"))
 	}
 	switch {
 	case damage != nil && n.size < h.size:
-		a.addProblem(name, fmt.Errorf("only %d of %d bytes can be read: %w", n.size, h.size, describeError(damage)))
+		a.addReadError(name, fmt.Errorf("only %d of %d bytes can be read: %w", n.size, h.size, describeError(damage)))
 	// a size of -1 means a compressed file, whose damage is reported for the archive
 	case damage != nil && h.size >= 0:
-		a.addProblem(name, describeError(damage))
+		a.addReadError(name, describeError(damage))
 	}
 	n.name = name
 	a.nodes[name] = n
@@ -157,7 +157,7 @@ func (a *archive) ensureDir(name string) (*memberNode, error) {
 		return nil, err
 	}
 	if n != nil {
-		a.addProblem(name, errFileAndDirectory)
+		a.addReadError(name, errFileAndDirectory)
 	}
 	n = &memberNode{name: name, mode: fs.ModeDir, children: make(map[string]*memberNode)}
 	a.nodes[name] = n

@@ -55,7 +55,7 @@ func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
 			before = whole
 			// one zero block suffices as the end marker of a tar
 			if f, _ := detectFormat(tree.index.base, "x", newBudget(1<<20)); f.container != noContainer &&
-				formatProblems(tree) == "" && !(name == "a-tar" && len(packed)-end <= tarBlockSize) {
+				formatReadErrors(tree) == "" && !(name == "a-tar" && len(packed)-end <= tarBlockSize) {
 				t.Fatalf("%s cut at %d of %d: no problem is reported", name, end, len(packed))
 			}
 		}
@@ -70,8 +70,8 @@ func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
 	} {
 		for end := 20; end < len(packed); end++ {
 			tree := newTestFS(map[string][]byte{"x": packed[:end]})
-			if text := readAllFiles(t, tree)["x"]; !strings.HasPrefix(smallFiles["c/d/third"], text) || formatProblems(tree) == "" {
-				t.Fatalf("%s cut at %d: %q %s", name, end, text, formatProblems(tree))
+			if text := readAllFiles(t, tree)["x"]; !strings.HasPrefix(smallFiles["c/d/third"], text) || formatReadErrors(tree) == "" {
+				t.Fatalf("%s cut at %d: %q %s", name, end, text, formatReadErrors(tree))
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 	for _, text := range [][]byte{packed, makeGzip(t, packed)} {
 		tree := newTestFS(map[string][]byte{"x": text})
 		checkFiles(t, readAllFiles(t, tree), fileMap{"x/a/first": smallFiles["a/first"]})
-		if got, want := formatProblems(tree), "x: the archive is damaged: the rest was not read"; got != want {
+		if got, want := formatReadErrors(tree), "x: the archive is damaged: the rest was not read"; got != want {
 			t.Errorf("problems: %s, want %s", got, want)
 		}
 	}
@@ -104,7 +104,7 @@ func TestFS_ReportsFlippedBits(t *testing.T) {
 			// Every format but uncompressed tar protects its content with a checksum.
 			for file, text := range got {
 				if want, ok := smallFiles[strings.TrimPrefix(file, "x/")]; ok && text != want &&
-					formatProblems(tree) == "" && name != "a-tar" {
+					formatReadErrors(tree) == "" && name != "a-tar" {
 					t.Fatalf("%s: byte %d became %q: %s is %.60q and no problem is reported", name, i, damaged[i], file, text)
 				}
 			}
@@ -149,8 +149,8 @@ func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
 		if total > sizeLimit+len(test.packed)*50 || test.firstReadable != (got["x/1"] == "fine") {
 			t.Errorf("%s: %d bytes in %d files", name, total, len(got))
 		}
-		if !strings.Contains(formatProblems(tree), test.want) {
-			t.Errorf("%s: problems: %s, want %s", name, formatProblems(tree), test.want)
+		if !strings.Contains(formatReadErrors(tree), test.want) {
+			t.Errorf("%s: problems: %s, want %s", name, formatReadErrors(tree), test.want)
 		}
 	}
 }
@@ -174,8 +174,8 @@ func TestFS_SizeLimitCoversAllMembers(t *testing.T) {
 				whole++
 			}
 		}
-		if whole < 3 || whole == 5 || total > 350_000 || !strings.Contains(formatProblems(tree), errSizeLimit.Error()) {
-			t.Errorf("%s: %d whole files, %d bytes; %s", name, whole, total, formatProblems(tree))
+		if whole < 3 || whole == 5 || total > 350_000 || !strings.Contains(formatReadErrors(tree), errSizeLimit.Error()) {
+			t.Errorf("%s: %d whole files, %d bytes; %s", name, whole, total, formatReadErrors(tree))
 		}
 	}
 }
@@ -191,8 +191,8 @@ func TestFS_LimitsMemberCount(t *testing.T) {
 	} {
 		tree := newLimitedFS(packed, 1<<30, 20)
 		if got := len(readAllFiles(t, tree)); got > 20 ||
-			formatProblems(tree) != "x: the archive has more than 100,000 files: the rest was not read" {
-			t.Errorf("%s: %d files; %s", name, got, formatProblems(tree))
+			formatReadErrors(tree) != "x: the archive has more than 100,000 files: the rest was not read" {
+			t.Errorf("%s: %d files; %s", name, got, formatReadErrors(tree))
 		}
 	}
 }
@@ -223,8 +223,8 @@ func TestFS_ReadsSparseFiles(t *testing.T) {
 			got := readAllFiles(t, tree)
 			if strings.HasPrefix(name, "hole") {
 				checkFiles(t, got, fileMap{"x/hole": whole})
-			} else if want := " of 10737418244 bytes can be read: " + errSizeLimit.Error(); len(got["x/huge"]) > 3<<20 || !strings.Contains(formatProblems(tree), want) {
-				t.Errorf("%s: %d bytes; %s", name, len(got["x/huge"]), formatProblems(tree))
+			} else if want := " of 10737418244 bytes can be read: " + errSizeLimit.Error(); len(got["x/huge"]) > 3<<20 || !strings.Contains(formatReadErrors(tree), want) {
+				t.Errorf("%s: %d bytes; %s", name, len(got["x/huge"]), formatReadErrors(tree))
 			}
 		}
 	}
@@ -300,7 +300,7 @@ func FuzzFS(f *testing.F) {
 
 // A new database is mostly zeros, and a Zstandard window may be larger than the whole content. Both
 // must be readable. An input that needs far more memory than its size justifies is reported as a
-// problem.
+// read error.
 func TestFS_ReadsHighlyCompressedData(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
@@ -322,8 +322,8 @@ func TestFS_ReadsHighlyCompressedData(t *testing.T) {
 			test.text += test.text
 		}
 		tree := newTestFS(map[string][]byte{"x": packed})
-		if got := readAllFiles(t, tree)["x"]; got != test.text || formatProblems(tree) != "" {
-			t.Errorf("%s: %d bytes of %d packed, %s", name, len(got), len(packed), formatProblems(tree))
+		if got := readAllFiles(t, tree)["x"]; got != test.text || formatReadErrors(tree) != "" {
+			t.Errorf("%s: %d bytes of %d packed, %s", name, len(got), len(packed), formatReadErrors(tree))
 		}
 	}
 	// A compressor that knows the input size declares that size instead of a window.
@@ -336,13 +336,13 @@ func TestFS_ReadsHighlyCompressedData(t *testing.T) {
 		packed := single.EncodeAll([]byte(text), nil)
 		tree := newTestFS(map[string][]byte{"x": packed})
 		if got := readAllFiles(t, tree)["x"]; got != text {
-			t.Errorf("%s: %d bytes of %d, %d packed: %s", name, len(got), len(text), len(packed), formatProblems(tree))
+			t.Errorf("%s: %d bytes of %d, %d packed: %s", name, len(got), len(text), len(packed), formatReadErrors(tree))
 		}
 	}
 	packed := makeZstd(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
 	tree := newTestFS(map[string][]byte{"x": packed})
-	const wantProblem = "x: decompression needs too much memory: extract the archive first"
-	if got := readAllFiles(t, tree)["x"]; got != "" || formatProblems(tree) != wantProblem {
-		t.Errorf("%d bytes of %d packed: %s", len(got), len(packed), formatProblems(tree))
+	const wantReadError = "x: decompression needs too much memory: extract the archive first"
+	if got := readAllFiles(t, tree)["x"]; got != "" || formatReadErrors(tree) != wantReadError {
+		t.Errorf("%d bytes of %d packed: %s", len(got), len(packed), formatReadErrors(tree))
 	}
 }

@@ -5,7 +5,7 @@
 //
 // The format is detected from a file's content, not from its name. A damaged archive is read up to
 // the damage. The unreadable remainder, and every member that is skipped on purpose, is reported as
-// a Problem.
+// a ReadError.
 //
 // # Members
 //
@@ -18,7 +18,7 @@
 //
 // Archives are opened up to two levels deep. To defuse decompression bombs, a small archive may not
 // expand much more than real metadata does, and a large one to at most 1 GiB or 50 times its size,
-// whichever is more. An archive may have at most 100,000 files. Exceeding a limit is a Problem
+// whichever is more. An archive may have at most 100,000 files. Exceeding a limit is a ReadError
 // that matches errors.ErrUnsupported.
 //
 // # Memory

@@ -38,7 +38,7 @@ func (t *FS) Release() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for m, contents := range t.opened {
-		t.index.rememberProblems(m, contents.Problems())
+		t.index.rememberReadErrors(m, contents.ReadErrors())
 	}
 	if t.storage != nil {
 		t.storage.close()

@@ -155,9 +155,9 @@ func withDirPrefix(dir string, content fileMap) fileMap {
 	return moved
 }
 
-func formatProblems(tree *FS) string {
+func formatReadErrors(tree *FS) string {
 	var lines []string
-	for _, p := range tree.Problems() {
+	for _, p := range tree.ReadErrors() {
 		lines = append(lines, p.Path+": "+p.Err.Error())
 	}
 	return strings.Join(lines, "\n")
@@ -200,7 +200,7 @@ func TestFS_ShowsArchivesAsDirectories(t *testing.T) {
 			want := withDirPrefix("in/"+name, sampleFiles)
 			want["in/file"] = "x"
 			checkFiles(t, readAllFiles(t, tree), want)
-			if got := formatProblems(tree); got != "" {
+			if got := formatReadErrors(tree); got != "" {
 				t.Errorf("problems: %s", got)
 			}
 			if err := fstest.TestFS(tree, slices.Collect(maps.Keys(want))...); err != nil {
@@ -268,7 +268,7 @@ func TestFS_ReadsNestedArchives(t *testing.T) {
 			maps.Copy(want, withDirPrefix(outerName+"/in/"+name, small))
 		}
 		checkFiles(t, readAllFiles(t, tree), want)
-		if got := formatProblems(tree); got != "" {
+		if got := formatReadErrors(tree); got != "" {
 			t.Errorf("%s: %s", outerName, got)
 		}
 	}
@@ -287,7 +287,7 @@ func TestFS_LimitsNestingDepth(t *testing.T) {
 		"g.gz.gz":                       string(makeGzip(t, third)),
 	})
 	want := "first.tar/second.zip/third.gz: archives nested three levels deep are not opened"
-	if got := formatProblems(tree); got != want {
+	if got := formatReadErrors(tree); got != want {
 		t.Errorf("problems:\n%s\nwant\n%s", got, want)
 	}
 }
@@ -334,7 +334,7 @@ func TestFS_SanitizesMemberNames(t *testing.T) {
 	checkFiles(t, readAllFiles(t, tree), want)
 	for _, dir := range []string{"t", "z"} {
 		for _, reason := range []string{"skipped a member whose name is longer than 1024 bytes", "skipped a member without a name"} {
-			if got := formatProblems(tree); !strings.Contains(got, dir+": "+reason+": ") {
+			if got := formatReadErrors(tree); !strings.Contains(got, dir+": "+reason+": ") {
 				t.Errorf("problem %q is not reported for %s:\n%.300s", reason, dir, got)
 			}
 		}
@@ -387,7 +387,7 @@ X: "outward" is a link to "/etc/passwd", which does not precede it in the archiv
 X/a: both a file and a directory in the archive: the file was skipped
 X/a: both a file and a directory in the archive: the file was skipped
 X/twice: occurs more than once in the archive: the last occurrence is used`, "X", name)
-		if got := formatProblems(tree); got != want {
+		if got := formatReadErrors(tree); got != want {
 			t.Errorf("problems:\n%s\nwant\n%s", got, want)
 		}
 	}

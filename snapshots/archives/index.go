@@ -27,10 +27,10 @@ type index struct {
 	// scannedDirs has the directories of base whose mounts are known. The value is true if the
 	// directory is free of links, pipes and devices.
 	scannedDirs map[string]bool
-	// tooDeep has a problem for each archive that is beyond maxNestingDepth.
-	tooDeep []Problem
-	// released has the problems of the damaged archives that some view has opened and released.
-	released map[*mount][]Problem
+	// tooDeep has a read error for each archive that is beyond maxNestingDepth.
+	tooDeep []ReadError
+	// released has the read errors of the damaged archives that some view has opened and released.
+	released map[*mount][]ReadError
 }
 
 // A probedFile is a file of the base file system whose format has been detected.
@@ -55,7 +55,7 @@ func newIndex(base fs.FS, depth int, budget *extractionBudget) *index {
 		probed:      make(map[string]*probedFile),
 		mounts:      make(map[string]*mount),
 		scannedDirs: make(map[string]bool),
-		released:    make(map[*mount][]Problem),
+		released:    make(map[*mount][]ReadError),
 	}
 }
 
@@ -80,7 +80,7 @@ func (x *index) probe(name string) (*probedFile, error) {
 		}
 	}
 	if file.format.canOpen() && x.depth == maxNestingDepth {
-		x.tooDeep = append(x.tooDeep, Problem{name, errNestedTooDeep})
+		x.tooDeep = append(x.tooDeep, ReadError{name, errNestedTooDeep})
 		file.format = format{}
 	}
 	x.probed[name] = file

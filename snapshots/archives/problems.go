@@ -29,8 +29,8 @@ var (
 	errOnlyExtension    = errors.New("has the extension of an archive, but is empty or damaged")
 )
 
-// A Problem describes a part of an archive that could not be read or was skipped.
-type Problem struct {
+// A ReadError describes a part of an archive that could not be read or was skipped.
+type ReadError struct {
 	// Path is the path in the FS of the affected member, or of the archive itself.
 	Path string
 	// Err has a message for the user, which does not repeat the path. It matches
@@ -38,39 +38,39 @@ type Problem struct {
 	Err error
 }
 
-// Problems returns the problems of the archives that t has open, and of those that t or one of its
-// views has released. They are sorted by path.
-func (t *FS) Problems() []Problem { return t.ProblemsAround(".") }
+// ReadErrors returns the read errors of the archives that t has open, and of those that t or one of
+// its views has released. They are sorted by path.
+func (t *FS) ReadErrors() []ReadError { return t.ReadErrorsAround(".") }
 
-// ProblemsAround is like Problems, but only asks the archives that contain the directory dir or
+// ReadErrorsAround is like ReadErrors, but only asks the archives that contain the directory dir or
 // lie below it.
-func (t *FS) ProblemsAround(dir string) []Problem {
-	var problems []Problem
-	for m, inArchive := range t.problemsByMount(dir) {
-		for _, problem := range inArchive {
+func (t *FS) ReadErrorsAround(dir string) []ReadError {
+	var readErrors []ReadError
+	for m, inArchive := range t.readErrorsByMount(dir) {
+		for _, readErr := range inArchive {
 			if !m.isDir {
-				problem.Path = "." // report the content under the name of the compressed file
+				readErr.Path = "." // report the content under the name of the compressed file
 			}
-			problems = append(problems, Problem{path.Join(m.path, problem.Path), problem.Err})
+			readErrors = append(readErrors, ReadError{path.Join(m.path, readErr.Path), readErr.Err})
 		}
 	}
-	problems = append(problems, t.index.ownProblems()...)
-	slices.SortStableFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Path, b.Path) })
-	return problems
+	readErrors = append(readErrors, t.index.ownReadErrors()...)
+	slices.SortStableFunc(readErrors, func(a, b ReadError) int { return cmp.Compare(a.Path, b.Path) })
+	return readErrors
 }
 
-// problemsByMount returns the problems of each archive that contains dir or lies below it, with
+// readErrorsByMount returns the read errors of each archive that contains dir or lies below it, with
 // paths that are relative to the archive.
-func (t *FS) problemsByMount(dir string) map[*mount][]Problem {
+func (t *FS) readErrorsByMount(dir string) map[*mount][]ReadError {
 	if m, rest := t.resolve(dir); m != nil {
-		return map[*mount][]Problem{m: t.contents(m).ProblemsAround(rest)}
+		return map[*mount][]ReadError{m: t.contents(m).ReadErrorsAround(rest)}
 	}
-	byMount := t.index.releasedProblems(dir)
+	byMount := t.index.releasedReadErrors(dir)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for m, contents := range t.opened {
 		if m.isBelow(dir) {
-			byMount[m] = contents.Problems()
+			byMount[m] = contents.ReadErrors()
 		}
 	}
 	return byMount
@@ -82,35 +82,35 @@ func (m *mount) isBelow(dir string) bool {
 	return dir == "." || hasAncestor
 }
 
-// rememberProblems records the problems of the archive m, which is being released.
-func (x *index) rememberProblems(m *mount, problems []Problem) {
+// rememberReadErrors records the read errors of the archive m, which is being released.
+func (x *index) rememberReadErrors(m *mount, readErrors []ReadError) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if len(problems) > 0 {
-		x.released[m] = problems
+	if len(readErrors) > 0 {
+		x.released[m] = readErrors
 	}
 }
 
-// releasedProblems returns what rememberProblems has recorded for the archives below dir.
-func (x *index) releasedProblems(dir string) map[*mount][]Problem {
+// releasedReadErrors returns what rememberReadErrors has recorded for the archives below dir.
+func (x *index) releasedReadErrors(dir string) map[*mount][]ReadError {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	byMount := make(map[*mount][]Problem)
-	for m, problems := range x.released {
+	byMount := make(map[*mount][]ReadError)
+	for m, readErrors := range x.released {
 		if m.isBelow(dir) {
-			byMount[m] = problems
+			byMount[m] = readErrors
 		}
 	}
 	return byMount
 }
 
-// ownProblems returns the problems of the base file system, if that is an archive, without those of
-// the archives in it.
-func (x *index) ownProblems() []Problem {
+// ownReadErrors returns the read errors of the base file system, if that is an archive, without
+// those of the archives in it.
+func (x *index) ownReadErrors() []ReadError {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if a, ok := x.base.(*archive); ok {
-		return slices.Concat(x.tooDeep, a.problems)
+		return slices.Concat(x.tooDeep, a.readErrors)
 	}
 	return nil
 }
@@ -123,36 +123,36 @@ func (t *FS) Err(name string) error {
 		return t.contents(m).Err(rest)
 	}
 	if m != nil {
-		if problems := t.contents(m).Problems(); len(problems) > 0 {
-			return problems[0].Err
+		if readErrors := t.contents(m).ReadErrors(); len(readErrors) > 0 {
+			return readErrors[0].Err
 		}
 	}
 	t.index.mu.Lock()
 	defer t.index.mu.Unlock()
 	if a, ok := t.index.base.(*archive); ok && name == "." {
-		return findProblem(a.problems, name)
+		return findReadError(a.readErrors, name)
 	}
 	if file := t.index.probed[name]; file != nil && file.format.unsupported != "" {
 		return file.format.unsupportedError()
 	}
 	isOnlyNamedCompressed := m == nil && trimCompressionExt(name) != name
 	if hasArchiveExtension(name) || isOnlyNamedCompressed {
-		return cmp.Or(findProblem(t.index.tooDeep, name), errOnlyExtension)
+		return cmp.Or(findReadError(t.index.tooDeep, name), errOnlyExtension)
 	}
 	return nil
 }
 
-// findProblem returns the error of the first of problems that has the path name, or nil.
-func findProblem(problems []Problem, name string) error {
-	for _, problem := range problems {
-		if problem.Path == name {
-			return problem.Err
+// findReadError returns the error of the first of read errors that has the path name, or nil.
+func findReadError(readErrors []ReadError, name string) error {
+	for _, readErr := range readErrors {
+		if readErr.Path == name {
+			return readErr.Err
 		}
 	}
 	return nil
 }
 
-// describeError translates a decoder error into a Problem.Err, with the same wording for all
+// describeError translates a decoder error into a ReadError.Err, with the same wording for all
 // archive formats.
 func describeError(err error) error {
 	corrupt := flate.CorruptInputError(0)

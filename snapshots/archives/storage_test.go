@@ -108,9 +108,9 @@ func TestStorage_TemporaryFileIsBoundedByExtractionLimit(t *testing.T) {
 	tree := newFSWith(fstest.MapFS{"x": {Data: packed}}, kept)
 	readAllFiles(t, tree)
 	limit := newBudget(int64(len(packed))).bytesLeft.Load()
-	if problems := tree.Problems(); len(problems) != 1 || !errors.Is(problems[0].Err, errors.ErrUnsupported) ||
+	if readErrors := tree.ReadErrors(); len(readErrors) != 1 || !errors.Is(readErrors[0].Err, errors.ErrUnsupported) ||
 		limit > 512<<10 || kept.fileBytes+kept.memoryBytes > limit+256<<10 {
-		t.Errorf("%d bytes were stored with a limit of %d: %v", kept.fileBytes+kept.memoryBytes, limit, problems)
+		t.Errorf("%d bytes were stored with a limit of %d: %v", kept.fileBytes+kept.memoryBytes, limit, readErrors)
 	}
 }
 
@@ -122,8 +122,8 @@ func TestStorage_WorksWithoutTemporaryDirectory(t *testing.T) {
 
 	full := newFSWith(base, &storage{memoryBytes: maxMemoryWithoutFile - 2000})
 	readAllFiles(t, full)
-	if problems := full.Problems(); len(problems) == 0 || problems[0].Path != "x" || !errors.Is(problems[0].Err, errNoRoom) {
-		t.Errorf("without room: %v", problems)
+	if readErrors := full.ReadErrors(); len(readErrors) == 0 || readErrors[0].Path != "x" || !errors.Is(readErrors[0].Err, errNoRoom) {
+		t.Errorf("without room: %v", readErrors)
 	}
 }
 
@@ -166,7 +166,7 @@ func TestRelease_ClosesTemporaryFileAndLeavesOtherViews(t *testing.T) {
 }
 
 // The limit applies to each opening: it is neither used up by earlier ones, nor lifted.
-func TestRelease_KeepsExtractionLimitAndProblems(t *testing.T) {
+func TestRelease_KeepsExtractionLimitAndReadErrors(t *testing.T) {
 	tree := newTestFS(map[string][]byte{
 		"fits": makeGzip(t, make([]byte, baseSizeLimit*3/4)),
 		"bomb": makeGzip(t, make([]byte, baseSizeLimit*4)),
@@ -174,9 +174,9 @@ func TestRelease_KeepsExtractionLimitAndProblems(t *testing.T) {
 	for range 3 {
 		readAllFiles(t, tree)
 		tree.Release()
-		problems := tree.View().Problems()
-		if len(problems) != 1 || problems[0].Path != "bomb" || !errors.Is(problems[0].Err, errSizeLimit) {
-			t.Fatalf("got the problems %v", problems)
+		readErrors := tree.View().ReadErrors()
+		if len(readErrors) != 1 || readErrors[0].Path != "bomb" || !errors.Is(readErrors[0].Err, errSizeLimit) {
+			t.Fatalf("got the problems %v", readErrors)
 		}
 	}
 }

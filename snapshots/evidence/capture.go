@@ -60,8 +60,8 @@ type Capture struct {
 	IngressReadsFailed bool
 	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
-	// Manifest records how the capture was taken, or is nil if the capture has no manifest.
-	Manifest *Manifest
+	// Record records how the capture was taken, or is nil if the capture has no such record.
+	Record *CaptureRecord
 	// Pasted holds the facts from restatectl's human-readable output. It is nil if there are none,
 	// or if both Nodes and Logs are set, which supersede them.
 	Pasted *pasted.Output
@@ -132,15 +132,15 @@ func (s *Capture) NoResponseReason() FailureReason {
 		// only a node that has no id yet counts
 		seen[s.Observations[i].Reason] = s.Observations[i].Target.ID == 0
 	}
-	if s.Manifest != nil && !s.Manifest.anySucceeded {
-		maps.Copy(seen, s.Manifest.failureReasons)
+	if s.Record != nil && !s.Record.anySucceeded {
+		maps.Copy(seen, s.Record.failureReasons)
 	}
 	for _, reason := range reasonsBySpecificity {
 		if seen[reason] {
 			return reason
 		}
 	}
-	if s.Manifest.MetadataStoreUnresponsive() && !slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return !r.Failed }) {
+	if s.Record.MetadataStoreUnresponsive() && !slices.ContainsFunc(s.Record.Requests, func(r Request) bool { return !r.Failed }) {
 		return NoControlPlane
 	}
 	return ""
@@ -177,7 +177,7 @@ func (s *Capture) ShowsSchemaEncoding() bool {
 			return value.Key == s.Schema.Key() && len(value.Payload) > 0 && value.Version >= uint32(s.Schema.Version)
 		})
 	})
-	isFromOldClient := s.Manifest != nil && !s.Manifest.restatectl.MayHave(cluster.ReadsCompactSchema)
+	isFromOldClient := s.Record != nil && !s.Record.restatectl.MayHave(cluster.ReadsCompactSchema)
 	return hasStoredValue || isFromOldClient
 }
 
@@ -248,20 +248,20 @@ func (s *Capture) StoreOf(source *text.Source) *stores.Store {
 	return nil
 }
 
-// ProblemPos returns the position at which to report a problem of store: the document with the
-// problem's key if there is one, and otherwise the affected file, without an excerpt.
-func (s *Capture) ProblemPos(store *stores.Store, problem stores.Problem) text.Position {
-	if d := s.DocumentByKey(problem.Key); d != nil && d.Kind.IsStored() {
+// ReadErrorPos returns the position at which to report a read error of store: the document with the
+// read error's key if there is one, and otherwise the affected file, without an excerpt.
+func (s *Capture) ReadErrorPos(store *stores.Store, readErr stores.ReadError) text.Position {
+	if d := s.DocumentByKey(readErr.Key); d != nil && d.Kind.IsStored() {
 		return d.Pos(d.Offset, "")
 	}
-	return text.Position{File: s.ProblemFile(store, problem), Line: 1, Column: 1}
+	return text.Position{File: s.ReadErrorFile(store, readErr), Line: 1, Column: 1}
 }
 
-// ProblemFile returns the name of the file that a problem of store concerns, or the store's name if
-// the problem names no file.
-func (s *Capture) ProblemFile(store *stores.Store, problem stores.Problem) text.Untrusted {
-	if problem.Source == "" || problem.Source == store.Name {
+// ReadErrorFile returns the name of the file that a read error of store concerns, or the store's
+// name if the read error names no file.
+func (s *Capture) ReadErrorFile(store *stores.Store, readErr stores.ReadError) text.Untrusted {
+	if readErr.Source == "" || readErr.Source == store.Name {
 		return s.StoreName(store)
 	}
-	return text.Untrusted(problem.Source)
+	return text.Untrusted(readErr.Source)
 }

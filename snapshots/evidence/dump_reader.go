@@ -19,7 +19,7 @@ import (
 // 1.8.1. The file contains metadata documents, SQL tables and a few samples of fast-changing state.
 type dumpReader struct {
 	documents    []*snapshots.PendingDocument
-	manifest     Manifest
+	record       CaptureRecord
 	observations []Observation
 	gaps         []documents.Gap
 
@@ -55,7 +55,7 @@ func readDump(tables *resultReader) (*dumpReader, error) {
 		"samples":          func() error { return d.scanner.EachElement('[', text.MaxElements, d.readSample) },
 	})
 	tables.addMissingTables(d.sampled)
-	d.gaps = append(d.gaps, d.manifest.gaps(d.source.Name)...)
+	d.gaps = append(d.gaps, d.record.gaps(d.source.Name)...)
 	return d, err
 }
 
@@ -114,8 +114,8 @@ func (d *dumpReader) readTables(tables *resultReader) error {
 					Key: key, Kind: documents.Kind(key), Failed: true, NotFound: notFoundPattern().MatchString(problem),
 					ErrorText: text.Truncate(problem, 80),
 				}
-				d.manifest.Requests = append(d.manifest.Requests, request)
-				d.manifest.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
+				d.record.Requests = append(d.record.Requests, request)
+				d.record.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
 			}),
 		})
 	})
@@ -192,8 +192,8 @@ func (d *dumpReader) readSample(n int) error {
 	err := d.readFields(map[string]func() error{
 		"captured_at": d.valueHandler(func(v gjson.Result, _ int64) {
 			progress.time, _ = time.Parse(time.RFC3339, v.Str) // zero if invalid
-			if d.manifest.CapturedAt.IsZero() {
-				d.manifest.CapturedAt = progress.time
+			if d.record.CapturedAt.IsZero() {
+				d.record.CapturedAt = progress.time
 			}
 		}),
 		"cluster_state": d.valueHandler(func(v gjson.Result, at int64) { sample.addClusterState(decodeBase64(v), at) }),

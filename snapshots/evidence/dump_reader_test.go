@@ -37,7 +37,7 @@ func TestStatusDump_OpensCompressedFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Live.Node(3).State != evidence.Dead || len(s.Live.Processors) == 0 || s.Manifest.CapturedAt.IsZero() ||
+		if s.Live.Node(3).State != evidence.Dead || len(s.Live.Processors) == 0 || s.Record.CapturedAt.IsZero() ||
 			s.Observations.Uptime(1) == 0 {
 			t.Errorf("%s: %+v", given, s)
 		}

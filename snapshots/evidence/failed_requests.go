@@ -57,7 +57,7 @@ func (r *FailedRequest) LacksRowsOf(id cluster.NodeID) bool {
 	return missing || len(r.MissingNodes) == 0
 }
 
-// FailedRequests returns the requests that the manifest records as failed, in its order, followed
+// FailedRequests returns the requests that the capture record lists as failed, in its order, followed
 // by those whose output is missing or damaged. The caller must not modify the result.
 func (s *Capture) FailedRequests() []FailedRequest { return s.failedRequests }
 
@@ -90,8 +90,8 @@ type lostRows struct {
 // WasRequested reports whether the capture asked for the document or table of the given kind,
 // successfully or not.
 func (s *Capture) WasRequested(kind documents.Kind) bool {
-	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Manifest != nil &&
-		slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return r.Kind == kind })
+	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Record != nil &&
+		slices.ContainsFunc(s.Record.Requests, func(r Request) bool { return r.Kind == kind })
 }
 
 // HasQueryResult reports whether the input contains an undamaged result of a query of table, which
@@ -120,7 +120,7 @@ const unknownColumnError = "No field named"
 
 // recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
 // if it failed or its result is partial, and to the answered requests if it had output.
-func (m *Manifest) recordFailure(request Request, entry *manifestEntry) {
+func (m *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	command, problem := entry.command.String(), entry.error.String()
 	failed := FailedRequest{}
 	through, _ := cluster.ParseNodeID(entry.through.String()) // 0 if missing
@@ -159,7 +159,7 @@ func (m *Manifest) recordFailure(request Request, entry *manifestEntry) {
 
 // addFailure completes failed from the outcome of request and its error output problem, and adds it
 // to the failed requests. It does nothing if the request returned its whole result.
-func (m *Manifest) addFailure(failed FailedRequest, request Request, problem string) {
+func (m *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
 	answered := request.NotFound && failed.Kind != documents.SnapshotRepository ||
 		strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
 	switch {
@@ -190,7 +190,7 @@ var nodeTablePattern = text.LazyRegexp(`FROM (config|loglet_workers)\b`)
 // table. In a cluster with mixed releases, a newer node warns of partial results for each older
 // one. Nodes that did not respond at all are not excused.
 func (s *Capture) excuseOlderReleases() {
-	m := s.Manifest
+	m := s.Record
 	if m == nil || m.Source == nil || s.Nodes == nil {
 		return
 	}
@@ -240,15 +240,15 @@ func (s *Capture) excuseOlderReleases() {
 // query, if other sources show the node as running and no link probe confirms the failure. The
 // missing rows are then lost evidence, and no proof of a broken link.
 func (s *Capture) dropTransientFailures() {
-	if s.Manifest == nil || s.Live == nil {
+	if s.Record == nil || s.Live == nil {
 		return
 	}
 	failures := make(map[cluster.NodeID]int)
-	for _, failed := range s.Manifest.failedRequests {
+	for _, failed := range s.Record.failedRequests {
 		for _, id := range failed.MissingNodes {
 			if failed.Kind.IsLive() {
 				failures[id]++
-			} else if failed.Through == s.Manifest.Node || s.Manifest.Node == 0 {
+			} else if failed.Through == s.Record.Node || s.Record.Node == 0 {
 				failures[id] += 2 // the probe confirms the failure
 			}
 		}

@@ -10,7 +10,7 @@ import (
 // FinalVersion returns the version of a document that the store held after all SQL queries had
 // ended, or 0 if it lacked the key. reread is false if the capture did not read the version again.
 // The receiver may be nil.
-func (m *Manifest) FinalVersion(key string) (version cluster.Version, reread bool) {
+func (m *CaptureRecord) FinalVersion(key string) (version cluster.Version, reread bool) {
 	if m != nil {
 		version, reread = m.finalVersions[key]
 	}
@@ -19,7 +19,7 @@ func (m *Manifest) FinalVersion(key string) (version cluster.Version, reread boo
 
 // IsFinalVersionLost reports whether the capture tried to read the version of the document key
 // again at its end, and got none. The receiver may be nil.
-func (m *Manifest) IsFinalVersionLost(key string) bool {
+func (m *CaptureRecord) IsFinalVersionLost(key string) bool {
 	return m != nil && slices.Contains(m.failedRereads, key)
 }
 
@@ -28,7 +28,7 @@ func (m *Manifest) IsFinalVersionLost(key string) bool {
 // then no fault of the cluster.
 func (s *Capture) ChangedDuringCapture(kind documents.Kind) bool {
 	d := s.Document(kind)
-	final, reread := s.Manifest.FinalVersion(string(kind))
+	final, reread := s.Record.FinalVersion(string(kind))
 	return reread && d != nil && final > d.Version
 }
 

@@ -27,7 +27,7 @@ func (r *Reader) Capture() *Capture {
 
 	s.Origin.HasOnlySettings = s.HasOnlySettings()
 	s.Origin.NoNodeResponded = s.NoResponseReason() != ""
-	s.Origin.QueriedAllSegments = s.Manifest != nil && slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool {
+	s.Origin.QueriedAllSegments = s.Record != nil && slices.ContainsFunc(s.Record.Requests, func(r Request) bool {
 		return r.Kind == documents.LiveLogs && !r.Failed
 	})
 	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
@@ -60,8 +60,8 @@ func (s *Capture) finalizeEvidence() {
 	s.ServerLogs = serverlog.Merge(s.ServerLogs)
 	s.UnresolvedErrors = serverlog.UnresolvedErrors(s.ServerLogs)
 	var queriedNode cluster.NodeID
-	if s.Manifest != nil {
-		queriedNode = s.Manifest.Node
+	if s.Record != nil {
+		queriedNode = s.Record.Node
 	}
 	if s.Live != nil {
 		s.Observations = append(s.Observations, s.Live.collectObservations()...)
@@ -70,7 +70,7 @@ func (s *Capture) finalizeEvidence() {
 	s.excuseOlderReleases()
 	s.dropTransientFailures()
 	s.Observations.finalize(queriedNode)
-	if s.Manifest != nil && s.Manifest.NoSnapshots {
+	if s.Record != nil && s.Record.NoSnapshots {
 		s.ensureRepository() // creates an empty repository
 	}
 	if s.Repository != nil {
@@ -103,12 +103,12 @@ func (s *Capture) describeOrigin() {
 	if len(s.Configs) > 0 {
 		origin.OtherKinds = append(origin.OtherKinds, documents.ServerConfigs)
 	}
-	if s.Manifest == nil {
+	if s.Record == nil {
 		return
 	}
 	origin.HasCaptureRecord = true
-	origin.CapturedAt = s.Manifest.CapturedAt
-	if s.Manifest.NoSnapshots {
+	origin.CapturedAt = s.Record.CapturedAt
+	if s.Record.NoSnapshots {
 		origin.OtherKinds = append(origin.OtherKinds, documents.SnapshotRepository)
 	}
 }
@@ -175,10 +175,10 @@ func (s *Capture) excuseEmptyFiles() {
 		return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
 	}
 	unresponsive := empty(documents.NodesConfig) && empty(documents.BifrostConfig) && empty(documents.PartitionTable)
-	manual := s.Manifest == nil || len(s.Manifest.Requests) == 0
+	manual := s.Record == nil || len(s.Record.Requests) == 0
 	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
 		textKind := documents.TextFileKind(string(gap.Source))
-		return gap.Empty && textKind != "" && (manual && textKind == documents.SnapshotRepository || !manual && s.Manifest.hasEmptyOutput)
+		return gap.Empty && textKind != "" && (manual && textKind == documents.SnapshotRepository || !manual && s.Record.hasEmptyOutput)
 	})
 	for i := range s.Gaps {
 		gap := &s.Gaps[i]

@@ -28,7 +28,7 @@ type decoder func(r *Reader)
 // those whose evidence it may contain: a terminal session can show a compose file, and a compose
 // file can set environment variables.
 var inputFormats = []detector{
-	detectCaptureManifest,
+	detectCaptureRecord,
 	detectServerLog,
 	detectJSONListing,
 	detectServerConfig,
@@ -71,21 +71,21 @@ func textDecoder(f *inputFile, add decoder) decoder {
 	}
 }
 
-// detectCaptureManifest detects the file in which the capture script records its requests.
-func detectCaptureManifest(f *inputFile) decoder {
-	if f.Size > maxAuxiliaryFileSize || !isManifest(f.scanner.Lookahead(manifestSniffSize)) {
+// detectCaptureRecord detects the file in which the capture script records its requests.
+func detectCaptureRecord(f *inputFile) decoder {
+	if f.Size > maxAuxiliaryFileSize || !isCaptureRecord(f.scanner.Lookahead(shortSniffSize)) {
 		return nil
 	}
 	whole := f.content(maxAuxiliaryFileSize)
-	m, observations := parseManifest(f.Source, whole)
+	m, observations := parseCaptureRecord(f.Source, whole)
 	if m == nil && path.Base(string(f.Name)) == "capture.json" && !gjson.ValidBytes(whole) {
 		return rejectFile(f, reasonNotJSON)
 	} else if m == nil {
 		return nil
 	}
 	return func(r *Reader) {
-		f.addContent(contentManifest)
-		r.capture.Manifest = m
+		f.addContent(contentCaptureRecord)
+		r.capture.Record = m
 		r.capture.Observations = append(r.capture.Observations, observations...)
 		r.capture.Gaps = append(r.capture.Gaps, m.gaps(f.Name)...)
 	}
@@ -96,7 +96,7 @@ func detectCaptureManifest(f *inputFile) decoder {
 func detectServerLog(f *inputFile) decoder {
 	name := string(f.Name)
 	if f.isCapturedOutput() ||
-		!serverlog.IsLog(f.scanner.Lookahead(manifestSniffSize)) && (path.Ext(name) != ".log" || !serverlog.HasLog(f.Source)) {
+		!serverlog.IsLog(f.scanner.Lookahead(shortSniffSize)) && (path.Ext(name) != ".log" || !serverlog.HasLog(f.Source)) {
 		return nil
 	}
 	return func(r *Reader) {
@@ -160,7 +160,7 @@ func detectTranscript(f *inputFile) decoder {
 // detectCompactEncodingError detects restatectl's error message for a schema registry that it
 // cannot decode.
 func detectCompactEncodingError(f *inputFile) decoder {
-	if f.Size > manifestSniffSize || !bytes.Contains(f.smallText(), []byte(compactEncodingError)) {
+	if f.Size > shortSniffSize || !bytes.Contains(f.smallText(), []byte(compactEncodingError)) {
 		return nil
 	}
 	return textDecoder(f, func(r *Reader) {

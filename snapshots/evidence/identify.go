@@ -41,7 +41,7 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	r.scanner.Reset(bytes.NewReader(head))
 	if nextIsDump(&r.scanner) {
 		return DumpFile, nil
-	} else if isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
+	} else if isCaptureRecord(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return DocumentFile, nil
 	}
 	name, isCut := path.Base(string(source.Name)), source.Size > int64(len(head))
@@ -71,7 +71,7 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 		return ConfigFile, nil
 	case s.Repository != nil, isSkipped:
 		return ListingFile, keys
-	case len(s.Documents)+len(s.Observations) > 0, s.Manifest != nil, s.Pasted != nil,
+	case len(s.Documents)+len(s.Observations) > 0, s.Record != nil, s.Pasted != nil,
 		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }),
 		named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence(): // a long text, or a wrapper's long string
 		return OutputFile, keys

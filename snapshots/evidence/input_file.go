@@ -18,7 +18,8 @@ import (
 )
 
 // maxAuxiliaryFileSize is the size limit, in bytes, for files that are parsed as a whole:
-// configurations, listings, manifests and status output. A configuration has a few hundred lines.
+// configurations, listings, manifests and status output. A configuration has a few hundred
+// lines.
 const maxAuxiliaryFileSize = 4 << 20
 
 // explainUnrecognizedFile returns the gap reason for a file in which no document was found.
@@ -94,7 +95,7 @@ const reasonNotJSON = "not JSON"
 
 // The contents that are neither documents nor tables of restatectl.
 const (
-	contentManifest       snapshots.Content = "capture manifest"
+	contentCaptureRecord  snapshots.Content = "capture manifest"
 	contentDump           snapshots.Content = "status dump"
 	contentEmptyResult    snapshots.Content = "empty result"
 	contentWarnings       snapshots.Content = "restatectl warnings"
@@ -151,7 +152,7 @@ func (f *inputFile) addContent(content snapshots.Content) {
 }
 
 // isJSON reports whether the file starts like JSON.
-func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(manifestSniffSize)) }
+func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(shortSniffSize)) }
 
 // mayBeText reports whether the formats other than JSON are worth trying.
 func (f *inputFile) mayBeText() bool {

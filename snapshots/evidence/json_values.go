@@ -168,7 +168,7 @@ func (r *Reader) addDump(f *inputFile, results *resultReader) error {
 			f.rejection = nil
 		}
 	}
-	s.Manifest = cmp.Or(s.Manifest, &d.manifest)
+	s.Record = cmp.Or(s.Record, &d.record)
 	s.Observations = append(s.Observations, d.observations...)
 	s.Gaps = append(s.Gaps, d.gaps...)
 	if err != nil {

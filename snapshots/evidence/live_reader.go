@@ -166,11 +166,11 @@ func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResu
 	res.Complete = res.Complete && !r.isFiltered
 	r.cells.document, r.cells.Columns = res.Document, t.columns
 	if r.live.rowCount() >= maxRows {
-		r.cells.addProblem(fmt.Sprintf("the tables have more than %d rows", maxRows))
+		r.cells.addError(fmt.Sprintf("the tables have more than %d rows", maxRows))
 	} else if !t.add(r.live, &r.cells) {
-		r.cells.addProblem("the row has no valid id")
+		r.cells.addError("the row has no valid id")
 	}
-	for _, reason := range slices.Compact(r.cells.Problems) {
+	for _, reason := range slices.Compact(r.cells.Errors) {
 		res.addError(locate(reason))
 	}
 	return res, true

@@ -263,7 +263,7 @@ func (l *LiveState) addSegment(c *rowCells) bool {
 		return true
 	}
 	if err := l.cachedTableFor(c, version).AddSegment(&c.Row, c.number, c.offset); err != nil {
-		c.addProblem(text.Truncate(err.Error(), 200))
+		c.addError(text.Truncate(err.Error(), 200))
 	}
 	return true
 }
@@ -280,7 +280,7 @@ func (l *LiveState) addPartition(c *rowCells) bool {
 }
 
 // rowCells holds the values of one table row. A missing or null column decodes to the zero value;
-// an invalid value is added to Problems.
+// an invalid value is added to Errors.
 type rowCells struct {
 	rowRef
 	text.Row
@@ -291,7 +291,7 @@ type rowCells struct {
 
 func (c *rowCells) hasColumn(column string) bool { return !c.Cell(column).IsNull() }
 
-func (c *rowCells) addProblem(reason string) { c.Problems = append(c.Problems, reason) }
+func (c *rowCells) addError(reason string) { c.Errors = append(c.Errors, reason) }
 
 // metadataVersion returns the version of the metadata document that the row was derived from. It
 // falls back to metadata_ver, the name that older releases use for column in every table.

@@ -56,6 +56,6 @@ const maxRejectedWriteAge = time.Minute
 func (s *Capture) RejectedWrite(logs ...cluster.LogID) *serverlog.Message {
 	return s.LoggedError(func(m *serverlog.Message) bool {
 		return m.IsRejectedWrite() && (len(logs) == 0 || slices.Contains(logs, cluster.LogID(m.ID))) &&
-			(s.Manifest == nil || s.Manifest.CapturedAt.Before(m.LastTime.UTC().Add(maxRejectedWriteAge)))
+			(s.Record == nil || s.Record.CapturedAt.Before(m.LastTime.UTC().Add(maxRejectedWriteAge)))
 	})
 }

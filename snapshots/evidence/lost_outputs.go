@@ -17,19 +17,19 @@ const reasonOutputMissing = "it was captured, but its file is missing"
 // collectFailedRequests sets the FailedRequests. Evidence can also be lost after its request
 // succeeded, when a capture is copied or edited.
 func (s *Capture) collectFailedRequests() {
-	if s.Manifest != nil {
-		for _, failed := range s.Manifest.failedRequests {
+	if s.Record != nil {
+		for _, failed := range s.Record.failedRequests {
 			s.addFailedRequest(failed)
 		}
 	}
 	s.findDamagedOutputs()
-	if s.Manifest != nil {
+	if s.Record != nil {
 		s.findLostOutputs()
 	}
 }
 
 // findDamagedOutputs adds a failed request for each file of a live capture that is empty, truncated
-// or otherwise unreadable. It needs no manifest.
+// or otherwise unreadable. It needs no capture record.
 func (s *Capture) findDamagedOutputs() {
 	seen := make(map[string]bool)
 	for _, gap := range s.Gaps {
@@ -51,7 +51,7 @@ func (s *Capture) findDamagedOutputs() {
 	}
 }
 
-// findLostOutputs adds a failed request for each request that the manifest records as successful,
+// findLostOutputs adds a failed request for each request that the capture record lists as successful,
 // and whose output is not in the input. It adds a gap unless one already describes the file.
 func (s *Capture) findLostOutputs() {
 	hasGap, isAnswer := make(map[string]bool), make(map[string]bool)
@@ -60,7 +60,7 @@ func (s *Capture) findLostOutputs() {
 		isAnswer[gap.Key] = isAnswer[gap.Key] || gap.KeyNotFound || gap.CompactEncoding
 	}
 	hasOutput := s.newOutputFinder()
-	for _, request := range s.Manifest.answered {
+	for _, request := range s.Record.answered {
 		key := cmp.Or(request.Key, string(request.Kind))
 		if hasOutput(&request) || isAnswer[key] {
 			continue

@@ -90,8 +90,8 @@ func (s *Capture) identifyMetadataStore() MetadataStore {
 // a metadata server: each lacks the role, or refused connections before the last read of the store
 // and was never seen running.
 func (s *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
-	_, respondedAtEnd := s.Manifest.FinalVersion(string(documents.NodesConfig))
-	return s.Manifest.MetadataStoreResponded() && s.IsFullyCaptured(documents.NodesConfig) &&
+	_, respondedAtEnd := s.Record.FinalVersion(string(documents.NodesConfig))
+	return s.Record.MetadataStoreResponded() && s.IsFullyCaptured(documents.NodesConfig) &&
 		!slices.ContainsFunc(members, func(node *snapshots.Node) bool {
 			seen := s.Observations.ForTarget(node.ID)
 			isStopped := slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason == ConnectionRefused }) &&

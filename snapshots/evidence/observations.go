@@ -152,7 +152,7 @@ func (s Observations) RestartedDuringCapture(id cluster.NodeID) bool {
 }
 
 // finalize infers missing observers and sorts the observations. queriedNode is the node that served
-// the SQL queries, or 0 if the manifest does not name it.
+// the SQL queries, or 0 if the capture record does not name it.
 func (s Observations) finalize(queriedNode cluster.NodeID) {
 	s.inferObservers(queriedNode)
 	slices.SortFunc(s, func(a, b Observation) int {

@@ -42,7 +42,7 @@ const nodesWithN2Dead = `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"al
 func TestObservations_InferObserverFromWarningsAndTables(t *testing.T) {
 	const stderr = "WARNING (partial results): N3: External error: handshake failed: tcp connect error WARNING (partial results): N2: External error: node N2:1 was shut down or removed"
 	_, got := readObservations(t, map[string]string{
-		"capture.json": string(manifestFile( // one failed query alone would only be lost evidence
+		"capture.json": string(recordFile( // one failed query alone would only be lost evidence
 			commandResult("sql --json SELECT * FROM loglet_workers", 0, stderr),
 			commandResult("sql --json SELECT * FROM partition_state", 0, stderr)).Data),
 		"nodes.json": nodesWithN2Dead,
@@ -118,7 +118,7 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
 // leads to a different node must not be named as the observer.
 func TestObservations_AttributedToQueriedNodes(t *testing.T) {
 	s, got := readObservations(t, map[string]string{
-		"capture.json": string(manifestFile(
+		"capture.json": string(recordFile(
 			commandResult("sql --json SELECT 'N1' AS seen_by, plain_node_id FROM nodes", 1, "Error: transport error: tcp connect error"),
 			commandResult("sql --json SELECT 'N4' AS seen_by, plain_node_id FROM nodes", 124, "no answer within 5 seconds"),
 			// N5 lacks the admin role
@@ -152,7 +152,7 @@ func TestObservations_RecordPeerReachability(t *testing.T) {
 			"' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'", exit, problem)
 	}
 	_, got := readObservations(t, map[string]string{
-		"capture.json": string(manifestFile(
+		"capture.json": string(recordFile(
 			reaches("N1", 0, ""),
 			reaches("N2", 0, "WARNING (partial results): N3: External error: handshake failed: tcp connect error"),
 			reaches("N3", 124, "no answer within 5 seconds"),
@@ -183,7 +183,7 @@ func TestObservations_ClassifyFailureReasons(t *testing.T) {
 		"something new": "unknown reason",
 	} {
 		_, got := readObservations(t, map[string]string{
-			"capture.json": string(manifestFile(commandResult("sql --json SELECT 'N1' AS seen_by, state FROM nodes", 1, problem)).Data),
+			"capture.json": string(recordFile(commandResult("sql --json SELECT 'N1' AS seen_by, state FROM nodes", 1, problem)).Data),
 			"nodes.json":   nodesWithN2Dead,
 		})
 		if !slices.Contains(got, strings.TrimSpace("N0: N1:0 "+want)) && !slices.Contains(got, "N0: N1:0  "+want) {
@@ -221,8 +221,8 @@ func TestObservations_TruncatedErrorDoesNotProveReachability(t *testing.T) {
 	const reaches = "sql --json SELECT 'N1' AS reached_by, count(*) FROM config"
 	stderr := strings.Repeat("WARNING (partial results): N2: External error: handshake failed: tcp connect error ", 4)
 	for asked, want := range map[*fstest.MapFile]bool{
-		manifestFile(commandResult(reaches, 0, stderr[:250])):                                             false,
-		manifestFile(strings.Replace(commandResult(reaches, 0, stderr[:250]), "{", `{"seconds": 1, `, 1)): true,
+		recordFile(commandResult(reaches, 0, stderr[:250])):                                             false,
+		recordFile(strings.Replace(commandResult(reaches, 0, stderr[:250]), "{", `{"seconds": 1, `, 1)): true,
 	} {
 		s, _ := readObservations(t, map[string]string{"capture.json": string(asked.Data), "nodes.json": nodesWithN2Dead})
 		for _, observation := range s.Observations.ForTarget(1) {

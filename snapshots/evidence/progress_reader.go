@@ -38,7 +38,7 @@ func (l *LiveState) addSampleRow(c *rowCells) bool {
 	}
 	sample := l.progress.sample(observer, text.Uint[uint64](c.Cell("sample")))
 	if sample == nil {
-		c.addProblem("there are too many progress samples")
+		c.addError("there are too many progress samples")
 		return true
 	}
 	l.progress.rowCount++

@@ -114,7 +114,7 @@ func (r *Reader) AddRepositoryCopies(listing []byte) {
 
 // ReadStores adds the values of the stores in found as documents, as if they had been exported from
 // the running cluster. The stores in described are only recorded, because their documents exist as
-// separate files. The problems of all stores become gaps.
+// separate files. The read errors of all stores become gaps.
 func (r *Reader) ReadStores(found, described []*stores.Store) {
 	s := r.capture
 	s.Stores, s.storeBySource = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
@@ -126,11 +126,11 @@ func (r *Reader) ReadStores(found, described []*stores.Store) {
 			r.metadata.AddGap(documents.SkippedInput(s.StoreName(store),
 				fmt.Sprintf("the keys with the prefix %.80q belong to another cluster: export them with `etcdctl get --prefix`", prefix)))
 		}
-		for _, problem := range store.Problems {
-			if problem.Offset > 0 {
-				problem.Reason = fmt.Sprintf("byte %d: %s", problem.Offset, problem.Reason)
+		for _, readErr := range store.ReadErrors {
+			if readErr.Offset > 0 {
+				readErr.Reason = fmt.Sprintf("byte %d: %s", readErr.Offset, readErr.Reason)
 			}
-			r.addKeyGap(problem.Key, s.ProblemFile(store, problem), problem.Cause, problem.Reason)
+			r.addKeyGap(readErr.Key, s.ReadErrorFile(store, readErr), readErr.Cause, readErr.Reason)
 		}
 	}
 	if s.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers

@@ -190,43 +190,43 @@ func (c Capture) possibleOrigins() []string {
 	return names
 }
 
-// archiveGaps returns a gap for each problem found so far in the archives that contain the capture
+// archiveGaps returns a gap for each read error found so far in the archives that contain the capture
 // at loc or one of its files.
 func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
-	for _, problem := range archiveProblems(loc) {
-		source := loc.relative(problem.Path)
+	for _, readErr := range archiveReadErrors(loc) {
+		source := loc.relative(readErr.Path)
 		switch {
-		case problem.Path == ".": // the archive is the path argument
+		case readErr.Path == ".": // the archive is the path argument
 			source = path.Base(loc.archivePath)
-		case isAtOrBelow(loc.dir, problem.Path): // the archive contains the whole capture
-			source = path.Base(problem.Path)
+		case isAtOrBelow(loc.dir, readErr.Path): // the archive contains the whole capture
+			source = path.Base(readErr.Path)
 		case !belongsToCapture(files, source):
 			continue
 		}
-		gap := documents.GapForFile(source, problem.Err.Error())
-		gap.Cause = documents.CauseOf(problem.Err)
+		gap := documents.GapForFile(source, readErr.Err.Error())
+		gap.Cause = documents.CauseOf(readErr.Err)
 		gaps = append(gaps, gap)
 	}
 	return gaps
 }
 
-// archiveProblems returns the known problems of the archives that contain loc or lie below it.
-func archiveProblems(loc location) []archives.Problem {
+// archiveReadErrors returns the known read errors of the archives that contain loc or lie below it.
+func archiveReadErrors(loc location) []archives.ReadError {
 	tree, ok := loc.fsys.(*archives.FS)
 	if !ok {
 		return nil
 	}
-	return slices.DeleteFunc(tree.ProblemsAround(loc.dir), func(problem archives.Problem) bool {
-		return !isAtOrBelow(loc.dir, problem.Path) && !isAtOrBelow(problem.Path, loc.dir)
+	return slices.DeleteFunc(tree.ReadErrorsAround(loc.dir), func(readErr archives.ReadError) bool {
+		return !isAtOrBelow(loc.dir, readErr.Path) && !isAtOrBelow(readErr.Path, loc.dir)
 	})
 }
 
 // HasIncompleteArchive reports whether one of files, which are among c.Files, is in an archive
 // that was not read to its end because of a limit of restate-lint, or is itself unsupported.
 func (c Capture) HasIncompleteArchive(files []string) bool {
-	for _, problem := range archiveProblems(c.loc) {
-		isAffected := func(file string) bool { return isAtOrBelow(path.Join(c.loc.dir, file), problem.Path) }
-		if errors.Is(problem.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, isAffected) {
+	for _, readErr := range archiveReadErrors(c.loc) {
+		isAffected := func(file string) bool { return isAtOrBelow(path.Join(c.loc.dir, file), readErr.Path) }
+		if errors.Is(readErr.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, isAffected) {
 			return true
 		}
 	}

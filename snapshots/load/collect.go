@@ -71,22 +71,22 @@ func (c *collection) readPath(arg string) error {
 	if loc.archivePath != "" || !isDir {
 		c.currentDir = path.Dir(loc.place())
 	}
-	defer c.reportArchiveProblems(loc)
+	defer c.reportArchiveReadErrors(loc)
 	if isDir {
 		return c.readDir(loc)
 	}
 	return c.readFile(loc)
 }
 
-// reportArchiveProblems reports what could not be read of the archives and compressed files at,
+// reportArchiveReadErrors reports what could not be read of the archives and compressed files at,
 // above and below loc. A log in them would otherwise just seem to end early.
-func (c *collection) reportArchiveProblems(loc location) {
-	for _, problem := range archiveProblems(loc) {
+func (c *collection) reportArchiveReadErrors(loc location) {
+	for _, readErr := range archiveReadErrors(loc) {
 		affected := loc
-		if !isAtOrBelow(loc.dir, problem.Path) {
-			affected = loc.child(loc.relative(problem.Path))
+		if !isAtOrBelow(loc.dir, readErr.Path) {
+			affected = loc.child(loc.relative(readErr.Path))
 		}
-		c.reportError(affected.displayPath, problem.Err)
+		c.reportError(affected.displayPath, readErr.Err)
 	}
 }
 

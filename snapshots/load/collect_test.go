@@ -39,8 +39,8 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/powershell.txt: encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8",
 		"logs/sidecar.log: skipped: contains no Restate server messages",
 	}
-	var problems *multierror.Error
-	if !errors.As(err, &problems) || !slices.Equal(strings.Split(problems.Error(), "\n"), want) {
+	var readErrors *multierror.Error
+	if !errors.As(err, &readErrors) || !slices.Equal(strings.Split(readErrors.Error(), "\n"), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

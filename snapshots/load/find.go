@@ -120,7 +120,7 @@ func (l Loader) newFinder() *finder {
 	}
 }
 
-func formatErrorLines(problems []error) string { return errors.Join(problems...).Error() }
+func formatErrorLines(readErrors []error) string { return errors.Join(readErrors...).Error() }
 
 var errNoDocument = errors.New("contains no Restate metadata")
 

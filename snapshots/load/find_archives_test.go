@@ -94,11 +94,11 @@ func TestFind_InArchives(t *testing.T) {
 	}
 	const members = "metadata/nodes_config.json, metadata/pp_epoch_0.json, restatectl/sql-nodes.json"
 	tests := []struct {
-		name     string
-		files    map[string]string
-		paths    string
-		want     string
-		problems string
+		name       string
+		files      map[string]string
+		paths      string
+		want       string
+		readErrors string
 	}{
 		{
 			"an archive is treated like a directory",
@@ -205,8 +205,8 @@ c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
-			if got := fmt.Sprint(err); got != test.problems && (err != nil || test.problems != "") {
-				t.Errorf("problems\n%s\nwant\n%s", got, test.problems)
+			if got := fmt.Sprint(err); got != test.readErrors && (err != nil || test.readErrors != "") {
+				t.Errorf("problems\n%s\nwant\n%s", got, test.readErrors)
 			}
 			for _, c := range captures {
 				if s, err := gather.Read(c); err != nil || len(s.Documents) == 0 {
@@ -249,7 +249,7 @@ func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 	}
 }
 
-// A problem with an archive is a gap only in the captures that it affects.
+// A read error with an archive is a gap only in the captures that it affects.
 func TestRead_DamagedArchiveIsGap(t *testing.T) {
 	files := map[string]string{
 		"a/metadata/nodes_config.json": smallNodes,
@@ -345,7 +345,7 @@ func TestFindWithStdin(t *testing.T) {
 		paths   string
 		want    string
 		docs    int
-		problem string
+		readErr string
 	}{
 		"a document": {strings.NewReader(smallNodes), "-", "stdin: stdin", 1, ""},
 		"documents": {iotest.OneByteReader(strings.NewReader(smallNodes + "\n" + smallEpoch +
@@ -370,7 +370,7 @@ func TestFindWithStdin(t *testing.T) {
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found %s", got)
 			}
-			if (test.problem != "" || err != nil) && fmt.Sprint(err) != test.problem {
+			if (test.readErr != "" || err != nil) && fmt.Sprint(err) != test.readErr {
 				t.Errorf("the problem is %v", err)
 			}
 			for _, c := range captures {

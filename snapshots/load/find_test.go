@@ -57,11 +57,11 @@ func formatCaptures(captures []load.Capture) string {
 
 func TestFind(t *testing.T) {
 	tests := []struct {
-		name     string
-		files    map[string]string
-		paths    string
-		want     string
-		problems string
+		name       string
+		files      map[string]string
+		paths      string
+		want       string
+		readErrors string
 	}{
 		{
 			"a file is a capture, whatever it contains",
@@ -168,8 +168,8 @@ func TestFind(t *testing.T) {
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
-			if got := fmt.Sprint(err); got != test.problems && (err != nil || test.problems != "") {
-				t.Errorf("problems\n%s\nwant\n%s", got, test.problems)
+			if got := fmt.Sprint(err); got != test.readErrors && (err != nil || test.readErrors != "") {
+				t.Errorf("problems\n%s\nwant\n%s", got, test.readErrors)
 			}
 			slices.Reverse(paths)
 			again, _ := gather.Find(paths...)

@@ -106,7 +106,7 @@ func TestStores_MatchRestatectlOutput(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if len(s.Stores) != 1 || s.Stores[0].Kind != c.kind || len(s.Stores[0].Problems) > 0 || s.Stores[0].Size == 0 {
+				if len(s.Stores) != 1 || s.Stores[0].Kind != c.kind || len(s.Stores[0].ReadErrors) > 0 || s.Stores[0].Size == 0 {
 					t.Fatalf("%+v", s.Stores)
 				}
 				want := readFixtureDir(t, c.captured+"/metadata")

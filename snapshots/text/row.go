@@ -7,13 +7,13 @@ import "github.com/tidwall/gjson"
 type ColumnMap map[[2]string]string
 
 // A Row is a row of an SQL table that can be decoded like the document entry from which it derives.
-// Every column is optional, and invalid values are recorded in Problems instead of as anomalies.
+// Every column is optional, and invalid values are recorded in Errors instead of as anomalies.
 type Row struct {
 	Object
 	// Columns lists the columns whose names differ from those of their fields. The parent of a
 	// top-level field is "".
-	Columns  ColumnMap
-	Problems []string
+	Columns ColumnMap
+	Errors  []string
 
 	number int
 }
@@ -32,7 +32,7 @@ func (r *Row) Read(scanner *Scanner, source *Source, number int) (same bool, err
 		fields: before[:0],
 	}
 	r.number = number
-	r.Problems = nil
+	r.Errors = nil
 	same = true
 	add := func(name string, value gjson.Result) bool {
 		same = same && len(r.fields) < len(before) && before[len(r.fields)].name == name

@@ -129,10 +129,10 @@ func (v Value) IsNull() bool { return v.Type == gjson.Null }
 func (v Value) IsOmitted() bool { return v.optional && v.IsNull() }
 
 // AddAnomaly records an anomaly, using the position and name of v if the anomaly has none. For a
-// table cell it adds to Row.Problems instead.
+// table cell it adds to Row.Errors instead.
 func (v Value) AddAnomaly(anomaly Anomaly) {
 	if v.InRow() {
-		v.row.Problems = append(v.row.Problems, v.label+" is "+anomaly.Value)
+		v.row.Errors = append(v.row.Errors, v.label+" is "+anomaly.Value)
 		return
 	}
 	if len(*v.anomalies) == MaxAnomalies {

@@ -58,8 +58,8 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 	if took > 5*usual+4*requestTimeout { // the script makes about twenty requests
 		t.Errorf("it took %v, and %v while all nodes answered", took, usual)
 	}
-	if s.Manifest.Node != 1 || !s.Manifest.MetadataStoreUnresponsive() || len(viewsBy(s, 1)) < 3 || len(viewsBy(s, 2)) > 0 {
-		t.Errorf("%v answered; N1 saw %v, N2 %v", s.Manifest.Node, viewsBy(s, 1), viewsBy(s, 2))
+	if s.Record.Node != 1 || !s.Record.MetadataStoreUnresponsive() || len(viewsBy(s, 1)) < 3 || len(viewsBy(s, 2)) > 0 {
+		t.Errorf("%v answered; N1 saw %v, N2 %v", s.Record.Node, viewsBy(s, 1), viewsBy(s, 2))
 	}
 	for _, id := range []cluster.NodeID{2, 3} {
 		hangs := false

@@ -70,9 +70,9 @@ func Extract(t testing.TB, archive string, dirs ...string) string {
 func ExtractAsTxtar(t testing.TB, archive string) (paths []string) {
 	t.Helper()
 	files, out := readTarZst(t, archive), t.TempDir()
-	for _, manifest := range files {
-		dir, isManifest := strings.CutSuffix(manifest.Name, "/capture.json")
-		if !isManifest {
+	for _, record := range files {
+		dir, isRecord := strings.CutSuffix(record.Name, "/capture.json")
+		if !isRecord {
 			continue
 		}
 		var capture txtar.Archive

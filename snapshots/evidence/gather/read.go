@@ -86,8 +86,8 @@ func read(c load.Capture, onText func(*text.Source)) (*evidence.Capture, error) 
 	for _, name := range scanned.OtherFiles {
 		r.ReadFile(text.NewSource(c.FS, name), "", named)
 	}
-	for _, problem := range scanned.Unreadable {
-		metadata.AddGap(documents.Gap{Source: text.Untrusted(problem.Source), Cause: problem.Cause, Reason: problem.Reason})
+	for _, readErr := range scanned.Unreadable {
+		metadata.AddGap(documents.Gap{Source: text.Untrusted(readErr.Source), Cause: readErr.Cause, Reason: readErr.Reason})
 	}
 	r.ReadStores(scanned.Stores, summarized)
 	r.AddRepositoryCopies(repository.ListCopies(c.FS, c.Files))

@@ -71,9 +71,10 @@ type Store struct {
 	Raft *RaftState
 	// LogServer is the loglet state of a log server; nil for other kinds of store.
 	LogServer *LogServerState
-	// Problems are the parts of the store that are unreadable or that Restate would not have
+	// ReadErrors are the parts of the store that are unreadable or that Restate would not have
 	// written.
-	Problems []Problem
+	// Redacted captures store it under its JSON name.
+	ReadErrors []ReadError `json:"Problems"`
 
 	historySize int // total payload size of History, in bytes
 }
@@ -83,13 +84,13 @@ func (s *Store) IsEtcd() bool { return s.Kind == EtcdSnapshot || s.Kind == EtcdR
 
 // IsComplete reports whether a key missing from s is known not to exist. A copy of a bucket may be
 // partial, and is never complete. Other stores, including etcdctl output, are assumed complete if
-// they have no problems, are not stale, and hold the nodes configuration, the logs configuration
+// they have no read errors, are not stale, and hold the nodes configuration, the logs configuration
 // and the partition table.
 func (s *Store) IsComplete() bool {
 	has := func(key documents.Kind) bool {
 		return slices.ContainsFunc(s.Values, func(v Value) bool { return v.Key == string(key) })
 	}
-	return s.Kind != ObjectStore && len(s.Problems) == 0 && !s.MaybeStale && has(documents.NodesConfig) &&
+	return s.Kind != ObjectStore && len(s.ReadErrors) == 0 && !s.MaybeStale && has(documents.NodesConfig) &&
 		has(documents.BifrostConfig) && has(documents.PartitionTable)
 }
 
@@ -139,14 +140,14 @@ func IsMetadataKey(key string) bool {
 	return documents.KindOf(key) != "" && (!isEpoch || key == fmt.Sprint("pp_epoch_", id))
 }
 
-// A Problem describes a part of a store that is missing, corrupt or in an unsupported format.
-type Problem struct {
-	// Key is the affected metadata key; empty if the problem is not specific to a key.
+// A ReadError describes a part of a store that is missing, corrupt or in an unsupported format.
+type ReadError struct {
+	// Key is the affected metadata key; empty if the read error is not specific to a key.
 	Key string
-	// Source is the path of the affected file, relative to the capture; empty if the problem
+	// Source is the path of the affected file, relative to the capture; empty if the read error
 	// concerns the whole store.
 	Source string
-	// Offset is the byte offset in Source; 0 if the problem has no position.
+	// Offset is the byte offset in Source; 0 if the read error has no position.
 	Offset int64
 	// TornWrite is set if the newest write-ahead log of a database ends in the middle of a record.
 	// This happens if the process is killed, or the log is copied, during a write. The torn write
@@ -155,29 +156,29 @@ type Problem struct {
 	// Cause is documents.Unsupported or documents.NotCopied if the store may well be intact. It is
 	// empty for damage.
 	Cause documents.GapCause `json:",omitempty"`
-	// Reason describes the problem. It starts in lower case and does not repeat Key or Source.
+	// Reason describes the read error. It starts in lower case and does not repeat Key or Source.
 	Reason string
 }
 
-// NewProblem returns the problem that err describes, at the given byte offset or 0. The caller sets
-// Source and Key.
-func NewProblem(offset int64, err error) *Problem {
-	return &Problem{Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()}
+// NewReadError returns the read error that err describes, at the given byte offset or 0. The caller
+// sets Source and Key.
+func NewReadError(offset int64, err error) *ReadError {
+	return &ReadError{Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()}
 }
 
-// Obstacles returns those of problems that keep restate-lint from reading a store that may well be
-// intact. A problem of a single key does not count.
-func Obstacles(problems []Problem) []Problem {
-	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return p.Cause == "" || p.Key != "" })
+// Obstacles returns those of readErrors that keep restate-lint from reading a store that may well be
+// intact. A read error of a single key does not count.
+func Obstacles(readErrors []ReadError) []ReadError {
+	return slices.DeleteFunc(slices.Clone(readErrors), func(p ReadError) bool { return p.Cause == "" || p.Key != "" })
 }
 
-// Is makes a problem that is not damage match errors.ErrUnsupported.
-func (p *Problem) Is(target error) bool {
+// Is makes a read error that is not damage match errors.ErrUnsupported.
+func (p *ReadError) Is(target error) bool {
 	return p.Cause != "" && errors.Is(target, errors.ErrUnsupported)
 }
 
 // Error returns Reason, prefixed with the base name of Source if there is one.
-func (p *Problem) Error() string {
+func (p *ReadError) Error() string {
 	if p.Source == "" {
 		return p.Reason
 	}
@@ -278,7 +279,7 @@ type Member struct {
 	LastEntry EntryID
 	// TornWrite describes the incomplete record at the end of the member's write-ahead log; nil if
 	// there is none. The torn write was never acknowledged.
-	TornWrite *Problem
+	TornWrite *ReadError
 }
 
 // A Conflict describes how a member diverges from RaftState.SourceMember.

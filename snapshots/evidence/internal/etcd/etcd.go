@@ -28,26 +28,26 @@ func IsDatabase(head []byte) bool {
 	return isMeta(0) || slices.ContainsFunc(candidatePageSizes, isMeta)
 }
 
-// maxProblems is the maximum number of parse problems recorded for one file.
-const maxProblems = 100
+// maxReadErrors is the maximum number of parse read errors recorded for one file.
+const maxReadErrors = 100
 
 // alarmNoSpace is the value of NOSPACE in etcdserverpb.AlarmType.
 const alarmNoSpace = 1
 
 // ReadDatabase reads the metadata from an etcd database file of size bytes. name identifies the
-// file in the result. Partial corruption is reported in Store.Problems; an error means that nothing
+// file in the result. Partial corruption is reported in Store.ReadErrors; an error means that nothing
 // could be read.
 func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error) {
 	s := &stores.Store{Kind: stores.EtcdSnapshot, Name: name, Size: size}
 	replay := newReplayer(s)
-	f, err := openBoltFile(r, size, replay.addProblem)
+	f, err := openBoltFile(r, size, replay.addReadError)
 	if err != nil {
 		return nil, err
 	}
 	s.MaybeStale = size%512 != sha256.Size
 	if !s.MaybeStale {
 		if err := verifySnapshotHash(r, size-sha256.Size); err != nil {
-			replay.addProblem(size-sha256.Size, err)
+			replay.addReadError(size-sha256.Size, err)
 		}
 	}
 	buckets := make(map[string][]byte)
@@ -58,8 +58,8 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	})
 	keys, meta := buckets["key"], buckets["meta"]
 	if keys == nil {
-		if n := len(s.Problems); n > 0 {
-			return nil, &stores.Problem{Cause: s.Problems[n-1].Cause, Reason: s.Problems[n-1].Reason}
+		if n := len(s.ReadErrors); n > 0 {
+			return nil, &stores.ReadError{Cause: s.ReadErrors[n-1].Cause, Reason: s.ReadErrors[n-1].Reason}
 		}
 		return nil, errors.New("a bbolt database, but not from etcd: it has no bucket named key")
 	}
@@ -116,9 +116,9 @@ func newReplayer(s *stores.Store) *replayer {
 	return &replayer{store: s, namespaces: make(map[string]*namespace), unrelatedKeys: make(map[string]bool)}
 }
 
-func (replay *replayer) addProblem(offset int64, err error) {
-	if s := replay.store; len(s.Problems) < maxProblems {
-		s.Problems = append(s.Problems, stores.Problem{Source: s.Name, Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()})
+func (replay *replayer) addReadError(offset int64, err error) {
+	if s := replay.store; len(s.ReadErrors) < maxReadErrors {
+		s.ReadErrors = append(s.ReadErrors, stores.ReadError{Source: s.Name, Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()})
 	}
 }
 
@@ -136,20 +136,20 @@ const versionKeySuffix = "::version"
 // revision, '_', an 8-byte sub-revision and, for a tombstone, 't'. Its value is an mvccpb.KeyValue.
 func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 	if (len(key) != 17 && len(key) != 18) || key[8] != '_' || len(key) == 18 && key[17] != 't' {
-		replay.addProblem(0, fmt.Errorf("%.40q is not a key revision", key))
+		replay.addReadError(0, fmt.Errorf("%.40q is not a key revision", key))
 		return
 	}
 	revision := binary.BigEndian.Uint64(key)
 	if revision < replay.revision {
-		replay.addProblem(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
+		replay.addReadError(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
 		return
 	}
 	m := wire.Protobuf(value) // field 1 is the key, and 5 the value
 	switch {
 	case m.Err() != nil:
-		replay.addProblem(0, fmt.Errorf("the value of revision %d: %w", revision, m.Err()))
+		replay.addReadError(0, fmt.Errorf("the value of revision %d: %w", revision, m.Err()))
 	case m.Bytes(1) == nil:
-		replay.addProblem(0, fmt.Errorf("the value of revision %d: it has no key", revision))
+		replay.addReadError(0, fmt.Errorf("the value of revision %d: it has no key", revision))
 	case len(key) == 18:
 		replay.applyWrite(revision, m.Bytes(1), nil)
 	default:
@@ -202,21 +202,21 @@ func (replay *replayer) finalize() error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(ns.keys)) {
 		st := ns.keys[key]
-		problem := func(format string, arguments ...any) {
-			s.Problems = append(s.Problems, stores.Problem{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
+		readErr := func(format string, arguments ...any) {
+			s.ReadErrors = append(s.ReadErrors, stores.ReadError{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
 		}
 		switch {
 		case st.value.Payload == nil:
 			if st.versionRevision != 0 {
-				problem("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
+				readErr("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
 			}
 			continue
 		case st.versionRevision == 0: // written by Restate 1.1, or exported without its version key
 			if hasVersionKeys {
-				problem("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
+				readErr("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
 			}
 		case len(st.versionValue) != 4:
-			problem("%s%s is not a 4-byte number", key, versionKeySuffix)
+			readErr("%s%s is not a 4-byte number", key, versionKeySuffix)
 		default:
 			st.value.Version = binary.LittleEndian.Uint32(st.versionValue)
 		}

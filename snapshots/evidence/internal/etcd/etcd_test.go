@@ -62,9 +62,9 @@ func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(snapshot.Values, output.Values) || len(output.Problems) > 0 || len(snapshot.Problems) > 0 ||
+	if !reflect.DeepEqual(snapshot.Values, output.Values) || len(output.ReadErrors) > 0 || len(snapshot.ReadErrors) > 0 ||
 		output.SupersededCount > 0 {
-		t.Fatalf("%v\n%v\n%v\n%v", snapshot.Values, output.Values, snapshot.Problems, output.Problems)
+		t.Fatalf("%v\n%v\n%v\n%v", snapshot.Values, output.Values, snapshot.ReadErrors, output.ReadErrors)
 	}
 	var keys []string
 	for line := range strings.Lines(string(loadFixture(t, "keys.txt"))) {
@@ -124,7 +124,7 @@ func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
 		}
 	}
 	s, err := ReadRangeResponse("x", strings.NewReader(`{"header":{"revision":9},"kvs":[{"key":"!","mod_revision":3},{"key":"bm9kZXNfY29uZmln","mod_revision":4,"version":2,"value":"Ag=="},{"key":"eA=="}],"more":true,"count":7}`), 0)
-	if err != nil || len(s.Values) != 1 || s.Values[0].Version != 0 || len(s.Problems) != 3 {
+	if err != nil || len(s.Values) != 1 || s.Values[0].Version != 0 || len(s.ReadErrors) != 3 {
 		t.Errorf("%+v, %v", s, err)
 	}
 }
@@ -138,14 +138,14 @@ func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
 	for i := 0; i < len(database); i += 1 + len(database)/6000 {
 		damaged := bytes.Clone(database)
 		damaged[i] ^= 1 << (i % 8)
-		if s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged))); err == nil && len(s.Problems) == 0 {
+		if s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged))); err == nil && len(s.ReadErrors) == 0 {
 			t.Fatalf("corruption of byte %d was not reported", i)
 		}
 	}
 	intact := mustReadDatabase(t, database)
 	for n := 0; n < len(database); n += 509 {
 		s, err := ReadDatabase("x", bytes.NewReader(database[:n]), int64(n))
-		if err == nil && len(s.Problems) == 0 && n < len(database)-32 {
+		if err == nil && len(s.ReadErrors) == 0 && n < len(database)-32 {
 			t.Fatalf("truncation at %d of %d was not reported", n, len(database))
 		}
 		for i := 0; err == nil && i < len(s.Values); i++ {
@@ -157,8 +157,8 @@ func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
 		}
 	}
 	// The database in a member's data directory has no hash, and may have unused space at the end.
-	if s := mustReadDatabase(t, append(database[:len(database)-32:len(database)-32], make([]byte, 8192)...)); len(s.Problems) > 0 || len(s.Values) != len(intact.Values) {
-		t.Errorf("%v", s.Problems)
+	if s := mustReadDatabase(t, append(database[:len(database)-32:len(database)-32], make([]byte, 8192)...)); len(s.ReadErrors) > 0 || len(s.Values) != len(intact.Values) {
+		t.Errorf("%v", s.ReadErrors)
 	}
 }
 
@@ -218,8 +218,8 @@ func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
 		if !IsDatabase(text[:min(SniffSize, len(text))]) {
 			t.Fatal("not recognised")
 		}
-		problem := func(at int64, err error) { t.Fatalf("byte %d: %v", at, err) }
-		f, err := openBoltFile(bytes.NewReader(text), int64(len(text)), problem)
+		readErr := func(at int64, err error) { t.Fatalf("byte %d: %v", at, err) }
+		f, err := openBoltFile(bytes.NewReader(text), int64(len(text)), readErr)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -285,12 +285,12 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 	const nodes = "nodes_config"
 	const versionKey = nodes + versionKeySuffix
 	for name, c := range map[string]struct {
-		txns     []txn
-		values   []stores.Value
-		older    int
-		deleted  []stores.Value
-		problems []string
-		others   int
+		txns       []txn
+		values     []stores.Value
+		older      int
+		deleted    []stores.Value
+		readErrors []string
+		others     int
 	}{
 		"empty": {},
 		"two versions": {
@@ -319,18 +319,18 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 			txns: []txn{{nodes: []byte("a")}, {"pp_epoch_0": []byte("b"), "pp_epoch_0::version": encodeVersion(9)}},
 			values: []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2},
 				{Key: "pp_epoch_0", Version: 9, Payload: []byte("b"), Revision: 3}},
-			problems: []string{"there is no nodes_config::version: Restate 1.2 and later treat the key as missing"},
+			readErrors: []string{"there is no nodes_config::version: Restate 1.2 and later treat the key as missing"},
 		},
 		"version key written separately": {
 			txns: []txn{{nodes: []byte("a"), versionKey: encodeVersion(1)}, {versionKey: encodeVersion(5)},
 				{"pp_epoch_1::version": encodeVersion(1)}},
-			values:   []stores.Value{{Key: nodes, Version: 5, Payload: []byte("a"), Revision: 2}},
-			problems: []string{"pp_epoch_1::version exists without pp_epoch_1: Restate treats the key as missing"},
+			values:     []stores.Value{{Key: nodes, Version: 5, Payload: []byte("a"), Revision: 2}},
+			readErrors: []string{"pp_epoch_1::version exists without pp_epoch_1: Restate treats the key as missing"},
 		},
 		"malformed version": {
-			txns:     []txn{{nodes: []byte("a"), versionKey: []byte("12")}},
-			values:   []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2}},
-			problems: []string{"nodes_config::version is not a 4-byte number"},
+			txns:       []txn{{nodes: []byte("a"), versionKey: []byte("12")}},
+			values:     []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2}},
+			readErrors: []string{"nodes_config::version is not a 4-byte number"},
 		},
 		"key prefix": {
 			txns: []txn{{"a/" + nodes: []byte("a"), "a/" + versionKey: encodeVersion(1), "/registry/" + nodes: []byte("x")},
@@ -352,12 +352,12 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 				s.UnrelatedKeyCount != c.others {
 				t.Errorf("values %+v\n%d older, deleted %+v\n%d others", s.Values, s.SupersededCount, s.Deleted, s.UnrelatedKeyCount)
 			}
-			var problems []string
-			for _, p := range s.Problems {
-				problems = append(problems, p.Reason)
+			var readErrors []string
+			for _, p := range s.ReadErrors {
+				readErrors = append(readErrors, p.Reason)
 			}
-			if !slices.Equal(problems, c.problems) {
-				t.Errorf("problems %q, want %q", problems, c.problems)
+			if !slices.Equal(readErrors, c.readErrors) {
+				t.Errorf("problems %q, want %q", readErrors, c.readErrors)
 			}
 		})
 	}
@@ -408,7 +408,7 @@ func TestReadDatabase_MalformedPages(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		damage func(b []byte)
-		want   string // substring of the error or of a problem
+		want   string // substring of the error or of a read error
 	}{
 		"page that contains itself": {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], uint64(branch/4096)) }, "occurs twice"},
 		"page referenced twice":     {func(b []byte) { copy(b[branch+24:branch+32], b[branch+40:branch+48]) }, "occurs twice"},
@@ -441,7 +441,7 @@ func TestReadDatabase_MalformedPages(t *testing.T) {
 			s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged)))
 			messages := fmt.Sprint(err)
 			if s != nil {
-				messages += fmt.Sprint(s.Problems)
+				messages += fmt.Sprint(s.ReadErrors)
 			}
 			if !strings.Contains(messages, c.want) {
 				t.Errorf("%s", messages)
@@ -471,8 +471,8 @@ func FuzzReadDatabase(f *testing.F) {
 		for _, v := range s.Values {
 			held += len(v.Payload)
 		}
-		if held > len(text) || len(s.Problems) > maxProblems+2*len(s.Values)+2 {
-			t.Errorf("%d bytes hold %d, %d problems", len(text), held, len(s.Problems))
+		if held > len(text) || len(s.ReadErrors) > maxReadErrors+2*len(s.Values)+2 {
+			t.Errorf("%d bytes hold %d, %d problems", len(text), held, len(s.ReadErrors))
 		}
 	})
 }

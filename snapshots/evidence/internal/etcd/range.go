@@ -44,7 +44,7 @@ func (k *jsonKeyValue) revision() uint64 {
 
 // ReadRangeResponse reads the metadata from the output of `etcdctl get --prefix "" -w json`. name
 // and size, in bytes, describe the file in the result. Malformed or omitted keys are reported in
-// Store.Problems; an error means that nothing could be read.
+// Store.ReadErrors; an error means that nothing could be read.
 func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, error) {
 	s := &stores.Store{Kind: stores.EtcdRange, Name: name, Size: size}
 	replay := newReplayer(s)
@@ -58,7 +58,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 	switch {
 	// the decoder still fills in the other fields
 	case errors.As(err, &wrongType), errors.As(err, &notBase64):
-		replay.addProblem(0, errors.New("a key that is not in etcdctl's format"))
+		replay.addReadError(0, errors.New("a key that is not in etcdctl's format"))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, errors.New("the output of etcdctl is truncated")
 	case err != nil:
@@ -74,7 +74,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 		}
 		read++
 		if k.revision() == 0 {
-			replay.addProblem(0, fmt.Errorf("%.40q has no revision", k.Key))
+			replay.addReadError(0, fmt.Errorf("%.40q has no revision", k.Key))
 			continue
 		}
 		replay.applyWrite(k.revision(), k.Key, append([]byte{}, k.Value...))
@@ -83,7 +83,7 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 		return nil, err
 	}
 	if count, _ := output.Count.Int64(); count > read {
-		replay.addProblem(0, fmt.Errorf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
+		replay.addReadError(0, fmt.Errorf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
 	}
 	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0") + replay.prefixNote
 	return s, nil

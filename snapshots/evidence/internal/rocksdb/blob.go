@@ -24,7 +24,7 @@ const (
 	blobReferencePlain   = 1       // the kind of reference that has no expiry time
 )
 
-// A blobFile is the state of one blob file according to the manifest.
+// A blobFile is the state of one blob file according to the MANIFEST.
 type blobFile struct {
 	size        uint64 // in bytes
 	liveRecords int64  // records that have not been declared garbage
@@ -35,7 +35,7 @@ func (f blobFile) plus(change blobFile) blobFile {
 }
 
 // checkBlobFiles reports the blob files that are in use, and are missing or have the wrong size.
-// The manifest does not record the deletion of a blob file: RocksDB drops one if all its records
+// The MANIFEST does not record the deletion of a blob file: RocksDB drops one if all its records
 // are garbage, or if no SST file refers to it or to an older one.
 func (db *DB) checkBlobFiles() {
 	for _, id := range slices.Sorted(maps.Keys(db.families)) {
@@ -56,29 +56,29 @@ func (db *DB) checkBlobFiles() {
 	}
 }
 
-// checkBlobReferences reports the blob files that the tables of f refer to, and that the manifest
-// does not list. `ldb repair` writes such a manifest, and the next start deletes the files
+// checkBlobReferences reports the blob files that the tables of f refer to, and that the MANIFEST
+// does not list. `ldb repair` writes such a MANIFEST, and the next start deletes the files
 // (RocksDB 11.8.1).
 func (db *DB) checkBlobReferences(f *familyState) {
 	for _, table := range slices.Sorted(maps.Keys(f.tables)) {
 		number := f.tables[table].oldestBlobFile
 		if _, isListed := f.blobFiles[number]; number > 0 && !isListed {
-			db.addProblem(numberedFile(db.dir, number, "blob"),
+			db.addReadError(numberedFile(db.dir, number, "blob"),
 				errors.New("a table refers to this blob file, which is missing from the manifest: its values cannot be read"))
 		}
 	}
 }
 
 // readBlob returns the value that the blob reference in v.value points to. If it cannot be read, it
-// records a problem and returns nil.
+// records a read error and returns nil.
 func (l *valueLoader) readBlob(v keyVersion) []byte {
 	r := cursor{rest: v.value}
 	kind, number, offset, size, compression := r.uint64(), r.uint64(), r.uint64(), r.uint64(), r.take(1)
 	if kind != blobReferencePlain {
-		l.db.addProblem(l.db.dir, text.Unsupportedf("a blob reference of unknown kind %d", kind))
+		l.db.addReadError(l.db.dir, text.Unsupportedf("a blob reference of unknown kind %d", kind))
 		return nil
 	} else if r.failed {
-		l.db.addProblem(l.db.dir, errors.New("a blob reference is malformed"))
+		l.db.addReadError(l.db.dir, errors.New("a blob reference is malformed"))
 		return nil
 	}
 	name := numberedFile(l.db.dir, number, "blob")
@@ -91,7 +91,7 @@ func (l *valueLoader) readBlob(v keyVersion) []byte {
 		value, err = l.db.budget.decompressBlock(nil, value, compression[0])
 	}
 	if err != nil {
-		l.db.addProblem(name, stores.NewProblem(int64(min(offset, uint64(fileSize))), fmt.Errorf("a blob %w", err)))
+		l.db.addReadError(name, stores.NewReadError(int64(min(offset, uint64(fileSize))), fmt.Errorf("a blob %w", err)))
 		return nil
 	}
 	return value

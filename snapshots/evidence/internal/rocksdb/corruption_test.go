@@ -53,12 +53,12 @@ func withFile(files fstest.MapFS, name string, content []byte) fstest.MapFS {
 }
 
 // dumpDB opens the database in "db" and returns a text dump of all column families, and the
-// problems reported while reading them.
-func dumpDB(t testing.TB, files fs.FS) (content string, problems []stores.Problem) {
+// read errors reported while reading them.
+func dumpDB(t testing.TB, files fs.FS) (content string, readErrors []stores.ReadError) {
 	t.Helper()
 	db, err := Open(files, "db", ColumnFamily{1, "data"}, ColumnFamily{2, "metadata"})
 	if err != nil {
-		return err.Error(), []stores.Problem{{Reason: err.Error()}}
+		return err.Error(), []stores.ReadError{{Reason: err.Error()}}
 	}
 	var b strings.Builder
 	for _, family := range db.ColumnFamilies() {
@@ -69,7 +69,7 @@ func dumpDB(t testing.TB, files fs.FS) (content string, problems []stores.Proble
 			fmt.Fprintf(&b, "%s %x\n", family, key)
 		}
 	}
-	return b.String(), db.Problems()
+	return b.String(), db.ReadErrors()
 }
 
 // The fixtures were written by Restate 1.7.12 servers that were shut down or killed. The expected
@@ -77,7 +77,7 @@ func dumpDB(t testing.TB, files fs.FS) (content string, problems []stores.Proble
 func TestScan_RealDatabases(t *testing.T) {
 	for dir, want := range map[string]struct {
 		data, metadata int
-		problems       string
+		readErrors     string
 	}{
 		"raft-crash":        {51, 5, ""},
 		"raft-clean":        {27, 5, ""},
@@ -102,11 +102,11 @@ func TestScan_RealDatabases(t *testing.T) {
 					t.Errorf("%s: %d keys, want %d", name, n, want)
 				}
 			}
-			var problems []string
-			for _, p := range db.Problems() {
-				problems = append(problems, p.Reason)
+			var readErrors []string
+			for _, p := range db.ReadErrors() {
+				readErrors = append(readErrors, p.Reason)
 			}
-			if got := strings.Join(problems, "; "); got != want.problems {
+			if got := strings.Join(readErrors, "; "); got != want.readErrors {
 				t.Errorf("problems: %s", got)
 			}
 			if got := db.FormatVersions(); !slices.Equal(got, []uint32{6}) {
@@ -156,11 +156,11 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 		if completeRecords > 0 {
 			start = ends[completeRecords-1]
 		}
-		reported := slices.ContainsFunc(db.Problems(), func(p stores.Problem) bool {
+		reported := slices.ContainsFunc(db.ReadErrors(), func(p stores.ReadError) bool {
 			return p.TornWrite && p.Source == "db/"+name && p.Offset == int64(start)
 		})
 		if reported != (start != cut) {
-			t.Fatalf("cut at %d, in the record at %d: problems %v", cut, start, db.Problems())
+			t.Fatalf("cut at %d, in the record at %d: problems %v", cut, start, db.ReadErrors())
 		}
 	}
 }
@@ -195,21 +195,21 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 		"log-server-killed": {"000040.sst"},
 	} {
 		files := loadFixture(t, dir)
-		want, problems := dumpDB(t, files)
-		if len(problems) > 0 {
-			t.Fatal(problems)
+		want, readErrors := dumpDB(t, files)
+		if len(readErrors) > 0 {
+			t.Fatal(readErrors)
 		}
 		for _, name := range names {
 			content := files["db/"+name].Data
 			for i := 0; i < len(content); i += 7 { // testing every byte passes too, but is slow
 				flipped := bytes.Clone(content)
 				flipped[i] ^= 1 << (i % 8)
-				got, problems := dumpDB(t, withFile(files, name, flipped))
-				if got != want && len(problems) == 0 {
+				got, readErrors := dumpDB(t, withFile(files, name, flipped))
+				if got != want && len(readErrors) == 0 {
 					t.Fatalf("%s/%s: flipping bit %d of byte %d was not reported", dir, name, i%8, i)
 				}
 				if len(got) < len(want)/8 && name != "CURRENT" {
-					t.Fatalf("%s/%s, byte %d: only %d of %d bytes are left: %v", dir, name, i, len(got), len(want), problems)
+					t.Fatalf("%s/%s, byte %d: only %d of %d bytes are left: %v", dir, name, i, len(got), len(want), readErrors)
 				}
 			}
 		}
@@ -218,7 +218,7 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 
 const missingWALReason = "no write-ahead log from number 28 on: the newest writes are missing"
 
-// If any one file is missing or truncated, a problem names that file and the other files are still
+// If any one file is missing or truncated, a read error names that file and the other files are still
 // read.
 func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
 	files := loadFixture(t, "raft-crash")
@@ -230,8 +230,8 @@ func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
 			if size >= 0 {
 				content = append([]byte{}, file.Data[:size]...)
 			}
-			got, problems := dumpDB(t, withFile(files, name, content))
-			named := slices.ContainsFunc(problems, func(p stores.Problem) bool {
+			got, readErrors := dumpDB(t, withFile(files, name, content))
+			named := slices.ContainsFunc(readErrors, func(p stores.ReadError) bool {
 				return p.Source == "db/"+name || size < 0 && p.Reason == missingWALReason
 			})
 			// only the trailing newline is missing
@@ -239,9 +239,9 @@ func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
 			// an empty WAL is normal after a restart
 			emptyLog := name == "000032.log" && size == 0
 			if !named && !harmless && !emptyLog {
-				t.Errorf("%s with %d bytes: %v", name, size, problems)
+				t.Errorf("%s with %d bytes: %v", name, size, readErrors)
 			}
-			if len(problems) == 0 && !harmless && !emptyLog {
+			if len(readErrors) == 0 && !harmless && !emptyLog {
 				t.Errorf("%s with %d bytes: no problem", name, size)
 			}
 			lines := strings.Count(got, "\n")
@@ -258,16 +258,16 @@ func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
 	}
 }
 
-// An empty SST file that the manifest does not list is not reported as corruption.
+// An empty SST file that the MANIFEST does not list is not reported as corruption.
 func TestOpen_IgnoresEmptyUnlistedTable(t *testing.T) {
 	files := loadFixture(t, "raft-crash")
 	want, before := dumpDB(t, files)
-	if got, problems := dumpDB(t, withFile(files, "999999.sst", []byte{})); got != want || len(problems) != len(before) {
-		t.Errorf("problems: %v", problems)
+	if got, readErrors := dumpDB(t, withFile(files, "999999.sst", []byte{})); got != want || len(readErrors) != len(before) {
+		t.Errorf("problems: %v", readErrors)
 	}
 }
 
-// Format features of newer RocksDB releases or of other databases are reported as problems that
+// Format features of newer RocksDB releases or of other databases are reported as read errors that
 // name the feature.
 func TestDB_ReportsUnsupportedFormats(t *testing.T) {
 	version := []testrocksdb.KeyVersion{{Key: "k", Sequence: 1, Op: testrocksdb.Put}}
@@ -303,9 +303,9 @@ func TestDB_ReportsUnsupportedFormats(t *testing.T) {
 		"a table outside the directory": withManifest([]byte{103, 0, 5, 9,
 			0, 0, 0, 0, 65, 1, 3, 1}),
 	} {
-		_, problems := dumpDB(t, files)
+		_, readErrors := dumpDB(t, files)
 		var got []string
-		for _, p := range problems {
+		for _, p := range readErrors {
 			got = append(got, p.Error())
 		}
 		text := strings.Join(got, "\n")
@@ -446,8 +446,8 @@ func TestDB_DoesNotModifyFiles(t *testing.T) {
 	for _, name := range db.ColumnFamilies() {
 		count(db.Scan(name))
 	}
-	if len(db.Problems()) > 0 {
-		t.Error(db.Problems())
+	if len(db.ReadErrors()) > 0 {
+		t.Error(db.ReadErrors())
 	}
 	after, _ := os.ReadDir(dir)
 	if len(after) != len(entries) {
@@ -466,8 +466,8 @@ func TestDB_DoesNotModifyFiles(t *testing.T) {
 func TestDB_ReadsSequentialFiles(t *testing.T) {
 	files := loadFixture(t, "raft-crash")
 	want, _ := dumpDB(t, files)
-	if got, problems := dumpDB(t, sequentialFS{files}); got != want {
-		t.Errorf("differs: %v", problems)
+	if got, readErrors := dumpDB(t, sequentialFS{files}); got != want {
+		t.Errorf("differs: %v", readErrors)
 	}
 }
 
@@ -516,12 +516,12 @@ func TestDecompressRecord_HighCompressionRatio(t *testing.T) {
 }
 
 func TestOpen_WithoutCurrentUsesHighestManifestNumber(t *testing.T) {
-	_, problems := dumpDB(t, fstest.MapFS{
+	_, readErrors := dumpDB(t, fstest.MapFS{
 		"db/CURRENT":          {Data: []byte("MANIFEST-000007\n")},
 		"db/MANIFEST-999999":  {},
 		"db/MANIFEST-1000000": {},
 	})
-	if got := fmt.Sprint(problems); !strings.Contains(got, "MANIFEST-1000000 is used") {
+	if got := fmt.Sprint(readErrors); !strings.Contains(got, "MANIFEST-1000000 is used") {
 		t.Errorf("got the problems %s", got)
 	}
 }

@@ -29,7 +29,7 @@ type DB struct {
 	dir  string
 	// walDir is the directory of the WALs, which is dir unless the options name another.
 	walDir string
-	manifest
+	fileInventory
 	budget  readBudget // of the current pass
 	buffers blockBuffers
 
@@ -37,8 +37,8 @@ type DB struct {
 	walNumbers     []uint64        // file numbers of the live WALs, ascending
 	tableNumbers   []uint64        // file numbers of the SST files in the directory
 	formatVersions map[uint32]bool // format versions of the SST files opened so far
-	problems       []stores.Problem
-	reported       map[stores.Problem]bool
+	readErrors     []stores.ReadError
+	reported       map[stores.ReadError]bool
 }
 
 // fileNamePattern matches the names that RocksDB gives to the files in a database directory.
@@ -57,12 +57,12 @@ func isManifestName(name string) bool {
 	return strings.HasPrefix(name, "MANIFEST-") && IsDBFileName(name)
 }
 
-// errNoDatabase is returned by Open for a directory without a manifest, SST file or WAL.
+// errNoDatabase is returned by Open for a directory without a MANIFEST, SST file or WAL.
 var errNoDatabase = errors.New("not a RocksDB database: no manifest, table or write-ahead log")
 
-// Open reads CURRENT and the manifest of the database in dir. Errors in these files are reported by
-// Problems. Without a readable manifest, every SST file and WAL in dir is treated as live.
-// defaultFamilies supplies the names of column families that neither the manifest nor an SST file
+// Open reads CURRENT and the MANIFEST of the database in dir. Errors in these files are reported by
+// ReadErrors. Without a readable MANIFEST, every SST file and WAL in dir is treated as live.
+// defaultFamilies supplies the names of column families that neither the MANIFEST nor an SST file
 // names.
 //
 // Open fails only if dir cannot be listed or holds no database (errNoDatabase).
@@ -76,7 +76,7 @@ func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) 
 	}
 	db := &DB{
 		fsys: fsys, dir: path.Clean(dir), size: files.size, walNumbers: files.wals, tableNumbers: files.tables,
-		formatVersions: make(map[uint32]bool), reported: make(map[stores.Problem]bool),
+		formatVersions: make(map[uint32]bool), reported: make(map[stores.ReadError]bool),
 	}
 	db.families, db.walDir = make(map[uint32]*familyState), db.dir
 	configured := configuredWALDir(fsys, db.dir)
@@ -95,9 +95,9 @@ func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) 
 		db.checkBlobFiles()
 	}
 	if err := db.selectLiveWALs(manifestComplete); err != nil && configured != "" && db.walDir == db.dir {
-		db.addProblem(db.dir, walDirNotCopied(db.dir, configured))
+		db.addReadError(db.dir, walDirNotCopied(db.dir, configured))
 	} else if err != nil {
-		db.addProblem(db.dir, err)
+		db.addReadError(db.dir, err)
 	}
 	return db, nil
 }
@@ -145,11 +145,11 @@ func newerName(a, b string) string {
 	return b
 }
 
-// loadManifest applies the named manifest, adds the SST files that it does not cover, and reports
-// whether the whole manifest was read. An empty name means that there is no manifest.
+// loadManifest applies the named MANIFEST, adds the SST files that it does not cover, and reports
+// whether the whole MANIFEST was read. An empty name means that there is no MANIFEST.
 func (db *DB) loadManifest(name string) bool {
 	if name == "" {
-		db.addProblem(db.dir, errors.New("no manifest: all tables are read, so deleted keys may reappear"))
+		db.addReadError(db.dir, errors.New("no manifest: all tables are read, so deleted keys may reappear"))
 	} else {
 		f, _, err := stores.Open(db.fsys, db.path(name))
 		if err == nil {
@@ -157,27 +157,27 @@ func (db *DB) loadManifest(name string) bool {
 			err = db.applyEdits(f, &db.budget)
 		}
 		if err != nil {
-			db.addProblem(db.path(name), err)
-			// any SST file may be listed in the unread part of the manifest
+			db.addReadError(db.path(name), err)
+			// any SST file may be listed in the unread part of the MANIFEST
 			name, db.nextFileNumber = "", 0
 		}
 	}
-	// In a copy of a running database, SST files can be newer than the manifest.
+	// In a copy of a running database, SST files can be newer than the MANIFEST.
 	for _, table := range db.addUnlistedTables(db.nextFileNumber) {
 		if name != "" {
-			db.addProblem(table, errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
+			db.addReadError(table, errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
 		}
 	}
 	return name != ""
 }
 
-// currentManifest returns the manifest file name that CURRENT points to. It falls back to newest if
+// currentManifest returns the MANIFEST file name that CURRENT points to. It falls back to newest if
 // CURRENT is unreadable or invalid, or points to a missing file.
 func (db *DB) currentManifest(newest string) string {
 	f, _, err := stores.Open(db.fsys, db.path("CURRENT"))
 	if err != nil {
 		if newest != "" {
-			db.addProblem(db.path("CURRENT"), err)
+			db.addReadError(db.path("CURRENT"), err)
 		}
 		return newest
 	}
@@ -185,17 +185,17 @@ func (db *DB) currentManifest(newest string) string {
 	content, _ := io.ReadAll(io.LimitReader(f, 256))
 	name := strings.TrimSuffix(string(content), "\n")
 	if !isManifestName(name) {
-		db.addProblem(db.path("CURRENT"), errors.New("does not name a manifest"))
+		db.addReadError(db.path("CURRENT"), errors.New("does not name a manifest"))
 		return newest
 	}
 	if _, err := fs.Stat(db.fsys, db.path(name)); err != nil && newest != "" {
-		db.addProblem(db.path(name), errors.New("is missing: "+newest+" is used as the manifest"))
+		db.addReadError(db.path(name), errors.New("is missing: "+newest+" is used as the manifest"))
 		return newest
 	}
 	return name
 }
 
-// addUnlistedTables adds each SST file that the manifest does not list, and whose file number is at
+// addUnlistedTables adds each SST file that the MANIFEST does not list, and whose file number is at
 // least minNumber, to the column family in its table properties. It returns the paths of the added
 // files.
 func (db *DB) addUnlistedTables(minNumber uint64) (added []string) {
@@ -268,23 +268,23 @@ func (db *DB) Size() int64 { return db.size }
 // FormatVersions returns the format versions of the SST files opened so far, in ascending order.
 func (db *DB) FormatVersions() []uint32 { return slices.Sorted(maps.Keys(db.formatVersions)) }
 
-// Problems returns the problems found so far, without duplicates. Reading data can add more.
-func (db *DB) Problems() []stores.Problem { return db.problems }
+// ReadErrors returns the read errors found so far, without duplicates. Reading data can add more.
+func (db *DB) ReadErrors() []stores.ReadError { return db.readErrors }
 
-// maxProblems is the maximum number of problems recorded for one database.
-const maxProblems = 1000
+// maxReadErrors is the maximum number of read errors recorded for one database.
+const maxReadErrors = 1000
 
-// addProblem records err as a problem of source, which is the path of a file or db.dir.
-func (db *DB) addProblem(source string, err error) {
-	p := *stores.NewProblem(0, text.UnwrapPathError(err))
-	if wrapped, ok := errors.AsType[*stores.Problem](err); ok {
+// addReadError records err as a read error of source, which is the path of a file or db.dir.
+func (db *DB) addReadError(source string, err error) {
+	p := *stores.NewReadError(0, text.UnwrapPathError(err))
+	if wrapped, ok := errors.AsType[*stores.ReadError](err); ok {
 		p = *wrapped
 	}
 	p.Source = source
 	// A reader must learn that the database is unsupported, however much damage precedes that.
-	if !db.reported[p] && (len(db.problems) < maxProblems || p.Cause != "" && db.problems[len(db.problems)-1].Cause == "") {
+	if !db.reported[p] && (len(db.readErrors) < maxReadErrors || p.Cause != "" && db.readErrors[len(db.readErrors)-1].Cause == "") {
 		db.reported[p] = true
-		db.problems = append(db.problems, p)
+		db.readErrors = append(db.readErrors, p)
 	}
 }
 
@@ -292,7 +292,7 @@ func (db *DB) addProblem(source string, err error) {
 func (db *DB) path(name string) string { return path.Join(db.dir, name) }
 
 // openListedFile opens a file that the database refers to, and returns its size in bytes. If that
-// fails, it records a problem and returns nil. listedSize is the size according to the manifest, or
+// fails, it records a read error and returns nil. listedSize is the size according to the MANIFEST, or
 // 0 if unknown.
 func (db *DB) openListedFile(name string, listedSize uint64) (stores.RandomAccessFile, int64) {
 	f, size, err := stores.OpenRandomAccess(db.fsys, name)
@@ -300,11 +300,11 @@ func (db *DB) openListedFile(name string, listedSize uint64) (stores.RandomAcces
 		err = errors.New("is listed in the manifest but missing: its content is unknown")
 	}
 	if err != nil {
-		db.addProblem(name, err)
+		db.addReadError(name, err)
 		return nil, 0
 	}
 	if listedSize != 0 && listedSize != uint64(size) {
-		db.addProblem(name, fmt.Errorf("has %d bytes, but the manifest records %d", size, listedSize))
+		db.addReadError(name, fmt.Errorf("has %d bytes, but the manifest records %d", size, listedSize))
 	}
 	return f, size
 }
@@ -319,7 +319,7 @@ func (db *DB) openTable(number, listedSize uint64) *table {
 	t, err := readTable(name, f, size, &db.budget, &db.buffers)
 	if err != nil {
 		_ = f.Close() // opened read-only
-		db.addProblem(name, err)
+		db.addReadError(name, err)
 		return nil
 	}
 	db.formatVersions[t.formatVersion] = true
@@ -340,10 +340,10 @@ func (db *DB) visitTables(f *familyState, prefixLen int, wantsMore func() bool, 
 		}
 		if t.familyID == f.id || !t.hasFamilyID || t.familyName != "" && t.familyName == f.name {
 			for _, err := range t.visitVersions(prefixLen, visit) {
-				db.addProblem(t.name, err)
+				db.addReadError(t.name, err)
 			}
 		} else {
-			db.addProblem(t.name, fmt.Errorf("belongs to column family %d, but the manifest records %d", t.familyID, f.id))
+			db.addReadError(t.name, fmt.Errorf("belongs to column family %d, but the manifest records %d", t.familyID, f.id))
 		}
 		_ = t.file.Close() // opened read-only
 	}
@@ -380,15 +380,15 @@ func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
 					})
 				}
 				if err != nil && !errors.Is(err, io.EOF) {
-					problem := stores.NewProblem(records.recordOffset, fmt.Errorf("%w: the rest was not read", err))
-					problem.TornWrite = errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1
-					err = problem
+					readErr := stores.NewReadError(records.recordOffset, fmt.Errorf("%w: the rest was not read", err))
+					readErr.TornWrite = errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1
+					err = readErr
 				}
 			}
 			_ = f.Close() // opened read-only
 		}
 		if err != nil && !errors.Is(err, io.EOF) {
-			db.addProblem(name, err)
+			db.addReadError(name, err)
 			return
 		}
 	}

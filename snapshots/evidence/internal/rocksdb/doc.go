@@ -1,10 +1,10 @@
-// Package rocksdb is a read-only parser for RocksDB directories: the manifest, SST files, blob
+// Package rocksdb is a read-only parser for RocksDB directories: the MANIFEST, SST files, blob
 // files and write-ahead logs (WALs), as left by a stopped or killed process or by a file copy.
 // Package datadir uses it to read the data directories of Restate nodes. It takes no lock, and
 // needs the OPTIONS file only to find WALs in another directory.
 //
 // Every checksum is verified. Corrupt, truncated, missing and unsupported parts are reported by
-// DB.Problems, and the rest of the database is still read. All input is untrusted: lengths are
+// DB.ReadErrors, and the rest of the database is still read. All input is untrusted: lengths are
 // checked before allocation, and a database may decompress to at most 255 times its size. Memory
 // use depends on the number of keys and on the largest value, not on the size of the database.
 //

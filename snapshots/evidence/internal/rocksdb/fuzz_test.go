@@ -35,7 +35,7 @@ func addSeedFiles(f *testing.F, pattern string) {
 }
 
 // checkBoundedRead reads the database in "db" and fails the test if that takes too long, allocates
-// too much for an input of size bytes, or reports a malformed problem.
+// too much for an input of size bytes, or reports a malformed read error.
 func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	t.Helper()
 	var before, after runtime.MemStats
@@ -53,7 +53,7 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<12; got > limit {
 		t.Errorf("%d bytes allocated for %d", got, size)
 	}
-	for _, p := range db.Problems() {
+	for _, p := range db.ReadErrors() {
 		if p.Reason == "" || p.Offset < 0 || p.Offset > int64(size) && p.Source != "db" {
 			t.Errorf("problem %+v", p)
 		}
@@ -153,6 +153,6 @@ func FuzzBlocks(f *testing.F) {
 				t.Fatalf("%v: %d bytes of %d", compression, len(plain), len(block))
 			}
 		}
-		_ = (&manifest{families: make(map[uint32]*familyState)}).applyEdit(block)
+		_ = (&fileInventory{families: make(map[uint32]*familyState)}).applyEdit(block)
 	})
 }

@@ -17,7 +17,7 @@ import (
 // a block boundary.
 const logBlockSize = 32 << 10
 
-// The record types of RocksDB's log format, which both WALs and manifests use. Recycled log files
+// The record types of RocksDB's log format, which both WALs and MANIFESTs use. Recycled log files
 // use the recyclable types, whose header also holds the log number.
 const (
 	recordFull           = 1
@@ -30,7 +30,7 @@ const (
 
 const recordHeaderSize = 7 // checksum, length, type
 
-// A logReader reassembles the logical records of a WAL or manifest from their fragments.
+// A logReader reassembles the logical records of a WAL or MANIFEST from their fragments.
 type logReader struct {
 	source       *bufio.Reader
 	logNumber    uint64 // file number of the log; 0 accepts recyclable records of any log

@@ -9,7 +9,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A familyState is the state of one column family according to the manifest.
+// A familyState is the state of one column family according to the MANIFEST.
 type familyState struct {
 	id        uint32
 	name      string
@@ -18,22 +18,22 @@ type familyState struct {
 	blobFiles map[uint64]blobFile  // by file number, including files that are no longer in use
 }
 
-// A tableFile is the state of one SST file according to the manifest.
+// A tableFile is the state of one SST file according to the MANIFEST.
 type tableFile struct {
 	size           uint64 // in bytes; 0 if unknown
 	oldestBlobFile uint64 // lowest number of a blob file that the table refers to; 0 if none
 }
 
-// A manifest is the result of applying the version edits of a MANIFEST file.
-type manifest struct {
+// A fileInventory is the result of applying the version edits of a MANIFEST file.
+type fileInventory struct {
 	families map[uint32]*familyState
-	// nextFileNumber is greater than every file number that the manifest mentions.
+	// nextFileNumber is greater than every file number that the MANIFEST mentions.
 	nextFileNumber uint64
 }
 
 // ensureFamily returns the column family with the given id, creating an unnamed one if no version
 // edit has added it.
-func (m *manifest) ensureFamily(id uint32) *familyState {
+func (m *fileInventory) ensureFamily(id uint32) *familyState {
 	if m.families[id] == nil {
 		m.families[id] = &familyState{id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile)}
 	}
@@ -71,7 +71,7 @@ const (
 
 // applyEdits applies all version edits of the MANIFEST file in r. Edits that precede an error
 // remain applied.
-func (m *manifest) applyEdits(r io.Reader, budget *readBudget) error {
+func (m *fileInventory) applyEdits(r io.Reader, budget *readBudget) error {
 	m.ensureFamily(0).name = "default"
 	records := newLogReader(r, 0, budget)
 	for empty := true; ; empty = false {
@@ -85,13 +85,13 @@ func (m *manifest) applyEdits(r io.Reader, budget *readBudget) error {
 			err = m.applyEdit(record)
 		}
 		if err != nil {
-			return stores.NewProblem(records.recordOffset, err)
+			return stores.NewReadError(records.recordOffset, err)
 		}
 	}
 }
 
 // applyEdit applies one encoded VersionEdit.
-func (m *manifest) applyEdit(record []byte) error {
+func (m *fileInventory) applyEdit(record []byte) error {
 	var (
 		id          uint32
 		name        string

@@ -18,7 +18,7 @@ func TestDB_DoesNotOpenPipes(t *testing.T) {
 		pipe := *whole[name]
 		pipe.Mode = fs.ModeNamedPipe
 		files.MapFS[name] = &pipe
-		if _, problems := dumpDB(t, files); len(problems) == 0 && name != "db/IDENTITY" {
+		if _, readErrors := dumpDB(t, files); len(readErrors) == 0 && name != "db/IDENTITY" {
 			t.Errorf("%s: no problem was reported", name)
 		}
 	}

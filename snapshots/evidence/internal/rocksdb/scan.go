@@ -58,13 +58,13 @@ const (
 )
 
 // newMemoryBudget returns a function that charges one keyVersion of the given size to the memory
-// budget of a scan. Once the budget is exhausted, the function records a problem and returns false.
+// budget of a scan. Once the budget is exhausted, the function records a read error and returns false.
 func (db *DB) newMemoryBudget() func(bytes int) bool {
 	remaining := int(min(newReadBudget(db.size), maxScanBytes))
 	return func(bytes int) bool {
 		remaining -= bytes + keyVersionOverhead
 		if remaining < 0 {
-			db.addProblem(db.dir, text.Unsupportedf("has more keys than restate-lint can hold in memory"))
+			db.addReadError(db.dir, text.Unsupportedf("has more keys than restate-lint can hold in memory"))
 		}
 		return remaining >= 0
 	}
@@ -80,7 +80,7 @@ func (db *DB) visitFamily(name string, prefixLen int, visit func(keyVersion) boo
 	db.budget = newReadBudget(db.size)
 	forward := func(v keyVersion) {
 		if !slices.Contains(knownValueTypes, v.op) {
-			db.addProblem(db.dir, text.Unsupportedf("has values of unknown kind 0x%x", byte(v.op)))
+			db.addReadError(db.dir, text.Unsupportedf("has values of unknown kind 0x%x", byte(v.op)))
 		}
 		more = more && visit(v)
 	}

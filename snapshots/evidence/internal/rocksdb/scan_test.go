@@ -80,8 +80,8 @@ func TestScan_MatchesMapModel(t *testing.T) {
 			}
 		}
 		got := slices.Collect(db.Scan("f"))
-		if len(db.Problems()) > 0 {
-			t.Fatal(db.Problems())
+		if len(db.ReadErrors()) > 0 {
+			t.Fatal(db.ReadErrors())
 		}
 		if formatEntries(got) != formatEntries(want) {
 			t.Fatalf("got\n%swant\n%s", formatEntries(got), formatEntries(want))
@@ -166,8 +166,8 @@ func TestMaxKeyPerPrefix_SkipsBlocks(t *testing.T) {
 	if files.bytesRead > len(table)/4 {
 		t.Errorf("read %d bytes of %d", files.bytesRead, len(table))
 	}
-	if len(db.Problems()) > 0 {
-		t.Error(db.Problems())
+	if len(db.ReadErrors()) > 0 {
+		t.Error(db.ReadErrors())
 	}
 }
 
@@ -211,10 +211,10 @@ func TestScan_StopsAtTruncatedWAL(t *testing.T) {
 		for e := range db.Scan("default") {
 			keys = append(keys, string(e.Key))
 		}
-		if got := strings.Join(keys, " "); got != want || len(db.Problems()) != min(cut, 1) {
-			t.Errorf("cut by %d: got %q, want %q, problems %v", cut, got, want, db.Problems())
+		if got := strings.Join(keys, " "); got != want || len(db.ReadErrors()) != min(cut, 1) {
+			t.Errorf("cut by %d: got %q, want %q, problems %v", cut, got, want, db.ReadErrors())
 		}
-		for _, p := range db.Problems() {
+		for _, p := range db.ReadErrors() {
 			if p.TornWrite {
 				t.Errorf("torn write reported for a WAL that is not the newest: %v", p)
 			}
@@ -246,8 +246,8 @@ func TestScan_SkipsFlushedWALs(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}
-	if len(db.Problems()) > 0 {
-		t.Error(db.Problems())
+	if len(db.ReadErrors()) > 0 {
+		t.Error(db.ReadErrors())
 	}
 }
 
@@ -278,15 +278,15 @@ func TestScan_WALRecordsSpanBlocks(t *testing.T) {
 		if want := 170_000 + 32<<10 - 34; sizes != want {
 			t.Errorf("%+v: %d bytes, want %d", log, sizes, want)
 		}
-		if len(db.Problems()) > 0 {
-			t.Error(db.Problems())
+		if len(db.ReadErrors()) > 0 {
+			t.Error(db.ReadErrors())
 		}
 	}
 }
 
 // A node that was bootstrapped from a partition snapshot keeps the imported SST files, and writes
 // new ones with a different column family id but the same name. Its next snapshot contains both
-// kinds of file and no manifest.
+// kinds of file and no MANIFEST.
 func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 	table := func(family uint32, sequence uint64) *fstest.MapFile {
 		written := []testrocksdb.KeyVersion{{Key: fmt.Sprint("key", sequence), Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
@@ -297,6 +297,6 @@ func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 		t.Fatal(err)
 	}
 	if writes := slices.Collect(db.Scan("data-2")); len(writes) != 2 {
-		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.Problems())
+		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.ReadErrors())
 	}
 }

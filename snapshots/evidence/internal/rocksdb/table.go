@@ -100,7 +100,7 @@ func (t *table) readFooter() (metaIndex blockHandle, err error) {
 		return blockHandle{}, err
 	}
 	fail := func(err error) (blockHandle, error) {
-		return blockHandle{}, stores.NewProblem(int64(footerOffset), err)
+		return blockHandle{}, stores.NewReadError(int64(footerOffset), err)
 	}
 	t.formatVersion = binary.LittleEndian.Uint32(footer[41:])
 	switch magic := binary.LittleEndian.Uint64(footer[45:]); {
@@ -173,15 +173,16 @@ func (t *table) visitBlock(h blockHandle, minKeyLen int, visit func(*blockEntry)
 	if err == nil {
 		err = decodeBlockEntries(block, minKeyLen, false, visit)
 	}
-	return t.problemAt(h, err)
+	return t.readErrorAt(h, err)
 }
 
-// problemAt wraps err in a stores.Problem with the offset of block h. It returns nil if err is nil.
-func (t *table) problemAt(h blockHandle, err error) error {
+// readErrorAt wraps err in a stores.ReadError with the offset of block h. It returns nil if err is
+// nil.
+func (t *table) readErrorAt(h blockHandle, err error) error {
 	if err == nil {
 		return nil
 	}
-	return stores.NewProblem(int64(min(h.offset, t.size)), err)
+	return stores.NewReadError(int64(min(h.offset, t.size)), err)
 }
 
 // A blockEntry is one key-value pair of a block. It is valid until the next entry is decoded.
@@ -242,9 +243,9 @@ func (e *blockEntry) keyVersion() keyVersion {
 //
 // If prefixLen is positive, it skips blocks whose index key has the same first prefixLen bytes as
 // those of both neighbors.
-func (t *table) visitVersions(prefixLen int, visit func(keyVersion)) (problems []error) {
+func (t *table) visitVersions(prefixLen int, visit func(keyVersion)) (readErrors []error) {
 	if t.rangeDelHandle != (blockHandle{}) {
-		problems = append(problems, t.visitBlock(t.rangeDelHandle, internalKeyTrailerSize, func(e *blockEntry) {
+		readErrors = append(readErrors, t.visitBlock(t.rangeDelHandle, internalKeyTrailerSize, func(e *blockEntry) {
 			v := e.keyVersion()
 			v.op = opDeleteRange
 			visit(v)
@@ -257,14 +258,14 @@ func (t *table) visitVersions(prefixLen int, visit func(keyVersion)) (problems [
 			continue
 		}
 		block, position := &container{file: t.name, table: t, block: b.handle}, 0
-		problems = append(problems, t.visitBlock(b.handle, internalKeyTrailerSize, func(e *blockEntry) {
+		readErrors = append(readErrors, t.visitBlock(b.handle, internalKeyTrailerSize, func(e *blockEntry) {
 			v := e.keyVersion()
 			v.container, v.position = block, position
 			position++
 			visit(v)
 		}))
 	}
-	return slices.DeleteFunc(append(problems, t.problemAt(t.indexHandle, err)), func(err error) bool { return err == nil })
+	return slices.DeleteFunc(append(readErrors, t.readErrorAt(t.indexHandle, err)), func(err error) bool { return err == nil })
 }
 
 // An indexedBlock is the handle of a data block, with a prefix of its index key. The index key is

@@ -31,7 +31,7 @@ type valueLoader struct {
 }
 
 // load returns the value of the put or blob reference v. If it cannot be read, load records a
-// problem and returns nil. The result is v.value, or a slice that the caller owns.
+// read error and returns nil. The result is v.value, or a slice that the caller owns.
 func (l *valueLoader) load(v keyVersion) []byte {
 	switch {
 	case v.op == opBlobReference:
@@ -70,12 +70,12 @@ func (l *valueLoader) decode(c *container) {
 		}
 	}
 	if err != nil {
-		l.db.addProblem(c.file, err)
+		l.db.addReadError(c.file, err)
 	}
 }
 
 // open returns the file at the given path and its size in bytes, closing the previous file. If it
-// cannot be opened, open records a problem and returns nil.
+// cannot be opened, open records a read error and returns nil.
 func (l *valueLoader) open(name string) (stores.RandomAccessFile, int64) {
 	if name != l.fileName {
 		l.close()

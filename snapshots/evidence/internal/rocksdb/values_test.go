@@ -56,8 +56,8 @@ func TestScan_DoesNotHoldLargeValues(t *testing.T) {
 			t.Errorf("the scan holds %d of %d bytes", liveHeapBytes()-before, count*size)
 		}
 	}
-	if i != count || len(db.Problems()) > 0 {
-		t.Errorf("%d keys, problems %v", i, db.Problems())
+	if i != count || len(db.ReadErrors()) > 0 {
+		t.Errorf("%d keys, problems %v", i, db.ReadErrors())
 	}
 }
 
@@ -91,8 +91,8 @@ func TestDB_TellsLimitsAndUnknownFormatsFromDamage(t *testing.T) {
 			documents.Unsupported,
 		},
 	} {
-		if _, problems := dumpDB(t, test.files); len(problems) != 1 || problems[0].Cause != test.want {
-			t.Errorf("%s: %+v, want one problem with the cause %q", name, problems, test.want)
+		if _, readErrors := dumpDB(t, test.files); len(readErrors) != 1 || readErrors[0].Cause != test.want {
+			t.Errorf("%s: %+v, want one problem with the cause %q", name, readErrors, test.want)
 		}
 	}
 }

@@ -95,10 +95,10 @@ func isClaimedByOther(fsys fs.FS, dir, suffix string) bool {
 	})
 }
 
-// walDirNotCopied returns the problem of the database in dir whose WALs, in the directory
+// walDirNotCopied returns the read error of the database in dir whose WALs, in the directory
 // configured, are not part of the input.
-func walDirNotCopied(dir, configured string) *stores.Problem {
-	return &stores.Problem{Cause: documents.NotCopied, Reason: fmt.Sprintf(
+func walDirNotCopied(dir, configured string) *stores.ReadError {
+	return &stores.ReadError{Cause: documents.NotCopied, Reason: fmt.Sprintf(
 		"its write-ahead log is in %q (log-server.rocksdb-wal-dir): copy that directory to %q, beside this one",
 		configured, path.Join(path.Dir(dir), path.Base(configured)))}
 }

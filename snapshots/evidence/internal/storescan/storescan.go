@@ -27,7 +27,7 @@ const SniffSize = max(etcd.SniffSize, objectstore.SniffSize)
 type Result struct {
 	Stores []*stores.Store
 	// Unreadable has the reasons why other stores could not be read at all.
-	Unreadable []stores.Problem
+	Unreadable []stores.ReadError
 	// OtherFiles are the names of the files that belong to no store.
 	OtherFiles []string
 }
@@ -58,7 +58,7 @@ func SingleValue(fsys fs.FS, name string, head []byte, size int64) (key string, 
 func Read(fsys fs.FS, files ...string) Result {
 	r := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
 	if len(files) == 1 && path.Ext(files[0]) != ".log" && IndicatesRocksDB(fsys, files[0]) {
-		r.Unreadable = []stores.Problem{{
+		r.Unreadable = []stores.ReadError{{
 			Source: files[0],
 			Reason: "a single file of a RocksDB database: pass the database directory instead",
 		}}
@@ -95,7 +95,7 @@ func Read(fsys fs.FS, files ...string) Result {
 	// What precedes an unsupported part of a store is an outdated state, which must not pass for
 	// the current one. A damaged store is different: no better reader will get more out of it.
 	r.Stores = slices.DeleteFunc(r.Stores, func(s *stores.Store) bool {
-		obstacles := stores.Obstacles(s.Problems)
+		obstacles := stores.Obstacles(s.ReadErrors)
 		r.Unreadable = append(r.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
 		return len(obstacles) > 0
 	})
@@ -118,7 +118,7 @@ type reader struct {
 func (r *reader) catchPanic(name string, read func()) {
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.Unreadable = append(r.Unreadable, stores.Problem{
+			r.Unreadable = append(r.Unreadable, stores.ReadError{
 				Source: name,
 				Reason: fmt.Sprintf("internal error while reading: %v", crash),
 			})
@@ -200,7 +200,7 @@ func (r *reader) readFile(name string) {
 		r.OtherFiles = append(r.OtherFiles, name)
 	}
 	if err != nil {
-		r.Unreadable = append(r.Unreadable, stores.Problem{Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
+		r.Unreadable = append(r.Unreadable, stores.ReadError{Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
 	} else if store != nil {
 		r.Stores = append(r.Stores, store)
 	}
@@ -230,7 +230,7 @@ func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.
 	}
 	switch {
 	case err != nil:
-		s.Problems = append(s.Problems, stores.Problem{Key: value.Key, Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
+		s.ReadErrors = append(s.ReadErrors, stores.ReadError{Key: value.Key, Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
 	case encoding == objectstore.Tombstone:
 		s.Deleted = append(s.Deleted, value)
 	default:

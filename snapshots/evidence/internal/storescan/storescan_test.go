@@ -80,7 +80,7 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 				t.Fatalf("%s: %+v", name, found)
 			}
 			s := found.Stores[0]
-			if s.Kind != c.kind || s.Format != c.format || len(s.Problems) > 0 || s.Size == 0 {
+			if s.Kind != c.kind || s.Format != c.format || len(s.ReadErrors) > 0 || s.Size == 0 {
 				t.Errorf("%s: %+v", name, s)
 			}
 			var keys []string
@@ -135,7 +135,7 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 	}
 }
 
-// A corrupt value is a rendering error of that value, whereas a bad envelope is a problem of the
+// A corrupt value is a rendering error of that value, whereas a bad envelope is a read error of the
 // store.
 func TestRead_CorruptValues(t *testing.T) {
 	values := addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/stores/valuejson/testdata/etcd"), ".")
@@ -154,7 +154,7 @@ func TestRead_CorruptValues(t *testing.T) {
 	if partial.Err == nil || !strings.Contains(partial.Err.Error(), "not UTF-8") {
 		t.Error(partial.Err)
 	}
-	if s := found.Stores[1]; len(s.Deleted) != 1 || len(s.Problems) != 1 || s.Problems[0].Key != "pp_epoch_0" {
+	if s := found.Stores[1]; len(s.Deleted) != 1 || len(s.ReadErrors) != 1 || s.ReadErrors[0].Key != "pp_epoch_0" {
 		t.Errorf("%+v", s)
 	}
 }

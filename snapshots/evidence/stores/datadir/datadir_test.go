@@ -81,8 +81,8 @@ func TestRead_KilledMetadataServer(t *testing.T) {
 			t.Errorf("%s differs:\n%s", v.Key, renderValue(t, v))
 		}
 	}
-	if s.SupersededCount != 39 || len(s.Problems) != 0 {
-		t.Errorf("%d older values, problems %v", s.SupersededCount, s.Problems)
+	if s.SupersededCount != 39 || len(s.ReadErrors) != 0 {
+		t.Errorf("%d older values, problems %v", s.SupersededCount, s.ReadErrors)
 	}
 	if s.Kind != stores.MetadataServer || s.Name != "raft-crash" || s.Format != "RocksDB, format version 6" || s.Size != 20685 {
 		t.Errorf("%v %s %s %d", s.Kind, s.Name, s.Format, s.Size)
@@ -110,8 +110,8 @@ func TestRead_ThreeMembers(t *testing.T) {
 	if got := summarizeValues(s.Values); got != "bifrost_config v28 @83, nodes_config v31 @93, partition_table v10 @92, pp_epoch_0 v16 @78" {
 		t.Errorf("values: %s", got)
 	}
-	if len(s.Problems) > 0 {
-		t.Error(s.Problems)
+	if len(s.ReadErrors) > 0 {
+		t.Error(s.ReadErrors)
 	}
 	r := s.Raft
 	if r.SourceMember != 0 || r.CommitIndex != 92 || !r.CommitIndexExact || len(r.Conflicts) != 0 {
@@ -172,8 +172,8 @@ func TestRead_DataOnlyInSSTFiles(t *testing.T) {
 func TestRead_Restate16MetadataServer(t *testing.T) {
 	s := readSingleStore(t, os.DirFS("testdata/server-1.6.2"), "replicated-metadata-server")
 	checkContainsDocuments(t, s.Values, "testdata/server-1.6.2-before", 5)
-	if m := s.Raft.Members[0]; m.Snapshot.Index < 10 || len(s.Values) != 5 || len(s.Problems) > 0 {
-		t.Errorf("%+v, %d values, %v", m, len(s.Values), s.Problems)
+	if m := s.Raft.Members[0]; m.Snapshot.Index < 10 || len(s.Values) != 5 || len(s.ReadErrors) > 0 {
+		t.Errorf("%+v, %d values, %v", m, len(s.Values), s.ReadErrors)
 	}
 }
 
@@ -250,8 +250,8 @@ func TestRead_SkipsWritesWithFailedPrecondition(t *testing.T) {
 	if got := summarizeValues(s.Deleted); s.SupersededCount != 3 || got != "pp_epoch_0 v0 @9 deleted" {
 		t.Errorf("%d older values, deleted: %s", s.SupersededCount, got)
 	}
-	if s.Raft.CommitIndex != 11 || len(s.Problems) > 0 {
-		t.Errorf("%+v, %v", s.Raft, s.Problems)
+	if s.Raft.CommitIndex != 11 || len(s.ReadErrors) > 0 {
+		t.Errorf("%+v, %v", s.Raft, s.ReadErrors)
 	}
 }
 
@@ -265,9 +265,9 @@ func TestRead_StopsReplayAtLogGap(t *testing.T) {
 	if got := summarizeValues(s.Values); got != "a v1 @2, nodes_config v1 @1" {
 		t.Errorf("values: %s", got)
 	}
-	if len(s.Problems) != 1 || !strings.Contains(s.Problems[0].Reason,
+	if len(s.ReadErrors) != 1 || !strings.Contains(s.ReadErrors[0].Reason,
 		"entry 3 of the raft log is missing or cannot be read: the 2 entries from there on are not applied") {
-		t.Error(s.Problems)
+		t.Error(s.ReadErrors)
 	}
 	for name, data := range map[string][]byte{
 		"truncated write": encodeWrite("a", 1, 0)[:20],
@@ -283,8 +283,8 @@ func TestRead_StopsReplayAtLogGap(t *testing.T) {
 	} {
 		s := readSingleStore(t, new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).AppendEntry(1, data).AppendEntry(1,
 			encodeWrite("b", 1, 0)).Files("m"), "m")
-		if got := summarizeValues(s.Values); got != "b v1 @3, nodes_config v1 @1" || len(s.Problems) != 1 {
-			t.Errorf("%s: %s, %v", name, got, s.Problems)
+		if got := summarizeValues(s.Values); got != "b v1 @3, nodes_config v1 @1" || len(s.ReadErrors) != 1 {
+			t.Errorf("%s: %s, %v", name, got, s.ReadErrors)
 		}
 	}
 }
@@ -437,8 +437,8 @@ func TestRead_KilledLogServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	// the server reported only the loglets used since it started
-	if len(rows) != 10 || len(s.LogServer.Loglets) != 11 || s.LogServer.NodeID != 1 || len(s.Problems) > 0 {
-		t.Errorf("%d loglets of N%d, the server had %d: %v", len(s.LogServer.Loglets), s.LogServer.NodeID, len(rows), s.Problems)
+	if len(rows) != 10 || len(s.LogServer.Loglets) != 11 || s.LogServer.NodeID != 1 || len(s.ReadErrors) > 0 {
+		t.Errorf("%d loglets of N%d, the server had %d: %v", len(s.LogServer.Loglets), s.LogServer.NodeID, len(rows), s.ReadErrors)
 	}
 	for _, row := range rows {
 		id, _ := cluster.ParseLogletID(row.Loglet)
@@ -468,8 +468,8 @@ func TestRead_PartialCopyOfLogServer(t *testing.T) {
 	if got := fmt.Sprint(s.LogServer); got != "&{1 [{0 true 0 5 5 {1 2}} {1 true 0 1 0 {0 0}} {2 true 0 1 0 {0 0}} {4294967296 true 0 5 5 {1 2}} {8589934592 true 0 5 5 {1 2}} {12884901888 true 0 5 5 {1 2}}]}" {
 		t.Error(got)
 	}
-	if len(s.Problems) != 2 || !strings.Contains(s.Problems[0].Reason, "no manifest") {
-		t.Error(s.Problems)
+	if len(s.ReadErrors) != 2 || !strings.Contains(s.ReadErrors[0].Reason, "no manifest") {
+		t.Error(s.ReadErrors)
 	}
 }
 
@@ -500,8 +500,8 @@ func TestRead_UsesHighestTrimPoint(t *testing.T) {
 	if got := fmt.Sprint(s.LogServer.Loglets); got != "[{1 false 9 10 0 {0 0}} {2 false 3 12 0 {0 0}} {3 false 0 1 0 {0 0}}]" {
 		t.Error(got)
 	}
-	if len(s.Problems) != 5 {
-		t.Error(s.Problems)
+	if len(s.ReadErrors) != 5 {
+		t.Error(s.ReadErrors)
 	}
 }
 
@@ -541,7 +541,7 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 c/db: a partition store: this RocksDB database contains no cluster metadata, and is not read
 c/none: file does not exist`
 	// for all that can be read of it, c/other is the metadata server with the newest log
-	if obstacles := stores.Obstacles(found[0].Problems); len(obstacles) != 1 || obstacles[0].Source != "c/other/000020.sst" {
+	if obstacles := stores.Obstacles(found[0].ReadErrors); len(obstacles) != 1 || obstacles[0].Source != "c/other/000020.sst" {
 		t.Errorf("the metadata store has the obstacles %v", obstacles)
 	}
 	if text := strings.Join(got, "\n"); text != want {
@@ -556,8 +556,8 @@ func TestRead_ClassifiesByStorageMarker(t *testing.T) {
 		l := new(serverBuilder)
 		l.Put(2, storageMarkerKey, []byte(marker))
 		s := readSingleStore(t, l.Files("m"), "m")
-		if s.Kind != want || len(s.Problems) > 0 {
-			t.Errorf("%s: %v %v", marker, s.Kind, s.Problems)
+		if s.Kind != want || len(s.ReadErrors) > 0 {
+			t.Errorf("%s: %v %v", marker, s.Kind, s.ReadErrors)
 		}
 	}
 }

@@ -16,8 +16,8 @@ type dbDir struct {
 }
 
 const (
-	// maxProblems is the maximum number of problems recorded for one directory.
-	maxProblems = 1000
+	// maxReadErrors is the maximum number of read errors recorded for one directory.
+	maxReadErrors = 1000
 	// maxFamilyListBytes limits the list of column family names in a message.
 	maxFamilyListBytes = 64
 )

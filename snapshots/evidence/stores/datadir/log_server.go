@@ -41,8 +41,8 @@ func readLogServer(dir dbDir) *stores.Store {
 		return loglets[id]
 	}
 	reportMalformed := func(id uint64, key byte) {
-		if len(store.Problems) < maxProblems {
-			store.Problems = append(store.Problems, stores.Problem{
+		if len(store.ReadErrors) < maxReadErrors {
+			store.ReadErrors = append(store.ReadErrors, stores.ReadError{
 				Source: dir.name,
 				Reason: fmt.Sprintf("loglet %d_%d: the value of %q is malformed", id>>32, uint32(id), key),
 			})
@@ -52,7 +52,7 @@ func readLogServer(dir dbDir) *stores.Store {
 		if string(entry.Key) == storageMarkerKey {
 			_, node, err := parseStorageMarker(entry.Value)
 			if err != nil {
-				store.Problems = append(store.Problems, stores.Problem{Source: dir.name, Reason: storageMarkerKey + ": " + err.Error()})
+				store.ReadErrors = append(store.ReadErrors, stores.ReadError{Source: dir.name, Reason: storageMarkerKey + ": " + err.Error()})
 			}
 			state.NodeID = node
 			continue
@@ -98,9 +98,9 @@ func readLogServer(dir dbDir) *stores.Store {
 		state.Loglets = append(state.Loglets, *l)
 	}
 	if state.NodeID == 0 && len(state.Loglets) > 0 {
-		store.Problems = append(store.Problems, stores.Problem{Reason: "records no node id"})
+		store.ReadErrors = append(store.ReadErrors, stores.ReadError{Reason: "records no node id"})
 	}
-	store.Problems = slices.Concat(dir.db.Problems(), store.Problems)
+	store.ReadErrors = slices.Concat(dir.db.ReadErrors(), store.ReadErrors)
 	store.Size, store.Format = dir.db.Size(), dir.describeFormat()
 	return store
 }

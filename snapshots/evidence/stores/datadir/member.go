@@ -37,7 +37,7 @@ const (
 // A replica is the state of one metadata server after replaying its Raft snapshot and log.
 type replica struct {
 	stores.Member
-	store     stores.Store // collects problems and superseded values
+	store     stores.Store // collects read errors and superseded values
 	values    map[string]stores.Value
 	stateHash uint64        // hash of all current keys and their versions
 	digests   []entryDigest // one per log index, starting at the snapshot's index
@@ -59,10 +59,10 @@ func (m *replica) digestAt(index uint64) (entryDigest, bool) {
 	return m.digests[i], true
 }
 
-func (m *replica) addProblem(key string, err error) {
-	if len(m.store.Problems) < maxProblems {
-		m.store.Problems = append(m.store.Problems,
-			stores.Problem{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
+func (m *replica) addReadError(key string, err error) {
+	if len(m.store.ReadErrors) < maxReadErrors {
+		m.store.ReadErrors = append(m.store.ReadErrors,
+			stores.ReadError{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
 	}
 }
 
@@ -87,18 +87,18 @@ func readReplica(dir dbDir) *replica {
 		if unapplied > 0 || index != m.LastEntry.Index+1 {
 			unapplied++
 		} else if err := m.applyEntry(index, entry.Value); err != nil {
-			m.addProblem("", err)
+			m.addReadError("", err)
 			unapplied++
 		}
 	}
 	if unapplied > 0 {
-		m.addProblem("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
+		m.addReadError("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
 			m.LastEntry.Index+1, unapplied))
 	}
 	m.ClusterName, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
-	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)
-	if i := slices.IndexFunc(m.store.Problems, func(p stores.Problem) bool { return p.TornWrite }); i >= 0 {
-		m.TornWrite = &m.store.Problems[i]
+	m.store.ReadErrors = slices.Concat(dir.db.ReadErrors(), m.store.ReadErrors)
+	if i := slices.IndexFunc(m.store.ReadErrors, func(p stores.ReadError) bool { return p.TornWrite }); i >= 0 {
+		m.TornWrite = &m.store.ReadErrors[i]
 	}
 	return m
 }
@@ -122,7 +122,7 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 		m.NodeName, _, err = parseStorageMarker(value)
 	}
 	if err != nil {
-		m.addProblem("", fmt.Errorf("%s of the raft storage: %w", key, err))
+		m.addReadError("", fmt.Errorf("%s of the raft storage: %w", key, err))
 	}
 }
 
@@ -197,7 +197,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	v.Key, v.Revision = string(write.Bytes(3)), index
 	expected, version := precondition.Number(1), precondition.Message(2).Number(1)
 	if err := write.Err(); err != nil {
-		m.addProblem(v.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
+		m.addReadError(v.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
 		return
 	}
 	switch current, exists := m.values[v.Key]; {
@@ -206,7 +206,7 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	case expected == preconditionDoesNotExist, expected == preconditionMatchesVersion:
 		return // the precondition failed
 	default:
-		m.addProblem("", text.Unsupportedf("the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
+		m.addReadError("", text.Unsupportedf("the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
 		return
 	}
 	switch {
@@ -215,9 +215,9 @@ func (m *replica) applyWrite(index uint64, b []byte) {
 	case kind == writeDelete:
 		m.put(stores.Value{Key: v.Key, Revision: index})
 	case kind == writePut:
-		m.addProblem(v.Key, fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
+		m.addReadError(v.Key, fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
 	default:
-		m.addProblem("", text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
+		m.addReadError("", text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
 	}
 }
 

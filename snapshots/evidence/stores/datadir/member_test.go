@@ -10,7 +10,7 @@ func TestLoadRaftMetadata_PackedAndUnpackedVoters(t *testing.T) {
 	for name, test := range map[string]struct {
 		state   string
 		voters  []uint64
-		problem string
+		readErr string
 	}{
 		"unpacked": {"\x08\x01\x08\x02\x10\x03", []uint64{1, 2}, ""},
 		"packed":   {"\x0a\x03\x01\x80\x01\x12\x01\x03", []uint64{1, 128}, ""},
@@ -21,12 +21,12 @@ func TestLoadRaftMetadata_PackedAndUnpackedVoters(t *testing.T) {
 	} {
 		var m replica
 		m.loadRaftMetadata(raftConfStateKey, []byte(test.state))
-		problem := ""
-		for _, p := range m.store.Problems {
-			problem += p.Reason
+		readErr := ""
+		for _, p := range m.store.ReadErrors {
+			readErr += p.Reason
 		}
-		if !slices.Equal(m.Voters, test.voters) || problem != test.problem {
-			t.Errorf("%s: %v, %q", name, m.Voters, problem)
+		if !slices.Equal(m.Voters, test.voters) || readErr != test.readErr {
+			t.Errorf("%s: %v, %q", name, m.Voters, readErr)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func TestRead_StoresWithOptions(t *testing.T) {
 	} {
 		dir := name + "/n1/log-store"
 		found, unreadable := Read(files, dir)
-		if len(found) != 1 || len(unreadable)+len(found[0].Problems) > 0 {
+		if len(found) != 1 || len(unreadable)+len(found[0].ReadErrors) > 0 {
 			t.Fatalf("%s: %+v, %v", name, found, unreadable)
 		}
 		got := make(map[cluster.LogletID]uint64)
@@ -73,8 +73,8 @@ func TestRead_ReportsMissingAndTruncatedBlobFiles(t *testing.T) {
 	files := optionFixtures(t)
 	delete(files, dir+"/"+obsolete)
 	db, _ := openDBDir(files, dir)
-	if records := slices.Collect(db.db.Scan("data")); len(records) == 0 || len(db.db.Problems()) > 0 {
-		t.Fatalf("without %s: %d records, %v", obsolete, len(records), db.db.Problems())
+	if records := slices.Collect(db.db.Scan("data")); len(records) == 0 || len(db.db.ReadErrors()) > 0 {
+		t.Fatalf("without %s: %d records, %v", obsolete, len(records), db.db.ReadErrors())
 	}
 	blobs, _ := fs.Glob(files, dir+"/*.blob")
 	for _, name := range blobs {
@@ -83,8 +83,8 @@ func TestRead_ReportsMissingAndTruncatedBlobFiles(t *testing.T) {
 		truncated[name] = &fstest.MapFile{Data: files[name].Data[:100]}
 		for _, damaged := range []fs.FS{missing, truncated} {
 			found, _ := Read(damaged, dir)
-			if problems := found[0].Problems; len(problems) != 1 || problems[0].Source != name || problems[0].Cause != "" {
-				t.Errorf("%s: %v", name, problems)
+			if readErrors := found[0].ReadErrors; len(readErrors) != 1 || readErrors[0].Source != name || readErrors[0].Cause != "" {
+				t.Errorf("%s: %v", name, readErrors)
 			}
 		}
 	}
@@ -99,8 +99,8 @@ func TestScan_VerifiesBlobs(t *testing.T) {
 	files[name].Data[500] ^= 1
 	dir, _ := openDBDir(files, path.Dir(name))
 	_ = slices.Collect(dir.db.Scan("data"))
-	if problems := dir.db.Problems(); len(problems) != 1 || problems[0].Source != name || problems[0].Cause != "" {
-		t.Errorf("got %v, want damage in %s", problems, name)
+	if readErrors := dir.db.ReadErrors(); len(readErrors) != 1 || readErrors[0].Source != name || readErrors[0].Cause != "" {
+		t.Errorf("got %v, want damage in %s", readErrors, name)
 	}
 }
 
@@ -137,11 +137,11 @@ func TestRead_FindsWALDirectory(t *testing.T) {
 		}
 		found, _ := Read(files, "n1/log-store")
 		got := documents.GapCause(intact)
-		if len(found[0].Problems) > 0 {
-			got = found[0].Problems[0].Cause
+		if len(found[0].ReadErrors) > 0 {
+			got = found[0].ReadErrors[0].Cause
 		}
 		if hasNewest := len(found[0].LogServer.Loglets) == 4; got != test.want || hasNewest != (got == intact) {
-			t.Errorf("%s: %d loglets, problems %v", test.name, len(found[0].LogServer.Loglets), found[0].Problems)
+			t.Errorf("%s: %d loglets, problems %v", test.name, len(found[0].LogServer.Loglets), found[0].ReadErrors)
 		}
 	}
 }

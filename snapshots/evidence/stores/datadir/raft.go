@@ -27,7 +27,7 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 	}
 	for _, m := range replicas {
 		r.Members = append(r.Members, m.Member)
-		store.Problems = append(store.Problems, m.store.Problems...)
+		store.ReadErrors = append(store.ReadErrors, m.store.ReadErrors...)
 		store.Size += m.Size
 	}
 	for _, key := range slices.Sorted(maps.Keys(source.values)) {

@@ -14,19 +14,19 @@ import (
 // follows, except for log servers on nodes whose metadata server belongs to another cluster.
 //
 // unreadable has the reason for each directory that cannot be opened or is of neither kind.
-func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []stores.Problem) {
+func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []stores.ReadError) {
 	byKind := make(map[stores.Kind][]dbDir)
-	var obstacles []stores.Problem // of the databases whose kind they hide
+	var obstacles []stores.ReadError // of the databases whose kind they hide
 	for _, name := range dirs {
 		dir, err := openDBDir(fsys, name)
 		if err != nil {
-			unreadable = append(unreadable, stores.Problem{Source: name, Reason: err.Error()})
+			unreadable = append(unreadable, stores.ReadError{Source: name, Reason: err.Error()})
 		} else if kind := dir.detectKind(); kind != "" {
 			byKind[kind] = append(byKind[kind], dir)
-		} else if hiding := stores.Obstacles(dir.db.Problems()); len(hiding) > 0 {
+		} else if hiding := stores.Obstacles(dir.db.ReadErrors()); len(hiding) > 0 {
 			obstacles = append(obstacles, hiding...)
 		} else { // corruption may be why the kind is unknown, so report it too
-			unreadable = append(append(unreadable, dir.db.Problems()...), stores.Problem{Source: name, Reason: dir.describeUnsupported()})
+			unreadable = append(append(unreadable, dir.db.ReadErrors()...), stores.ReadError{Source: name, Reason: dir.describeUnsupported()})
 		}
 	}
 	var servers []*stores.Store
@@ -39,7 +39,7 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 	if members := byKind[stores.MetadataServer]; len(members) > 0 {
 		found = append(found, readMetadataServers(members, recordCounts))
 		// any of those databases may be the metadata server with the newest log
-		found[0].Problems, obstacles = append(found[0].Problems, obstacles...), nil
+		found[0].ReadErrors, obstacles = append(found[0].ReadErrors, obstacles...), nil
 		raft := found[0].Raft
 		for _, conflict := range raft.Conflicts {
 			node := path.Dir(raft.Members[conflict.Member].Directory)

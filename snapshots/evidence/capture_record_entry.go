@@ -6,8 +6,8 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// A manifestEntry is one element of "asked" in capture.json: a command and its result.
-type manifestEntry struct {
+// A recordEntry is one element of "asked" in capture.json: a command and its result.
+type recordEntry struct {
 	// The fields of the JSON object. One that is absent has the zero value.
 	command, through, at, seconds, exit, empty, error, repeatedAfter gjson.Result
 
@@ -17,7 +17,7 @@ type manifestEntry struct {
 }
 
 // parse fills e from object in one pass. Of two fields with the same name, the first counts.
-func (e *manifestEntry) parse(object gjson.Result) {
+func (e *recordEntry) parse(object gjson.Result) {
 	for name, value := range object.ForEach {
 		if field := e.field(name.Str); field != nil && !field.Exists() {
 			*field = value
@@ -32,7 +32,7 @@ func (e *manifestEntry) parse(object gjson.Result) {
 }
 
 // field returns where the JSON field name is kept, or nil for an unknown field.
-func (e *manifestEntry) field(name string) *gjson.Result {
+func (e *recordEntry) field(name string) *gjson.Result {
 	switch name {
 	case "command":
 		return &e.command

@@ -13,8 +13,8 @@ import (
 	"restate-lint/snapshots/evidence/gather"
 )
 
-// manifestFile returns a capture.json with the given command results, as built by commandResult.
-func manifestFile(results ...string) *fstest.MapFile {
+// recordFile returns a capture.json with the given command results, as built by commandResult.
+func recordFile(results ...string) *fstest.MapFile {
 	return &fstest.MapFile{Data: []byte(`{"captured_at": "2026-12-17T15:59:02Z", "asked": [` + strings.Join(results, ",") + `]}`)}
 }
 
@@ -24,30 +24,30 @@ func commandResult(command string, exit int, problem string) string {
 
 // A document whose request failed is reported with the cause of the failure, instead of as "not
 // captured".
-func TestManifest_ExplainsMissingDocuments(t *testing.T) {
+func TestCaptureRecord_ExplainsMissingDocuments(t *testing.T) {
 	const (
 		bifrost  = "metadata get --key bifrost_config"
 		registry = "metadata get --key schema_registry"
 		loglets  = "sql --json SELECT * FROM loglet_workers"
 	)
 	for name, test := range map[string]struct {
-		manifest *fstest.MapFile
-		want     documents.Gap
+		record *fstest.MapFile
+		want   documents.Gap
 	}{
 		"unresponsive store": {
-			manifestFile(commandResult(bifrost, 1, "unavailable"), commandResult(registry, 1, "unavailable")),
+			recordFile(commandResult(bifrost, 1, "unavailable"), commandResult(registry, 1, "unavailable")),
 			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not respond", Cause: "store-unresponsive"},
 		},
 		"epoch metadata with an unresponsive store": {
-			manifestFile(commandResult(bifrost, 1, "unavailable")),
+			recordFile(commandResult(bifrost, 1, "unavailable")),
 			documents.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not respond", Cause: "store-unresponsive"},
 		},
 		"a key that does not exist": {
-			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "Error: key 'schema_registry' does not exist")),
+			recordFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "Error: key 'schema_registry' does not exist")),
 			documents.Gap{Key: "schema_registry", Reason: "null: the key does not exist in the metadata store", KeyNotFound: true},
 		},
 		"a document that restatectl cannot decode": {
-			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "unknown discriminant '8'")),
+			recordFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "unknown discriminant '8'")),
 			documents.Gap{
 				Key:             "schema_registry",
 				Reason:          "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory",
@@ -55,38 +55,38 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 			},
 		},
 		"node responds with an error": {
-			manifestFile(commandResult(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
+			recordFile(commandResult(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "a query failed on N2"},
 		},
 		"unrecognized error": {
-			manifestFile(commandResult(loglets, 0, "WARNING (partial results): N2: something new")),
+			recordFile(commandResult(loglets, 0, "WARNING (partial results): N2: something new")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "no response from N2"},
 		},
 		"unresponsive nodes with reasons": {
-			manifestFile(commandResult(loglets, 0,
+			recordFile(commandResult(loglets, 0,
 				"WARNING (partial results): N2: connect throttled; 2s left WARNING (partial results): N3: node N3:1 was shut down or removed"),
 				commandResult("sql --json SELECT * FROM config", 0, "WARNING (partial results): N2: tcp connect error")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "no response from N2 (no connection) and N3 (shut down)"},
 		},
 		"another warning": {
-			manifestFile(commandResult(loglets, 0, "the clock is slow")),
+			recordFile(commandResult(loglets, 0, "the clock is slow")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: the clock is slow"},
 		},
 		"a table that an older release lacks": {
-			manifestFile(commandResult(bifrost, 1, "unavailable"),
+			recordFile(commandResult(bifrost, 1, "unavailable"),
 				commandResult(loglets, 1,
 					"Error: Failed to run query code: 'Internal error', message: \"Error during planning: table 'restate.public.loglet_workers' not found\"")),
 			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not respond", Cause: "store-unresponsive"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			files := fstest.MapFS{"capture.json": test.manifest, "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}
+			files := fstest.MapFS{"capture.json": test.record, "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}
 			s, err := gather.ReadFS("c", files, "capture.json", "nodes.json")
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want := time.Date(2026, 12, 17, 15, 59, 2, 0, time.UTC); !s.Manifest.CapturedAt.Equal(want) {
-				t.Errorf("captured at %v, not %v", s.Manifest.CapturedAt, want)
+			if want := time.Date(2026, 12, 17, 15, 59, 2, 0, time.UTC); !s.Record.CapturedAt.Equal(want) {
+				t.Errorf("captured at %v, not %v", s.Record.CapturedAt, want)
 			}
 			test.want.Source = "capture.json"
 			if !slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { gap.Kind = ""; return gap == test.want }) {
@@ -104,7 +104,7 @@ func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 
 // The capture reads from the metadata store through each node. The store counts as responsive as
 // long as one of these reads succeeds.
-func TestManifest_RecordsStoreResponsePerNode(t *testing.T) {
+func TestCaptureRecord_RecordsStoreResponsePerNode(t *testing.T) {
 	get := func(node string, seconds, exit int, problem string) string {
 		text := commandResult("--connect-timeout 1000 --request-timeout 3000 --single-address http://10.0.0.1:5122/ metadata get --key nodes_config", exit, problem)
 		return strings.Replace(text, "{", fmt.Sprintf(`{"through": %q, "seconds": %d, `, node, seconds), 1)
@@ -113,7 +113,7 @@ func TestManifest_RecordsStoreResponsePerNode(t *testing.T) {
 	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: [retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
 	for unresponsive, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
 		s, err := gather.ReadFS("c", fstest.MapFS{
-			"capture.json": manifestFile(answers...),
+			"capture.json": recordFile(answers...),
 			"nodes.json":   {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)},
 		}, "capture.json", "nodes.json")
 		if err != nil {
@@ -123,14 +123,14 @@ func TestManifest_RecordsStoreResponsePerNode(t *testing.T) {
 		if !unresponsive {
 			want = append([]evidence.StoreResponse{{Node: 1, Succeeded: true}}, want...)
 		}
-		if !slices.Equal(s.Manifest.StoreResponses, want) || s.Manifest.MetadataStoreUnresponsive() != unresponsive {
-			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.StoreResponses, want)
+		if !slices.Equal(s.Record.StoreResponses, want) || s.Record.MetadataStoreUnresponsive() != unresponsive {
+			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Record.MetadataStoreUnresponsive(), s.Record.StoreResponses, want)
 		}
 	}
 }
 
-func FuzzCaptureManifest(f *testing.F) {
-	f.Add(manifestFile(commandResult("metadata get --key pp_epoch_7", 1, "unavailable"),
+func FuzzCaptureRecord(f *testing.F) {
+	f.Add(recordFile(commandResult("metadata get --key pp_epoch_7", 1, "unavailable"),
 		commandResult("sql --json SELECT * FROM nodes", 0, "")).Data)
 	f.Add([]byte(`{"captured_at": 1e999, "asked": {"a": null}}`))
 	f.Fuzz(func(_ *testing.T, text []byte) {

@@ -15,9 +15,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Manifest records how a capture was taken (capture.json). `restate-lint capture` writes it; a
-// handwritten manifest may contain only the time.
-type Manifest struct {
+// A CaptureRecord says how a capture was taken (capture.json). `restate-lint capture` writes it; a
+// handwritten capture record may contain only the time.
+type CaptureRecord struct {
 	// Source is the file.
 	Source *text.Source
 	// CapturedAt is when the capture began, or the zero time if unknown.
@@ -91,7 +91,7 @@ type StoreResponse struct {
 type EtcdConnectFailure struct {
 	// Address is the IP address and port of the member, or "" if the error does not name them.
 	Address text.Untrusted
-	// Pos is the error in the manifest.
+	// Pos is the error in the capture record.
 	Pos text.Position
 }
 
@@ -99,8 +99,8 @@ type EtcdConnectFailure struct {
 // captures the address if it follows. Observed with Restate 1.8.1.
 var etcdConnectErrorPattern = text.LazyRegexp(`grpc request error.*tcp connect error(?:", ([^\s",}]{1,60}))?`)
 
-// recordEtcdConnectFailures adds the errors of the manifest's entry to EtcdConnectFailures.
-func (m *Manifest) recordEtcdConnectFailures(source *text.Source, entry *manifestEntry) {
+// recordEtcdConnectFailures adds the errors of the capture record's entry to EtcdConnectFailures.
+func (m *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *recordEntry) {
 	for _, problem := range []gjson.Result{entry.repeatedAfter, entry.error} {
 		if problem.Str == "" || len(m.EtcdConnectFailures) == text.MaxElements {
 			continue
@@ -120,10 +120,10 @@ func parseRestatectlVersion(output string) cluster.Release {
 	return release
 }
 
-// manifestSniffSize is the number of bytes inspected to recognize a file as a manifest.
-const manifestSniffSize = 512
+// shortSniffSize is the number of bytes inspected to recognize JSON, a log or a capture record.
+const shortSniffSize = 512
 
-func isManifest(head []byte) bool {
+func isCaptureRecord(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("{")) && bytes.Contains(head, []byte(`"captured_at"`))
 }
 
@@ -151,29 +151,29 @@ const selectAllPrefix = "restatectl sql --json SELECT * FROM "
 var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `|reached_by)`)
 
 // LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
-// output. Their manifests are recognizable by the lack of request durations.
+// output. Their capture records are recognizable by the lack of request durations.
 const LegacyErrorLength = 250
 
-// parseManifest parses capture.json, and returns the liveness observations that its command results
-// imply. It returns nil if the text is not a manifest.
-func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observations []Observation) {
-	if !gjson.ValidBytes(manifest) || !gjson.GetBytes(manifest, "captured_at").Exists() {
+// parseCaptureRecord parses capture.json, and returns the liveness observations that its command
+// results imply. It returns nil if the text is not a capture record.
+func parseCaptureRecord(source *text.Source, record []byte) (m *CaptureRecord, observations []Observation) {
+	if !gjson.ValidBytes(record) || !gjson.GetBytes(record, "captured_at").Exists() {
 		return nil, nil
 	}
-	m = &Manifest{Source: source, nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
-	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(manifest, "address").String(), 300), ",") {
+	m = &CaptureRecord{Source: source, nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
+	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(record, "address").String(), 300), ",") {
 		if address != "" {
 			m.Addresses = append(m.Addresses, text.Untrusted(address))
 		}
 	}
 	statusDocument := &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
-	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 if missing
-	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
-	m.restatectl = parseRestatectlVersion(gjson.GetBytes(manifest, "restatectl_version").String())
-	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(manifest, "final_versions"))
+	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(record, "node").String()) // 0 if missing
+	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(record, "captured_at").String())
+	m.restatectl = parseRestatectlVersion(gjson.GetBytes(record, "restatectl_version").String())
+	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(record, "final_versions"))
 	var storeRequestTimes []time.Time
-	for _, object := range gjson.GetBytes(manifest, "asked").ForEach {
-		entry := new(manifestEntry)
+	for _, object := range gjson.GetBytes(record, "asked").ForEach {
+		entry := new(recordEntry)
 		entry.parse(object)
 		command, problem := entry.command.String(), entry.error.String()
 		latency := time.Duration(min(entry.seconds.Uint(), 3600)) * time.Second
@@ -248,7 +248,7 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observati
 // discardUndeliveredStoreRequests clears StoreResponses if restatectl could connect to none of the
 // nodes that it tried to read through, as happens behind a forwarded port. These failures describe
 // the capturing machine, not the metadata store.
-func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
+func (m *CaptureRecord) discardUndeliveredStoreRequests(observations []Observation) {
 	unconnected := make(map[cluster.NodeID]bool)
 	for i := range observations {
 		if observations[i].FromClient && observations[i].Reason.isConnectFailure() {
@@ -261,9 +261,9 @@ func (m *Manifest) discardUndeliveredStoreRequests(observations []Observation) {
 	}
 }
 
-// recordTimes sets the bounds of the time in which the request ran, from its entry in the manifest.
-// The start time and the latency are each truncated to whole seconds.
-func (r *Request) recordTimes(entry *manifestEntry, latency time.Duration) {
+// recordTimes sets the bounds of the time in which the request ran, from its entry in the capture
+// record. The start time and the latency are each truncated to whole seconds.
+func (r *Request) recordTimes(entry *recordEntry, latency time.Duration) {
 	r.Start, _ = time.Parse(time.RFC3339, entry.at.String())
 	if !r.Start.IsZero() && entry.seconds.Exists() {
 		r.LatestEnd = r.Start.Add(latency + 2*time.Second)
@@ -288,7 +288,7 @@ func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Versio
 // extractObservations returns the liveness observations implied by one command result, and adds the
 // unresponsive nodes to request. Throttled is not recorded as a node's failure reason: for a few
 // seconds after a failed connection attempt, Restate reports only that it will not retry yet.
-func (m *Manifest) extractObservations(request *Request, entry *manifestEntry, statusDocument *documents.Document) []Observation {
+func (m *CaptureRecord) extractObservations(request *Request, entry *recordEntry, statusDocument *documents.Document) []Observation {
 	problem := entry.error.String()
 	at := rowRef{document: statusDocument, offset: int64(entry.error.Index)}
 	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
@@ -329,7 +329,7 @@ func (m *Manifest) extractObservations(request *Request, entry *manifestEntry, s
 }
 
 // describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
-func (m *Manifest) describePartialResult(request *Request) string {
+func (m *CaptureRecord) describePartialResult(request *Request) string {
 	var nodes []string
 	slices.Sort(request.missingNodes)
 	for _, id := range slices.Compact(request.missingNodes) {
@@ -363,7 +363,7 @@ const slowStoreLatency = 4 * time.Second
 
 // FirstWithLostEncoding returns the kind of the first document that a node could not decode because
 // its object lost the Content-Encoding header, or "". The receiver may be nil.
-func (m *Manifest) FirstWithLostEncoding() documents.Kind {
+func (m *CaptureRecord) FirstWithLostEncoding() documents.Kind {
 	if m == nil {
 		return ""
 	}
@@ -372,11 +372,11 @@ func (m *Manifest) FirstWithLostEncoding() documents.Kind {
 
 // IsMetadataStoreSlow reports whether a metadata store request was slow, which indicates broken
 // links or packet loss. The receiver may be nil.
-func (m *Manifest) IsMetadataStoreSlow() bool { return m != nil && m.storeSlow }
+func (m *CaptureRecord) IsMetadataStoreSlow() bool { return m != nil && m.storeSlow }
 
 // NodesWithoutStoreAccess returns the nodes through which reading from the metadata store failed or
 // was slow. It returns nil unless some other node got a prompt response. The receiver may be nil.
-func (m *Manifest) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
+func (m *CaptureRecord) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
 	if m == nil || !slices.ContainsFunc(m.StoreResponses, StoreResponse.isPrompt) {
 		return nil
 	}
@@ -390,7 +390,7 @@ func (m *Manifest) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
 
 // RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
 // addressed with --single-address. The receiver may be nil.
-func (m *Manifest) RelayingNodes() []cluster.NodeID {
+func (m *CaptureRecord) RelayingNodes() []cluster.NodeID {
 	if m == nil {
 		return nil
 	}
@@ -399,7 +399,7 @@ func (m *Manifest) RelayingNodes() []cluster.NodeID {
 
 // QueriedStoreThrough reports whether the capture tried to read from the metadata store through
 // node id. The receiver may be nil.
-func (m *Manifest) QueriedStoreThrough(id cluster.NodeID) bool {
+func (m *CaptureRecord) QueriedStoreThrough(id cluster.NodeID) bool {
 	return m != nil && slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Node == id })
 }
 
@@ -407,21 +407,21 @@ func (a StoreResponse) isPrompt() bool { return a.Succeeded && a.Latency < slowS
 
 // MetadataStoreUnresponsive reports whether the capture queried the metadata store and every
 // request failed. The receiver may be nil.
-func (m *Manifest) MetadataStoreUnresponsive() bool {
+func (m *CaptureRecord) MetadataStoreUnresponsive() bool {
 	return m != nil && !m.MetadataStoreResponded() &&
 		(len(m.StoreResponses) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() }))
 }
 
 // MetadataStoreResponded reports whether the metadata store returned a document or reported a
 // missing key. Either proves that it had a quorum at that time. The receiver may be nil.
-func (m *Manifest) MetadataStoreResponded() bool {
+func (m *CaptureRecord) MetadataStoreResponded() bool {
 	return m != nil && (slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Succeeded }) ||
 		slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() && (!r.Failed || r.NotFound) }))
 }
 
 // gaps returns a gap for each requested document that is missing or partial. Reasons omit details
 // that vary between captures, such as addresses.
-func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
+func (m *CaptureRecord) gaps(source text.Untrusted) (gaps []documents.Gap) {
 	unresponsive, storeReason := m.MetadataStoreUnresponsive(), reasonStoreUnresponsive
 	if m.lostEncoding != "" {
 		storeReason = "the nodes cannot decode the objects in the metadata store"
