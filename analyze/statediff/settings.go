@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/defaults"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
@@ -59,7 +60,7 @@ const secretText = "(secret)"
 // defaultOn returns the default of the setting in the release that the node runs. ok is false if
 // the default is unknown.
 func (state *State) defaultOn(setting analyze.Entity, node cluster.NodeID) (value string, ok bool) {
-	return serverconfig.Default(setting.Name, state.Facts[analyze.NumberedEntity("node", node)]["release"].Text)
+	return defaults.Lookup(setting.Name, state.Facts[analyze.NumberedEntity("node", node)]["release"].Text)
 }
 
 // settingOn returns the value of the setting on a node that reported its settings. That is the

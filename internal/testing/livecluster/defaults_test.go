@@ -19,7 +19,7 @@ import (
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 
-const defaultsFile = "../../../snapshots/evidence/serverconfig/defaults.tsv"
+const defaultsFile = "../../../snapshots/defaults/defaults.tsv"
 
 // machineSettings are the settings whose defaults depend on the machine or the working directory.
 var machineSettings = []string{"base-dir", "node-name"}
