@@ -34,6 +34,8 @@ const (
 	UnusedEntry ConfigNoticeKind = "unused"
 	// ExpiredEntry has expired and no longer suppresses findings
 	ExpiredEntry ConfigNoticeKind = "expired"
+	// RetiredEntry names a rule that no longer exists
+	RetiredEntry ConfigNoticeKind = "retired"
 	// BundledWithCapture means that the file came with a capture, and could hide its problems
 	BundledWithCapture ConfigNoticeKind = "bundled-with-capture"
 )

@@ -41,6 +41,17 @@ func (e Entity) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 // yields the changes between them.
 type Facts map[string]FactValue
 
+// A FactTable holds the facts of each entity of a cluster.
+type FactTable map[Entity]Facts
+
+// Of returns the facts of e. It first adds e to the table, if necessary.
+func (t FactTable) Of(e Entity) Facts {
+	if t[e] == nil {
+		t[e] = make(Facts)
+	}
+	return t[e]
+}
+
 // A FactValue is the value of one property of an entity.
 type FactValue struct {
 	// Text is the form that is displayed and stored in golden files. It is NoneText if the property
@@ -55,6 +66,13 @@ type FactValue struct {
 	ChangedOn []cluster.NodeID
 	// SecretHash distinguishes values whose Text is partly or fully redacted.
 	SecretHash uint64
+	// Withheld is true if Text only stands for a value that is secret as a whole.
+	Withheld bool
+	// Transient is true if the value is about to change by itself, as it does after a restart. Golden
+	// files omit such a value.
+	Transient bool
+	// Suppressed is true for a bad state of health if all findings that cause it are suppressed.
+	Suppressed bool
 }
 
 // NoneText is the text of a fact that is known to be empty.
@@ -108,7 +126,8 @@ func (f Facts) AddCounter(name string, n uint64) { f[name] = FactValue{Text: fmt
 func (e *Entity) UnmarshalText(content []byte) error {
 	kind, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
 	*e = NamedEntity(kind, name)
-	if id, err := cluster.ParseNodeID(e.Name); err == nil && (kind == "node" || kind == "log" || kind == "partition") {
+	isNumbered := kind == "node" || kind == "log" || kind == "partition"
+	if id, err := cluster.ParseNodeID(e.Name); err == nil && isNumbered {
 		e.ID = uint32(id)
 	}
 	return nil

@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -12,10 +11,9 @@ type Model interface {
 	lint.Model
 	// Causes returns the findings that explain each of findings.
 	Causes(rules []*lint.Rule, findings []*lint.Finding) CauseMap
-	// AddFacts adds the facts that the model knows to those of each entity.
-	AddFacts(factsOf func(Entity) Facts)
-	// Plan returns the steps that carry out the actions.
-	Plan(actions.List) []actions.Step
+	// AddFacts adds the facts that the model knows to table, which has those of the metadata. result
+	// is that of the check with this model.
+	AddFacts(table FactTable, result *Result)
 }
 
 // A CauseMap maps a finding to the findings that explain it. A cause can be listed twice.
@@ -31,5 +29,4 @@ func (m metadataModel) Members(segment *snapshots.Segment) []cluster.Member {
 
 func (metadataModel) UntrimmableLogs() []cluster.LogID              { return nil }
 func (metadataModel) Causes([]*lint.Rule, []*lint.Finding) CauseMap { return nil }
-func (metadataModel) AddFacts(func(Entity) Facts)                   {}
-func (metadataModel) Plan(actions.List) []actions.Step              { return nil }
+func (metadataModel) AddFacts(FactTable, *Result)                   {}

@@ -171,6 +171,8 @@ type Outcome struct {
 	// Incomplete is true if the rule crashed or lacked a part of its input, so that the absence of a
 	// finding proves nothing. That is possible in every state.
 	Incomplete bool
+	// Lacked lists the documents that the rule lacked in whole or in part, in every state.
+	Lacked []documents.Kind
 	// Missing lists the documents that an undecided or crashed rule lacked.
 	Missing []documents.Kind
 	// Crash is the panic message of a crashed rule.

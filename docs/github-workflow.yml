@@ -28,7 +28,7 @@ jobs:
         uses: ./.restate-lint/.github/actions/check
         with:
           captures: captures/...
-          arguments: --fail-on=warning
+          arguments: --fail-on=never # the golden files decide whether the job fails
           sarif: restate-lint.sarif
       - name: Upload the findings to code scanning
         if: always() && steps.check.outputs.sarif != ''
@@ -38,16 +38,21 @@ jobs:
           category: restate-lint
 
       - name: Compare captures with their golden files
+        id: golden
         if: always()
         uses: ./.restate-lint/.github/actions/check
         with:
           command: golden check
           captures: captures/...
-          arguments: --pending=pending
-      - name: Upload the pending golden files, for golden review --pending
+      - name: Save the changes to the golden files, for git apply
+        if: failure() && steps.golden.outputs.exit-code == '1'
+        run: |
+          "$RUNNER_TEMP/restate-lint/restate-lint" golden accept --force --allow-new-errors --prune captures/...
+          git add goldens
+          git diff --cached goldens > goldens.patch
+      - uses: actions/upload-artifact@v6
         if: failure()
-        uses: actions/upload-artifact@v6
         with:
-          name: pending-goldens
-          path: pending
+          name: goldens.patch
+          path: goldens.patch
           if-no-files-found: ignore

@@ -22,6 +22,7 @@ import (
 // exampleGolden returns a new small golden that tests may modify.
 func exampleGolden() *golden.Golden {
 	return &golden.Golden{Capture: "dump", State: &statediff.State{
+		Versions: statediff.Versions{Nodes: 5, Logs: 7},
 		Facts: map[analyze.Entity]analyze.Facts{
 			parseEntity("cluster"):  newFacts(factTexts{"name": "c", "nodes": "2"}),
 			parseEntity("health"):   newFacts(factTexts{"service": "degraded", "data": "safe"}),
@@ -87,6 +88,25 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		{"service better", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "available"}
 		}, "the cluster changed", false, false},
+		{"data worse, but suppressed", func(g *golden.Golden) {
+			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk", Suppressed: true}
+		}, "the cluster changed", false, false},
+		{"data lost", func(g *golden.Golden) {
+			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "lost"}
+		}, "the cluster changed", true, false},
+		{"a transient value", func(g *golden.Golden) {
+			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Transient: true}
+		}, "no difference", false, false},
+		{"a log server renamed", func(g *golden.Golden) {
+			g.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "other"}
+		}, "the cluster changed", true, false},
+		{"versions rose", func(g *golden.Golden) { g.Versions = statediff.Versions{Nodes: 9, Logs: 9} }, "no difference", false, false},
+		{"versions unknown", func(g *golden.Golden) { g.Versions = statediff.Versions{} }, "no difference", false, false},
+		{"older nodes", func(g *golden.Golden) { g.Versions.Nodes-- }, "an older export", true, true},
+		{"older logs without a finding", func(g *golden.Golden) {
+			g.Versions.Logs--
+			g.Findings = g.Findings[:1]
+		}, "an older export; findings: 1 undecided", true, true},
 		{"data worse", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk"}
 		}, "the cluster changed", true, false},
@@ -116,8 +136,9 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 }
 
 // A finding counts as gone only if its rule ran with sufficient evidence. It does not if the rule
-// lacked input or did not run, or if the capture is less complete.
+// lacked input that the baseline had, if it did not run, or if the capture is less complete.
 func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
+	had, neverHad := []documents.Kind{documents.NodesConfig}, []documents.Kind{documents.PartitionTable}
 	for _, test := range []struct {
 		outcome  analyze.Outcome
 		hasFacts bool
@@ -125,8 +146,10 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 	}{
 		{analyze.Outcome{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
 		{analyze.Outcome{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Undecided}, true, "findings changed: 2 undecided"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Found, Incomplete: true}, true, "findings changed: 2 undecided"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Undecided, Lacked: had}, true, "findings changed: 2 undecided"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 resolved"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Crashed}, true, "findings changed: 2 undecided"},
+		{analyze.Outcome{Rule: "finds", State: analyze.Found, Lacked: had}, true, "findings changed: 2 undecided"},
 		{analyze.Outcome{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
 	} {
 		current := golden.FromResult(&analyze.Result{Name: "dump", Outcomes: []analyze.Outcome{test.outcome}})
@@ -210,7 +233,7 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 // changedElements returns a string for each changed element of the changes in d, other than those
 // with the skipped keys. It omits the kind, because accepting one change can alter that of another.
 func changedElements(d *golden.Difference, skipped ...string) (list []string) {
-	if len(d.Events)+len(d.NoLongerCaptured) > 0 && !slices.Contains(skipped, golden.ClusterKey) {
+	if d.HasClusterChanges() && !slices.Contains(skipped, golden.ClusterKey) {
 		list = append(list, golden.ClusterKey)
 	}
 	for _, c := range d.Findings {
@@ -272,12 +295,11 @@ func TestIsNewError(t *testing.T) {
 	current.Findings[0].Severity = lint.Error
 	current.Findings = append(current.Findings, statediff.Record{Rule: "r", Fingerprint: "r@x", Severity: lint.Error},
 		statediff.Record{Rule: "r", Fingerprint: "r@y", Severity: lint.Warning})
-	// without a golden, no error counts as new
-	for accepted, want := range map[*golden.Golden]int{exampleGolden(): 2, nil: 0} {
+	for accepted, want := range map[*golden.Golden]int{exampleGolden(): 2, nil: 2} {
 		errors := 0
 		d := golden.Compare(accepted, current)
 		for _, c := range d.Findings {
-			if d.IsNewError(c) {
+			if golden.IsNewError(c) {
 				errors++
 			}
 		}
@@ -319,4 +341,35 @@ func newFacts(values factTexts) analyze.Facts {
 		all[name] = analyze.FactValue{Text: text}
 	}
 	return all
+}
+
+func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
+	for fact, values := range map[string][]statediff.HealthValue{
+		statediff.ServiceFact:           {statediff.Available, statediff.Degraded, statediff.Outage},
+		statediff.ConfiguredServiceFact: {statediff.Available, statediff.Degraded, statediff.Outage},
+		statediff.DataFact:              {statediff.DataSafe, statediff.DataAtRisk, statediff.DataLost},
+		statediff.ToleranceFact:         {statediff.ToleratesAnyNode, statediff.ToleratesNone},
+	} {
+		for i, was := range values {
+			for k, now := range values {
+				accepted, current := exampleGolden(), exampleGolden()
+				accepted.Facts[statediff.Health].Add(fact, was)
+				current.Facts[statediff.Health].Add(fact, now)
+				d := golden.Compare(accepted, current)
+				d.ApplyFilter(golden.OnlyNew)
+				if d.HasChanges() != (k > i) {
+					t.Errorf("%s from %s to %s: %s", fact, was, now, d.Summary())
+				}
+			}
+		}
+	}
+}
+
+func TestAccept_KeepsValueOfTransientFact(t *testing.T) {
+	current := exampleGolden()
+	current.Facts[statediff.Health][statediff.ServiceFact] = analyze.FactValue{Transient: true}
+	next := golden.Compare(exampleGolden(), current).Accept(func(string) bool { return true })
+	if !bytes.Equal(next.Encode(), exampleGolden().Encode()) {
+		t.Error(unifiedDiff(exampleGolden(), next))
+	}
 }

@@ -3,6 +3,7 @@ package golden
 import (
 	"regexp"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,9 +19,10 @@ type datedName struct {
 }
 
 // datePattern matches a date, with an optional time of day and time zone.
-var datePattern = regexp.MustCompile(`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
-	`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:[-_.:]?(?P<minute>[0-5]\d)(?:[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
-	`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?Z?)?`)
+var datePattern = regexp.MustCompile(
+	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
+		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:[-_.:]?(?P<minute>[0-5]\d)(?:[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
+		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?Z?)?`)
 
 // parseDatedName returns the series and the time of a capture name. A time without a zone is in
 // UTC. Of several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false
@@ -56,15 +58,18 @@ func (s Store) BaselineName(name string) string {
 	if !isDated {
 		return name
 	}
-	baseline := name
-	for _, g := range s.listSeries()[capture.series] {
-		if g.name == name {
+	series := s.listSeries()[capture.series]
+	end := sort.Search(len(series), func(i int) bool { return series[i].time.After(capture.time) })
+	if end == 0 {
+		return name
+	}
+	// Several names can spell the same time.
+	for i := end - 1; i >= 0 && series[i].time.Equal(capture.time); i-- {
+		if series[i].name == name {
 			return name
-		} else if !g.time.After(capture.time) {
-			baseline = g.name
 		}
 	}
-	return baseline
+	return series[end-1].name
 }
 
 // WithCachedBaselines returns a store that lists its dated goldens only once, for comparing many

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"restate-lint/golden"
-	"restate-lint/snapshots/load"
 )
 
 func storeWith(t *testing.T, names ...string) golden.Store {
@@ -46,7 +45,7 @@ func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 
 func TestOrphans_OfDatedCaptures(t *testing.T) {
 	store := storeWith(t, "prod-2026-01-01", "prod-2026-01-02", "prod-2026-01-04", "staging-2026-01-01")
-	orphans, superseded := store.Orphans([]string{"captures/..."}, []load.Capture{{Name: "prod-2026-01-03"}}, nil)
+	orphans, superseded := store.Orphans([]string{"captures/..."}, []*golden.Comparison{{Capture: "prod-2026-01-03"}})
 	if !slices.Equal(orphans, []string{"prod-2026-01-04", "staging-2026-01-01"}) || !slices.Equal(superseded, []string{"prod-2026-01-01"}) {
 		t.Errorf("got the orphans %q, and %q as superseded", orphans, superseded)
 	}

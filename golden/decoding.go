@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -13,21 +14,43 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-// ErrMalformed is wrapped by the error for content that is not a valid golden file.
-var ErrMalformed = errors.New("not a golden file")
+// The versions of the file format. testdata/versions has a file of each.
+const (
+	// fileVersion is the version that Encode writes.
+	fileVersion = 5
+	// oldestFileVersion is the first version that Decode reads. It must never be raised.
+	oldestFileVersion = 3
+)
 
-// fileJSON is the content of a golden file, as Golden.Encode writes it.
+var (
+	// ErrMalformed is wrapped by the error for content that is not a valid golden file.
+	ErrMalformed = errors.New("not a golden file")
+	// ErrConflict is wrapped by the error for a golden file with git's merge conflict markers.
+	ErrConflict = safefile.ErrConflict
+)
+
+// fileJSON is the content of a golden file of any version.
 type fileJSON struct {
-	SchemaVersion *int `json:"schema_version"`
-	Captures      []struct {
-		Name     string                           `json:"name"`
-		Source   string                           `json:"source"`
-		Facts    map[analyze.Entity]analyze.Facts `json:"facts"`
-		Findings []findingJSON                    `json:"findings"`
-	} `json:"captures"`
+	Version int `json:"golden_version"`
+	reportJSON
+
+	// Versions 3 and 4 had the version number and the outline of the JSON report.
+	SchemaVersion int          `json:"schema_version"`
+	Captures      []reportJSON `json:"captures"`
+}
+
+// reportJSON is the accepted report in a golden file.
+type reportJSON struct {
+	Name      string             `json:"name"`
+	Source    string             `json:"source"`
+	Versions  statediff.Versions `json:"min_versions"`
+	Documents []documents.Kind   `json:"documents"`
+	Facts     analyze.FactTable  `json:"facts"`
+	Findings  []findingJSON      `json:"findings"`
 }
 
 // findingJSON is a finding in a golden file. It has either a severity, or the lines of a set.
@@ -38,9 +61,9 @@ type findingJSON struct {
 	Affected    []string      `json:"affected"`
 }
 
-// Decode parses a golden file, regardless of whitespace and order, and ignores unknown fields. The
+// Decode parses a golden file, regardless of white space and order, and ignores unknown fields. The
 // error wraps ErrConflict if content has merge conflict markers, and ErrMalformed if it is invalid
-// or another kind of document, such as a JSON report. Another schema version is an error too.
+// or another kind of document, such as a JSON report. A later version is an error too.
 func Decode(content []byte) (*Golden, error) {
 	content = safefile.TrimBOM(content)
 	if line := safefile.FindConflictMarker(content); line > 0 {
@@ -49,59 +72,113 @@ func Decode(content []byte) (*Golden, error) {
 	var file fileJSON
 	err := json.Unmarshal(content, &file)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return nil, fmt.Errorf("line %d: %w: %w", 1+bytes.Count(content[:syntax.Offset], []byte("\n")), ErrMalformed, err)
+		line := 1 + bytes.Count(content[:syntax.Offset], []byte("\n"))
+		return nil, fmt.Errorf("line %d: %w: %w", line, ErrMalformed, err)
 	}
-	if file.SchemaVersion != nil && *file.SchemaVersion != analyze.SchemaVersion {
-		return nil, unsupportedSchemaError(*file.SchemaVersion)
+	if file.Version > fileVersion {
+		return nil, fmt.Errorf("golden_version %d is not supported: this restate-lint reads up to version %d. "+
+			"Upgrade restate-lint", file.Version, fileVersion)
 	}
 	if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		err = fmt.Errorf("%s is of the type %s", cmp.Or(mistyped.Field, "it"), mistyped.Value)
+		field := strings.TrimPrefix(mistyped.Field, "reportJSON.")
+		err = fmt.Errorf("%s is of the type %s", cmp.Or(field, "it"), mistyped.Value)
 	}
-	var g *Golden
-	if err == nil {
-		g, err = file.toGolden()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
+	g, err := file.toGolden()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	return g, nil
 }
 
-func unsupportedSchemaError(version int) error {
-	advice := "Delete the file and run `restate-lint golden accept`"
-	if version > analyze.SchemaVersion {
-		advice = "Upgrade restate-lint"
-	}
-	return fmt.Errorf("schema_version %d is not supported: this restate-lint reads version %d. %s", version, analyze.SchemaVersion, advice)
-}
-
 // toGolden validates the file and converts it.
 func (file fileJSON) toGolden() (*Golden, error) {
-	switch {
-	case file.SchemaVersion == nil:
-		return nil, errors.New("it has no schema_version")
-	case len(file.Captures) != 1:
-		return nil, fmt.Errorf("it covers %d captures instead of one", len(file.Captures))
-	case file.Captures[0].Facts == nil:
+	report := file.reportJSON
+	oldVersion := 0
+	if file.Version != fileVersion {
+		if file.SchemaVersion < oldestFileVersion || file.SchemaVersion >= fileVersion {
+			return nil, errors.New("it has no valid golden_version")
+		}
+		if len(file.Captures) != 1 {
+			return nil, fmt.Errorf("it covers %d captures instead of one", len(file.Captures))
+		}
+		report = file.Captures[0]
+		oldVersion = file.SchemaVersion
+	}
+	if report.Facts == nil {
 		return nil, errors.New("it has no facts")
 	}
-	capture := file.Captures[0]
-	if err := expandGroups(capture.Facts); err != nil {
+	if err := expandGroups(report.Facts); err != nil {
 		return nil, err
 	}
-	state, seen := &statediff.State{Facts: capture.Facts}, make(map[recordKey]bool)
-	for _, stored := range capture.Findings {
+	for name, value := range report.Facts[statediff.Health] {
+		value.Text, value.Suppressed = strings.CutSuffix(value.Text, suppressedSuffix)
+		report.Facts[statediff.Health][name] = value
+	}
+	findings, err := decodeFindings(report.Findings)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(report.Documents)
+	g := &Golden{Capture: report.Name, Source: report.Source, oldVersion: oldVersion, State: &statediff.State{
+		Facts: report.Facts, Findings: findings, Versions: report.Versions, Documents: slices.Compact(report.Documents),
+	}}
+	g.replaceRetiredRules()
+	return g, nil
+}
+
+// decodeFindings validates and converts the findings of a file.
+func decodeFindings(list []findingJSON) ([]statediff.Record, error) {
+	var records []statediff.Record
+	seen := make(map[recordKey]bool)
+	for _, stored := range list {
 		r, err := stored.toRecord()
 		if err != nil {
 			return nil, err
 		}
-		key := recordKey{r.Identity(), r.Affected.Unit}
+		key := recordKey{r.Fingerprint, r.Affected.Unit}
 		if seen[key] {
-			return nil, fmt.Errorf("the finding %q is there twice", key.identity)
+			return nil, fmt.Errorf("the finding %q is there twice", r.Fingerprint)
 		}
-		seen[key], state.Findings = true, append(state.Findings, r)
+		seen[key] = true
+		records = append(records, r)
 	}
-	return &Golden{Capture: capture.Name, Source: capture.Source, State: state}, nil
+	return uniteRecords(records), nil
+}
+
+// replaceRetiredRules sets g.retired, and drops the findings of these rules. The finding of a
+// merged rule goes to a successor instead, unless a successor already reports its entity.
+func (g *Golden) replaceRetiredRules() {
+	reported := make(map[string]bool)
+	for _, f := range g.Findings {
+		reported[f.Fingerprint] = true
+	}
+	var kept []statediff.Record
+	for _, f := range g.Findings {
+		retired, isRetired := lint.FindRetired(f.Rule)
+		if !isRetired {
+			kept = append(kept, f)
+			continue
+		}
+		if !slices.ContainsFunc(g.retired, func(r lint.RetiredRule) bool { return r.ID == f.Rule }) {
+			g.retired = append(g.retired, retired)
+		}
+		atEntity := strings.TrimPrefix(f.Fingerprint, f.Rule)
+		isCovered := slices.ContainsFunc(retired.Successors, func(id string) bool { return reported[id+atEntity] })
+		if !retired.IsMerged || isCovered {
+			continue
+		}
+		f.Rule = retired.Successors[0]
+		if f.Affected.Unit != lint.SegmentUnit {
+			f.Rule = retired.Successors[len(retired.Successors)-1]
+		}
+		f.Fingerprint = f.Rule + atEntity
+		reported[f.Fingerprint] = true
+		kept = append(kept, f)
+	}
+	g.Findings = kept
 }
 
 var ruleIDPattern = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
@@ -113,9 +190,11 @@ func (stored findingJSON) toRecord() (statediff.Record, error) {
 		Fingerprint: stored.Fingerprint, Rule: rule, Subject: parseOutermostEntity(entity),
 		Severity: stored.Severity, Suppressed: stored.Suppressed,
 	}
-	switch set, err := parseSet(stored.Affected); {
-	case !ok || !ruleIDPattern().MatchString(rule):
+	if !ok || !ruleIDPattern().MatchString(rule) {
 		return r, fmt.Errorf("%q is not the fingerprint of a finding", r.Fingerprint)
+	}
+	set, err := parseSet(stored.Affected)
+	switch {
 	case err != nil:
 		return r, err
 	case !set.IsZero(): // the ranges decide, whatever the file claims for the whole finding
@@ -129,20 +208,24 @@ func (stored findingJSON) toRecord() (statediff.Record, error) {
 // parseOutermostEntity returns the subject for the first entity of a path such as
 // "log/3/segment/0". The subject is empty unless that entity is a node, log, partition or
 // deployment.
-func parseOutermostEntity(path string) (s lint.Subject) {
+func parseOutermostEntity(path string) lint.Subject {
 	kind, rest, _ := strings.Cut(path, "/")
 	name, _, _ := strings.Cut(rest, "/")
 	name, _, _ = strings.Cut(name, "#")
-	switch id, err := cluster.ParseNodeID(name); { // ParseNodeID also accepts plain numbers
-	case kind == "deployment":
-		s.Deployment = name
-	case err != nil:
-	case kind == "node":
-		s.Node = &id
-	case kind == "log":
-		s.Log = new(cluster.LogID(id))
-	case kind == "partition":
-		s.Partition = new(cluster.PartitionID(id))
+	if kind == "deployment" {
+		return lint.Subject{Deployment: name}
 	}
-	return s
+	id, err := cluster.ParseNodeID(name) // it also accepts plain numbers
+	if err != nil {
+		return lint.Subject{}
+	}
+	switch kind {
+	case "node":
+		return lint.Subject{Node: &id}
+	case "log":
+		return lint.Subject{Log: new(cluster.LogID(id))}
+	case "partition":
+		return lint.Subject{Partition: new(cluster.PartitionID(id))}
+	}
+	return lint.Subject{}
 }

@@ -5,34 +5,58 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/safefile"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text/escape"
 )
 
-// ErrConflict is wrapped by the error for a golden that contains git merge conflict markers.
-var ErrConflict = safefile.ErrConflict
-
-// Encode returns the golden as JSON with one entity, finding or log per line. The encoding
-// is deterministic, and escapes terminal control characters.
+// Encode returns the golden file: JSON with one entity, finding or log per line. The encoding is
+// deterministic, and escapes terminal control characters.
 func (g *Golden) Encode() []byte {
-	source := ""
+	members := []string{fmt.Sprintf(`"golden_version": %d`, fileVersion), `"name": ` + quoteJSON(g.Capture)}
 	if g.Source != "" {
-		source = ` "source": ` + quoteJSON(g.Source) + ","
+		members = append(members, `"source": `+quoteJSON(g.Source))
 	}
-	return fmt.Appendf(nil, goldenFileTemplate, analyze.SchemaVersion, quoteJSON(g.Capture), source,
-		joinJSONLines(encodeFacts(g.Facts)), joinJSONLines(encodeFindings(g.Findings)))
+	members = append(members,
+		fmt.Sprintf(`"min_versions": {"nodes_config": %d, "bifrost_config": %d}`, g.Versions.Nodes, g.Versions.Logs),
+		`"documents": [`+strings.Join(lists.Map(g.Documents, quoteJSON[documents.Kind]), ", ")+"]",
+		`"facts": {`+joinLines(encodeFacts(g.Facts), "  ")+"}",
+		`"findings": [`+joinLines(lists.Map(uniteRecords(g.Findings), encodeFinding), "  ")+"]",
+	)
+	return []byte("{" + joinLines(members, "") + "}\n")
+}
+
+// joinLines returns the inside of a JSON object or array, with each item on a line of its own.
+// indent is that of the closing bracket.
+func joinLines(items []string, indent string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return "\n  " + indent + strings.Join(items, ",\n  "+indent) + "\n" + indent
+}
+
+func quoteJSON[T ~string](text T) string {
+	needsEscape := func(r rune) bool { return r < ' ' || r > '~' || strings.ContainsRune(`"\<>&`, r) }
+	if !strings.ContainsFunc(string(text), needsEscape) { // much faster, and the usual case
+		return `"` + string(text) + `"`
+	}
+	quoted, _ := escape.MarshalJSON(string(text), "", "") // marshaling a string cannot fail
+	return string(quoted)
 }
 
 // groupedKinds are the kinds of entities that a golden file stores in groups with equal facts. The
 // kind of a group is the plural, and its name lists the ids, as in "partitions 0-2 7".
 var groupedKinds = []string{"log", "partition"}
+
+// maxGrouped bounds the members of all groups of one kind, and their ids. Restate's partition ids
+// have 16 bits, and each partition has one log.
+const maxGrouped = 1 << 16
 
 // memberKind returns the kind of the members of e if e is a group, and otherwise the kind of e.
 func memberKind(e analyze.Entity) string {
@@ -42,66 +66,72 @@ func memberKind(e analyze.Entity) string {
 	return e.Kind
 }
 
+// canJoinGroup reports whether e has one of groupedKinds, and is named by its id.
+func canJoinGroup(e analyze.Entity) bool {
+	return slices.Contains(groupedKinds, e.Kind) && e.ID < maxGrouped && e == analyze.NumberedEntity(e.Kind, e.ID)
+}
+
 // encodeFacts returns one JSON member for each entity or group.
-func encodeFacts(all map[analyze.Entity]analyze.Facts) (members []string) {
-	type group struct{ kind, value string }
-	values, groups := make(map[analyze.Entity]string), make(map[group][]uint32)
-	for entity, facts := range all {
-		var fields []string
-		for _, fact := range slices.Sorted(maps.Keys(facts)) {
-			if value := facts[fact].Text; value != "" {
-				fields = append(fields, quoteJSON(fact)+": "+quoteJSON(value))
-			}
-		}
-		value := "{" + strings.Join(fields, ", ") + "}"
-		if slices.Contains(groupedKinds, entity.Kind) && entity == analyze.NumberedEntity(entity.Kind, entity.ID) && entity.ID < maxGrouped {
-			g := group{entity.Kind, value}
+func encodeFacts(table analyze.FactTable) []string {
+	type group struct{ kind, object string }
+	groups := make(map[group][]uint32)
+	objects := make(map[analyze.Entity]string)
+	for entity, facts := range table {
+		if canJoinGroup(entity) {
+			g := group{entity.Kind, encodeEntity(facts)}
 			groups[g] = append(groups[g], entity.ID)
 		} else {
-			values[entity] = value
+			objects[entity] = encodeEntity(facts)
 		}
 	}
 	for g, ids := range groups {
 		slices.Sort(ids)
 		kind := wording.Plural(len(ids), g.kind, g.kind+"s")
-		values[analyze.NamedEntity(kind, strings.Join(wording.FormatRanges(ids), " "))] = g.value
+		objects[analyze.NamedEntity(kind, strings.Join(wording.FormatRanges(ids), " "))] = g.object
 	}
-	sortKey := func(e analyze.Entity) string {
-		e.Kind = memberKind(e)
-		return e.String()
-	}
-	for _, entity := range slices.SortedFunc(maps.Keys(values), func(a, b analyze.Entity) int {
-		return compareNatural(sortKey(a), sortKey(b))
-	}) {
-		members = append(members, quoteJSON(entity.String())+": "+values[entity])
-	}
-	return members
+	entities := slices.SortedFunc(maps.Keys(objects), func(a, b analyze.Entity) int {
+		return cmp.Or(cmp.Compare(memberKind(a), memberKind(b)), compareNatural(a.Name, b.Name))
+	})
+	return lists.Map(entities, func(e analyze.Entity) string { return quoteJSON(e.String()) + ": " + objects[e] })
 }
 
-// maxGrouped bounds the members of all groups of one kind, and their ids. Restate's partition ids
-// have 16 bits, and each partition has one log.
-const maxGrouped = 1 << 16
+// suppressedSuffix follows a state of health whose causes are all suppressed.
+const suppressedSuffix = " (suppressed)"
 
-// expandGroups replaces each group in facts with its members.
-func expandGroups(facts map[analyze.Entity]analyze.Facts) error {
-	counts := make(map[string]uint64)
-	for _, group := range slices.Collect(maps.Keys(facts)) {
+// encodeEntity returns the facts that have a value as a JSON object on one line.
+func encodeEntity(facts analyze.Facts) string {
+	var members []string
+	for _, name := range slices.Sorted(maps.Keys(facts)) {
+		value := facts[name]
+		if value.Suppressed {
+			value.Text += suppressedSuffix
+		}
+		if value.Text != "" {
+			members = append(members, quoteJSON(name)+": "+quoteJSON(value.Text))
+		}
+	}
+	return "{" + strings.Join(members, ", ") + "}"
+}
+
+// expandGroups replaces each group in table with its members, which share their facts.
+func expandGroups(table analyze.FactTable) error {
+	counts := make(map[string]uint32)
+	for _, group := range slices.Collect(maps.Keys(table)) {
 		kind := memberKind(group)
 		if kind == group.Kind {
 			continue
 		}
 		for word := range strings.FieldsSeq(group.Name) {
-			from, to, _ := strings.Cut(word, "-")
-			first, errFirst := strconv.ParseUint(from, 10, 16)
-			last, errLast := strconv.ParseUint(cmp.Or(to, from), 10, 16)
-			if counts[kind] += last - first + 1; errFirst != nil || errLast != nil || first > last || counts[kind] > maxGrouped {
-				return fmt.Errorf("%q is not a list of distinct %s, such as \"%[2]s 0-2 7\"", group, group.Kind)
+			first, last, ok := parseIDRange(word)
+			counts[kind] += last - first + 1
+			if !ok || last >= maxGrouped || counts[kind] > maxGrouped {
+				return fmt.Errorf(`%q is not a list of distinct %s, such as "%[2]s 0-2 7"`, group, group.Kind)
 			}
 			for id := first; id <= last; id++ {
-				facts[analyze.NumberedEntity(kind, uint32(id))] = facts[group]
+				table[analyze.NumberedEntity(kind, id)] = table[group]
 			}
 		}
-		delete(facts, group)
+		delete(table, group)
 	}
 	return nil
 }
@@ -112,62 +142,52 @@ type recordKey struct {
 	unit     lint.Unit // empty for a finding without a set
 }
 
-// encodeFindings returns one JSON object for each finding. Findings with a set are united if they
-// differ only in their causes or their wording, which a golden does not store.
-func encodeFindings(records []statediff.Record) (objects []string) {
+// uniteRecords returns one record for each recordKey, in natural order. It unites the sets of
+// findings that differ only in their causes or their wording, which a golden file does not store.
+func uniteRecords(records []statediff.Record) []statediff.Record {
 	groups := make(map[recordKey][]statediff.Record)
 	for _, r := range records {
 		key := recordKey{r.Identity(), r.Affected.Unit}
 		groups[key] = append(groups[key], r)
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(groups), func(a, b recordKey) int {
+	keys := slices.SortedFunc(maps.Keys(groups), func(a, b recordKey) int {
 		return cmp.Or(compareNatural(a.identity, b.identity), cmp.Compare(a.unit, b.unit))
-	}) {
-		if r := groups[key][0]; r.Affected.IsZero() {
-			suppressed := ""
-			if r.Suppressed {
-				suppressed = `, "suppressed": true`
-			}
-			objects = append(objects, fmt.Sprintf(`{"fingerprint": %s, "severity": "%v"%s}`, quoteJSON(key.identity), r.Severity, suppressed))
-			continue
+	})
+	return lists.Map(keys, func(key recordKey) statediff.Record {
+		united := groups[key][0]
+		if united.Affected.IsZero() {
+			return united
 		}
-		var sets []lint.Set
-		for _, r := range groups[key] {
-			sets = append(sets, r.Affected)
-		}
-		lines := strings.Join(lint.Union(sets...).Lines(), "\",\n      \"")
-		objects = append(objects, fmt.Sprintf("{\"fingerprint\": %s, \"affected\": [\n      \"%s\"\n    ]}", quoteJSON(key.identity), lines))
-	}
-	return objects
+		united.Fingerprint = key.identity
+		united.Finding = nil
+		sets := lists.Map(groups[key], func(r statediff.Record) lint.Set { return r.Affected })
+		return united.WithAffected(lint.Union(sets...))
+	})
 }
 
-const goldenFileTemplate = `{"schema_version": %d, "captures": [{
-  "name": %s,%s
-  "facts": {%s},
-  "findings": [%s]
-}]}
-`
-
-func joinJSONLines(list []string) string {
-	if len(list) == 0 {
-		return ""
+// encodeFinding returns the JSON object of a finding.
+func encodeFinding(r statediff.Record) string {
+	fingerprint := quoteJSON(r.Fingerprint)
+	switch {
+	case !r.Affected.IsZero():
+		lines := lists.Map(r.Affected.Lines(), quoteJSON[string])
+		return fmt.Sprintf(`{"fingerprint": %s, "affected": [%s]}`, fingerprint, joinLines(lines, "    "))
+	case r.Suppressed:
+		return fmt.Sprintf(`{"fingerprint": %s, "severity": "%v", "suppressed": true}`, fingerprint, r.Severity)
 	}
-	return "\n    " + strings.Join(list, ",\n    ") + "\n  "
-}
-
-func quoteJSON(text string) string {
-	quoted, _ := escape.MarshalJSON(text, "", "") // marshaling a string cannot fail
-	return string(quoted)
+	return fmt.Sprintf(`{"fingerprint": %s, "severity": "%v"}`, fingerprint, r.Severity)
 }
 
 // compareNatural compares strings with runs of digits in numeric order: "partition 2" sorts before
 // "partition 10".
 func compareNatural(a, b string) int {
-	digits := func(text string) int { return len(text) - len(strings.TrimLeft(text, "0123456789")) }
-	for x, y := a, b; x != "" && y != ""; x, y = x[1:], y[1:] {
-		if order := cmp.Or(digits(x)-digits(y), cmp.Compare(x[0], y[0])); order != 0 {
-			return order
+	leadingDigits := func(text string) int { return len(text) - len(strings.TrimLeft(text, "0123456789")) }
+	for i := range min(len(a), len(b)) {
+		if a[i] == b[i] {
+			continue
 		}
+		// The strings agree before i, so the one with more digits from here has the larger number.
+		return cmp.Or(leadingDigits(a[i:])-leadingDigits(b[i:]), cmp.Compare(a[i], b[i]))
 	}
-	return cmp.Or(len(a)-len(b), strings.Compare(a, b))
+	return len(a) - len(b)
 }

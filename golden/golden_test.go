@@ -201,7 +201,7 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 		t.Errorf("the golden changed in a write and read round trip: %s", d.Summary())
 	}
 	other := golden.FromResult(&analyze.Result{Name: hostile})
-	verdict := store.CompareWithBaseline(other, "")
+	verdict := store.Compare(other, nil)
 	var asJSON bytes.Buffer
 	if err := escape.EncodeJSON(&asJSON, verdict); err != nil {
 		t.Fatal(err)

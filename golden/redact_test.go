@@ -185,7 +185,7 @@ func TestDecodeRedactions_KeepsNumbersVerbatim(t *testing.T) {
 	}
 }
 
-// Redaction must be idempotent, because a pending report is redacted again when it is accepted.
+// Redaction must be idempotent, because it is also applied to golden files.
 func TestRedactions_ApplyIsIdempotent(t *testing.T) {
 	matches := rapid.SampledFrom([]string{"n", "e+", `\d`, "[a-z]+", `\w+`, ".+", "na", "g/4", `"`})
 	placeholders := rapid.SampledFrom([]string{"[name]", "[node name]", "[n]", "[entry 1]"})

@@ -15,8 +15,9 @@ import (
 	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
-	"restate-lint/snapshots/load"
 )
 
 // RedactionsFile is the name of the file in a store that lists its redactions. Goldens are
@@ -61,34 +62,51 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
 	}
-	redacted := &Golden{Capture: g.Capture, Source: r.replace(g.Source)}
-	redacted.State = g.WithContents(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))
-	for name, facts := range g.Facts {
-		redacted.Facts[name] = make(analyze.Facts)
-		for fact, value := range facts {
+	redacted := g.clone()
+	redacted.Source = r.replace(g.Source)
+	redacted.Facts = make(analyze.FactTable)
+	for entity, facts := range g.Facts {
+		redactedFacts := redacted.Facts.Of(entity)
+		for name, value := range facts {
 			if text := r.replace(value.Text); text != value.Text {
 				_ = value.UnmarshalText([]byte(text)) // parse the value as Decode would
 			}
-			redacted.Facts[name][fact] = value
+			redactedFacts[name] = value
 		}
 	}
+	redacted.Findings = nil
 	taken := make(map[string]bool)
-	for i := range redacted.Findings {
-		f := &redacted.Findings[i]
-		_, entity, _ := strings.Cut(f.Fingerprint, "@")
-		entity = fingerprintSuffixPattern.ReplaceAllString(entity, "")
-		if redactedEntity := r.replace(entity); redactedEntity != entity {
-			marked := fmt.Sprintf("%s@%s~%.2x", f.Rule, redactedEntity, sha256.Sum256([]byte(f.Identity())))
-			f.Fingerprint = marked
-			for n := 2; taken[f.Fingerprint]; n++ {
-				f.Fingerprint = fmt.Sprintf("%s#%d", marked, n)
-			}
-		}
+	for _, f := range g.Findings {
+		f.Fingerprint = r.redactFingerprint(f, taken)
 		taken[f.Fingerprint] = true
+		if f.Finding != nil { // titles are not stored, but they are in the output, which CI may publish
+			f.Finding = new(*f.Finding)
+			f.Finding.Fingerprint = f.Fingerprint
+			f.Finding.Title = r.replace(f.Finding.Title)
+		}
+		redacted.Findings = append(redacted.Findings, f)
 	}
 	return redacted
 }
 
+// redactFingerprint returns the fingerprint of f with its entity redacted. If that changes the
+// fingerprint, the result is none of those in taken.
+func (r Redactions) redactFingerprint(f statediff.Record, taken map[string]bool) string {
+	_, entity, _ := strings.Cut(f.Fingerprint, "@")
+	entity = fingerprintSuffixPattern.ReplaceAllString(entity, "")
+	redactedEntity := r.replace(entity)
+	if redactedEntity == entity {
+		return f.Fingerprint
+	}
+	hashed := fmt.Sprintf("%s@%s~%.2x", f.Rule, redactedEntity, sha256.Sum256([]byte(f.Identity())))
+	fingerprint := hashed
+	for n := 2; taken[fingerprint]; n++ {
+		fingerprint = fmt.Sprintf("%s#%d", hashed, n)
+	}
+	return fingerprint
+}
+
+// replace returns text with all matches replaced, and marks the redactions that matched as used.
 func (r Redactions) replace(text string) string {
 	for _, redaction := range r {
 		text = redaction.pattern.ReplaceAllStringFunc(text, func(found string) string {
@@ -104,19 +122,20 @@ func (r Redactions) replace(text string) string {
 
 // Unused returns the redactions that have not matched in any call of Apply so far.
 func (r Redactions) Unused() Redactions {
-	return slices.DeleteFunc(slices.Clone(r), func(redaction *Redaction) bool { return redaction.used.Load() })
+	return lists.Filter(r, func(redaction *Redaction) bool { return !redaction.used.Load() })
 }
 
 // CheckRedactionsUsed returns a *multierror.Error with one error for each of the store's redactions
 // r that has matched nothing, or nil. Such a redaction is probably mistyped, so the text that it
-// should hide may end up in the goldens. Call it after applying r to the reports of captures. It
+// should hide may end up in the goldens. comparisons are those that were made with r. It
 // returns nil if the store has goldens of other captures, which the redactions may be meant for.
-func (s Store) CheckRedactionsUsed(r Redactions, captures []load.Capture) error {
+func (s Store) CheckRedactionsUsed(r Redactions, comparisons []*Comparison) error {
 	var errs []error
 	for _, redaction := range r.Unused() {
-		errs = append(errs, fmt.Errorf("the pattern %q matches nothing in these reports; correct or remove the redaction", redaction.Match))
+		errs = append(errs, fmt.Errorf("the pattern %q matches nothing in these reports; correct or remove the redaction",
+			redaction.Match))
 	}
-	if len(errs) == 0 || len(s.unusedNames(captures)) > 0 {
+	if len(errs) == 0 || len(s.unusedNames(comparisons)) > 0 {
 		return nil
 	}
 	return prefixErrors(s.fullPath(RedactionsFile), errs...)
@@ -174,7 +193,8 @@ func DecodeRedactions(text []byte) (r Redactions, err error) {
 	}
 	var placeholders, quoted []string
 	for _, redaction := range file.Redactions {
-		placeholders, quoted = append(placeholders, redaction.Placeholder), append(quoted, regexp.QuoteMeta(redaction.Placeholder))
+		placeholders = append(placeholders, redaction.Placeholder)
+		quoted = append(quoted, regexp.QuoteMeta(redaction.Placeholder))
 	}
 	for _, redaction := range file.Redactions {
 		redaction.allPlaceholders = placeholders
@@ -187,7 +207,8 @@ func DecodeRedactions(text []byte) (r Redactions, err error) {
 func (r *Redaction) validate() (errs []error) {
 	if r == nil {
 		return []error{errors.New("the entry is empty")}
-	} else if r.decodeErr != nil {
+	}
+	if r.decodeErr != nil {
 		return []error{r.decodeErr}
 	}
 	if pattern, err := regexp.Compile(r.Match); err != nil {

@@ -21,9 +21,6 @@ import (
 // directory, even through symlinks.
 type Store struct {
 	Dir string
-	// Pending selects the reports that await review instead of the goldens. They have a different
-	// file suffix, so both kinds can share a directory.
-	Pending bool
 
 	// cachedSeries returns the result of listSeries. It is nil unless that result is cached.
 	cachedSeries func() map[string][]datedName
@@ -39,30 +36,18 @@ func IsCI(getenv func(string) string) bool {
 	return !slices.Contains([]string{"", "0", "false"}, getenv("CI"))
 }
 
-// File name suffixes of goldens and of pending reports.
-const (
-	FileSuffix        = ".golden.json"
-	pendingFileSuffix = ".golden.new"
-)
+// FileSuffix ends the name of every golden file.
+const FileSuffix = ".golden.json"
 
 // Path returns the path of the golden for the named capture. Slashes in name become directory
 // separators.
-func (s Store) Path(name string) string { return s.fullPath(s.relativePath(name)) }
+func (s Store) Path(name string) string { return s.fullPath(relativePath(name)) }
 
 func (s Store) fullPath(file string) string { return filepath.Join(s.Dir, filepath.FromSlash(file)) }
 
-// RelativePath returns the slash-separated path of the named capture's golden within a store.
+// relativePath returns the slash-separated path of the named capture's golden within a store.
 // Unsafe characters are percent-encoded, and different names give different paths.
-func RelativePath(name string) string { return Store{}.relativePath(name) }
-
-func (s Store) suffix() string {
-	if s.Pending {
-		return pendingFileSuffix
-	}
-	return FileSuffix
-}
-
-func (s Store) relativePath(name string) string {
+func relativePath(name string) string {
 	segments := strings.Split(name, "/")
 	for i, segment := range segments {
 		segments[i] = unsafeFileNamePattern.ReplaceAllStringFunc(segment, func(text string) string {
@@ -72,7 +57,7 @@ func (s Store) relativePath(name string) string {
 			segments[i] = "%2F" // unambiguous, because no other segment contains a slash
 		}
 	}
-	return strings.Join(segments, "/") + s.suffix()
+	return strings.Join(segments, "/") + FileSuffix
 }
 
 // unsafeFileNamePattern matches the characters to percent-encode in a file name: those that could
@@ -80,8 +65,8 @@ func (s Store) relativePath(name string) string {
 var unsafeFileNamePattern = regexp.MustCompile(`^\.|\.$| $|[%"*:<>?\\|\x{FFFD}]|[^\pL\pM\pN\pP\pS ]`)
 
 // captureNameOf is the inverse of relativePath. ok is false if no capture name maps to file.
-func (s Store) captureNameOf(file string) (name string, ok bool) {
-	segments := strings.Split(strings.TrimSuffix(file, s.suffix()), "/")
+func captureNameOf(file string) (name string, ok bool) {
+	segments := strings.Split(strings.TrimSuffix(file, FileSuffix), "/")
 	for i, segment := range segments {
 		plain, err := url.PathUnescape(segment)
 		if err != nil {
@@ -90,15 +75,15 @@ func (s Store) captureNameOf(file string) (name string, ok bool) {
 		segments[i] = strings.TrimPrefix(plain, "/")
 	}
 	name = strings.Join(segments, "/")
-	return name, s.relativePath(name) == file
+	return name, relativePath(name) == file
 }
 
 // Read returns the golden of the named capture. The error wraps fs.ErrNotExist if there is none.
 func (s Store) Read(name string) (*Golden, error) {
-	text, err := s.readFile(s.relativePath(name), 1<<30)
+	text, err := s.readFile(relativePath(name), 1<<30)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: no golden file %s; to create it, run: restate-lint golden accept --dir %s CAPTURE: %w",
-			name, s.Path(name), wording.ShellQuotePath(s.Dir), err)
+		command := "restate-lint golden accept --dir " + wording.ShellQuotePath(s.Dir) + " CAPTURE"
+		return nil, fmt.Errorf("%s: no golden file %s; to create it, run: %s: %w", name, s.Path(name), command, err)
 	}
 	var g *Golden
 	if err == nil {
@@ -135,14 +120,15 @@ func (s Store) List() (names []string, err error) {
 	lastVisited := "."
 	err = s.withRoot(func(root *os.Root) error {
 		return fs.WalkDir(root.FS(), ".", func(file string, entry fs.DirEntry, err error) error {
-			if name, ok := s.captureNameOf(file); err == nil && ok && !entry.IsDir() {
+			if name, ok := captureNameOf(file); err == nil && ok && !entry.IsDir() {
 				names = append(names, name)
 			}
 			lastVisited = file
 			return err
 		})
 	})
-	if err != nil && (lastVisited != "." || !errors.Is(err, fs.ErrNotExist)) {
+	isAbsent := lastVisited == "." && errors.Is(err, fs.ErrNotExist)
+	if err != nil && !isAbsent {
 		return nil, fmt.Errorf("%s: %w", s.fullPath(lastVisited), err)
 	}
 	slices.SortFunc(names, compareNatural)
@@ -151,15 +137,17 @@ func (s Store) List() (names []string, err error) {
 
 // Write atomically saves g as the golden of its capture, creating directories as needed. On error,
 // the previous golden is unchanged.
-func (s Store) Write(g *Golden) error {
-	file := s.relativePath(g.Capture)
+func (s Store) Write(g *Golden) error { return s.writeFile(g.Capture, g.Encode()) }
+
+func (s Store) writeFile(name string, content []byte) error {
+	file := relativePath(name)
 	err := os.MkdirAll(filepath.Clean(s.Dir), 0o777) //nolint:gosec // goldens are not secret; the umask applies
 	if err == nil {
 		err = s.withRoot(func(root *os.Root) error {
 			if err := root.MkdirAll(path.Dir(file), 0o777); err != nil {
 				return err
 			}
-			return safefile.Write(root, file, g.Encode(), 0o666)
+			return safefile.Write(root, file, content, 0o666)
 		})
 	}
 	if err != nil {
@@ -168,19 +156,34 @@ func (s Store) Write(g *Golden) error {
 	return nil
 }
 
-// Remove deletes the golden of the named capture, and any parent directories in the store that
-// become empty. A missing golden is not an error.
+// Remove deletes the golden file of the named capture, and any parent directories in the store that
+// become empty. A missing file is not an error. A file with other content is an error, and is kept.
 func (s Store) Remove(name string) error {
-	err := s.withRoot(func(root *os.Root) error {
-		err := root.Remove(s.relativePath(name))
-		// Remove fails on a directory that is not empty
-		for folder := path.Dir(s.relativePath(name)); err == nil && folder != "." && root.Remove(folder) == nil; {
-			folder = path.Dir(folder)
-		}
+	_, err := s.Read(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil && !errors.Is(err, ErrConflict) {
 		return err
+	}
+	err = s.withRoot(func(root *os.Root) error {
+		file := relativePath(name)
+		if err := root.Remove(file); err != nil {
+			return err
+		}
+		removeEmptyParents(root, file)
+		return nil
 	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
 		return fmt.Errorf("%s: %w", s.Path(name), err)
 	}
 	return nil
+}
+
+func removeEmptyParents(root *os.Root, file string) {
+	for dir := path.Dir(file); dir != "."; dir = path.Dir(dir) {
+		if err := root.Remove(dir); err != nil { // the directory is not empty
+			return
+		}
+	}
 }

@@ -125,12 +125,12 @@ func TestStoreRead_MissingGoldenErrorNamesPathAndCommand(t *testing.T) {
 	}
 }
 
-func TestCompareWithBaseline_DistinguishesUnreadableFromMissing(t *testing.T) {
+func TestStoreCompare_DistinguishesUnreadableFromMissing(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	if err := os.WriteFile(store.Path("dump"), []byte("<<<<<<< HEAD\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	verdict := store.CompareWithBaseline(exampleGolden(), "")
+	verdict := store.Compare(exampleGolden(), nil)
 	if verdict.State != golden.Unreadable || !errors.Is(verdict.ReadErr, golden.ErrConflict) ||
 		!strings.HasPrefix(verdict.ReadErr.Error(), store.Path("dump")) {
 		t.Errorf("%+v", verdict)
@@ -201,20 +201,20 @@ func TestStore_DoesNotFollowSymlinksOutside(t *testing.T) {
 	}
 }
 
-func TestCompareWithBaseline_RejectsDirectory(t *testing.T) {
+func TestStoreCompare_RejectsDirectory(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	if err := os.Mkdir(store.Path("folder"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if verdict := store.CompareWithBaseline(goldenNamed("folder"), ""); verdict.State != golden.Unreadable ||
+	if verdict := store.Compare(goldenNamed("folder"), nil); verdict.State != golden.Unreadable ||
 		!strings.Contains(verdict.Problem, "is a directory") {
 		t.Errorf("%s %s", verdict.State, verdict.Problem)
 	}
 }
 
-func TestCompareWithBaseline_WritesNothing(t *testing.T) {
+func TestStoreCompare_WritesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "goldens")
-	if verdict := (golden.Store{Dir: dir}).CompareWithBaseline(exampleGolden(), ""); verdict.State != golden.Missing {
+	if verdict := (golden.Store{Dir: dir}).Compare(exampleGolden(), nil); verdict.State != golden.Missing {
 		t.Error(verdict)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
@@ -248,5 +248,46 @@ func TestStore_ListSkipsForeignNamesButReportsUnreadableDirectory(t *testing.T) 
 	}
 	if _, err := (golden.Store{Dir: file}).List(); err == nil {
 		t.Error("a file counts as an empty store")
+	}
+}
+
+func TestStoreCompare_OffersToReplaceOnlyConflictedGoldens(t *testing.T) {
+	for text, want := range map[string]bool{"<<<<<<< HEAD\n": true, `{"schema_version": 4, "capture": "dump"}`: false, "[]": false} {
+		store := golden.Store{Dir: t.TempDir()}
+		if err := os.WriteFile(store.Path("dump"), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if verdict := store.Compare(exampleGolden(), nil); (verdict.Difference != nil) != want {
+			t.Errorf("%s: may be replaced: %v", text, !want)
+		}
+	}
+}
+
+// The capture name inside a golden file is ignored, so the file can be renamed with its capture.
+func TestStoreRead_TakesCaptureNameFromFileName(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	if err := os.WriteFile(store.Path("other"), exampleGolden().Encode(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if g, err := store.Read("other"); err != nil || g.Capture != "other" {
+		t.Error(g, err)
+	}
+}
+
+func TestStoreRemove_DoesNotFollowSymlinks(t *testing.T) {
+	outside := t.TempDir()
+	victim := filepath.Join(outside, "dump.golden.json")
+	if err := os.WriteFile(victim, exampleGolden().Encode(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	store := golden.Store{Dir: t.TempDir()}
+	if err := os.Symlink(outside, filepath.Join(store.Dir, "link")); err != nil {
+		t.Skip(err)
+	}
+	if err := store.Remove("link/dump"); err == nil {
+		t.Error("removed through a link")
+	}
+	if _, err := os.Stat(victim); err != nil {
+		t.Error(err)
 	}
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"embed"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -123,6 +124,9 @@ func Find(id string) *lint.Rule {
 // It returns an error if the pattern is malformed or matches no rule. In the second case, the error
 // suggests a similar id if there is one.
 func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err error) {
+	if retired, ok := lint.FindRetired(pattern); ok {
+		return nil, errors.New(retired.String())
+	}
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, fmt.Errorf("%q is not a valid pattern", pattern)
 	}

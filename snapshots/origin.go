@@ -29,6 +29,8 @@ type Origin struct {
 	QueriedAllSegments bool
 	// HasStore is set if the capture has a copy of a metadata store or of a log store.
 	HasStore bool
+	// HasServerLogs is set if the capture has logs of Restate servers.
+	HasServerLogs bool
 	// HasLiveState is set if the capture has results of `restatectl sql`.
 	HasLiveState bool
 	// HasOnlySettings is set if the capture consists of server configurations and deployment

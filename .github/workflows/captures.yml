@@ -34,13 +34,4 @@ jobs:
         with:
           command: golden check
           captures: internal/testing/testdata/exports/...
-          arguments: |
-            --dir=golden/testdata
-            --pending=pending
-      - name: Upload the pending golden files, for golden review --pending
-        if: failure()
-        uses: actions/upload-artifact@v6
-        with:
-          name: pending-goldens
-          path: pending
-          if-no-files-found: ignore
+          arguments: --dir=golden/testdata

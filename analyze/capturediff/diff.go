@@ -37,6 +37,8 @@ func NewDiff(version string, before, after *diagnosis.Result) *Diff {
 		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
 		return earlier != nil && earlier.Name != named.Name
 	})
+	d := statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))
+	addLostFeatures(d, before.Result.Snapshot, after.Result.Snapshot)
 	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
-		describe.Services(after.Snapshot), statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))}
+		describe.Services(after.Snapshot), d}
 }

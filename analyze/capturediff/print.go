@@ -23,7 +23,7 @@ func addDiff(p *page.Page, d *Diff) {
 	report.AddInventory(p, d.ClusterName, &d.Inventory)
 	report.AddLegend(p, d.NodeNames, d.After.Unresponsive)
 	p.AddBlankLine()
-	statediff.AddClusterMismatch(p, d.Difference)
+	statediff.AddWarnings(p, d.Difference)
 	if d.BeforeVerdict.WithCaveats() == d.AfterVerdict.WithCaveats() {
 		addAlignedVerdict(p, "Before and after:", d.AfterVerdict).IsHeadline = true
 	} else {

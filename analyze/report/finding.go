@@ -43,6 +43,8 @@ type Change struct {
 	Title string `json:"title,omitempty"`
 	// Affected holds only the elements that changed in this way.
 	Affected Set `json:"affected,omitzero"`
+	// IDRegisteredAgain is true if the finding is undecided because its node's id is in use again.
+	IDRegisteredAgain bool `json:"id_registered_again,omitempty"`
 }
 
 // A Subject identifies a part of the cluster. See lint.Subject.

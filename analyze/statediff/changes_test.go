@@ -132,7 +132,8 @@ func changesOf(d *statediff.Difference) (changes []entityChange) {
 // increaseOnlyFacts are facts that nodes can lose, so only their increase is reported.
 var increaseOnlyFacts = []string{"trim point", "snapshot lsn", "applied lsn"}
 
-// Comparing in the reverse direction must yield the inverse changes.
+// Comparing in the reverse direction must yield the inverse changes, if the versions do not show the
+// direction. Health is left out, because an improvement needs more evidence than a decline.
 func TestCompare_IsSymmetric(t *testing.T) {
 	// count returns the number of findings, or of their elements, that changed in one of the ways.
 	count := func(d *statediff.Difference, kinds ...statediff.ChangeKind) (n int) {
@@ -147,8 +148,9 @@ func TestCompare_IsSymmetric(t *testing.T) {
 		for _, a := range steps {
 			for _, b := range steps {
 				one, other := statediff.StateOf(&a.result.Result), statediff.StateOf(&b.result.Result)
+				one.Versions, other.Versions = statediff.Versions{}, statediff.Versions{}
 				there, back := statediff.Compare(one, other), statediff.Compare(other, one)
-				exactly := func(c entityChange) bool { return slices.Contains(increaseOnlyFacts, c.fact) }
+				exactly := func(c entityChange) bool { return c.kind == "health" || slices.Contains(increaseOnlyFacts, c.fact) }
 				want := slices.DeleteFunc(changesOf(there), exactly)
 				got := slices.DeleteFunc(changesOf(back), exactly)
 				for i := range got {
@@ -158,9 +160,7 @@ func TestCompare_IsSymmetric(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Errorf("%s, %s to %s:\n%v\nand back:\n%v", series, a.name, b.name, want, got)
 				}
-				// Where evidence is lacking, a finding is rather called new, and rather undecided.
 				if count(there, statediff.FindingEscalated) != count(back, statediff.FindingDowngraded) ||
-					count(there, statediff.FindingNewlyVisible) > count(back, statediff.FindingUndecided) ||
 					count(there, statediff.FindingNew, statediff.FindingNewlyVisible) !=
 						count(back, statediff.FindingResolved, statediff.FindingSuperseded, statediff.FindingUndecided) {
 					t.Errorf("%s, %s to %s: the findings do not change in the opposite way in the reverse comparison", series, a.name, b.name)
@@ -385,21 +385,16 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 	before := stateWith(5, "n3", 4)
 	for name, test := range map[string]struct {
 		after *statediff.State
-		want  int // segments
+		want  int // nodes
 	}{
 		"another name":       {stateWith(9, "other", 4), 1},
 		"a lower generation": {stateWith(9, "n3", 1), 1},
 		"a restart":          {stateWith(9, "n3", 5), 0},
 		"an earlier capture": {stateWith(3, "n3", 2), 0},
 	} {
-		got := 0
-		for _, change := range statediff.Compare(before, test.after).Findings {
-			if change.Rule == "node-id-reused" {
-				got += change.Affected.Len()
-			}
-		}
-		if got != test.want {
-			t.Errorf("%s: the id is reported as reused in %d segments, want %d", name, got, test.want)
+		d := statediff.Compare(before, test.after)
+		if len(d.ReplacedNodes) != test.want || d.HasChanges() == (name == "a restart") {
+			t.Errorf("%s: %v are replaced, and HasChanges is %t", name, d.ReplacedNodes, d.HasChanges())
 		}
 	}
 }
@@ -441,7 +436,7 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 	}
 	// A reused id hides neither a new data loss, nor another fact whose value happens to be "safe".
 	d := statediff.Compare(stateWith(5, "read-write", "n3", "read-write"), stateWith(9, "data-loss", "safe", "read-write"))
-	isReused := slices.ContainsFunc(d.Findings, func(c statediff.FindingChange) bool { return c.Rule == "node-id-reused" })
+	isReused := len(d.ReplacedNodes) > 0
 	if !isReused || !hasEvent(d, "data") || !hasEvent(d, "name") {
 		t.Errorf("the id is reported as reused: %t, and the events are %+v", isReused, d.Events)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -61,13 +61,12 @@ type factSpec struct {
 // that should not be reported.
 type changeDescriber func(level int, before, after analyze.FactValue) string
 
-// factSpecs lists the compared facts. Events of equal significance appear in this order. An empty
-// fact name stands for the existence of the entity.
+// factSpecs lists the compared facts. Events of equal significance appear in this order.
 var factSpecs = []factSpec{
-	{"health", serviceFact, SignificanceDurable, describeTransition("service")},
-	{"health", configuredServiceFact, SignificanceDurable, describeTransition("availability if all nodes are up")},
-	{"health", "data", SignificanceDurable, describeTransition("data")},
-	{"health", "fault tolerance", SignificanceDurable, describeTransition("fault tolerance")},
+	{"health", ServiceFact, SignificanceDurable, describeTransition("service")},
+	{"health", ConfiguredServiceFact, SignificanceDurable, describeTransition("availability if all nodes are up")},
+	{"health", DataFact, SignificanceDurable, describeTransition("data")},
+	{"health", ToleranceFact, SignificanceDurable, describeTransition("fault tolerance")},
 	{"cluster", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"cluster", "fingerprint", SignificanceDurable, describeWithFormat("fingerprint: %v → %v")},
 	{"cluster", "log provider", SignificanceDurable, describeTransition("log provider")},
@@ -79,8 +78,8 @@ var factSpecs = []factSpec{
 	{"cluster", "partitions", SignificanceDurable, nil},
 	{"cluster", "settings", SignificanceDurable, nil},
 	{"cluster", "services", SignificanceDurable, nil},
-	{"node", "", SignificanceDurable, describeExistence("joined the cluster", "removed from the cluster")},
-	{"node", "liveness", SignificanceDurable, describeByNewValue(string(evidence.Dead), "went down", "came back up")},
+	{"node", existenceFact, SignificanceDurable, describeExistence("joined the cluster", "removed from the cluster")},
+	{"node", "liveness", SignificanceDurable, describeByNewValue("dead", "went down", "came back up")},
 	{"node", "generation", SignificanceRoutine, describeCounter("restarted", "generation went backwards")},
 	{"node", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"node", "roles", SignificanceDurable, describeTransition("roles")},
@@ -90,8 +89,8 @@ var factSpecs = []factSpec{
 	{"node", "release", SignificanceDurable, describeTransition("Restate")},
 	{"node", "location", SignificanceDurable, describeTransition("location")},
 	{"node", "address", SignificanceRoutine, describeQuotedTransition("address")},
-	{"log", "", SignificanceDurable, describeExistence("created", "removed")},
-	{"log", "state", SignificanceManual, describeByNewValue("sealed", "sealed", "reopened")},
+	{"log", existenceFact, SignificanceDurable, describeExistence("created", "removed")},
+	{"log", "state", SignificanceManual, describeByNewValue(logSealed, "sealed", "reopened")},
 	{"log", "nodes", SignificanceRoutine, describeNodeMove},
 	{"log", "replication", SignificanceManual, describeTransition("replication")},
 	{"log", "segment", SignificanceRoutine, describeCounter("continued in a new segment", "reverted to an earlier segment")},
@@ -100,36 +99,36 @@ var factSpecs = []factSpec{
 	}},
 	{"log", "trim point", SignificanceRoutine, describeIncreaseOnly("trimmed")},
 	{"log", "head lsn", SignificanceRoutine, describeCounter("trimmed", "trim point went backwards")},
-	{"partition", "", SignificanceDurable, describeExistence("created", "removed")},
+	{"partition", existenceFact, SignificanceDurable, describeExistence("created", "removed")},
 	{"partition", "keys", SignificanceManual, describeTransition("keys")},
 	{"partition", "replicas", SignificanceDurable, describeNodeMove},
-	{"partition", "leader", SignificanceRoutine, func(level int, before, after analyze.FactValue) string {
-		return "leader moved " + []string{"from " + before.Text + " to " + after.Text,
-			"from " + before.Text + " to another node", "to " + after.Text, "to another node"}[level]
-	}},
+	{"partition", "leader", SignificanceRoutine, describeLeaderMove},
 	{"partition", "policies", SignificanceDurable, describeTransition("policies")},
 	{"partition", "snapshot lsn", SignificanceRoutine, describeIncreaseOnly("new snapshot created")},
 	{"partition", "applied lsn", SignificanceGrowth, describeIncreaseOnly("applied more records")},
-	{"setting", "", SignificanceDurable, describeExistence("now set", "no longer set")},
-	{"setting", uniformValueFact, SignificanceDurable, func(_ int, before, after analyze.FactValue) string {
+	{"setting", existenceFact, SignificanceDurable, describeExistence("now set", "no longer set")},
+	{"setting", UniformValueFact, SignificanceDurable, func(_ int, before, after analyze.FactValue) string {
 		if before.Text == after.Text { // only the secret part of the value changed
 			return analyze.FactValue{Text: "changed", ChangedOn: after.ChangedOn}.String()
 		}
 		return before.Text + " → " + after.String()
 	}},
-	{"service", "", SignificanceDurable, describeExistence("registered", "removed")},
+	{"service", existenceFact, SignificanceDurable, describeExistence("registered", "removed")},
 	{"service", "deployment", SignificanceDurable, describeWithFormat("now served by %[2]v (before: %[1]v)")},
-	{"deployment", "", SignificanceManual, describeExistence("registered", "removed")},
+	{"deployment", existenceFact, SignificanceManual, describeExistence("registered", "removed")},
 	{"deployment", "endpoint", SignificanceManual, describeTransition("endpoint")},
 	{"deployment", "services", SignificanceManual, describeTransition("services")},
-	{"subscription", "", SignificanceManual, describeExistence("created", "removed")},
+	{"subscription", existenceFact, SignificanceManual, describeExistence("created", "removed")},
 	{"subscription", "handler", SignificanceManual, describeTransition("handler")},
 }
 
 // isDurableFact reports whether golden files store the named fact of an entity kind. They store the
 // value of a setting on every node.
 func isDurableFact(kind, name string) bool {
-	return kind == "setting" || slices.ContainsFunc(factSpecs, func(f factSpec) bool {
+	if kind == "setting" {
+		return true
+	}
+	return slices.ContainsFunc(factSpecs, func(f factSpec) bool {
 		return f.kind == kind && f.name == name && f.significance == SignificanceDurable
 	})
 }
@@ -138,7 +137,7 @@ func isDurableFact(kind, name string) bool {
 func describeTransition(label string) changeDescriber {
 	return func(level int, before, after analyze.FactValue) string {
 		if level == 0 {
-			return label + ": " + before.Text + " → " + after.Text
+			return label + ": " + before.Text + " → " + after.Text + wording.If(after.Suppressed, " (suppressed)")
 		}
 		return label + " changed"
 	}
@@ -171,6 +170,7 @@ func describeWithFormat(sentence string) changeDescriber {
 	return func(_ int, before, after analyze.FactValue) string { return fmt.Sprintf(sentence, before, after) }
 }
 
+// describeExistence describes that an entity was added or removed.
 func describeExistence(added, removed string) changeDescriber {
 	return describeByNewValue("", removed, added)
 }
@@ -189,13 +189,25 @@ func describeCounter(more, less string) changeDescriber {
 // ignores a decrease, which means that a node lost the value.
 func describeIncreaseOnly(more string) changeDescriber { return describeCounter(more, "") }
 
+// describeLeaderMove describes the change of a partition's leader, with the levels of describeNodeMove.
+func describeLeaderMove(level int, before, after analyze.FactValue) string {
+	switch level {
+	case 0:
+		return "leader moved from " + before.Text + " to " + after.Text
+	case 1:
+		return "leader moved from " + before.Text + " to another node"
+	case 2:
+		return "leader moved to " + after.Text
+	}
+	return "leader moved to another node"
+}
+
 // describeNodeMove describes the change of a set of nodes. Level 0 names the removed and the added
 // nodes, level 1 only the removed, level 2 only the added, and level 3 neither.
 func describeNodeMove(level int, before, after analyze.FactValue) string {
 	subtract := func(set, others analyze.FactValue) string {
-		return wording.Join(slices.DeleteFunc(slices.Clone(set.Nodes), func(id cluster.NodeID) bool {
-			return slices.Contains(others.Nodes, id)
-		}), ", ")
+		rest := lists.Filter(set.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(others.Nodes, id) })
+		return wording.Join(rest, ", ")
 	}
 	var left, joined string
 	if level < coarsestLevel {
@@ -218,12 +230,15 @@ func describeNodeMove(level int, before, after analyze.FactValue) string {
 
 // Descriptions of a fact's changes get coarser until they form at most maxEventsPerFact events, or
 // until they reach coarsestLevel.
-const maxEventsPerFact, coarsestLevel = 8, 3
+const (
+	maxEventsPerFact = 8
+	coarsestLevel    = 3
+)
 
 // groupIntoEvents merges changes with the same description into events, at the most detailed level
 // that gives at most maxEventsPerFact. total is the number of entities of the kind.
 func (f *factSpec) groupIntoEvents(changes []*FactChange, total int) (list []Event) {
-	if f.describe == nil {
+	if f.describe == nil || len(changes) == 0 {
 		return nil
 	}
 	level := 0

@@ -6,42 +6,42 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/documents"
 )
 
 // A ChangeKind classifies how a finding differs between two states.
 type ChangeKind string
 
-// The kinds of finding changes, in display order.
+// The kinds of finding changes.
 const (
-	FindingNew       ChangeKind = "new"
-	FindingEscalated ChangeKind = "escalated" // more severe than before, or no longer suppressed
-	// found now; the rule was undecided before, so the problem may be older
+	FindingNew ChangeKind = "new"
+	// FindingEscalated is more severe than before, or no longer suppressed.
+	FindingEscalated ChangeKind = "escalated"
+	// FindingNewlyVisible is new, but its rule was undecided before, so the problem may be older.
 	FindingNewlyVisible ChangeKind = "newly-visible"
-	FindingDowngraded   ChangeKind = "downgraded" // less severe than before, or newly suppressed
-	// no longer found, but it could not be checked, so the problem may persist
+	// FindingDowngraded is less severe than before, or newly suppressed.
+	FindingDowngraded ChangeKind = "downgraded"
+	// FindingUndecided is no longer reported, but the later state is no evidence of a repair.
 	FindingUndecided ChangeKind = "undecided"
-	// no longer found, but the cluster got worse, so a more severe problem may have replaced it
+	// FindingSuperseded is no longer reported, but a more severe problem may have replaced it.
 	FindingSuperseded ChangeKind = "superseded"
 	FindingResolved   ChangeKind = "resolved"
 )
 
 // ChangeKinds lists every ChangeKind in display order.
 var ChangeKinds = []ChangeKind{
-	FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded, FindingUndecided, FindingSuperseded, FindingResolved,
+	FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded,
+	FindingUndecided, FindingSuperseded, FindingResolved,
 }
 
 var changeKindLabels = map[ChangeKind]string{
-	FindingNew:          "new",
 	FindingEscalated:    "more severe",
 	FindingNewlyVisible: "newly visible",
 	FindingDowngraded:   "less severe",
-	FindingUndecided:    "undecided",
-	FindingSuperseded:   "superseded",
-	FindingResolved:     "resolved",
 }
 
 // Label returns the kind as it appears in text output, such as "more severe".
-func (k ChangeKind) Label() string { return changeKindLabels[k] }
+func (k ChangeKind) Label() string { return cmp.Or(changeKindLabels[k], string(k)) }
 
 // IsDisappearance reports whether the kind describes a finding that only the earlier state has.
 func (k ChangeKind) IsDisappearance() bool {
@@ -56,10 +56,9 @@ type FindingChange struct {
 	// Record is from the later state, or from the earlier state for a disappearance. It affects only
 	// the elements that changed in this way.
 	Record
-}
-
-func newChange(kind ChangeKind, f *lint.Finding) FindingChange {
-	return FindingChange{kind, RecordOf(f)}
+	// IDRegisteredAgain is true if the finding is undecided because its node's id is registered
+	// again, possibly by a server that lacks the records.
+	IDRegisteredAgain bool
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,
@@ -73,7 +72,8 @@ func (c FindingChange) Key() string {
 
 // IsRegression reports whether the finding is unsuppressed, and is new or more severe than before.
 func (c FindingChange) IsRegression() bool {
-	return (c.Kind == FindingNew || c.Kind == FindingEscalated) && !c.Suppressed
+	isWorse := c.Kind == FindingNew || c.Kind == FindingEscalated
+	return isWorse && !c.Suppressed
 }
 
 // AffectedSets returns, by Record.Identity, the union of the sets that the findings of the
@@ -81,8 +81,7 @@ func (c FindingChange) IsRegression() bool {
 // all findings can be compared in the same way.
 func (state *State) AffectedSets() map[string]lint.Set {
 	parts := make(map[string][]lint.Set, len(state.Findings))
-	for i := range state.Findings {
-		f := &state.Findings[i]
+	for _, f := range state.Findings {
 		parts[f.Identity()] = append(parts[f.Identity()], f.elements())
 	}
 	sets := make(map[string]lint.Set, len(parts))
@@ -92,149 +91,182 @@ func (state *State) AffectedSets() map[string]lint.Set {
 	return sets
 }
 
-// addPart adds a change of the given kind for the elements of changed that f affects, if there are
-// any.
-func (d *Difference) addPart(kind ChangeKind, f *Record, changed lint.Set) {
-	switch part := changed.Intersect(f.elements()); {
-	case part.IsZero():
-	case f.Affected.IsZero():
-		d.Findings = append(d.Findings, FindingChange{kind, *f})
-	default:
-		part.Unit = f.Affected.Unit // differs only in a golden file that was edited by hand
-		d.Findings = append(d.Findings, FindingChange{kind, f.WithAffected(part)})
-	}
-}
-
-// addFindings adds the changes of findings. The events and NoLongerCaptured must be complete.
-func (d *Difference) addFindings(before, after *State) {
-	oldSets, newSets := before.AffectedSets(), after.AffectedSets()
-	for i := range after.Findings {
-		f := &after.Findings[i]
+// compareFindings sets Findings. All other fields of the difference must be complete.
+func (c *comparer) compareFindings() {
+	oldSets, newSets := c.before.AffectedSets(), c.after.AffectedSets()
+	for _, f := range c.after.Findings {
 		now := newSets[f.Identity()].Intersect(f.elements())
-		var added, worse, better lint.Set
-		for was, is := range lint.Align(oldSets[f.Identity()].Intersect(now), now) {
-			switch {
-			case was == nil:
-				added.Append(*is)
-			case is.EffectiveSeverity() > was.EffectiveSeverity():
-				worse.Append(*is)
-			case is.EffectiveSeverity() < was.EffectiveSeverity():
-				better.Append(*is)
-			}
-		}
-		if before.outcomes[f.Rule].State == analyze.Undecided && !before.lacksSubjectOf(f) {
-			d.addPart(FindingNewlyVisible, f, added)
-		} else {
-			d.addPart(FindingNew, f, added)
-		}
-		d.addPart(FindingEscalated, f, worse)
-		d.addPart(FindingDowngraded, f, better)
+		c.addCurrent(f, oldSets[f.Identity()].Intersect(now), now)
 	}
-	regressions := d.regressions()
-	for i := range before.Findings {
-		f := &before.Findings[i]
-		gone := f.elements().Without(newSets[f.Identity()].Intersect(f.elements()))
-		switch _, ran := after.outcomes[f.Rule]; {
-		case gone.IsZero():
-		case !ran && after.outcomes != nil: // a rule that did not run resolves nothing
-		case !d.canShowRepair(after), d.isUnchecked(f, before, after):
-			d.addPart(FindingUndecided, f, gone)
-		default:
-			hidden := regressions.mayHide(f, gone)
-			d.addPart(FindingSuperseded, f, hidden)
-			d.addPart(FindingResolved, f, gone.Without(hidden))
+
+	var gone []disappearance
+	for _, f := range c.before.Findings {
+		remaining := newSets[f.Identity()].Intersect(f.elements())
+		if set := f.elements().Without(remaining); !set.IsZero() && c.after.ranRule(f.Rule) {
+			gone = append(gone, disappearance{f, set})
 		}
 	}
-	slices.SortStableFunc(d.Findings, func(a, b FindingChange) int {
-		return cmp.Or(slices.Index(ChangeKinds, a.Kind)-slices.Index(ChangeKinds, b.Kind), -cmp.Compare(a.Severity, b.Severity))
+	c.addDisappeared(gone)
+
+	slices.SortStableFunc(c.Findings, func(a, b FindingChange) int {
+		byKind := slices.Index(ChangeKinds, a.Kind) - slices.Index(ChangeKinds, b.Kind)
+		return cmp.Or(byKind, cmp.Compare(b.Severity, a.Severity))
 	})
 }
 
-// addExamples gives the changed parts of the findings of after examples of their own.
-func (d *Difference) addExamples(after *State) {
-	var parts []*lint.Finding
-	for _, c := range d.Findings {
-		if c.Finding != nil && !c.Affected.IsZero() && !c.Kind.IsDisappearance() {
-			parts = append(parts, c.Finding)
+// ranRule reports whether the rule ran on the capture. For a golden file, it assumes so.
+func (state *State) ranRule(id string) bool {
+	_, ran := state.outcomes[id]
+	return ran || state.outcomes == nil
+}
+
+// add adds a change of the given kind for the elements of f that are in set, if there are any.
+func (c *comparer) add(kind ChangeKind, f Record, set lint.Set) {
+	if part, ok := f.part(set); ok {
+		c.Findings = append(c.Findings, FindingChange{Kind: kind, Record: part})
+	}
+}
+
+// addCurrent adds the changes of f, a finding of the later state. now is the set of its elements,
+// and earlier has those of them that the earlier state reports too.
+func (c *comparer) addCurrent(f Record, earlier, now lint.Set) {
+	var added, worse, better lint.Set
+	for was, is := range lint.Align(earlier, now) {
+		switch {
+		case was == nil:
+			added.Append(*is)
+		case is.EffectiveSeverity() > was.EffectiveSeverity():
+			worse.Append(*is)
+		case is.EffectiveSeverity() < was.EffectiveSeverity():
+			better.Append(*is)
 		}
 	}
-	if len(parts) > 0 && after.model != nil {
-		analyze.NewLocator(after.snapshot, after.model).AddExamples(parts)
+	if c.before.outcomes[f.Rule].State == analyze.Undecided && !c.before.IsKnownAbsent(f.entity()) {
+		c.add(FindingNewlyVisible, f, added)
+	} else {
+		c.add(FindingNew, f, added)
+	}
+	c.add(FindingEscalated, f, worse)
+	c.add(FindingDowngraded, f, better)
+}
+
+// A disappearance is a finding of the earlier state, with the elements that the later state lacks.
+type disappearance struct {
+	Record
+	gone lint.Set
+}
+
+// addDisappeared adds each element of list as undecided, superseded or resolved.
+func (c *comparer) addDisappeared(list []disappearance) {
+	if len(list) == 0 {
+		return
+	}
+	loss := c.evidenceLoss()
+	regressions := c.regressions()
+	var decided []disappearance
+	for _, f := range list {
+		if !c.canShowRepair() || c.lacksEvidenceFor(f.Record, loss) {
+			c.add(FindingUndecided, f.Record, f.gone)
+			continue
+		}
+		if c.isIDRegisteredAgain(&f.Record) {
+			doubtful := c.after.withoutTrimmed(f.gone.Without(regressions.mayHide(f)))
+			if part, ok := f.part(doubtful); ok {
+				c.Findings = append(c.Findings, FindingChange{FindingUndecided, part, true})
+			}
+			f.gone = f.gone.Without(doubtful)
+		}
+		decided = append(decided, f)
+	}
+	// An id that is registered again also hides the effects of its absence.
+	regressions = c.regressions()
+	for _, f := range decided {
+		hidden := regressions.mayHide(f)
+		c.add(FindingSuperseded, f.Record, hidden)
+		c.add(FindingResolved, f.Record, f.gone.Without(hidden))
 	}
 }
 
-// isUnchecked reports whether the state after may lack the finding f only because it lacks the
-// evidence. A rule knows if a document that it needs is incomplete. But most rules also use
-// optional evidence, so a capture that is less complete in any way resolves only findings about
-// segments, which rest on the nodes configuration and the log metadata alone.
-func (d *Difference) isUnchecked(f *Record, before, after *State) bool {
-	isLessComplete := len(d.NoLongerCaptured) > 0
-	if after.lacksSubjectOf(f) { // its removal resolves f, unless f is about references to an absent node
-		return before.lacksSubjectOf(f) && isLessComplete
-	}
-	outcome := after.outcomes[f.Rule]
-	return outcome.Incomplete || outcome.State == analyze.Undecided || isLessComplete && f.Affected.Unit != lint.SegmentUnit
+// An evidenceLoss describes what the earlier capture had, and the later one lacks.
+type evidenceLoss struct {
+	// isLessComplete is true if any fact or any kind of document is missing.
+	isLessComplete bool
+	// affectsRule is true for each rule that failed, or lacked such a document or a part of it.
+	affectsRule map[string]bool
 }
 
-// lacksSubjectOf reports whether the state proves that the subject of f does not exist.
-func (state *State) lacksSubjectOf(f *Record) bool {
-	return state.IsKnownAbsent(outermostEntity(f))
+func (c *comparer) evidenceLoss() evidenceLoss {
+	isMissing := func(kind documents.Kind) bool { return !c.after.mayHaveDocument(kind) }
+	loss := evidenceLoss{
+		isLessComplete: len(c.NoLongerCaptured) > 0 || slices.ContainsFunc(c.before.Documents, isMissing),
+		affectsRule:    make(map[string]bool),
+	}
+	for rule, o := range c.after.outcomes {
+		couldNotRun := o.Incomplete && len(o.Lacked) == 0
+		loss.affectsRule[rule] = couldNotRun || o.State == analyze.Crashed ||
+			slices.ContainsFunc(o.Lacked, c.before.mayHaveDocument)
+	}
+	return loss
 }
 
-// outermostEntity returns the log, partition, deployment or node that f is about, or else the whole
-// cluster. A finding with a set is about the cluster: the absence of a node does not resolve the
-// references to it.
-func outermostEntity(f *Record) analyze.Entity {
-	switch s := &f.Subject; {
-	case !f.Affected.IsZero():
-	case s.Log != nil:
-		return analyze.NumberedEntity("log", *s.Log)
-	case s.Partition != nil:
-		return analyze.NumberedEntity("partition", *s.Partition)
-	case s.Deployment != "":
-		return analyze.NamedEntity("deployment", s.Deployment)
-	case s.Node != nil && s.Document == "":
-		return analyze.NumberedEntity("node", *s.Node)
+// lacksEvidenceFor reports whether the later state may lack the finding f only because it has less
+// evidence than the earlier one. Most rules use optional evidence without asking for it. So a
+// capture that is less complete in any way resolves only findings about segments, which rest on the
+// nodes configuration and the log metadata alone.
+func (c *comparer) lacksEvidenceFor(f Record, loss evidenceLoss) bool {
+	if c.after.IsKnownAbsent(f.entity()) {
+		// The removal of its subject resolves f, unless f is about references to an absent node.
+		return loss.isLessComplete && c.before.IsKnownAbsent(f.entity())
 	}
-	return analyze.WholeCluster
+	if loss.affectsRule[f.Rule] {
+		return true
+	}
+	return loss.isLessComplete && f.Affected.Unit != lint.SegmentUnit
 }
 
 // A regressionIndex holds what got worse between two states, because that can hide other findings.
 // Many rules report nothing once a worse fault is present: a node that lost its log data is no
 // longer reported after it was removed too early.
 type regressionIndex struct {
-	// hidesAny is true if the health got worse or an error is new.
-	hidesAny bool
+	// isSevere is true if availability or data safety declined, or a regression is an error.
+	isSevere bool
 	byEntity map[analyze.Entity]lint.Severity
 	byUnit   map[lint.Unit]lint.Set
 }
 
-func (d *Difference) regressions() regressionIndex {
-	index := regressionIndex{d.HealthGotWorse(), make(map[analyze.Entity]lint.Severity), make(map[lint.Unit]lint.Set)}
+func (c *comparer) regressions() regressionIndex {
+	index := regressionIndex{byEntity: make(map[analyze.Entity]lint.Severity), byUnit: make(map[lint.Unit]lint.Set)}
+	index.isSevere = len(c.ReplacedNodes) > 0 ||
+		slices.ContainsFunc(c.Events, func(e Event) bool { return e.healthDecline() > 0 && e.Fact != ToleranceFact })
 	sets := make(map[lint.Unit][]lint.Set)
-	for _, c := range d.Findings {
-		if c.IsRegression() {
-			entity := outermostEntity(&c.Record)
-			index.byEntity[entity] = max(index.byEntity[entity], c.Severity)
-			index.hidesAny = index.hidesAny || c.Severity == lint.Error
-			sets[c.Affected.Unit] = append(sets[c.Affected.Unit], c.Affected.Filter(func(r lint.Range) bool { return r.Suppressed == nil }))
+	for _, change := range c.Findings {
+		if !change.IsRegression() && !change.IDRegisteredAgain {
+			continue
 		}
+		if entity := change.entity(); entity != analyze.WholeCluster {
+			index.byEntity[entity] = max(index.byEntity[entity], change.Severity)
+		}
+		index.isSevere = index.isSevere || change.Severity == lint.Error
+		sets[change.Affected.Unit] = append(sets[change.Affected.Unit], change.Affected)
 	}
-	delete(index.byEntity, analyze.WholeCluster)
 	for unit, list := range sets {
 		index.byUnit[unit] = lint.Union(list...)
 	}
 	return index
 }
 
-// mayHide returns the part of gone, the elements that disappeared from the finding f, that a
-// regression may have replaced. Worse health or a new error can hide any finding but one about
-// segments, which is derived from each segment alone. Another regression can replace only a finding
-// that is not more severe, about the same node, segment, log, partition or deployment.
-func (index regressionIndex) mayHide(f *Record, gone lint.Set) (hidden lint.Set) {
-	if index.hidesAny && gone.Unit != lint.SegmentUnit || index.byEntity[outermostEntity(f)] >= f.Severity {
+// mayHide returns the elements of f.gone that a regression may have replaced.
+//
+// A severe regression can hide any finding but one about segments, which is derived from
+// each segment alone. Another regression can replace only a finding that is not more severe, about
+// the same node, segment, log, partition or deployment.
+func (index regressionIndex) mayHide(f disappearance) lint.Set {
+	gone := f.gone
+	hidesAll := index.isSevere && gone.Unit != lint.SegmentUnit
+	if hidesAll || index.byEntity[f.entity()] >= f.Severity {
 		return gone
 	}
+	var hidden lint.Set
 	for was, worse := range lint.Align(gone, index.byUnit[gone.Unit].Intersect(gone)) {
 		if worse != nil && worse.Severity >= was.Severity {
 			hidden.Append(*was)

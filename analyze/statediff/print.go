@@ -14,19 +14,21 @@ import (
 )
 
 // Printable formats the events and changed findings between two cluster states, without the
-// inventory and status that Diff adds.
+// inventory and the verdicts that the diff command adds.
 func Printable(d *Difference) page.Answer {
 	return page.NewAnswer(d, AddStandaloneDifference)
 }
 
+// AddStandaloneDifference calls AddWarnings and AddDifference.
 func AddStandaloneDifference(p *page.Page, d *Difference) {
-	AddClusterMismatch(p, d)
+	AddWarnings(p, d)
 	AddDifference(p, d)
 }
 
-func AddClusterMismatch(p *page.Page, d *Difference) {
-	if d.IdentityWarning != "" {
-		p.AddLine(page.Red.Span(d.IdentityWarning)).IsHeadline = true
+// AddWarnings adds a headline if d compares different clusters or servers, or goes back in time.
+func AddWarnings(p *page.Page, d *Difference) {
+	for _, warning := range d.warnings() {
+		p.AddLine(page.Red.Span(warning)).IsHeadline = true
 	}
 }
 
@@ -40,6 +42,18 @@ var changeKindTitles = map[ChangeKind]string{
 	FindingResolved:     "Resolved",
 }
 
+// sectionTitle returns the title of the section that lists the change c of d.
+func (d *Difference) sectionTitle(c FindingChange) string {
+	switch {
+	case c.IDRegisteredAgain:
+		return "Undecided: the id is registered again, but only the node's old disk has the records"
+	case c.Kind == FindingUndecided && d.IsDiscontinuous():
+		return "Undecided: this capture does not continue the earlier one"
+	}
+	return changeKindTitles[c.Kind]
+}
+
+// AddDifference adds the events of d, its changed findings, and the facts that are no longer captured.
 func AddDifference(p *page.Page, d *Difference) {
 	list := &report.ProblemList{Page: p, OmitsSteps: true}
 	var rows [][2]string
@@ -50,15 +64,25 @@ func AddDifference(p *page.Page, d *Difference) {
 		}
 	}
 	p.AddPairsSection("Cluster changes", rows)
-	for _, kind := range ChangeKinds {
-		list.CaptureDir = wording.If(kind != FindingUndecided, d.Dir) // those are findings of the earlier capture
-		addChangedFindings(p, list, kind, d.FindingsOfKind(kind))
+	sections := make(map[string][]Record)
+	for _, c := range d.Findings {
+		sections[d.sectionTitle(c)] = append(sections[d.sectionTitle(c)], c.Record)
+	}
+	for _, c := range d.Findings {
+		title := d.sectionTitle(c)
+		if records, isPending := sections[title]; isPending {
+			delete(sections, title)
+			p.AddSection(title)
+			list.CaptureDir = wording.If(!c.Kind.IsDisappearance(), d.Dir)
+			addChangedFindings(p, list, c.Kind, records)
+		}
 	}
 	if len(d.NoLongerCaptured) > 0 {
 		p.AddBlankLine()
 		p.AddLabelled(0, "No longer captured:", describeUncaptured(d.NoLongerCaptured))
 	}
-	if slices.ContainsFunc(d.Findings, func(c FindingChange) bool { return c.IsRegression() && c.Severity > lint.Note }) {
+	needsRepair := func(c FindingChange) bool { return c.IsRegression() && c.Severity > lint.Note }
+	if slices.ContainsFunc(d.Findings, needsRepair) {
 		p.AddParagraph(report.PlanPointer)
 	}
 }
@@ -87,13 +111,9 @@ func describeUncaptured(keys []string) string {
 	return strings.Join(parts, "; ")
 }
 
-// addChangedFindings adds a section for the findings with one kind of change. Resolved and
+// addChangedFindings adds the findings with one kind of change. Resolved and
 // superseded findings are listed without positions.
 func addChangedFindings(p *page.Page, list *report.ProblemList, kind ChangeKind, records []Record) {
-	if len(records) == 0 {
-		return
-	}
-	p.AddSection(changeKindTitles[kind])
 	findings, stored := SplitRecords(records)
 	for _, record := range stored {
 		addRecord(p, &record)
@@ -139,12 +159,14 @@ func describeEvent(e *Event) (subject, description string) {
 	var names []string
 	var numbers []uint32
 	for _, changed := range e.Entities {
-		names, numbers = append(names, changed.Entity), append(numbers, changed.ID)
+		names = append(names, changed.Entity)
+		numbers = append(numbers, changed.ID)
 	}
 	if e.Kind == "log" || e.Kind == "partition" {
 		names = wording.FormatRanges(numbers)
 	}
-	kind, list := wording.Plural(len(e.Entities), e.Kind, e.Kind+"s"), strings.Join(names, ", ")
+	kind := wording.Plural(len(e.Entities), e.Kind, e.Kind+"s")
+	list := strings.Join(names, ", ")
 	switch {
 	case e.Kind == "health":
 		return "cluster", e.Description
@@ -163,7 +185,8 @@ func describeEvent(e *Event) (subject, description string) {
 func ChangesJSON(changes []FindingChange) []report.Change {
 	return lists.Map(changes, func(c FindingChange) report.Change {
 		converted := report.Change{
-			Kind: string(c.Kind), Rule: c.Rule, Fingerprint: c.Fingerprint, Severity: c.Severity, Affected: report.NewSet(c.Affected),
+			Kind: string(c.Kind), Rule: c.Rule, Fingerprint: c.Fingerprint, Severity: c.Severity,
+			Affected: report.NewSet(c.Affected), IDRegisteredAgain: c.IDRegisteredAgain,
 		}
 		if c.Finding != nil {
 			converted.Title = c.Finding.Title

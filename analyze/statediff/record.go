@@ -3,6 +3,7 @@ package statediff
 import (
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 )
 
@@ -41,7 +42,9 @@ func (r Record) Identity() string {
 // has a Finding, set must be a subset of Affected, possibly with other severities.
 func (r Record) WithAffected(set lint.Set) Record {
 	worst := set.Worst()
-	r.Affected, r.Severity, r.Suppressed = set, worst.Severity, worst.Suppressed != nil
+	r.Affected = set
+	r.Severity = worst.Severity
+	r.Suppressed = worst.Suppressed != nil
 	if r.Finding != nil {
 		r.Finding = r.Finding.Part(set)
 	}
@@ -70,6 +73,37 @@ func (r Record) elements() lint.Set {
 		element.Suppressed = &lint.Suppression{}
 	}
 	return lint.Set{Ranges: []lint.Range{element}}
+}
+
+// part returns the record narrowed to those of its elements that are in set, with the severities
+// that they have there. ok is false if there are none.
+func (r Record) part(set lint.Set) (part Record, ok bool) {
+	common := set.Intersect(r.elements())
+	if common.IsZero() || r.Affected.IsZero() {
+		return r, !common.IsZero()
+	}
+	common.Unit = r.Affected.Unit // set may have no unit
+	return r.WithAffected(common), true
+}
+
+// entity returns the log, partition, deployment or node that r is about, or else the whole cluster.
+// A finding with a set is about the cluster: the absence of a node does not resolve the references
+// to it.
+func (r Record) entity() analyze.Entity {
+	if !r.Affected.IsZero() {
+		return analyze.WholeCluster
+	}
+	switch s := &r.Subject; {
+	case s.Log != nil:
+		return analyze.NumberedEntity("log", *s.Log)
+	case s.Partition != nil:
+		return analyze.NumberedEntity("partition", *s.Partition)
+	case s.Deployment != "":
+		return analyze.NamedEntity("deployment", s.Deployment)
+	case s.Node != nil && s.Document == "":
+		return analyze.NumberedEntity("node", *s.Node)
+	}
+	return analyze.WholeCluster
 }
 
 // SplitRecords returns the findings of the records that have one, and the other records.

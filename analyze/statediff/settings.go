@@ -1,72 +1,35 @@
 package statediff
 
 import (
-	"cmp"
-	"maps"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/defaults"
-	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
-// redundantSettings are server settings that are skipped, because other facts about the cluster and
-// its nodes already cover them.
-var redundantSettings = []string{"advertised-address", "cluster-name", "location", "node-name", "roles"}
+// UniformValueFact is the only fact of a server setting that has the same value on all nodes. Any
+// other setting has one fact for each node, such as "N1". The cluster's fact "settings" lists the
+// nodes that reported their settings.
+const UniformValueFact = "value"
 
-// addServerSettings records the settings that running nodes reported: one value if all nodes agree,
-// and otherwise one for each node.
-func (state *State) addServerSettings(live *evidence.LiveState) {
-	if live == nil || len(live.Settings) == 0 {
-		return
-	}
-	var nodes []cluster.NodeID
-	for i := range live.Settings {
-		setting := &live.Settings[i]
-		nodes = append(nodes, setting.Node)
-		value := analyze.FactValue{Text: strings.ToValidUTF8(setting.Value, "\uFFFD")}
-		switch {
-		case slices.Contains(redundantSettings, setting.Key):
-			continue
-		case !setting.HasValue(setting.Value):
-			value.Text, value.SecretHash = cmp.Or(value.Text, secretText), setting.Hash
-		// the order of the addresses is irrelevant
-		case setting.Key == evidence.SettingMetadataAddresses:
-			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.StringList())), ", "), "\uFFFD")
-		}
-		state.factsFor(analyze.NamedEntity("setting", setting.Key))[setting.Node.String()] = value
-	}
-	reporting := analyze.NodeSetValue(nodes)
-	state.factsFor(analyze.WholeCluster)["settings"] = reporting
-	for e, facts := range state.Facts {
-		if e.Kind == "setting" && len(facts) == len(reporting.Nodes) {
-			if values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.FactValue.Equal); len(values) == 1 {
-				state.Facts[e] = analyze.Facts{uniformValueFact: values[0]}
-			}
-		}
-	}
+// reportingNodes returns the nodes that reported their settings.
+func (state *State) reportingNodes() []cluster.NodeID {
+	return state.Facts[analyze.WholeCluster]["settings"].Nodes
 }
-
-// uniformValueFact is the fact name for the value of a setting that is the same on all nodes.
-const uniformValueFact = "value"
-
-// secretText stands for a value that is secret as a whole.
-const secretText = "(secret)"
 
 // defaultOn returns the default of the setting in the release that the node runs. ok is false if
 // the default is unknown.
 func (state *State) defaultOn(setting analyze.Entity, node cluster.NodeID) (value string, ok bool) {
-	return defaults.Lookup(setting.Name, state.Facts[analyze.NumberedEntity("node", node)]["release"].Text)
+	return defaults.Lookup(setting.Name, state.nodeFacts(node)["release"].Text)
 }
 
 // settingOn returns the value of the setting on a node that reported its settings. That is the
-// default if the state has no value, as in a golden file.
+// default if the state has no value.
 func (state *State) settingOn(setting analyze.Entity, node cluster.NodeID) analyze.FactValue {
-	for _, fact := range []string{node.String(), uniformValueFact} {
+	for _, fact := range []string{node.String(), UniformValueFact} {
 		if value := state.Facts[setting][fact]; value.Text != "" {
 			return value
 		}
@@ -75,6 +38,9 @@ func (state *State) settingOn(setting analyze.Entity, node cluster.NodeID) analy
 	return analyze.FactValue{Text: value}
 }
 
+// neverWithheld are the values that a capture shows for every setting, secret or not.
+var neverWithheld = []string{"null", "true", "false", "[]"}
+
 // isDefaultSetting reports whether e is a setting, and its fact does not differ from the default on
 // any node that the fact applies to. A withheld value differs only from a default that would not
 // have been withheld.
@@ -82,46 +48,57 @@ func (state *State) isDefaultSetting(e analyze.Entity, fact string) bool {
 	if e.Kind != "setting" {
 		return false
 	}
-	value := state.Facts[e][fact].Text
-	isWithheld := value == serverconfig.Redacted || value == secretText
-	return !slices.ContainsFunc(state.Facts[analyze.WholeCluster]["settings"].Nodes, func(node cluster.NodeID) bool {
-		if fact != uniformValueFact && fact != node.String() {
+	value := state.Facts[e][fact]
+	for _, node := range state.reportingNodes() {
+		if fact != UniformValueFact && fact != node.String() {
+			continue
+		}
+		standard, isKnown := state.defaultOn(e, node)
+		if !isKnown {
 			return false
 		}
-		standard, known := state.defaultOn(e, node)
-		return !known || value != standard && (!isWithheld || slices.Contains([]string{"null", "true", "false", "[]"}, standard))
-	})
+		mayHideDefault := value.Withheld && !slices.Contains(neverWithheld, standard)
+		if value.Text != standard && !mayHideDefault {
+			return false
+		}
+	}
+	return true
 }
 
 // comparableNodes returns the nodes that reported their settings in both states and ran the same
 // release. Settings are not compared across releases, because the defaults differ.
 func comparableNodes(before, after *State) []cluster.NodeID {
-	return slices.DeleteFunc(slices.Clone(before.Facts[analyze.WholeCluster]["settings"].Nodes), func(id cluster.NodeID) bool {
-		node := analyze.NumberedEntity("node", id)
-		return !slices.Contains(after.Facts[analyze.WholeCluster]["settings"].Nodes, id) ||
-			!before.Facts[node]["release"].Equal(after.Facts[node]["release"])
+	return lists.Filter(before.reportingNodes(), func(id cluster.NodeID) bool {
+		return slices.Contains(after.reportingNodes(), id) &&
+			before.nodeFacts(id)["release"].Equal(after.nodeFacts(id)["release"])
 	})
 }
 
-// settingChange returns the old and new value of a setting on the nodes where it changed: "200" and
-// "50", or "200 on N1" and "50 on N1" if only some of nodes changed. Both values are empty if none
-// did.
-func settingChange(setting analyze.Entity, before, after *State, nodes []cluster.NodeID) (oldValue, newValue analyze.FactValue) {
-	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool {
-		return before.settingOn(setting, node).Equal(after.settingOn(setting, node))
+// compareSetting adds a change if the setting differs on any of nodes. Its values are "200" and
+// "50", or "200 on N1" and "50 on N1" if only some of the nodes changed.
+func (c *comparer) compareSetting(setting analyze.Entity, nodes []cluster.NodeID, changes factChanges) {
+	changed := lists.Filter(nodes, func(node cluster.NodeID) bool {
+		return !c.before.settingOn(setting, node).Equal(c.after.settingOn(setting, node))
 	})
-	summarize := func(state *State) (value analyze.FactValue) {
+	summarize := func(state *State) analyze.FactValue {
+		var summary analyze.FactValue
 		for i, node := range changed {
-			if this := text.Untrusted(state.settingOn(setting, node).Text).String(); i == 0 {
-				value.Text = this
-			} else if this != value.Text {
-				value.Text = "different"
+			value := text.Untrusted(state.settingOn(setting, node).Text).String()
+			if i == 0 {
+				summary.Text = value
+			} else if value != summary.Text {
+				summary.Text = "different"
 			}
 		}
-		if value.Text != "" && len(changed) < len(nodes) {
-			value.ChangedOn = changed
+		if summary.Text != "" && len(changed) < len(nodes) {
+			summary.ChangedOn = changed
 		}
-		return value
+		return summary
 	}
-	return summarize(before), summarize(after)
+	was, now := summarize(c.before), summarize(c.after)
+	if was.Text != "" && now.Text != "" {
+		changes.add(setting, UniformValueFact, was, now)
+	} else if was.Text != now.Text {
+		changes.add(setting, existenceFact, was, now)
+	}
 }

@@ -18,7 +18,7 @@ func stateWithSetting(release, name, onN1, onN2 string) *State {
 		analyze.NamedEntity("setting", name):              {"N1": {Text: onN1}, "N2": {Text: onN2}},
 	}}
 	if onN1 == onN2 {
-		state.Facts[analyze.NamedEntity("setting", name)] = analyze.Facts{uniformValueFact: {Text: onN1}}
+		state.Facts[analyze.NamedEntity("setting", name)] = analyze.Facts{UniformValueFact: {Text: onN1, Withheld: onN1 == serverconfig.Redacted}}
 	}
 	return state.DurableState()
 }

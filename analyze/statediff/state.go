@@ -1,64 +1,55 @@
-// Package statediff compares two states of a Restate cluster. StateOf reduces a check result to
-// facts about entities (nodes, logs, partitions, settings, services) and findings, and Compare
-// turns two such states into events and finding changes. The diff command compares two captures;
-// package golden compares a capture with the state stored in a golden file.
 package statediff
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/schema"
 )
 
-// A State is a comparable summary of a checked cluster: facts about its entities, and its findings.
-// A golden file stores the durable part of a State.
+// A State is a comparable summary of a checked cluster.
 type State struct {
 	// Facts holds the facts of each entity. Facts that were not captured are absent.
-	Facts map[analyze.Entity]analyze.Facts
+	Facts analyze.FactTable
+	// Findings holds the findings, suppressed or not. Those without a set have unique fingerprints.
+	Findings []Record
+	Versions Versions
+	// Documents lists the kinds of the captured documents in sorted order. It is empty if they are
+	// unknown, as in a golden file of an early version.
+	Documents []documents.Kind
+
+	// The remaining fields are nil for a state from a golden file.
+
+	// Unchecked is the reason why the capture was not checked, or nil.
+	Unchecked *analyze.Unchecked
 	// Chains holds each log with the nodesets of all its segments. A segment's nodeset changes only
 	// if an operator edits the metadata.
 	Chains map[cluster.LogID]*snapshots.Log
-	// Findings without a set have unique fingerprints.
-	Findings []Record
-	// Unchecked is the result of analyze.WhyUnchecked. It is nil for a State from a golden file.
-	Unchecked *analyze.Unchecked
-
-	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
+	// outcomes has the outcome of each rule that ran, by rule id.
 	outcomes map[string]analyze.Outcome
-	// snapshot is the capture, or nil for a State from a golden file.
-	snapshot *snapshots.Snapshot
-	// model is that of the snapshot, and nil without one.
-	model analyze.Model
-	// storedNodes is the nodes configuration from the metadata store, or nil if it was not captured
-	// completely.
-	storedNodes *snapshots.NodesConfiguration
-	// recentRestart is set if some node had been up for less than restartSettleTime.
-	recentRestart bool
+	// untrimmed is the set of the segments that may still hold records.
+	untrimmed *lint.Set
 }
 
-// restartSettleTime is how long after a node's restart the replica sets of partitions count as
-// transient.
-const restartSettleTime = 2 * time.Minute
+// Versions holds the versions of the two main documents. A version is 0 if it is unknown.
+type Versions struct {
+	Nodes cluster.Version `json:"nodes_config"`
+	Logs  cluster.Version `json:"bifrost_config"`
+}
 
-// StateOf extracts the State from a check result. A result without a snapshot yields findings
-// but no facts.
+// StateOf returns the state that the result of a check describes. A result without a snapshot has
+// findings, but no facts.
 func StateOf(r *analyze.Result) *State {
 	state := &State{
-		Facts:     make(map[analyze.Entity]analyze.Facts),
-		Chains:    make(map[cluster.LogID]*snapshots.Log),
+		Facts:     make(analyze.FactTable),
 		Unchecked: r.Coverage.Unchecked,
-		snapshot:  r.Snapshot,
-		outcomes:  make(map[string]analyze.Outcome),
+		Chains:    make(map[cluster.LogID]*snapshots.Log),
+		outcomes:  make(map[string]analyze.Outcome, len(r.Outcomes)),
 	}
 	for i := range r.Findings {
 		state.Findings = append(state.Findings, RecordOf(&r.Findings[i]))
@@ -66,224 +57,123 @@ func StateOf(r *analyze.Result) *State {
 	for _, o := range r.Outcomes {
 		state.outcomes[o.Rule] = o
 	}
-	if r.Snapshot == nil {
+	s := r.Snapshot
+	if s == nil {
 		return state
 	}
-	metadata := r.Snapshot.EffectiveMetadata()
-	capture := evidence.FromMetadata(r.Snapshot)
-	if diagnosed, ok := r.Model.(interface{ Capture() *evidence.Capture }); ok {
-		capture = diagnosed.Capture()
+	addMetadataFacts(state.Facts, s)
+	r.Model.AddFacts(state.Facts, r)
+
+	if s.Nodes != nil {
+		state.Versions.Nodes = s.Nodes.Document.Version
 	}
-	if s := r.Snapshot; s.IsFullyCaptured(documents.NodesConfig) && !s.IsFromCache(documents.NodesConfig) {
-		state.storedNodes = s.Nodes
+	if s.Logs != nil {
+		state.Versions.Logs = s.Logs.Document.Version
+		state.untrimmed = new(untrimmedSegments(s.Logs))
 	}
-	state.model = r.Model
-	r.Model.AddFacts(state.factsFor)
-	state.addClusterFacts(capture, &metadata)
-	if metadata.Nodes != nil {
-		state.addNodes(metadata.Nodes)
-		state.recentRestart = len(metadata.Nodes.Registered(func(n *snapshots.Node) bool {
-			uptime := capture.Observations.Uptime(n.ID)
-			return uptime > 0 && uptime < restartSettleTime
-		})) > 0
-		state.addServerSettings(capture.Live)
+	state.Documents = capturedKinds(s)
+	for log := range s.EffectiveMetadata().Logs.All() {
+		state.Chains[log.ID] = log
 	}
-	state.addLogs(r.Snapshot, &metadata)
-	state.addPartitions(capture, &metadata)
-	state.addServices(capture.Registry)
 	return state
 }
 
-func (state *State) factsFor(e analyze.Entity) analyze.Facts {
-	if state.Facts[e] == nil {
-		state.Facts[e] = make(analyze.Facts)
+// capturedKinds returns the value of State.Documents. It also names the evidence that is no document.
+func capturedKinds(s *snapshots.Snapshot) []documents.Kind {
+	kinds := lists.Map(s.Documents, func(d *documents.Document) documents.Kind { return d.Kind })
+	if s.Origin.HasStore {
+		kinds = append(kinds, "store")
 	}
-	return state.Facts[e]
+	if s.Origin.HasServerLogs {
+		kinds = append(kinds, "server_log")
+	}
+	return lists.SortedUnion(kinds, s.Origin.OtherKinds)
 }
 
-// healthEntity has the facts about availability and data safety.
-var healthEntity = analyze.Entity{Kind: "health"}
-
-// serviceFact names the observed availability.
-const serviceFact = "service"
-
-// configuredServiceFact names the availability that follows from the configuration if all nodes are
-// up. Its absence is not reported, because the observed availability replaces it.
-const configuredServiceFact = "service by configuration"
-
-// addClusterFacts records the cluster-wide configuration, and the number of entities of each kind
-// that was captured completely.
-func (state *State) addClusterFacts(s *evidence.Capture, metadata *snapshots.CachedMetadata) {
-	facts := state.factsFor(analyze.WholeCluster)
-	facts.AddIfNotEmpty("name", string(s.ClusterName()))
-	if s.Nodes != nil && s.Nodes.Fingerprint != 0 {
-		facts.Add("fingerprint", s.Nodes.Fingerprint)
-	}
-	if s.Logs != nil && s.Logs.DefaultProvider != nil {
-		provider := s.Logs.DefaultProvider
-		facts.Add("log provider", provider.Kind)
-		if provider.Kind == snapshots.Replicated {
-			facts.AddIfNotEmpty("log replication", provider.Replication.String())
+// untrimmedSegments returns the segments with a nodeset that are not known to be trimmed.
+func untrimmedSegments(logs *snapshots.Logs) lint.Set {
+	var ranges []lint.Range
+	for log := range logs.All() {
+		for i := range log.Segments {
+			if log.Segments[i].Placement == nil || noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed {
+				continue
+			}
+			index, last := uint32(log.Segments[i].Index), len(ranges)-1
+			if last >= 0 && index > 0 && ranges[last].Log == log.ID && ranges[last].Last == index-1 {
+				ranges[last].Last = index
+			} else {
+				ranges = append(ranges, lint.Range{Log: log.ID, First: index, Last: index})
+			}
 		}
-		facts.Add("nodeset size", provider.TargetNodesetSize)
 	}
-	if s.Partitions != nil && s.Partitions.Replication != (cluster.Replication{}) {
-		facts.Add("partition replication", s.Partitions.Replication)
-	}
-	if metadata.Nodes != nil && metadata.Nodes.Document.Complete {
-		facts.Add("nodes", len(registeredNodes(metadata.Nodes)))
-	}
-	if metadata.Logs != nil && metadata.Logs.Document.Complete {
-		facts.Add("logs", metadata.Logs.Len())
-	}
-	if metadata.Partitions != nil && metadata.Partitions.Document.Complete {
-		facts.Add("partitions", metadata.Partitions.Len())
-	}
-	if s.HasNoSchema() {
-		facts.Add("deployments", "0")
-		facts.Add("services", "0")
-		facts.Add("subscriptions", "0")
-	}
-	if s.Registry != nil && s.Registry.Document.Complete {
-		facts.Add("deployments", len(s.Registry.Deployments))
-		services := 0
-		for _, served := range s.Registry.ServicesByDeployment() {
-			services += len(served)
-		}
-		facts.Add("services", services)
-		facts.Add("subscriptions", len(s.Registry.Subscriptions))
-	}
+	return lint.NewSet(lint.SegmentUnit, ranges...)
 }
 
-func registeredNodes(nodes *snapshots.NodesConfiguration) []*snapshots.Node {
-	return nodes.Registered(func(*snapshots.Node) bool { return true })
+// DurableState returns a copy of the state for a golden file. It has only the facts of
+// SignificanceDurable, no setting that has its default, and no Chains. A transient fact is kept
+// without its value.
+func (state *State) DurableState() *State {
+	durable := *state
+	durable.Chains = nil
+	durable.Facts = make(analyze.FactTable)
+	for entity, facts := range state.Facts {
+		// If the number of these entities is durable, so is the existence of each.
+		if entity.Kind != "setting" && isDurableFact("cluster", countFact(entity)) {
+			durable.Facts.Of(entity)
+		}
+		for name, value := range facts {
+			if !isDurableFact(entity.Kind, name) || state.isDefaultSetting(entity, name) {
+				continue
+			}
+			if value.Transient {
+				value = analyze.FactValue{Transient: true}
+			}
+			value.SecretHash = 0 // golden files are committed
+			durable.Facts.Of(entity)[name] = value
+		}
+	}
+	return &durable
 }
 
-func (state *State) addNodes(nodes *snapshots.NodesConfiguration) {
-	for _, node := range registeredNodes(nodes) {
-		facts := state.factsFor(analyze.NumberedEntity("node", node.ID))
-		if node.Unreadable {
-			continue
-		}
-		facts.AddIfNotEmpty("name", string(node.Name))
-		facts.Add("roles", wording.Join(slices.Sorted(slices.Values(node.Roles)), " "))
-		facts.Add("location", cmp.Or(node.Location.String(), analyze.NoneText))
-		facts.AddIfNotEmpty("storage", string(node.StorageState))
-		facts.AddIfNotEmpty("worker", string(node.WorkerState))
-		facts.AddIfNotEmpty("metadata", string(node.MetadataServerState))
-		facts.Add("release", "unknown") // nodes report their release only since Restate 1.6
-		if !node.Release.IsZero() {
-			facts.Add("release", node.Release)
-		}
-		facts.AddIfNotEmpty("address", string(node.Address))
-		if node.Generation.Generation > 0 {
-			facts.AddCounter("generation", uint64(node.Generation.Generation))
-		}
-	}
+// countFact returns the name of the cluster's fact that counts the entities of e's kind. A state
+// has that fact only if all of them were captured.
+func countFact(e analyze.Entity) string { return e.Kind + "s" }
+
+// IsKnownAbsent reports whether the state proves that e does not exist: all entities of its kind
+// were captured, and e is not among them.
+func (state *State) IsKnownAbsent(e analyze.Entity) bool {
+	return state.Facts[e] == nil && state.Facts[analyze.WholeCluster][countFact(e)].Text != ""
 }
 
-func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
-	for log := range metadata.Logs.All() {
-		state.Chains[log.ID] = log
-		facts, tail := state.factsFor(analyze.NumberedEntity("log", log.ID)), log.Tail()
-		if tail == nil {
-			continue
-		}
-		if point := log.TrimPoint; point.Report != nil {
-			facts.AddCounter("trim point", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
-		} else if metadata.Logs.Document.Complete {
-			facts.AddCounter("head lsn", uint64(log.Head().BaseLSN))
-		}
-		facts.Add("state", "sealed")
-		if tail.Kind != snapshots.SealMarker {
-			facts.Add("state", "open")
-			facts.AddCounter("segment", uint64(tail.Index))
-		}
-		if tail.Placement != nil {
-			facts["nodes"] = analyze.NodeSetValue(tail.Placement.Nodeset)
-			facts.Add("replication", tail.Placement.Replication)
-		}
-	}
+// nodeFacts returns the facts of a node, or nil if it is not registered.
+func (state *State) nodeFacts(id cluster.NodeID) analyze.Facts {
+	return state.Facts[analyze.NumberedEntity("node", id)]
 }
 
-// segmentPlacements returns the placements of a log's segments by segment index, or nil if log is
-// nil.
-func segmentPlacements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placement {
-	if log == nil {
-		return nil
+// mayHaveDocument reports whether the capture had a document of the given kind. Without a list of
+// documents, it returns true unless the facts show otherwise.
+func (state *State) mayHaveDocument(kind documents.Kind) bool {
+	switch {
+	case len(state.Documents) > 0:
+		return slices.Contains(state.Documents, kind)
+	case kind == documents.PartitionTable:
+		return state.hasFact("cluster", "partitions")
+	case kind == documents.SchemaRegistry:
+		return state.hasFact("cluster", "services")
+	case kind == documents.EpochMetadata:
+		return state.hasFact("partition", "policies")
+	case kind.IsLive():
+		return state.hasFact("node", "liveness")
 	}
-	placed := make(map[cluster.SegmentIndex]*snapshots.Placement, len(log.Segments))
-	for i := range log.Segments {
-		if segment := &log.Segments[i]; segment.Placement != nil {
-			placed[segment.Index] = segment.Placement
-		}
-	}
-	return placed
+	return true
 }
 
-func (state *State) addPartitions(s *evidence.Capture, metadata *snapshots.CachedMetadata) {
-	for partition := range metadata.Partitions.All() {
-		state.factsFor(analyze.NumberedEntity("partition", partition.ID)).Add("keys",
-			fmt.Sprintf("%d to %d", partition.Start, partition.End))
-	}
-	for _, epoch := range s.Epochs {
-		facts := state.factsFor(analyze.NumberedEntity("partition", epoch.Partition))
-		if epoch.Leader != nil {
-			facts.Add("leader", epoch.Leader.Node.ID)
-		}
-		if epoch.Current != nil {
-			facts["replicas"] = analyze.NodeSetValue(epoch.Current.ReplicaSet)
-		}
-		if s.IsFromCache(documents.EpochMetadata) {
-			continue // cached epoch metadata does not include the policies
-		}
-		var set []string
-		if epoch.PlacementFreeze != nil {
-			set = append(set, "placement frozen")
-		}
-		if epoch.LeadershipFreeze != nil {
-			set = append(set, "leadership frozen")
-		}
-		if epoch.Affinity != nil {
-			set = append(set, "leader pinned to "+epoch.Affinity.String())
-		}
-		facts.Add("policies", cmp.Or(strings.Join(set, ", "), analyze.NoneText))
-	}
-	if s.Live == nil {
-		return
-	}
-	for _, processor := range s.Live.Processors {
-		facts := state.factsFor(analyze.NumberedEntity("partition", processor.Partition))
-		facts.AddCounter("applied lsn", max(facts["applied lsn"].Number, uint64(processor.LastAppliedLSN)))
-		facts.AddCounter("snapshot lsn", max(facts["snapshot lsn"].Number, uint64(processor.ArchivedLSN)))
-	}
-}
-
-// addServices records deployments, services and subscriptions. It records no secrets: the registry
-// keeps only the host of each endpoint.
-func (state *State) addServices(registry *schema.Registry) {
-	if registry == nil {
-		return
-	}
-	for _, deployment := range registry.Deployments {
-		facts := state.factsFor(analyze.NamedEntity("deployment", deployment.ID))
-		facts.AddIfNotEmpty("endpoint", deployment.Endpoint.String())
-		var services []string
-		for _, service := range deployment.Services {
-			services = append(services, service.Name.String())
-		}
-		facts.Add("services", cmp.Or(strings.Join(services, " "), analyze.NoneText))
-	}
-	for id, services := range registry.ServicesByDeployment() {
-		for _, service := range services {
-			state.factsFor(analyze.NamedEntity("service", service.Name)).Add("deployment",
-				fmt.Sprintf("%s, revision %d", id, service.Revision))
+// hasFact reports whether any entity of the given kind has the named fact.
+func (state *State) hasFact(kind, name string) bool {
+	for entity, facts := range state.Facts {
+		if entity.Kind == kind && facts[name].Text != "" {
+			return true
 		}
 	}
-	for _, subscription := range registry.Subscriptions {
-		facts := state.factsFor(analyze.NamedEntity("subscription", subscription.ID))
-		if subscription.Service != "" {
-			facts.Add("handler", subscription.Service.String()+"/"+subscription.Handler.String())
-		}
-	}
+	return false
 }

@@ -1,10 +1,3 @@
-// Package goldentest compares the reports of captures with golden files in Go tests, as
-// "restate-lint golden check" does on the command line. Both use the same golden files,
-// configuration file and redactions, so the two agree, unless Options adds rules or makes
-// the comparison stricter.
-//
-// "go test -update" writes the golden files and passes. The flag is defined by goldie, which this
-// package imports, so a test package must not define its own -update.
 package goldentest
 
 import (
@@ -13,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,6 +17,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/gather"
@@ -86,34 +81,41 @@ func (o Options) Run(t *testing.T, paths ...string) {
 			t.Log(escape.Sanitize(remark.String()))
 		}
 	}
-	for i, comparison := range comparisons {
+	var updates []golden.Update
+	for _, comparison := range comparisons {
 		t.Run(comparison.Capture, func(t *testing.T) {
-			switch current := c.reports[i]; {
-			case current == nil:
-				t.Fatal(escape.Sanitize(comparison.Problem))
+			switch {
 			case comparison.Unchecked != nil:
 				t.Fatal("not checked: " + escape.Sanitize(comparison.Unchecked.Reason))
+			case !comparison.CanAccept():
+				t.Fatal(escape.Sanitize(comparison.Problem))
 			case update:
-				if err := c.store.Write(current); err != nil {
-					t.Fatal(err)
-				}
+				updates = append(updates, comparison.Update(comparison.Accept(func(string) bool { return true })))
 			default:
 				c.assertMatches(t, comparison)
 			}
 		})
 	}
-	orphans, superseded := c.store.Orphans(paths, captures, comparisons)
-	if update {
-		orphans = append(orphans, superseded...)
-	}
-	for _, name := range orphans {
-		if !update {
-			t.Errorf("%s: the capture of this golden file no longer exists; to delete the file, run: go test -update", c.store.Path(name))
-		} else if err := c.store.Remove(name); err != nil {
-			t.Error(err)
-		} else {
-			t.Logf("deleted %s", c.store.Path(name))
+	if !update {
+		orphans, _ := c.store.Orphans(paths, comparisons)
+		for _, name := range orphans {
+			t.Errorf("%s: the capture of this golden file no longer exists; to delete the file, run: go test -update",
+				c.store.Path(name))
 		}
+		return
+	}
+	if !lists.All(comparisons, (*golden.Comparison).CanAccept) {
+		t.Fatal("no golden file was written, because not all captures could be compared")
+	}
+	if _, err := c.store.Apply(updates); err != nil {
+		t.Fatal(err)
+	}
+	orphans, superseded := c.store.Orphans(paths, comparisons)
+	for _, name := range slices.Concat(orphans, superseded) {
+		if err := c.store.Remove(name); err != nil {
+			t.Fatal(err)
+		}
+		t.Logf("deleted %s", c.store.Path(name))
 	}
 }
 
@@ -123,9 +125,6 @@ type comparer struct {
 	store      golden.Store
 	redactions golden.Redactions
 	plans      map[string]*plan // keyed by the path of the configuration file; "" for none
-	// reports holds the redacted report of each capture passed to compareAll, or nil for a capture
-	// that could not be checked.
-	reports []*golden.Golden
 }
 
 // A plan is a parsed configuration file with the state of its suppressions.
@@ -138,10 +137,9 @@ func newComparer(o Options) (*comparer, error) {
 	if err := validateCustomRules(o.Rules); err != nil {
 		return nil, err
 	}
-	c := &comparer{Options: o, store: golden.Store{Dir: cmp.Or(o.Dir, golden.DefaultDir)}, plans: make(map[string]*plan)}
-	var err error
-	c.redactions, err = c.store.ReadRedactions()
-	return c, err
+	store := golden.Store{Dir: cmp.Or(o.Dir, golden.DefaultDir)}
+	redactions, err := store.ReadRedactions()
+	return &comparer{Options: o, store: store, redactions: redactions, plans: make(map[string]*plan)}, err
 }
 
 var customRuleIDPattern = regexp.MustCompile(`^` + lint.CustomRulePrefix + `[a-z0-9]+(-[a-z0-9]+)*$`)
@@ -153,7 +151,8 @@ func validateCustomRules(rules []*lint.Rule) error {
 	for _, rule := range rules {
 		switch {
 		case !customRuleIDPattern.MatchString(rule.ID):
-			return fmt.Errorf("the id of the custom rule %q must be in kebab case and start with %q", rule.ID, lint.CustomRulePrefix)
+			return fmt.Errorf("the id of the custom rule %q must be in kebab case and start with %q",
+				rule.ID, lint.CustomRulePrefix)
 		case rule.Severity == 0:
 			return fmt.Errorf("the custom rule %s has no severity", rule.ID)
 		case seen[rule.ID]:
@@ -168,14 +167,16 @@ func validateCustomRules(rules []*lint.Rule) error {
 func (c *comparer) planFor(capture load.Capture) (_ *plan, err error) {
 	path := c.ConfigFile
 	if path == "" {
-		if path, _, err = config.FindForCapture(capture.Path); err != nil {
+		path, _, err = config.FindForCapture(capture.Path)
+		if err != nil {
 			return nil, err
 		}
 	}
 	if c.plans[path] == nil {
 		file := config.Default(c.Rules...)
 		if path != "" {
-			if file, err = config.Read(path, path, c.Rules...); err != nil {
+			file, err = config.Read(path, path, c.Rules...)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -184,41 +185,48 @@ func (c *comparer) planFor(capture load.Capture) (_ *plan, err error) {
 	return c.plans[path], nil
 }
 
-// compareAll returns the comparison for each capture, and fills in c.reports. It returns an error for
-// an invalid configuration file, and for a redaction that matches nothing.
-func (c *comparer) compareAll(captures []load.Capture) (comparisons []*golden.Comparison, err error) {
-	store, allChecked := c.store.WithCachedBaselines(), true
+// compareAll returns the comparison for each capture. It returns an error for an invalid
+// configuration file, and for a redaction that matches nothing.
+func (c *comparer) compareAll(captures []load.Capture) ([]*golden.Comparison, error) {
+	store := c.store.WithCachedBaselines()
+	var comparisons []*golden.Comparison
 	for _, capture := range captures {
-		p, err := c.planFor(capture)
+		comparison, err := c.compare(store, capture)
 		if err != nil {
 			return nil, err
 		}
-		current, err := p.check(capture)
-		if err != nil {
-			p.suppressor.MarkUnreadable(capture.Name)
-			comparisons, c.reports = append(comparisons, golden.UnreadableComparison(capture.Name, err.Error())), append(c.reports, nil)
-			allChecked = false
-			capture.Release()
-			continue
-		}
-		comparison := store.CompareRedacted(current, c.redactions, "")
-		if comparison.Difference != nil {
-			if err := comparison.ResolvePositions(); err != nil {
-				return nil, err
-			}
-		}
 		comparisons = append(comparisons, comparison)
-		c.reports = append(c.reports, c.redactions.Apply(current))
-		capture.Release()
 	}
-	if !allChecked { // a redaction may be meant for a capture that could not be checked
-		return comparisons, nil
+	if !lists.All(comparisons, (*golden.Comparison).CanAccept) {
+		return comparisons, nil // a redaction may be meant for a capture that could not be checked
 	}
-	return comparisons, c.store.CheckRedactionsUsed(c.redactions, captures)
+	return comparisons, c.store.CheckRedactionsUsed(c.redactions, comparisons)
 }
 
-// check returns the report of a capture. It fails if the capture is unreadable or a rule crashes.
-func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
+// compare checks one capture, compares its report with store, and releases the capture.
+func (c *comparer) compare(store golden.Store, capture load.Capture) (*golden.Comparison, error) {
+	defer capture.Release()
+	p, err := c.planFor(capture)
+	if err != nil {
+		return nil, err
+	}
+	result, err := p.check(capture)
+	if err != nil {
+		p.suppressor.MarkUnreadable(capture.Name)
+		return golden.UnreadableComparison(capture.Name, err.Error()), nil
+	}
+	current := golden.FromResult(result)
+	current.Source = golden.SourceOf(capture.Name, capture.Path)
+	comparison := store.Compare(current, c.redactions)
+	if comparison.Difference == nil {
+		return comparison, nil
+	}
+	comparison.Reconfigure(func(f *lint.Finding) { p.suppressor.Apply(capture.Name, f) })
+	return comparison, comparison.Locate(result)
+}
+
+// check returns the result for a capture. It fails if the capture is unreadable or a rule crashes.
+func (p *plan) check(capture load.Capture) (*analyze.Result, error) {
 	snapshot, err := gather.Read(capture)
 	if err != nil {
 		return nil, err
@@ -229,9 +237,7 @@ func (p *plan) check(capture load.Capture) (*golden.Golden, error) {
 			return nil, fmt.Errorf("the rule %s crashed: %s", outcome.Rule, outcome.Crash)
 		}
 	}
-	current := golden.FromResult(&result.Result)
-	current.Source = golden.SourceOf(capture)
-	return current, nil
+	return &result.Result, nil
 }
 
 const updateHint = "to accept the report, run: go test -update"
@@ -242,15 +248,20 @@ func (c *comparer) assertMatches(t *testing.T, v *golden.Comparison) {
 	if v.Problem != "" {
 		t.Fatalf("%s: %s; %s", c.store.Path(v.Capture), escape.Sanitize(v.Problem), updateHint)
 	}
+	if v.Outdated != "" {
+		t.Logf("the golden file is out of date: %s", v.Outdated)
+	}
 	for _, fact := range v.AddedFacts {
 		t.Logf("the golden file lacks the fact %q", fact)
 	}
 	// The comparison is semantic, not by bytes: a reworded finding, for example, still matches.
-	matches := v.State == golden.Matching && !(c.FailOnAddedFacts && len(v.AddedFacts) > 0)
+	failsOnFacts := c.FailOnAddedFacts && len(v.AddedFacts) > 0
+	matches := v.State == golden.Matching && !failsOnFacts
 	goldie.New(t, goldie.WithFixtureDir(c.store.Dir), goldie.WithNameSuffix(golden.FileSuffix),
 		goldie.WithEqualFn(func(_, _ []byte) bool { return matches }),
 		goldie.WithDiffFn(func(_, _ string) string {
-			return v.Summary() + "\n" + page.Options{}.Render(statediff.Printable(v.Difference.Difference)) + "\n" + updateHint
+			changes := page.Options{}.Render(statediff.Printable(v.Difference.Difference))
+			return v.Summary() + "\n" + changes + "\n" + updateHint
 		}),
 	).Assert(t, strings.TrimSuffix(v.Golden, golden.FileSuffix), v.Current.Encode())
 }

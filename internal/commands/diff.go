@@ -31,7 +31,7 @@ func runDiff(c *invocation) error {
 	}
 	d := capturediff.NewDiff(Version, before, after)
 	d.Dir = localDir(c.inputs[len(c.inputs)-1])
-	c.reportIOError(d.ResolvePositions())
+	c.reportIOError(d.Locate(&after.Result))
 	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
 	c.raiseExitCode(uncheckedExitCode(d.Unchecked))
 	return c.writeAnswer(capturediff.Printable(d))

@@ -9,91 +9,199 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/statediff"
+	"restate-lint/analyze/page"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/spelling"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
 func goldenAcceptCommand() commandSpec {
-	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all of them, or only each NAME",
-		newListFlag("key", "accept only the differences `KEY,...`, including new errors: rule ids, fingerprints, or \"cluster\""),
-		boolFlag("allow-new-errors", "accept all differences, including new errors"),
+	flags := goldenFlags("accept",
+		newListFlag("key", "accept only the differences `KEY,...`, including new errors: "+
+			`rule ids, fingerprints, or "cluster"`),
+		boolFlag("allow-new-errors", "accept all differences, including new errors and older exports"),
 		boolFlag("prune", "with DIR/..., delete the golden files whose captures no longer exist"),
 		boolFlag("force", "write golden files even in CI"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
-	return commandSpec{
-		name:      "accept",
-		argsUsage: "CAPTURE... | --pending DIR [NAME...]",
-		flags:     flags,
-		run:       goldenAction(true, runGoldenAccept),
-	}
+	return commandSpec{name: "accept", argsUsage: "CAPTURE...", flags: flags, run: goldenAction(true, runGoldenAccept)}
 }
 
-// runGoldenAccept writes the changes selected by --key to the goldens. Without --key it accepts all
-// changes, but leaves a golden untouched if its report has a new error finding, unless
-// --allow-new-errors is set. It reports every change that it leaves unaccepted.
+// An accepter holds what "golden accept" will write and print. It keeps no report.
+type accepter struct {
+	*goldenRun
+	style page.Options
+	// keys are the values of --key, and validKeys those that would select a change.
+	keys      []string
+	validKeys map[string]bool
+
+	refused []*golden.Comparison // those for which CanAccept is false
+	planned []plannedAcceptance
+	// restNeedsConsent is true if needsConsent holds for changes that are left unaccepted.
+	restNeedsConsent bool
+}
+
+// A plannedAcceptance is the decision about the report of one capture.
+type plannedAcceptance struct {
+	capture string
+	// changes is the printed difference. It is empty if the capture matches its golden file.
+	changes string
+	// objection is the reason why the report needs --allow-new-errors, or empty.
+	objection string
+	update    golden.Update
+	// rest describes the changes that the update leaves out. If restFails is true, they include a
+	// new error or a discontinuity that the command was expected to accept.
+	rest      string
+	restFails bool
+}
+
+// runGoldenAccept validates all captures, writes their golden files, and then prunes. It stops at
+// the first of these stages that fails.
 func runGoldenAccept(run *goldenRun) error {
-	keys := run.StringSlice("key")
-	if len(keys) > 0 && run.Bool("allow-new-errors") {
-		return usageErrorf("--key and --allow-new-errors cannot be combined")
-	} else if err := validateKeys(keys, run.comparisons); err != nil {
+	a := &accepter{
+		goldenRun: run,
+		style:     run.textStyle(),
+		keys:      run.StringSlice("key"),
+		validKeys: map[string]bool{golden.ClusterKey: true},
+	}
+	if err := a.validate(); err != nil || run.exitCode != exitOK {
 		return err
 	}
-	var unaccepted []*golden.Comparison
-	for _, comparison := range run.comparisons {
-		if !comparison.CanAccept() {
-			run.reportRefusal(comparison)
-		} else if rest := acceptReport(run, comparison, keys); rest != nil {
-			unaccepted = append(unaccepted, rest)
-		}
+	if err := a.write(); err != nil || run.exitCode != exitOK {
+		return err
 	}
-	if len(unaccepted) > 0 {
-		command := suggestedGoldenCommand(run, acceptCommandFor(unaccepted...), "pending")
-		run.printError("to accept all remaining differences, run: %s", command)
-	}
-	run.pinBaselines()
-	pruneOrphans(run)
+	a.prune()
 	return nil
 }
 
-// acceptReport updates the golden of one capture with the changes that keys select, or with all if
-// keys is empty. It returns a comparison with the changes that remain unaccepted, or nil if none do.
-func acceptReport(run *goldenRun, comparison *golden.Comparison, keys []string) *golden.Comparison {
-	name := displayName(comparison.Capture)
-	if errorRules := rulesWithNewErrors(comparison); len(errorRules) > 0 && len(keys) == 0 && !run.Bool("allow-new-errors") {
-		run.print(formatChanges(run.textStyle(), comparison))
-		run.raiseExitCode(exitFindings)
-		run.printError("%s: not accepted, because the report has new errors: %s", name, strings.Join(errorRules, ", "))
-		return comparison
+// validate plans the acceptance of every capture. It raises the exit code if any capture or golden
+// file is unusable, or if a report needs a consent that was not given.
+func (a *accepter) validate() error {
+	if len(a.keys) > 0 && a.Bool("allow-new-errors") {
+		return usageErrorf("--key and --allow-new-errors cannot be combined")
 	}
-	selected := selectChanges(keys, comparison)
-	isAccepted := func(key string) bool { return len(keys) == 0 || selected[key] }
-	next := comparison.Accept(isAccepted)
-	rest := &golden.Comparison{Capture: comparison.Capture, Difference: golden.Compare(next, comparison.Current)}
-	switch wrote := run.updateGolden(comparison, next); {
-	case comparison.State != golden.Matching || wrote != "":
-		run.print(formatChanges(run.textStyle(), comparison) + wrote)
-	case !rest.HasChanges():
-		run.print(name + ": matches its golden file, nothing written\n")
+	err := a.compareCaptures(func(c *golden.Comparison) {
+		if c.CanAccept() {
+			a.planned = append(a.planned, a.plan(c))
+		} else {
+			a.refused = append(a.refused, c)
+		}
+		c.Difference = nil
+	})
+	if err != nil {
+		return err
 	}
-	if !rest.HasChanges() {
+	for _, c := range a.refused {
+		a.reportRefusal(c)
+	}
+	if a.exitCode != exitOK {
+		a.printError(nothingWritten)
 		return nil
 	}
-	run.raiseExitCodeIf(len(keys) == 0 && rest.IsDiscontinuous() || slices.ContainsFunc(comparison.Findings, func(c statediff.FindingChange) bool {
-		return comparison.IsNewError(c) && !isAccepted(c.Key())
-	}), exitFindings)
-	run.printError("%s: left unaccepted: %s", name, describeUnaccepted(rest.Difference))
-	return rest
+	for _, p := range a.planned {
+		if p.objection != "" {
+			a.print(p.changes)
+			a.printError("%s: not accepted, because %s", displayName(p.capture), p.objection)
+			a.raiseExitCode(exitFindings)
+		}
+	}
+	if a.exitCode != exitOK {
+		a.printError(nothingWritten)
+		a.printError("to accept all differences, run: %s", a.suggestCommand(acceptCommand(true, a.Bool("prune"))))
+	}
+	return a.validateKeys()
+}
+
+// plan decides which changes of one capture are accepted: those that --key selects, or else all.
+func (a *accepter) plan(c *golden.Comparison) plannedAcceptance {
+	p := plannedAcceptance{capture: c.Capture}
+	if c.HasChanges() {
+		p.changes = formatChanges(a.style, c)
+	}
+	isAccepted := func(string) bool { return true }
+	if len(a.keys) > 0 {
+		selected := a.selectChanges(c)
+		isAccepted = func(key string) bool { return selected[key] }
+	} else if a.needsConsent(c.Difference) && !a.Bool("allow-new-errors") {
+		p.objection = "the export is older than its golden file"
+		if len(c.OlderDocuments) == 0 {
+			p.objection = "the report has new errors: " + strings.Join(rulesWithNewErrors(c), ", ")
+		}
+		return p
+	}
+	next := c.Accept(isAccepted)
+	p.update = c.Update(next)
+	if len(a.keys) == 0 && !a.IsSet("only") {
+		return p
+	}
+
+	rest := golden.Compare(next, c.Current)
+	p.rest = describeUnaccepted(rest)
+	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
+	a.restNeedsConsent = a.restNeedsConsent || hasNewError || len(rest.OlderDocuments) > 0
+	if len(a.keys) > 0 {
+		p.restFails = hasNewError && a.filter != golden.OnlyGone
+	} else {
+		p.restFails = rest.IsDiscontinuous()
+	}
+	return p
+}
+
+// write applies the planned updates, and reports what was accepted and what was left.
+func (a *accepter) write() error {
+	written, err := a.store.Apply(lists.Map(a.planned, func(p plannedAcceptance) golden.Update { return p.update }))
+	hasRest := false
+	for _, p := range a.planned {
+		switch {
+		case written[p.capture]:
+			a.print(p.changes + a.wroteLine(p.capture))
+		case err != nil:
+			continue
+		case p.changes != "":
+			a.print(p.changes)
+		case p.rest == "":
+			a.print(displayName(p.capture) + ": matches its golden file, nothing written\n")
+		}
+		if p.rest != "" {
+			hasRest = true
+			a.raiseExitCodeIf(p.restFails, exitFindings)
+			a.printError("%s: left unaccepted: %s", displayName(p.capture), p.rest)
+		}
+	}
+	if hasRest {
+		command := acceptCommand(a.restNeedsConsent, a.Bool("prune"))
+		a.printError("to accept all remaining differences, run: %s", a.suggestCommand(command))
+	}
+	return err
+}
+
+// prune deletes the orphaned and superseded golden files if --prune is set. Otherwise it reports the
+// orphaned ones.
+func (a *accepter) prune() {
+	orphaned, superseded := a.orphanedGoldens()
+	if !a.Bool("prune") {
+		a.reportOrphans(orphaned)
+		if len(orphaned) > 0 {
+			a.printError("to delete golden files without a capture, run: %s", a.suggestCommand("accept --prune", "only"))
+		}
+		return
+	}
+	for _, name := range slices.Concat(orphaned, superseded) {
+		if err := a.store.Remove(name); err != nil {
+			a.reportIOError(err)
+		} else {
+			a.print("deleted " + displayName(a.store.Path(name)) + "\n")
+		}
+	}
 }
 
 // describeUnaccepted lists the changes in d with the values of --key that select them, as in "the
 // cluster changes (--key cluster), 2 changed findings (--key node-dead)".
 func describeUnaccepted(d *golden.Difference) string {
 	var parts []string
-	if len(d.Events)+len(d.NoLongerCaptured) > 0 {
+	if d.HasClusterChanges() {
 		parts = append(parts, "the cluster changes (--key "+golden.ClusterKey+")")
 	}
 	countByRule := make(map[string]int)
@@ -106,38 +214,18 @@ func describeUnaccepted(d *golden.Difference) string {
 	return strings.Join(parts, ", ")
 }
 
-// pruneOrphans deletes the orphaned and superseded goldens if --prune is set. Otherwise it reports
-// the orphaned ones.
-func pruneOrphans(run *goldenRun) {
-	orphaned, superseded := run.orphanedGoldens()
-	if !run.Bool("prune") {
-		run.reportOrphans(orphaned)
-		return
-	}
-	for _, name := range slices.Concat(orphaned, superseded) {
-		_, err := run.store.Read(name) // a file that is not a golden is kept
-		if err == nil {
-			err = run.store.Remove(name)
-		}
-		if run.reportIOError(err); err == nil {
-			run.print("deleted " + displayName(run.store.Path(name)) + "\n")
-		}
-	}
-}
-
 // rulesWithNewErrors returns the sorted rule ids of the problems (root causes with their effects)
-// that contain an error finding that the golden does not have.
-func rulesWithNewErrors(comparison *golden.Comparison) (ids []string) {
+// that contain a new error.
+func rulesWithNewErrors(comparison *golden.Comparison) []string {
 	var current []lint.Finding
 	isNew := make(map[string]bool)
 	for _, c := range comparison.Findings {
 		if c.Finding != nil {
 			current = append(current, *c.Finding)
-			isNew[c.Fingerprint] = isNew[c.Fingerprint] || comparison.IsNewError(c)
-		} else if comparison.IsNewError(c) { // a pending report does not store causes
-			ids = append(ids, c.Rule)
+			isNew[c.Fingerprint] = isNew[c.Fingerprint] || golden.IsNewError(c)
 		}
 	}
+	var ids []string
 	for _, problem := range analyze.GroupProblems(current) {
 		if slices.ContainsFunc(problem.Findings(), func(f *lint.Finding) bool { return isNew[f.Fingerprint] }) {
 			ids = append(ids, problem.Rule())
@@ -147,47 +235,39 @@ func rulesWithNewErrors(comparison *golden.Comparison) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// selectChanges returns the keys of the comparison's changes that keys, the values of --key, select. A
+// selectChanges returns the keys of the changes that --key selects, and adds to a.validKeys. A
 // finding is selected by its fingerprint or rule id, or by those of one of its causes, so that a
 // cause and its effects are accepted together.
-func selectChanges(keys []string, comparison *golden.Comparison) map[string]bool {
-	effects, queue := make(map[string][]string), slices.Clone(keys)
+func (a *accepter) selectChanges(comparison *golden.Comparison) map[string]bool {
+	effects := make(map[string][]string)
 	for _, r := range comparison.Current.Findings {
-		if r.Finding == nil {
-			continue
-		}
 		for _, cause := range append([]string{r.Rule}, r.Finding.CausedBy...) {
 			effects[cause] = append(effects[cause], r.Fingerprint)
 		}
 	}
 	reached := make(map[string]bool)
-	for ; len(queue) > 0; queue = queue[1:] {
-		if !reached[queue[0]] {
-			reached[queue[0]], queue = true, append(queue, effects[queue[0]]...)
+	for queue := slices.Clone(a.keys); len(queue) > 0; queue = queue[1:] {
+		if key := queue[0]; !reached[key] {
+			reached[key] = true
+			queue = append(queue, effects[key]...)
 		}
 	}
-	selected := map[string]bool{golden.ClusterKey: slices.Contains(keys, golden.ClusterKey)}
+	selected := map[string]bool{golden.ClusterKey: reached[golden.ClusterKey]}
 	for _, c := range comparison.Findings {
 		selected[c.Key()] = reached[c.Fingerprint] || reached[c.Rule]
+		a.validKeys[c.Fingerprint] = true
+		a.validKeys[c.Rule] = true
 	}
 	return selected
 }
 
-// validateKeys returns a usage error for each --key value that matches no change in comparisons.
-func validateKeys(keys []string, comparisons []*golden.Comparison) error {
-	validKeys := []string{golden.ClusterKey}
-	for _, comparison := range comparisons {
-		if comparison.Difference != nil {
-			for _, c := range comparison.Findings {
-				validKeys = append(validKeys, c.Rule, c.Fingerprint)
-			}
-		}
-	}
+// validateKeys returns a usage error for each value of --key that matches no change.
+func (a *accepter) validateKeys() error {
 	var errs *multierror.Error
-	for _, key := range keys {
-		if !slices.Contains(validKeys, key) {
-			errs = multierror.Append(errs, usageErrorf("--key: %q matches no difference%s",
-				text.Untrusted(key), spelling.DidYouMean(key, validKeys)))
+	for _, key := range a.keys {
+		if !a.validKeys[key] {
+			hint := spelling.DidYouMean(key, slices.Sorted(maps.Keys(a.validKeys)))
+			errs = multierror.Append(errs, usageErrorf("--key: %q matches no difference%s", text.Untrusted(key), hint))
 		}
 	}
 	return errs.ErrorOrNil()

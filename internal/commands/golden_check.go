@@ -1,7 +1,10 @@
 package commands
 
 import (
+	"errors"
+	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 
@@ -11,7 +14,6 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -19,12 +21,20 @@ func goldenCheckCommand() commandSpec {
 	formats := slices.DeleteFunc(format.Formats(), func(f format.Format) bool {
 		return f.Name != "text" && f.Name != "json" && format.GoldenResultFormats[f.Name] == nil
 	})
-	flags := goldenFlags("compare", "save the reports that differ in `DIR`", formatFlags(formats, allFlag())...)
+	flags := goldenFlags("compare", formatFlags(formats, allFlag())...)
 	return commandSpec{name: "check", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(false, runGoldenCheck)}
 }
 
 // runGoldenCheck prints how each report compares with its golden.
 func runGoldenCheck(run *goldenRun) error {
+	err := run.compareCaptures(func(c *golden.Comparison) {
+		if c.Difference != nil { // only the changes are printed
+			c.Accepted, c.Current = nil, nil
+		}
+	})
+	if err != nil {
+		return err
+	}
 	if err := run.openOutputs(format.Options{Text: run.textStyle()}); err != nil {
 		return err
 	}
@@ -39,15 +49,12 @@ func runGoldenCheck(run *goldenRun) error {
 		}
 		listed = append(listed, entry)
 	}
-	if run.pending != nil {
-		run.updatePending()
-	}
 	orphaned, _ := run.orphanedGoldens()
 	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	for _, name := range orphaned {
 		listed = append(listed, format.GoldenResult{Capture: name, Problem: orphanProblem})
 	}
-	summary := golden.CountComparisons(run.comparisons).String()
+	summary := summarizeComparisons(run.comparisons)
 	if len(orphaned) > 0 {
 		summary += "; " + wording.CountWithVerb(len(orphaned), "golden file", "has no capture", "have no capture")
 	}
@@ -65,95 +72,134 @@ func runGoldenCheck(run *goldenRun) error {
 	}
 	// no hints if the only output is JSON
 	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" {
-		printNextSteps(run, differing, orphaned)
+		run.reportOrphans(orphaned)
+		run.suggestAcceptance(len(orphaned) > 0)
+		run.reportOutdated()
 	}
 	return nil
 }
 
-// updatePending saves the mismatching reports in the pending store, and removes those that now match.
-// A matching report is saved too if a pending one may become its baseline: see pinBaselines.
-func (run *goldenRun) updatePending() {
-	for _, v := range run.comparisons {
-		if v.State == golden.Matching {
-			run.reportIOError(run.pending.Remove(v.Capture))
-		} else if v.CanAccept() {
-			run.reportIOError(run.pending.Write(v.Current))
+// countComparisons counts comparisons by state. The result has an entry for every state.
+func countComparisons(comparisons []*golden.Comparison) map[golden.ComparisonState]int {
+	counts := make(map[golden.ComparisonState]int)
+	for _, label := range comparisonLabels {
+		counts[label.state] = 0
+	}
+	for _, c := range comparisons {
+		counts[c.State]++
+	}
+	return counts
+}
+
+var comparisonLabels = []struct {
+	state golden.ComparisonState
+	text  string
+}{
+	{golden.Matching, "matching"},
+	{golden.Different, "different"},
+	{golden.Missing, "without a golden file"},
+	{golden.Unreadable, "not compared"},
+}
+
+// summarizeComparisons returns a line such as "3 captures: 1 matching, 2 different".
+func summarizeComparisons(comparisons []*golden.Comparison) string {
+	counts := countComparisons(comparisons)
+	switch len(comparisons) {
+	case 0:
+		return "nothing to compare"
+	case counts[golden.Matching]:
+		return wording.CountWithVerb(len(comparisons), "capture", "matches its golden file", "match their golden files")
+	}
+	var parts []string
+	for _, label := range comparisonLabels {
+		if n := counts[label.state]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, label.text))
 		}
 	}
-	saved := run.pending.WithCachedBaselines()
-	for _, v := range run.comparisons {
-		if v.State == golden.Matching && run.baselines.BaselineName(v.Capture) != v.Capture && saved.BaselineName(v.Capture) != v.Capture {
-			run.reportIOError(run.pending.Write(v.Current))
+	return wording.Count(len(comparisons), "capture") + ": " + strings.Join(parts, ", ")
+}
+
+// suggestAcceptance prints the one command after which a failed check passes.
+func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
+	var hasDifference, hasNewReport, isDiscontinuous bool
+	isBlocked := len(run.unusable) > 0
+	for _, c := range run.comparisons {
+		switch {
+		case c.State == golden.Missing || errors.Is(c.ReadErr, golden.ErrConflict):
+			if dir := run.acceptedDirOf(c.Capture); dir != "" {
+				run.printError("%s was accepted for %s; pass that path",
+					displayName(run.store.Dir+"/"), displayName(dir+"/..."))
+				return
+			}
+			hasNewReport = true
+		case !c.CanAccept():
+			isBlocked = true
+		case c.State == golden.Different:
+			hasDifference = true
+			isDiscontinuous = isDiscontinuous || c.IsDiscontinuous()
 		}
+	}
+	// --only would accept just a part of another cluster, and --only gone nothing of a new report.
+	keepsFilter := !isDiscontinuous
+	needsConsent := run.anyNeedsConsent
+	if run.filter == golden.OnlyGone {
+		keepsFilter = keepsFilter && !hasNewReport
+		needsConsent = needsConsent && !keepsFilter
+	}
+	var flags []string
+	if keepsFilter {
+		flags = []string{"only"}
+	}
+	accept := run.suggestCommand(acceptCommand(needsConsent, hasOrphans), flags...)
+	switch {
+	case !hasDifference && !hasNewReport && !hasOrphans:
+		return
+	case isBlocked:
+		run.printError("to accept anything, first repair or remove the files that could not be read or checked")
+	case hasDifference:
+		if countStdinArguments(run.Args().Slice()) == 0 { // golden review reads its answers there
+			run.printError("to review the differences, run: %s", run.suggestCommand("review", flags...))
+		}
+		run.printError("to accept all differences, run: %s", accept)
+	case hasNewReport:
+		run.printError("to accept the current reports, run: %s", accept)
+	default:
+		run.printError("to delete golden files without a capture, run: %s", accept)
 	}
 }
 
-// printNextSteps lists orphaned goldens on standard error, and suggests the command that resolves
-// the remaining mismatches.
-func printNextSteps(run *goldenRun, differing []*golden.Comparison, orphaned []string) {
-	run.reportOrphans(orphaned)
-	differing = slices.DeleteFunc(differing, func(v *golden.Comparison) bool { return !v.CanAccept() })
-	var incomplete []*golden.Comparison
-	for _, v := range run.comparisons {
-		switch {
-		case v.State != golden.Matching:
-		case v.Outdated != "":
-			run.printError("%s: the golden file is out of date (%s). To update it, run: %s",
-				displayName(v.Capture), v.Outdated, suggestedGoldenCommand(run, "accept"))
-		case len(v.AddedFacts) > 0:
-			incomplete = append(incomplete, v)
+// acceptedDirOf returns the leading part DIR of a capture's name if the capture has a golden file
+// under the shorter name that DIR/... gives it. Otherwise it returns "".
+func (run *goldenRun) acceptedDirOf(capture string) string {
+	for dir := path.Dir(capture); dir != path.Dir(dir); dir = path.Dir(dir) {
+		name := run.baselines.BaselineName(strings.TrimPrefix(capture, dir+"/"))
+		if g, err := run.store.Read(name); err == nil && g.Source == path.Base(dir) && isDir(dir) {
+			return dir
 		}
 	}
-	switch {
-	case golden.CountComparisons(differing)[golden.Different] > 0:
-		flags := []string{"pending", "only"}
-		if slices.ContainsFunc(differing, (*golden.Comparison).IsDiscontinuous) {
-			flags = []string{"pending"} // --only would accept a part of another cluster
+	return ""
+}
+
+// reportOutdated names the golden files that match, but should be accepted again.
+func (run *goldenRun) reportOutdated() {
+	accept := run.suggestCommand(acceptCommand(run.anyNeedsConsent, false))
+	var incomplete []*golden.Comparison
+	for _, c := range run.comparisons {
+		if c.State != golden.Matching {
+			continue
 		}
-		// golden review needs standard input for its prompts
-		if run.pending != nil || countStdinArguments(run.Args().Slice()) == 0 {
-			run.printError("to review the differences, run: %s", suggestedGoldenCommand(run, "review", flags...))
+		if c.Outdated != "" {
+			run.printError("%s: the golden file is out of date (%s). To update it, run: %s",
+				displayName(c.Capture), c.Outdated, accept)
+		} else if len(c.AddedFacts) > 0 {
+			incomplete = append(incomplete, c)
 		}
-		run.printError("to accept all differences, run: %s", suggestedGoldenCommand(run, acceptCommandFor(differing...), flags...))
-	// also covers goldens with merge conflict markers
-	case golden.CountComparisons(run.comparisons)[golden.Missing]+len(differing) > 0:
-		run.printError("to accept the current reports, run: %s", suggestedGoldenCommand(run, "accept", "pending"))
-	case len(incomplete) > 0:
+	}
+	if len(incomplete) > 0 && run.exitCode == exitOK {
 		run.printError("%s facts that are now reported, such as %q. To add the facts, run: %s",
 			wording.CountWithVerb(len(incomplete), "golden file", "lacks", "lack"),
-			escape.Sanitize(incomplete[len(incomplete)-1].AddedFacts[0]), suggestedGoldenCommand(run, "accept"))
+			escape.Sanitize(incomplete[0].AddedFacts[0]), accept)
 	}
-}
-
-// acceptCommandFor returns the golden subcommand, with its flags, that accepts all changes in
-// comparisons.
-func acceptCommandFor(comparisons ...*golden.Comparison) string {
-	if slices.ContainsFunc(comparisons, func(v *golden.Comparison) bool { return slices.ContainsFunc(v.Findings, v.IsNewError) }) {
-		return "accept --allow-new-errors"
-	}
-	return "accept"
-}
-
-// suggestedGoldenCommand returns a shell command line that runs another golden subcommand on the
-// same reports. It repeats --dir, --config, --no-config and the named flags if they are set.
-func suggestedGoldenCommand(run *goldenRun, command string, flags ...string) string {
-	arguments := run.Args().Slice()
-	if run.pending != nil && !run.fromPending && slices.Contains(flags, "pending") {
-		arguments = nil
-	}
-	words := []string{Name, "golden", command}
-	for _, flag := range append(flags, "dir", "config") {
-		if run.IsSet(flag) {
-			words = append(words, "--"+flag, wording.ShellQuotePath(run.String(flag)))
-		}
-	}
-	if run.Bool("no-config") {
-		words = append(words, "--no-config")
-	}
-	for _, argument := range arguments {
-		words = append(words, load.QuoteArg(argument))
-	}
-	return strings.Join(words, " ")
 }
 
 // writeGoldenJSON writes the JSON output of "golden check" to w: the comparisons, the names of orphaned
@@ -165,15 +211,16 @@ func writeGoldenJSON(w io.Writer, comparisons []*golden.Comparison, orphaned []s
 	}
 	captures := make([]capture, len(comparisons))
 	for i, v := range comparisons {
-		if captures[i].Comparison = v; v.Difference != nil {
+		captures[i].Comparison = v
+		if v.Difference != nil {
 			captures[i].Findings = statediff.ChangesJSON(v.Findings)
 		}
 	}
 	return escape.EncodeJSON(w, struct {
-		SchemaVersion int                     `json:"schema_version"`
-		Captures      []capture               `json:"captures"`
-		Orphaned      []string                `json:"orphaned"`
-		Remarks       []analyze.ConfigNotice  `json:"config_notices,omitempty"`
-		Summary       golden.ComparisonCounts `json:"summary"`
-	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, golden.CountComparisons(comparisons)})
+		SchemaVersion int                            `json:"schema_version"`
+		Captures      []capture                      `json:"captures"`
+		Orphaned      []string                       `json:"orphaned"`
+		Remarks       []analyze.ConfigNotice         `json:"config_notices,omitempty"`
+		Summary       map[golden.ComparisonState]int `json:"summary"`
+	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, countComparisons(comparisons)})
 }

@@ -11,82 +11,117 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text/escape"
 )
 
 func goldenReviewCommand() commandSpec {
-	flags := goldenFlags("review", "review the pending reports in `DIR`: all of them, or only each NAME",
-		boolFlag("force", "write golden files even in CI"), colorFlag())
-	return commandSpec{name: "review", argsUsage: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: func(c *invocation) error {
-		if !c.IsSet("pending") && countStdinArguments(c.Args().Slice()) > 0 {
+	flags := goldenFlags("review", boolFlag("force", "write golden files even in CI"), colorFlag())
+	return commandSpec{name: "review", argsUsage: "CAPTURE...", flags: flags, run: func(c *invocation) error {
+		if countStdinArguments(c.Args().Slice()) > 0 {
 			return usageErrorf("golden review reads your answers from standard input, so the capture cannot be -. Use golden accept")
 		}
 		return goldenAction(true, runGoldenReview)(c)
 	}}
 }
 
+// runGoldenReview validates all captures, and then asks about each difference.
 func runGoldenReview(run *goldenRun) error {
+	var updates []golden.Update
+	err := run.compareCaptures(func(c *golden.Comparison) {
+		if c.State == golden.Matching {
+			updates = append(updates, c.Keep())
+			c.Difference = nil
+		} else if !c.CanAccept() {
+			run.reportRefusal(c)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if run.exitCode != exitOK {
+		run.printError(nothingWritten)
+		return nil
+	}
 	a := &reviewPrompter{
 		invocation:    run.invocation,
 		input:         bufio.NewScanner(run.Stdin),
 		style:         page.Options{Palette: run.textStyle().Palette},
 		acceptedRules: make(map[string]bool),
 	}
-	for _, comparison := range run.comparisons {
-		if !comparison.CanAccept() {
-			run.reportRefusal(comparison)
+	for _, c := range run.comparisons {
+		if c.State == golden.Matching {
+			run.print(displayName(c.Capture) + ": no differences to review\n")
 			continue
 		}
-		questions := reviewQuestions(comparison)
-		accepted := a.reviewCapture(comparison.Capture, questions)
+		questions := run.reviewQuestions(c)
+		accepted := a.reviewCapture(c.Capture, questions)
 		if err := a.input.Err(); err != nil {
 			return fmt.Errorf("standard input: %w", err)
-		} else if run.stdout.err != nil {
+		}
+		if run.stdout.err != nil {
 			return nil //nolint:nilerr // the prompts were not shown; finish reports the write error
 		}
-		text := fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(comparison.Capture), len(accepted), len(questions)-len(accepted))
-		if len(questions) == 0 {
-			text = displayName(comparison.Capture) + ": no differences to review\n"
+		skipped := len(questions) - len(accepted)
+		staysDiscontinuous := c.IsDiscontinuous() && !accepted[golden.ClusterKey]
+		run.raiseExitCodeIf(skipped > 0 || staysDiscontinuous, exitFindings)
+		run.print(fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(c.Capture), len(accepted), skipped))
+		if len(accepted) == 0 {
+			continue
 		}
-		run.raiseExitCodeIf(len(accepted) < len(questions) || comparison.IsDiscontinuous() && !accepted[golden.ClusterKey], exitFindings)
-		if len(accepted) > 0 {
-			text += run.updateGolden(comparison, comparison.Accept(func(key string) bool { return accepted[key] }))
+		if err := run.store.Write(c.Accept(func(key string) bool { return c.IsNewReport || accepted[key] })); err != nil {
+			return err
 		}
-		run.print(text)
+		run.print(run.wroteLine(c.Capture))
 	}
-	run.pinBaselines()
-	return nil
+	// A dated capture that matched may have got another baseline.
+	written, err := run.store.Apply(updates)
+	for _, capture := range slices.Sorted(maps.Keys(written)) {
+		run.print(run.wroteLine(capture))
+	}
+	return err
 }
 
 // A reviewQuestion asks the user whether to accept one change to a golden.
 type reviewQuestion struct {
-	key, title string
-	details    page.Answer
-	rule       string // empty for changes to the cluster's state
-	isNewError bool   // "accept all" skips new errors
+	key, title   string
+	details      page.Answer
+	rule         string // empty for changes to the cluster's state
+	needsConsent bool   // "accept all" asks this question anyway
 }
 
 // reviewQuestions returns one question for all changes to the cluster's state, followed by one per
 // changed finding. If there is no golden yet, a single question covers the whole report.
-func reviewQuestions(comparison *golden.Comparison) (questions []reviewQuestion) {
-	switch {
-	case comparison.Accepted == nil:
+func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
+	if c.IsNewReport {
 		return []reviewQuestion{{
-			key:     golden.ClusterKey,
-			title:   comparison.Summary(),
-			details: statediff.Printable(&statediff.Difference{Findings: comparison.Findings}),
-		}}
-	case len(comparison.Events)+len(comparison.NoLongerCaptured) > 0:
-		questions = []reviewQuestion{{
-			key:     golden.ClusterKey,
-			title:   "cluster changes",
-			details: statediff.Printable(&statediff.Difference{Events: comparison.Events, NoLongerCaptured: comparison.NoLongerCaptured}),
+			key:          golden.ClusterKey,
+			title:        c.Summary(),
+			details:      statediff.Printable(c.Difference.Difference),
+			needsConsent: run.needsConsent(c.Difference),
 		}}
 	}
-	for _, c := range comparison.Findings {
-		questions = append(questions, reviewQuestion{c.Key(), "finding: " + c.Kind.Label(), statediff.PrintableRecord(&c.Record),
-			c.Rule, comparison.IsNewError(c)})
+	var questions []reviewQuestion
+	isOlder := len(c.OlderDocuments) > 0
+	if c.HasClusterChanges() && run.filter != golden.OnlyGone {
+		withoutFindings := *c.Difference.Difference
+		withoutFindings.Findings = nil
+		questions = append(questions, reviewQuestion{
+			key:          golden.ClusterKey,
+			title:        "cluster changes",
+			details:      statediff.Printable(&withoutFindings),
+			needsConsent: isOlder,
+		})
+	}
+	for _, change := range c.Findings {
+		questions = append(questions, reviewQuestion{
+			key:          change.Key(),
+			title:        "finding: " + change.Kind.Label() + wording.If(change.IDRegisteredAgain, ", the id is registered again"),
+			details:      statediff.PrintableRecord(&change.Record),
+			rule:         change.Rule,
+			needsConsent: isOlder || golden.IsNewError(change),
+		})
 	}
 	return questions
 }
@@ -115,7 +150,8 @@ func (a *reviewPrompter) reviewCapture(name string, questions []reviewQuestion) 
 	var asked []int // indices of the questions shown so far, for going back
 	for i := 0; i < len(questions); i++ {
 		q := questions[i]
-		accepted[q.key] = a.acceptedRules[q.rule] || a.acceptRest && !q.isNewError
+		isCoveredByAcceptAll := a.acceptRest && !q.needsConsent
+		accepted[q.key] = a.acceptedRules[q.rule] || isCoveredByAcceptAll
 		if accepted[q.key] || a.skipRest {
 			continue
 		}

@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"bytes"
-	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -11,10 +9,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/spelling"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -23,271 +23,242 @@ import (
 )
 
 // goldenFlags appends the flags shared by all golden subcommands to own. verb begins the usage text
-// of --only, and pending is the usage text of --pending.
-func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
+// of --only.
+func goldenFlags(verb string, own ...cli.Flag) []cli.Flag {
 	return withConfigFlags(append(own,
 		&cli.StringFlag{
 			Name:  "dir",
 			Value: golden.DefaultDir,
 			Usage: "keep the golden files in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
 		},
-		&cli.StringFlag{Name: "pending", Usage: pending},
 		newEnumFlag("only", verb+" only new or more severe errors and warnings (new), "+
 			"or only resolved or less severe findings (gone)", "all", string(golden.OnlyNew), string(golden.OnlyGone)),
 	)...)
 }
 
-// A goldenRun holds the state of a golden subcommand: the stores, and the comparison for each report.
+// A goldenRun holds the state of a golden subcommand: the store, and the comparison of each capture.
 type goldenRun struct {
 	*invocation
 	store      golden.Store
-	baselines  golden.Store // store as it is before the command writes to it
+	baselines  golden.Store // the store as it is before the command writes to it
 	redactions golden.Redactions
-	pending    *golden.Store // nil without --pending
-	// fromPending is true if reports are read from the pending store instead of being computed from
-	// captures.
-	fromPending      bool
-	allCapturesFound bool // no argument failed to resolve
-	comparisons      []*golden.Comparison
-	remarks          []analyze.ConfigNotice
+	filter     golden.ChangeFilter
+	writes     bool // the command writes golden files
+	isFirst    bool // the store has no golden file yet
+
+	comparisons []*golden.Comparison
+	remarks     []analyze.ConfigNotice
+	// anyNeedsConsent is true if needsConsent holds for some capture, without the filter.
+	anyNeedsConsent bool
 }
 
-// goldenAction returns a command action that compares reports with their goldens and then calls
-// step. If writesGoldens is true, the action refuses to run in CI without --force, and reads the
-// reports from --pending if that is set.
-func goldenAction(writesGoldens bool, step func(*goldenRun) error) func(*invocation) error {
+// goldenAction returns a command action that opens the store and calls step. If the command writes
+// golden files, the action refuses to run in CI without --force.
+func goldenAction(writes bool, step func(*goldenRun) error) func(*invocation) error {
 	return func(c *invocation) error {
-		run := &goldenRun{invocation: c, store: golden.Store{Dir: c.String("dir")}, fromPending: writesGoldens && c.IsSet("pending")}
-		run.baselines = run.store.WithCachedBaselines()
-		err := run.openStores()
-		switch {
-		case err != nil:
-		case writesGoldens && golden.IsCI(c.Getenv) && !c.Bool("force"):
-			err = usageErrorf("golden %s does not write golden files in CI. Use --force to write them anyway", c.Command.Name)
-		case run.fromPending:
-			err = run.comparePending()
-		case writesGoldens:
-			err = run.compareCaptures(&run.store)
-		default:
-			err = run.compareCaptures(run.pending)
-		}
-		if err != nil {
+		run := &goldenRun{invocation: c, filter: golden.ChangeFilter(c.String("only")), writes: writes}
+		if err := run.openStore(c.String("dir")); err != nil {
 			return err
+		}
+		if writes && golden.IsCI(c.Getenv) && !c.Bool("force") {
+			return usageErrorf("golden %s does not write golden files in CI. Use --force to write them anyway",
+				c.Command.Name)
 		}
 		return step(run)
 	}
 }
 
-func (run *goldenRun) openStores() (err error) {
-	if info, err := os.Stat(run.store.Dir); run.store.Dir == "" || err == nil && !info.IsDir() {
-		return usageErrorf("--dir: %q is not a directory", text.Untrusted(run.store.Dir))
+func (run *goldenRun) openStore(dir string) error {
+	info, err := os.Stat(dir)
+	isFile := err == nil && !info.IsDir()
+	if dir == "" || isFile {
+		return usageErrorf("--dir: %q is not a directory", text.Untrusted(dir))
 	}
-	if run.IsSet("pending") {
-		run.pending = &golden.Store{Dir: run.String("pending"), Pending: true}
-		if run.pending.Dir == "" {
-			return usageErrorf("--pending: the directory name is empty")
-		}
-	}
-	if run.redactions, err = run.store.ReadRedactions(); err != nil {
+	run.store = golden.Store{Dir: dir}
+	run.baselines = run.store.WithCachedBaselines()
+	run.redactions, err = run.store.ReadRedactions()
+	if err != nil {
 		return usageErrorf("%s", err.Error()) // the error may quote several lines of the file
 	}
-	_, err = run.store.List() // report an unreadable directory once, not for each capture
+	names, err := run.store.List()
+	run.isFirst = len(names) == 0
 	return err
 }
 
-// comparePending compares the pending reports named by the arguments, or all pending reports, with
-// their goldens.
-func (run *goldenRun) comparePending() error {
-	if !isDir(run.pending.Dir) {
-		return errors.New(displayName(run.pending.Dir) + ": not a directory")
-	}
-	names, err := run.pending.List()
-	if err != nil {
-		return err
-	}
-	var errs *multierror.Error
-	for _, name := range run.Args().Slice() {
-		if !slices.Contains(names, name) {
-			errs = multierror.Append(errs, usageErrorf("%s has no pending report for %q%s",
-				displayName(run.pending.Dir), name, spelling.DidYouMean(name, names)))
-		}
-	}
-	if err := errs.ErrorOrNil(); err != nil {
-		return err
-	}
-	if run.Args().Present() {
-		names = run.Args().Slice()
-	}
-	for _, name := range names {
-		comparison := golden.UnreadableComparison(name, "the pending report cannot be read")
-		current, err := run.pending.Read(name)
-		if err == nil {
-			comparison = run.compareWithGolden(current)
-		}
-		run.reportIOError(err)
-		run.reportUnchecked(name, comparison.Unchecked)
-		run.raiseExitCode(uncheckedExitCode(comparison.Unchecked))
-		run.comparisons = append(run.comparisons, comparison)
-	}
-	return nil
-}
-
-// compareCaptures checks the captures named by the arguments and compares their reports with the
-// goldens. outputStore is the store that the command will write to, or nil; its files must be
-// outside the captures.
-func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
-	err := run.listArgumentCaptures()
-	if err == nil && outputStore != nil {
-		var paths []string
-		for _, capture := range run.inputs {
-			paths = append(paths, outputStore.Path(capture.Name))
-		}
-		err = checkOutsideCaptures(run.inputs, paths...)
-	}
-	if err != nil {
+// compareCaptures checks the captures that the arguments name, and compares their reports with the
+// golden files. It passes each comparison to visit, which should drop the parts that the command no
+// longer needs.
+func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
+	if err := run.listArgumentCaptures(); err != nil {
 		return err
 	}
 	checker, err := run.newCaptureChecker(run.inputs, cluster.Release{})
 	if err != nil {
 		return err
 	}
-	type compared struct {
-		comparison *golden.Comparison
-		unchecked  *analyze.Unchecked
-		crash      *analyze.Outcome // set instead of comparison if a rule panicked
+	compare := func(capture load.Capture, s *evidence.Capture) (comparedCapture, error) {
+		return run.compareCapture(checker, capture, s)
 	}
 	var errs *multierror.Error
-	for capture, outcome := range processCaptures(run.invocation, func(capture load.Capture, s *evidence.Capture) (compared, error) {
-		result := checker.check(s)
-		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
-			return compared{crash: &result.Outcomes[i]}, nil
-		}
-		current := golden.FromResult(&result.Result)
-		current.Source = golden.SourceOf(capture)
-		comparison := run.compareWithGolden(current)
-		if comparison.Difference == nil {
-			return compared{comparison: comparison, unchecked: current.Unchecked}, nil
-		}
-		comparison.Dir = localDir(capture)
-		return compared{comparison: comparison, unchecked: current.Unchecked}, comparison.ResolvePositions()
-	}) {
-		comparison, crash := outcome.value.comparison, outcome.value.crash
+	for capture, processed := range processCaptures(run.invocation, compare) {
+		comparison, crash := processed.value.comparison, processed.value.crash
 		switch {
-		case outcome.err != nil:
-			errs = multierror.Append(errs, outcome.err)
-		case outcome.failure != nil:
+		case processed.err != nil:
+			errs = multierror.Append(errs, processed.err)
+		case processed.failure != nil:
 			checker.planFor(capture.Name).suppressor.MarkUnreadable(capture.Name)
 			comparison = golden.UnreadableComparison(capture.Name, "the capture cannot be read")
 		case crash != nil:
 			comparison = golden.UnreadableComparison(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.raiseExitCode(exitCrashed)
 			run.printError("%s: %s; please report it: %s", capture.Name, comparison.Problem, escape.Sanitize(crash.Crash))
-		case comparison.State == golden.Matching && outputStore == nil:
-			// nothing to write; release the memory for large fleets
-			comparison.Accepted, comparison.Current = nil, nil
 		}
-		run.reportUnchecked(capture.Name, outcome.value.unchecked)
+		run.reportUnchecked(capture.Name, comparison.Unchecked)
 		run.raiseExitCode(uncheckedExitCode(comparison.Unchecked))
+		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
+			run.anyNeedsConsent = true
+		}
+		comparison.ApplyFilter(run.filter)
+		visit(comparison)
 		run.comparisons = append(run.comparisons, comparison)
 	}
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	run.allCapturesFound, run.remarks = len(run.unusable) == 0, checker.reportRemarks()
+	run.remarks = checker.reportRemarks()
+	if run.writes {
+		paths := lists.Map(run.comparisons, func(c *golden.Comparison) string { return run.store.Path(c.Capture) })
+		if err := checkOutsideCaptures(run.inputs, paths...); err != nil {
+			return err
+		}
+	}
 	if run.exitCode != exitOK { // a redaction may be meant for a capture that could not be checked
 		return nil
 	}
-	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.inputs))
+	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.comparisons))
 }
 
-func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Comparison {
-	return run.baselines.CompareRedacted(current, run.redactions, golden.ChangeFilter(run.String("only")))
+// A comparedCapture has either the comparison of a capture, or the outcome of a rule that crashed.
+type comparedCapture struct {
+	comparison *golden.Comparison
+	crash      *analyze.Outcome
+}
+
+// compareCapture checks one capture and compares it. It may be called concurrently.
+func (run *goldenRun) compareCapture(
+	checker *captureChecker, capture load.Capture, s *evidence.Capture,
+) (comparedCapture, error) {
+	result := &checker.check(s).Result
+	for i := range result.Outcomes {
+		if result.Outcomes[i].State == analyze.Crashed {
+			return comparedCapture{crash: &result.Outcomes[i]}, nil
+		}
+	}
+	current := golden.FromResult(result)
+	current.Source = golden.SourceOf(capture.Name, capture.Path)
+	comparison := run.baselines.Compare(current, run.redactions)
+	if comparison.Difference == nil {
+		return comparedCapture{comparison: comparison}, nil
+	}
+	comparison.Reconfigure(func(f *lint.Finding) { checker.planFor(capture.Name).suppressor.Apply(capture.Name, f) })
+	comparison.Dir = localDir(capture)
+	return comparedCapture{comparison: comparison}, comparison.Locate(result)
+}
+
+// needsConsent reports whether the changes in d must be accepted explicitly: they add an error, or
+// replace a newer export. The first golden files of a store record the errors that a cluster has.
+func (run *goldenRun) needsConsent(d *golden.Difference) bool {
+	if run.isFirst {
+		return false
+	}
+	return len(d.OlderDocuments) > 0 || slices.ContainsFunc(d.Findings, golden.IsNewError)
 }
 
 // orphanedGoldens returns the result of golden.Store.Orphans, or nothing unless every argument was
 // searched without errors.
 func (run *goldenRun) orphanedGoldens() (orphans, superseded []string) {
-	if !run.allCapturesFound {
+	if len(run.unusable) > 0 {
 		return nil, nil
 	}
-	return run.store.Orphans(run.Args().Slice(), run.inputs, run.comparisons)
-}
-
-// reportOrphans prints an error for each of the named orphaned goldens, followed by the command
-// that deletes them.
-func (run *goldenRun) reportOrphans(names []string) {
-	for _, name := range names {
-		run.printError("%s: %s", displayName(run.store.Path(name)), orphanProblem)
-	}
-	if len(names) > 0 {
-		run.printError("to delete golden files without a capture, run: %s", suggestedGoldenCommand(run, "accept --prune"))
-	}
+	return run.store.Orphans(run.Args().Slice(), run.comparisons)
 }
 
 const orphanProblem = "the capture of this golden file no longer exists"
 
-// reportComparison raises the exit code if a checked capture does not match its golden, and prints an
-// error if the golden is missing or unreadable.
-func (run *goldenRun) reportComparison(comparison *golden.Comparison) {
-	run.raiseExitCodeIf(!run.fromPending && (comparison.State == golden.Different || comparison.State == golden.Missing), exitFindings)
-	if !run.fromPending && comparison.State == golden.Missing {
-		run.printError("%s: no golden file %s", displayName(comparison.Capture), displayName(run.store.Path(comparison.Capture)))
-	} else if comparison.State == golden.Unreadable {
-		run.reportIOError(comparison.ReadErr)
+// reportOrphans prints an error for each of the named golden files.
+func (run *goldenRun) reportOrphans(names []string) {
+	for _, name := range names {
+		run.printError("%s: %s", displayName(run.store.Path(name)), orphanProblem)
 	}
 }
 
-// reportRefusal reports a comparison whose report cannot be accepted.
-func (run *goldenRun) reportRefusal(comparison *golden.Comparison) {
-	if comparison.Unchecked == nil {
-		run.reportComparison(comparison)
-	} else {
-		run.printError("%s: not accepted; no golden file was written", displayName(comparison.Capture))
+// reportComparison raises the exit code if a capture does not match its golden file, and prints an
+// error if that file is missing or unreadable.
+func (run *goldenRun) reportComparison(c *golden.Comparison) {
+	switch c.State {
+	case golden.Different:
+		run.raiseExitCode(exitFindings)
+	case golden.Missing:
+		run.raiseExitCode(exitFindings)
+		run.printError("%s: no golden file %s", displayName(c.Capture), displayName(run.store.Path(c.Capture)))
+	case golden.Unreadable:
+		run.reportIOError(c.ReadErr)
 	}
+}
+
+// reportRefusal reports why the report of c cannot be accepted, unless compareCaptures has done so.
+func (run *goldenRun) reportRefusal(c *golden.Comparison) {
+	if c.Unchecked == nil {
+		run.reportComparison(c)
+	}
+}
+
+// nothingWritten ends the output of a command that stopped before it changed the store.
+const nothingWritten = "no golden file was written"
+
+// wroteLine returns the line that reports a new or changed golden file.
+func (run *goldenRun) wroteLine(capture string) string {
+	return "wrote " + displayName(run.store.Path(capture)) + "\n"
 }
 
 // formatChanges returns, for each comparison, a summary line followed by the list of changes.
 func formatChanges(style page.Options, comparisons ...*golden.Comparison) string {
 	var text strings.Builder
-	for _, v := range comparisons {
-		text.WriteString(displayName(v.Capture) + ": " + v.Summary() + "\n")
-		if v.Accepted != nil {
-			text.WriteString(style.Render(statediff.Printable(v.Difference.Difference)))
+	for _, c := range comparisons {
+		text.WriteString(displayName(c.Capture) + ": " + c.Summary() + "\n")
+		if !c.IsNewReport {
+			text.WriteString(style.Render(statediff.Printable(c.Difference.Difference)))
 		}
 	}
 	return text.String()
 }
 
-// updateGolden writes next, the comparison's golden with the accepted changes, and removes the pending
-// report if no changes remain. It returns a "wrote PATH" line, or "" if no file was written.
-func (run *goldenRun) updateGolden(comparison *golden.Comparison, next *golden.Golden) (text string) {
-	d := golden.Compare(comparison.Accepted, next)
-	if d.HasChanges() || len(d.AddedFacts) > 0 ||
-		comparison.Accepted.Capture == next.Capture && !bytes.Equal(comparison.Accepted.Encode(), next.Encode()) {
-		if err := run.store.Write(next); err != nil {
-			run.reportIOError(err)
-			return ""
-		}
-		text = "wrote " + displayName(run.store.Path(next.Capture)) + "\n"
+// acceptCommand returns the golden subcommand that accepts all changes, with the flags that it needs.
+func acceptCommand(needsConsent, prunes bool) string {
+	command := "accept"
+	if needsConsent {
+		command += " --allow-new-errors"
 	}
-	if run.fromPending && !golden.Compare(next, comparison.Current).HasChanges() {
-		run.reportIOError(run.pending.Remove(comparison.Capture))
+	if prunes {
+		command += " --prune"
 	}
-	return text
+	return command
 }
 
-// pinBaselines gives a dated capture a golden of its own if the command has changed the baseline that
-// it was compared with, by accepting an earlier capture. Otherwise it would no longer match.
-func (run *goldenRun) pinBaselines() {
-	written := run.store.WithCachedBaselines()
-	for _, v := range run.comparisons {
-		name := written.BaselineName(v.Capture)
-		if v.State != golden.Matching || name == v.Capture {
-			continue
-		}
-		baseline, err := written.Read(name)
-		if run.reportIOError(err); err == nil {
-			run.print(run.updateGolden(&golden.Comparison{Capture: v.Capture, Difference: golden.Compare(baseline, v.Current)}, v.Unchanged()))
+// suggestCommand returns a shell command line that runs another golden subcommand on the same
+// captures. It repeats --dir, --config, --no-config and the named flags if they are set.
+func (run *goldenRun) suggestCommand(command string, flags ...string) string {
+	words := []string{Name, "golden", command}
+	for _, flag := range append(flags, "dir", "config") {
+		if run.IsSet(flag) {
+			words = append(words, "--"+flag, wording.ShellQuotePath(run.String(flag)))
 		}
 	}
+	if run.Bool("no-config") {
+		words = append(words, "--no-config")
+	}
+	for _, argument := range run.Args().Slice() {
+		words = append(words, load.QuoteArg(argument))
+	}
+	return strings.Join(words, " ")
 }

@@ -40,7 +40,7 @@ func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 		"redact --output=file.json", "redact --output=other --names=file.json",
 		"check --format=json=file.json", "check --output=file.json", "golden check --output=file.json",
 		"golden check --format=json --output=file.json",
-		"golden accept --dir=.", "golden check --pending=.", "export --force --output=.",
+		"golden accept --dir=.", "export --force --output=.",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Chdir(t.TempDir())

@@ -273,7 +273,7 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 				t.Fatal(err)
 			}
 			try(`such as (.*), or all of them: (.*)`, "check", "--", name+".tar")
-			try(`(restate-lint golden accept .*)`, "golden", "check", "--pending="+name, "--", name+"/"+name+"/1")
+			try(`(restate-lint golden accept .*)`, "golden", "check", "--", name+"/"+name+"/1")
 			w.writeFile(filepath.Join(w.dir, name, "logs", "restate.log"),
 				"2026-01-02T03:04:05.678901Z INFO restate_server: Starting Restate Server 1.8.1\n")
 			try(`(restate-lint timeline .*)`, "check", "--", name+"/logs")

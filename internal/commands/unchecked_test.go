@@ -121,30 +121,27 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 		}
 		for _, command := range []string{
 			"upgrade --to 1.8", "whatif", "whatif --without N5", "whatif --replication 2", "removable", "removable N5",
-			"golden check --pending pending", "golden check --only new", "golden check --only gone", "diff before/prod",
+			"golden check", "golden check --only new", "golden check --only gone", "diff before/prod",
 		} {
 			if out := mustExit(rt, command+" prod", 1, 3); claimsRepair.MatchString(out) {
 				rt.Fatalf("%s claims a repair:\n%s", command, out)
 			}
 		}
-		if pathExists("first") || pathExists("pending") {
+		if pathExists("first") {
 			rt.Fatal("the report was saved")
 		}
 		mustExit(rt, "golden check before/prod", 0)
 	})
 }
 
-func TestGolden_AcceptsPartialExportUnlessItWasComplete(t *testing.T) {
+func TestGolden_RefusesExportOfOneDocument(t *testing.T) {
 	_, removed, _ := readExports(t)
 	t.Chdir(t.TempDir())
 	removed.writeTo(t, "whole/prod")
 	twoDocuments{nodesFile: removed[nodesFile]}.writeTo(t, "prod")
-	for _, command := range []string{"golden accept prod", "golden check prod"} {
-		if out := mustExit(t, command, 0); !strings.Contains(out, "not checked") {
-			t.Errorf("%s does not state its scope:\n%s", command, out)
-		}
-	}
-	mustExit(t, "golden accept --allow-new-errors whole/prod", 0)
+	mustExit(t, "golden accept prod", 3)
+	mustExit(t, "golden check prod", 3)
+	mustExit(t, "golden accept whole/prod", 0)
 	mustExit(t, "golden accept prod", 3)
 	mustExit(t, "golden check whole/prod", 0)
 }
@@ -224,27 +221,16 @@ func TestGoldenCheck_PassesAfterAcceptOfDatedCaptures(t *testing.T) {
 	})
 }
 
-func TestGoldenCheck_PassesAfterAcceptOfPendingDatedReport(t *testing.T) {
+func TestGoldenCheck_PassesAfterAcceptOfEarlierDatedCapture(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	t.Chdir(t.TempDir())
 	healthy.writeTo(t, "captures/prod-2026-12-01")
 	mustExit(t, "golden accept captures/...", 0)
 	removed.writeTo(t, "captures/prod-2026-12-02")
 	healthy.writeTo(t, "captures/prod-2026-12-03")
-	mustExit(t, "golden check --pending pending captures/...", 1)
-	mustExit(t, "golden accept --pending pending --allow-new-errors", 0)
+	mustExit(t, "golden check captures/...", 1)
+	mustExit(t, "golden accept --allow-new-errors captures/...", 0)
 	mustExit(t, "golden check captures/...", 0)
-}
-
-func TestGoldenAccept_PendingPartialExportDoesNotReplaceCompleteOne(t *testing.T) {
-	_, removed, _ := readExports(t)
-	t.Chdir(t.TempDir())
-	removed.writeTo(t, "whole/prod")
-	twoDocuments{nodesFile: removed[nodesFile]}.writeTo(t, "prod")
-	mustExit(t, "golden check --pending pending prod", 1)
-	mustExit(t, "golden accept whole/prod", 0)
-	mustExit(t, "golden accept --pending pending", 3)
-	mustExit(t, "golden check whole/prod", 0)
 }
 
 func TestCheck_ConfigurationFileDoesNotProveMigration(t *testing.T) {

@@ -263,7 +263,7 @@ func (c *validator) checkSuppression(entry *Located[Suppression]) {
 	c.checkRequired(pos, "rule", s.Rule)
 	c.checkRequired(pos, "reason", s.Reason)
 	s.Reason, s.Owner = collapseWhitespace(s.Reason), collapseWhitespace(s.Owner)
-	if s.Rule != "" {
+	if _, isRetired := lint.FindRetired(s.Rule); s.Rule != "" && !isRetired {
 		c.checkRulePattern(pos, s.Rule)
 	}
 	for _, pattern := range []string{s.Entity, s.Capture} {

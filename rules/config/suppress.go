@@ -49,8 +49,12 @@ func matchGlob(pattern, path string) bool {
 // coversRuleAndCapture reports whether the suppression's patterns match the rule id and the capture
 // name, regardless of entity.
 func (s *Suppression) coversRuleAndCapture(rule, capture string) bool {
-	ok, _ := path.Match(s.Rule, rule)
-	return ok && (s.Capture == "" || matchGlob(s.Capture, capture))
+	coversRule, _ := path.Match(s.Rule, rule)
+	if retired, ok := lint.FindRetired(s.Rule); ok {
+		coversRule = retired.IsMerged && slices.Contains(retired.Successors, rule)
+	}
+	coversCapture := s.Capture == "" || matchGlob(s.Capture, capture)
+	return coversRule && coversCapture
 }
 
 func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s.Expires < today }
@@ -104,6 +108,18 @@ func (a *Suppressor) Check(s *evidence.Capture, selected []*lint.Rule, target cl
 	result := diagnosis.Check(s, selected, options)
 	a.recordOutcomes(result)
 	return result
+}
+
+// Apply applies the severities and the suppressions of the file to f, a finding with a set that an
+// earlier check of the named capture reported.
+func (a *Suppressor) Apply(capture string, f *lint.Finding) {
+	if rule := rules.Find(f.Rule); rule != nil {
+		settings := a.file.RuleSettings()[f.Rule]
+		f.SetSeverity(func(reported lint.Severity) lint.Severity { return rule.SeverityFor(reported, settings) })
+	}
+	if match := a.matcher(capture); match != nil {
+		match(f)
+	}
 }
 
 // matcher returns analyze.Options.Suppress for the named capture.
@@ -208,20 +224,25 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 	}
 }
 
-// Remarks returns a remark for each expired entry, and for each entry that matched no finding
-// although all rules that it covers were decided. Call it after the last Check.
+// Remarks returns a remark for each entry that has expired, names a retired rule, or matched no
+// finding although all rules that it covers were decided. Call it after the last Check.
 func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, e := range a.entries {
 		if strings.HasPrefix(e.Rule, lint.CustomRulePrefix) && len(a.file.customRules) == 0 {
 			continue // the rule did not run
 		}
 		kind, what := analyze.ExpiredEntry, "matches no finding in the checked captures"
+		retired, isRetired := lint.FindRetired(e.Rule)
 		switch {
 		case e.expired && e.reactivatedFindings == 0:
 			what = fmt.Sprintf("expired on %s and can be removed", e.Expires)
 		case e.expired:
 			what = fmt.Sprintf("expired on %s, so %s no longer suppressed", e.Expires,
 				wording.CountWithVerb(e.reactivatedFindings, "finding", "is", "are"))
+		case isRetired && retired.IsMerged:
+			kind, what = analyze.RetiredEntry, "still applies, but "+retired.String()
+		case isRetired:
+			kind, what = analyze.RetiredEntry, "has no effect: "+retired.String()
 		case e.matchedFindings > 0 || !e.captureChecked || e.inconclusive:
 			continue
 		default:

@@ -203,3 +203,15 @@ func (fingerprint Fingerprint) String() string {
 	reversed := bits.ReverseBytes64(uint64(fingerprint))
 	return fmt.Sprintf("%011s", new(big.Int).SetUint64(reversed).Text(62))
 }
+
+// ParseFingerprint is the inverse of Fingerprint.String. ok is false for any other text.
+func ParseFingerprint(text string) (fingerprint Fingerprint, ok bool) {
+	if len(text) != 11 {
+		return 0, false
+	}
+	reversed, ok := new(big.Int).SetString(text, 62)
+	if !ok || !reversed.IsUint64() {
+		return 0, false
+	}
+	return Fingerprint(bits.ReverseBytes64(reversed.Uint64())), true
+}

@@ -95,6 +95,7 @@ func (s *Capture) describeOrigin() {
 	origin := &s.Origin
 	origin.ClusterName = s.findClusterName()
 	origin.HasStore = len(s.Stores) > 0
+	origin.HasServerLogs = len(s.ServerLogs) > 0
 	origin.HasLiveState = s.Live != nil
 	origin.ShowsNodesDown = len(s.ReportedDown()) > 0
 	if reported := s.Live.ReportedVersion(documents.NodesConfig); reported != nil {

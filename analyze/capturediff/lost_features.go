@@ -1,4 +1,4 @@
-package statediff
+package capturediff
 
 import (
 	"slices"
@@ -7,10 +7,26 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
+
+// addLostFeatures adds a finding to d if the cluster lost features. No rule can report that, because
+// a single capture does not show it.
+func addLostFeatures(d *statediff.Difference, before, after *snapshots.Snapshot) {
+	hasStoredNodes := func(s *snapshots.Snapshot) bool {
+		return s.IsFullyCaptured(documents.NodesConfig) && !s.IsFromCache(documents.NodesConfig)
+	}
+	if d.IdentityWarning != "" || !hasStoredNodes(before) || !hasStoredNodes(after) {
+		return
+	}
+	if f := lostFeaturesFinding(before.Nodes, after.Nodes); f != nil {
+		change := statediff.FindingChange{Kind: statediff.FindingNew, Record: statediff.RecordOf(f)}
+		d.Findings = slices.Insert(d.Findings, 0, change)
+	}
+}
 
 // lostFeaturesFinding returns the finding for the cluster features that before has and after lacks,
 // or nil if there are none. Both must be nodes configurations from the metadata store of one

@@ -1,0 +1,231 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/defaults"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/schema"
+	"restate-lint/snapshots/evidence/serverconfig"
+)
+
+// AddFacts adds the health of the cluster, its live state, its settings and its services. Golden
+// files store the names and values of these facts, so neither may change.
+func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
+	s := m.Evidence().Snapshot
+	diagnosed := &Result{Result: *result, Snapshot: s, Health: m.Status}
+	diagnosed.addHealthFacts(table.Of(statediff.Health), s)
+	if nodes := s.EffectiveMetadata().Nodes; nodes != nil {
+		m.addNodeFacts(table, nodes)
+		addSettingFacts(table, s.Live)
+	}
+	addProgressFacts(table, s.Live)
+	if s.HasNoSchema() {
+		for _, name := range []string{"deployments", "services", "subscriptions"} {
+			table.Of(analyze.WholeCluster).Add(name, 0)
+		}
+	}
+	if s.Registry != nil {
+		addServiceFacts(table, s.Registry)
+	}
+}
+
+// These tables have the stored form of each known state of health.
+var (
+	serviceValues = map[health.Service]statediff.HealthValue{
+		health.ServiceAvailable: statediff.Available, health.Degraded: statediff.Degraded, health.Outage: statediff.Outage,
+	}
+	dataValues = map[health.Data]statediff.HealthValue{
+		health.AtRisk: statediff.DataAtRisk, health.Lost: statediff.DataLost,
+	}
+)
+
+// addHealthFacts adds availability, data safety and fault tolerance, as far as they are known.
+func (r *Result) addHealthFacts(facts analyze.Facts, s *evidence.Capture) {
+	add := func(name string, value statediff.HealthValue, isSuppressed bool) {
+		if value != "" {
+			facts[name] = analyze.FactValue{Text: string(value), Suppressed: isSuppressed}
+		}
+	}
+	status := r.Health
+	serviceFact := statediff.ServiceFact
+	if status.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // no response is an observation
+		serviceFact = statediff.ConfiguredServiceFact
+	}
+	isDegradationSuppressed := r.suppressesAll(func(k health.Kind) bool { return k.Degrades() && k.IsFault() })
+	add(serviceFact, serviceValues[status.Service], isDegradationSuppressed)
+
+	isRiskSuppressed := r.suppressesDataRisk()
+	if status.IsDataIntact() {
+		add(statediff.DataFact, statediff.DataSafe, false)
+	} else {
+		add(statediff.DataFact, dataValues[status.Data], isRiskSuppressed)
+	}
+
+	if status.Basis != health.Observed {
+		return
+	}
+	switch status.FaultTolerance {
+	case health.ToleratesAnyNode:
+		add(statediff.ToleranceFact, statediff.ToleratesAnyNode, false)
+	case health.ToleratesNone:
+		isLayoutSuppressed := r.suppressesAll(func(k health.Kind) bool {
+			return k == health.CriticalNodes || k == health.CriticalDomain
+		})
+		isSuppressed := isDegradationSuppressed || isRiskSuppressed || isLayoutSuppressed
+		add(statediff.ToleranceFact, statediff.ToleratesNone, isSuppressed)
+	case health.TolerancePending:
+		facts[statediff.ToleranceFact] = analyze.FactValue{Transient: true}
+	}
+}
+
+// suppressesAll reports whether r.Health has conditions of the selected kinds, and all are suppressed.
+func (r *Result) suppressesAll(selects func(health.Kind) bool) bool {
+	hasCondition := false
+	for i := range r.Health.Conditions {
+		if condition := &r.Health.Conditions[i]; selects(condition.Kind) {
+			if !r.suppresses(condition) {
+				return false
+			}
+			hasCondition = true
+		}
+	}
+	return hasCondition
+}
+
+// restartSettleTime is how long after a node's restart the replica sets of partitions count as
+// transient. Replicas move back within about a minute.
+const restartSettleTime = 2 * time.Minute
+
+// addNodeFacts adds the liveness of each node, and marks the replica sets as transient if a node
+// has just restarted.
+func (m model) addNodeFacts(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
+	s := m.Evidence().Snapshot
+	hasRecentRestart := false
+	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Unreadable }) {
+		liveness := NodeLiveness(s, m.Status, node.ID)
+		table.Of(analyze.NumberedEntity("node", node.ID)).AddIfNotEmpty("liveness", string(liveness))
+		if uptime := s.Observations.Uptime(node.ID); uptime > 0 && uptime < restartSettleTime {
+			hasRecentRestart = true
+		}
+	}
+	if !hasRecentRestart {
+		return
+	}
+	for _, facts := range table {
+		if replicas, ok := facts["replicas"]; ok {
+			replicas.Transient = true
+			facts["replicas"] = replicas
+		}
+	}
+}
+
+// addProgressFacts adds the highest applied and archived LSN of each partition. live may be nil.
+func addProgressFacts(table analyze.FactTable, live *evidence.LiveState) {
+	if live == nil {
+		return
+	}
+	for _, processor := range live.Processors {
+		facts := table.Of(analyze.NumberedEntity("partition", processor.Partition))
+		facts.AddCounter("applied lsn", max(facts["applied lsn"].Number, uint64(processor.LastAppliedLSN)))
+		facts.AddCounter("snapshot lsn", max(facts["snapshot lsn"].Number, uint64(processor.ArchivedLSN)))
+	}
+}
+
+// redundantSettings are the server settings that other facts about the cluster and its nodes cover.
+var redundantSettings = []string{"advertised-address", "cluster-name", "location", "node-name", "roles"}
+
+// addSettingFacts adds the settings that running nodes reported, except those that have their
+// default on every node. live may be nil.
+func addSettingFacts(table analyze.FactTable, live *evidence.LiveState) {
+	if live == nil || len(live.Settings) == 0 {
+		return
+	}
+	releases := make(map[cluster.NodeID]string)
+	customized := make(map[string]analyze.Facts)
+	for i := range live.Settings {
+		setting := &live.Settings[i]
+		if _, ok := releases[setting.Node]; !ok {
+			releases[setting.Node] = table[analyze.NumberedEntity("node", setting.Node)]["release"].Text
+		}
+		standard, isKnown := defaults.Lookup(setting.Key, releases[setting.Node])
+		isDefault := isKnown && settingValue(setting).Equal(analyze.FactValue{Text: standard})
+		if !isDefault && customized[setting.Key] == nil && !slices.Contains(redundantSettings, setting.Key) {
+			customized[setting.Key] = make(analyze.Facts)
+		}
+	}
+	for i := range live.Settings {
+		if setting := &live.Settings[i]; customized[setting.Key] != nil {
+			customized[setting.Key][setting.Node.String()] = settingValue(setting)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(customized)) {
+		facts := customized[key]
+		values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.FactValue.Equal)
+		if len(facts) == len(releases) && len(values) == 1 {
+			facts = analyze.Facts{statediff.UniformValueFact: values[0]}
+		}
+		table[analyze.NamedEntity("setting", key)] = facts
+	}
+	table.Of(analyze.WholeCluster)["settings"] = analyze.NodeSetValue(slices.Collect(maps.Keys(releases)))
+}
+
+// secretText stands for a value that is secret as a whole.
+const secretText = "(secret)"
+
+func settingValue(setting *evidence.Setting) analyze.FactValue {
+	value := analyze.FactValue{Text: setting.Value}
+	if !setting.HasValue(setting.Value) { // the reader removed a secret
+		value.Text = cmp.Or(value.Text, secretText)
+		value.SecretHash = setting.Hash
+	} else if setting.Key == evidence.SettingMetadataAddresses { // their order is irrelevant
+		value.Text = strings.Join(slices.Sorted(slices.Values(setting.StringList())), ", ")
+	}
+	value.Text = strings.ToValidUTF8(value.Text, "\uFFFD")
+	value.Withheld = value.Text == serverconfig.Redacted || value.Text == secretText
+	return value
+}
+
+// addServiceFacts adds deployments, services and subscriptions. They have no secrets: the registry
+// keeps only the host of each endpoint.
+func addServiceFacts(table analyze.FactTable, registry *schema.Registry) {
+	for _, deployment := range registry.Deployments {
+		facts := table.Of(analyze.NamedEntity("deployment", deployment.ID))
+		facts.AddIfNotEmpty("endpoint", deployment.Endpoint.String())
+		var services []string
+		for _, service := range deployment.Services {
+			services = append(services, service.Name.String())
+		}
+		facts.Add("services", cmp.Or(strings.Join(services, " "), analyze.NoneText))
+	}
+	serviceCount := 0
+	for id, services := range registry.ServicesByDeployment() {
+		serviceCount += len(services)
+		for _, service := range services {
+			facts := table.Of(analyze.NamedEntity("service", service.Name))
+			facts.Add("deployment", fmt.Sprintf("%s, revision %d", id, service.Revision))
+		}
+	}
+	for _, subscription := range registry.Subscriptions {
+		facts := table.Of(analyze.NamedEntity("subscription", subscription.ID))
+		if subscription.Service != "" {
+			facts.Add("handler", subscription.Service.String()+"/"+subscription.Handler.String())
+		}
+	}
+	if registry.Document.Complete {
+		counts := table.Of(analyze.WholeCluster)
+		counts.Add("deployments", len(registry.Deployments))
+		counts.Add("services", serviceCount)
+		counts.Add("subscriptions", len(registry.Subscriptions))
+	}
+}

@@ -1,0 +1,13 @@
+// Package statediff compares two states of a Restate cluster.
+//
+// [StateOf] reduces the result of a check to a [State]: facts about entities (nodes, logs,
+// partitions, settings, services), and findings. [Compare] turns two states into a [Difference]:
+// events, which are changes of facts, and changes of findings. It reads nothing but the two states,
+// and creates no finding.
+//
+// A finding that disappears counts as resolved only if the later state is evidence of a repair. An
+// older export, another cluster and a failed export are not.
+//
+// The diff command compares the states of two captures. Package golden stores the durable part of a
+// state in a file.
+package statediff

@@ -1,0 +1,155 @@
+package statediff
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// existenceFact is the name of the fact that stands for the existence of an entity.
+const existenceFact = ""
+
+// A factKey identifies a fact of all entities of one kind.
+type factKey struct{ kind, name string }
+
+// factChanges collects the changes of each fact, before they are grouped into events.
+type factChanges map[factKey][]*FactChange
+
+func (changes factChanges) add(e analyze.Entity, fact string, before, after analyze.FactValue) {
+	key := factKey{e.Kind, fact}
+	changes[key] = append(changes[key], &FactChange{Entity: e.Name, ID: e.ID, Before: before, After: after})
+}
+
+// compareFacts sets Events, NoLongerCaptured and LogsVanished.
+func (c *comparer) compareFacts() {
+	c.NoLongerCaptured = []string{}
+	changes := make(factChanges)
+	countByKind := make(map[string]int)
+	nodes := comparableNodes(c.before, c.after)
+	for _, entity := range c.entities() {
+		countByKind[entity.Kind]++
+		if entity.Kind == "setting" {
+			c.compareSetting(entity, nodes, changes)
+		} else {
+			c.compareEntity(entity, changes)
+		}
+	}
+	// An outage is a change even if the earlier state did not observe the service.
+	service := c.after.Facts[Health][ServiceFact]
+	wasUnobserved := len(c.before.Facts) > 0 && c.before.Facts[Health][ServiceFact].Text == ""
+	if wasUnobserved && HealthValue(service.Text) == Outage {
+		changes.add(Health, ServiceFact, analyze.FactValue{Text: "unknown"}, service)
+	}
+	edits := factKey{"log", "nodes of segment"}
+	for _, id := range slices.Sorted(maps.Keys(c.before.Chains)) {
+		changes[edits] = append(changes[edits], editedSegments(c.before.Chains[id], c.after.Chains[id])...)
+	}
+	c.Events = changes.events(countByKind)
+	slices.Sort(c.NoLongerCaptured)
+	c.NoLongerCaptured = slices.Compact(c.NoLongerCaptured)
+}
+
+// entities returns the entities of both states, by kind and then in numeric order: N2 before N10.
+func (c *comparer) entities() []analyze.Entity {
+	entities := slices.AppendSeq(slices.Collect(maps.Keys(c.before.Facts)), maps.Keys(c.after.Facts))
+	slices.SortFunc(entities, func(a, b analyze.Entity) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
+	})
+	return slices.Compact(entities)
+}
+
+// compareEntity compares the existence and the facts of an entity that is not a setting.
+func (c *comparer) compareEntity(entity analyze.Entity, changes factChanges) {
+	present := analyze.FactValue{Text: "there"}
+	switch {
+	case c.before.IsKnownAbsent(entity):
+		changes.add(entity, existenceFact, analyze.FactValue{}, present)
+		return
+	case c.after.IsKnownAbsent(entity):
+		changes.add(entity, existenceFact, present, analyze.FactValue{})
+		c.LogsVanished = c.LogsVanished || entity.Kind == "log"
+		return
+	case c.after.Facts[entity] == nil:
+		c.NoLongerCaptured = append(c.NoLongerCaptured, entity.Kind)
+		return
+	}
+	for name, was := range c.before.Facts[entity] {
+		now, isKnown := c.after.Facts[entity][name]
+		if isKnown && isChanged(name, was, now) {
+			changes.add(entity, name, was, now)
+		}
+		if !isKnown && isDurableFact(entity.Kind, name) && name != ConfiguredServiceFact {
+			c.NoLongerCaptured = append(c.NoLongerCaptured, entity.Kind+" "+name)
+		}
+	}
+}
+
+// isChanged reports whether two values of the named fact differ. A transient fact without a value
+// differs from nothing.
+func isChanged(name string, was, now analyze.FactValue) bool {
+	isUnsettled := func(v analyze.FactValue) bool { return v.Transient && v.Text == "" }
+	if was.Equal(now) || isUnsettled(was) || isUnsettled(now) {
+		return false
+	}
+	return name != "fingerprint" || !isSameFingerprint(was.Text, now.Text)
+}
+
+// events groups the changes into events, the most significant first. The result is never nil.
+// countByKind has the number of entities of each kind.
+func (changes factChanges) events(countByKind map[string]int) []Event {
+	events := []Event{}
+	for _, spec := range factSpecs {
+		list := changes[factKey{spec.kind, spec.name}]
+		if slices.ContainsFunc(list, func(c *FactChange) bool { return c.Before.Transient || c.After.Transient }) {
+			spec.significance = SignificanceRoutine
+		}
+		events = append(events, spec.groupIntoEvents(list, countByKind[spec.kind])...)
+	}
+	slices.SortStableFunc(events, func(a, b Event) int {
+		return slices.Index(significanceOrder, a.Significance) - slices.Index(significanceOrder, b.Significance)
+	})
+	return events
+}
+
+// editedSegments returns a change for each segment whose nodeset differs between two versions of a
+// log. after may be nil.
+func editedSegments(before, after *snapshots.Log) []*FactChange {
+	if after == nil {
+		return nil
+	}
+	log := analyze.NumberedEntity("log", before.ID)
+	oldPlacements, newPlacements := segmentPlacements(before), segmentPlacements(after)
+	var changes []*FactChange
+	// Consecutive segments often share a placement, and then share their change too.
+	var lastOld, lastNew *snapshots.Placement
+	var change *FactChange
+	for _, index := range slices.Sorted(maps.Keys(oldPlacements)) {
+		was, now := oldPlacements[index], newPlacements[index]
+		if now == nil || slices.Equal(was.Nodeset, now.Nodeset) {
+			continue
+		}
+		if was != lastOld || now != lastNew {
+			lastOld, lastNew = was, now
+			change = &FactChange{log.Name, log.ID, analyze.NodeSetValue(was.Nodeset), analyze.NodeSetValue(now.Nodeset)}
+		}
+		if !change.Before.Equal(change.After) {
+			changes = append(changes, change)
+		}
+	}
+	return changes
+}
+
+// segmentPlacements returns the placements of a log's segments by segment index.
+func segmentPlacements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placement {
+	placements := make(map[cluster.SegmentIndex]*snapshots.Placement, len(log.Segments))
+	for i := range log.Segments {
+		if segment := &log.Segments[i]; segment.Placement != nil {
+			placements[segment.Index] = segment.Placement
+		}
+	}
+	return placements
+}

@@ -1,0 +1,149 @@
+package statediff
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// The values of a log's fact "state".
+const (
+	logOpen   = "open"
+	logSealed = "sealed"
+)
+
+// addMetadataFacts adds the facts that the metadata documents show. Golden files store their names
+// and values, so neither may change.
+func addMetadataFacts(table analyze.FactTable, s *snapshots.Snapshot) {
+	metadata := s.EffectiveMetadata()
+	addConfiguration(table.Of(analyze.WholeCluster), s)
+	if metadata.Nodes != nil {
+		addNodes(table, metadata.Nodes)
+	}
+	if metadata.Logs != nil {
+		addLogs(table, metadata.Logs)
+	}
+	if partitions := metadata.Partitions; partitions != nil {
+		if partitions.Document.Complete {
+			table.Of(analyze.WholeCluster).Add("partitions", partitions.Len())
+		}
+		hasExactKeys := !s.HasInexactNumbers(partitions.Document)
+		for partition := range partitions.All() {
+			facts := table.Of(analyze.NumberedEntity("partition", partition.ID))
+			if hasExactKeys {
+				facts.Add("keys", fmt.Sprintf("%d to %d", partition.Start, partition.End))
+			}
+		}
+	}
+	addEpochs(table, s)
+}
+
+// addConfiguration adds the identity of the cluster, and the settings in its metadata.
+func addConfiguration(facts analyze.Facts, s *snapshots.Snapshot) {
+	facts.AddIfNotEmpty("name", string(s.ClusterName()))
+	if s.Nodes != nil && s.Nodes.Fingerprint != 0 {
+		facts.Add("fingerprint", s.Nodes.Fingerprint)
+	}
+	if s.Logs != nil && s.Logs.DefaultProvider != nil {
+		provider := s.Logs.DefaultProvider
+		facts.Add("log provider", provider.Kind)
+		if provider.Kind == snapshots.Replicated {
+			facts.AddIfNotEmpty("log replication", provider.Replication.String())
+		}
+		facts.Add("nodeset size", provider.TargetNodesetSize)
+	}
+	if s.Partitions != nil && s.Partitions.Replication != (cluster.Replication{}) {
+		facts.Add("partition replication", s.Partitions.Replication)
+	}
+}
+
+func addNodes(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
+	registered := nodes.Registered(func(*snapshots.Node) bool { return true })
+	if nodes.Document.Complete {
+		table.Of(analyze.WholeCluster).Add("nodes", len(registered))
+	}
+	for _, node := range registered {
+		facts := table.Of(analyze.NumberedEntity("node", node.ID))
+		if node.Unreadable {
+			continue
+		}
+		facts.AddIfNotEmpty("name", string(node.Name))
+		facts.AddIfNotEmpty("address", string(node.Address))
+		facts.Add("roles", wording.Join(slices.Sorted(slices.Values(node.Roles)), " "))
+		facts.Add("location", cmp.Or(node.Location.String(), analyze.NoneText))
+		facts.AddIfNotEmpty("storage", string(node.StorageState))
+		facts.AddIfNotEmpty("worker", string(node.WorkerState))
+		facts.AddIfNotEmpty("metadata", string(node.MetadataServerState))
+		if node.Release.IsZero() { // nodes report their release only since Restate 1.6
+			facts.Add("release", "unknown")
+		} else {
+			facts.Add("release", node.Release)
+		}
+		if node.Generation.Generation > 0 {
+			facts.AddCounter("generation", uint64(node.Generation.Generation))
+		}
+	}
+}
+
+func addLogs(table analyze.FactTable, logs *snapshots.Logs) {
+	if logs.Document.Complete {
+		table.Of(analyze.WholeCluster).Add("logs", logs.Len())
+	}
+	for log := range logs.All() {
+		facts := table.Of(analyze.NumberedEntity("log", log.ID))
+		tail := log.Tail()
+		if tail == nil {
+			continue
+		}
+		if point := log.TrimPoint; point.Report != nil {
+			firstKept := max(point.LSN+1, log.Head().BaseLSN, 1)
+			facts.AddCounter("trim point", uint64(firstKept-1))
+		} else if logs.Document.Complete {
+			facts.AddCounter("head lsn", uint64(log.Head().BaseLSN))
+		}
+		if tail.Kind == snapshots.SealMarker {
+			facts.Add("state", logSealed)
+		} else {
+			facts.Add("state", logOpen)
+			facts.AddCounter("segment", uint64(tail.Index))
+		}
+		if tail.Placement != nil {
+			facts["nodes"] = analyze.NodeSetValue(tail.Placement.Nodeset)
+			facts.Add("replication", tail.Placement.Replication)
+		}
+	}
+}
+
+// addEpochs adds the leader, the replicas and the policies of each partition.
+func addEpochs(table analyze.FactTable, s *snapshots.Snapshot) {
+	for _, epoch := range s.Epochs {
+		facts := table.Of(analyze.NumberedEntity("partition", epoch.Partition))
+		if epoch.Leader != nil {
+			facts.Add("leader", epoch.Leader.Node.ID)
+		}
+		if epoch.Current != nil {
+			facts["replicas"] = analyze.NodeSetValue(epoch.Current.ReplicaSet)
+		}
+		if s.IsFromCache(documents.EpochMetadata) {
+			continue // cached epoch metadata does not include the policies
+		}
+		var policies []string
+		if epoch.PlacementFreeze != nil {
+			policies = append(policies, "placement frozen")
+		}
+		if epoch.LeadershipFreeze != nil {
+			policies = append(policies, "leadership frozen")
+		}
+		if epoch.Affinity != nil {
+			policies = append(policies, "leader pinned to "+epoch.Affinity.String())
+		}
+		facts.Add("policies", cmp.Or(strings.Join(policies, ", "), analyze.NoneText))
+	}
+}

@@ -1,0 +1,118 @@
+package golden
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+)
+
+// ClusterKey is the key by which Difference.Accept refers to all changes apart from findings. For
+// the key of a changed finding, see statediff.FindingChange.Key.
+const ClusterKey = "cluster"
+
+// Accept returns the accepted report with those changes applied for whose key isAccepted returns
+// true. The result has the name of the current capture. The facts of a new report are always
+// accepted.
+func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
+	acceptsCluster := d.filter == ""
+	if d.HasClusterChanges() {
+		acceptsCluster = d.filter != OnlyGone && isAccepted(ClusterKey)
+	}
+	next := &statediff.State{Facts: d.Accepted.Facts, Versions: d.Accepted.Versions}
+	if acceptsCluster {
+		next.Facts = d.settledFacts()
+	}
+	source := d.Current.Source
+	if d.IsDiscontinuous() && !acceptsCluster {
+		source = d.Accepted.Source
+	}
+	if !d.IsDiscontinuous() {
+		next.Versions.Nodes = cmp.Or(d.Current.Versions.Nodes, next.Versions.Nodes)
+		next.Versions.Logs = cmp.Or(d.Current.Versions.Logs, next.Versions.Logs)
+	}
+
+	changes := lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return isAccepted(c.Key()) })
+	if d.IsDiscontinuous() && acceptsCluster {
+		// A new history begins. The old findings go, or a later capture would resolve them.
+		next.Versions = d.Current.Versions
+		changes = append(changes, d.disappeared...)
+	}
+	next.Findings = slices.Concat(d.acceptSingleFindings(changes), d.acceptSets(changes))
+
+	// The documents are those on which the stored findings rest.
+	dropped := lists.Filter(changes, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
+	if len(dropped) >= len(d.disappeared) {
+		next.Documents = d.Current.Documents
+	} else if len(d.Accepted.Documents) > 0 {
+		next.Documents = lists.SortedUnion(d.Accepted.Documents, d.Current.Documents)
+	}
+	return &Golden{Capture: d.Current.Capture, Source: source, State: next}
+}
+
+// settledFacts returns the current facts, with the accepted value in place of each transient one.
+func (d *Difference) settledFacts() analyze.FactTable {
+	if d.IsNewReport || d.IsDiscontinuous() {
+		return d.Current.Facts
+	}
+	table := maps.Clone(d.Current.Facts)
+	for entity, facts := range d.Current.Facts {
+		for name, value := range facts {
+			if accepted, ok := d.Accepted.Facts[entity][name]; ok && value.Transient {
+				table[entity] = maps.Clone(table[entity])
+				table[entity][name] = accepted
+			}
+		}
+	}
+	return table
+}
+
+// acceptSingleFindings returns the accepted findings without a set, after the changes.
+func (d *Difference) acceptSingleFindings(changes []statediff.FindingChange) []statediff.Record {
+	findings := make(map[string]statediff.Record)
+	for _, f := range d.Accepted.Findings {
+		if f.Affected.IsZero() {
+			findings[f.Fingerprint] = f
+		}
+	}
+	for _, c := range changes {
+		if !c.Affected.IsZero() {
+			continue
+		}
+		if c.Kind.IsDisappearance() {
+			delete(findings, c.Fingerprint)
+		} else {
+			findings[c.Fingerprint] = c.Record
+		}
+	}
+	return slices.Collect(maps.Values(findings))
+}
+
+// acceptSets returns the accepted findings with a set, after the changes.
+func (d *Difference) acceptSets(changes []statediff.FindingChange) []statediff.Record {
+	sets := d.Accepted.AffectedSets()
+	for _, c := range changes {
+		set := sets[c.Identity()].Without(c.Affected)
+		if !c.Kind.IsDisappearance() {
+			set = lint.Union(set, c.Affected)
+		}
+		sets[c.Identity()] = set
+	}
+	// Several findings can share an identity. Each element goes to the first that has it.
+	var findings []statediff.Record
+	for _, f := range slices.Concat(d.Current.Findings, d.Accepted.Findings) {
+		part := sets[f.Identity()].Intersect(f.Affected)
+		if part.IsZero() {
+			continue
+		}
+		sets[f.Identity()] = sets[f.Identity()].Without(part)
+		part.Unit = f.Affected.Unit
+		f.Finding = nil
+		findings = append(findings, f.WithAffected(part))
+	}
+	return findings
+}

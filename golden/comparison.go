@@ -1,0 +1,106 @@
+package golden
+
+import (
+	"errors"
+	"io/fs"
+
+	"restate-lint/analyze"
+)
+
+// A ComparisonState is the outcome of comparing a capture's report with its golden file.
+type ComparisonState string
+
+// The values of ComparisonState.
+const (
+	Matching  ComparisonState = "matching"
+	Different ComparisonState = "different"
+	// Missing means that the capture has no golden file.
+	Missing ComparisonState = "missing"
+	// Unreadable means that the capture was not checked, or that its golden file cannot be read.
+	Unreadable ComparisonState = "unreadable"
+)
+
+// A Comparison is the result of comparing the report of one capture with a store.
+type Comparison struct {
+	Capture string `json:"capture"`
+	// Golden is the path of the golden file relative to its store, with forward slashes.
+	Golden string          `json:"golden"`
+	State  ComparisonState `json:"state"`
+	// Problem explains the states Missing and Unreadable.
+	Problem string `json:"problem,omitempty"`
+	// Difference is nil if no comparison was possible.
+	*Difference
+	// Unchecked is the reason why the capture was not checked, or nil. Such a capture can differ from
+	// its golden file, but neither matches nor replaces it.
+	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
+	// ReadErr is the error from reading the golden file, or nil.
+	ReadErr error `json:"-"`
+
+	// source is the Source of the capture, and acceptedSource that of its golden file.
+	source, acceptedSource string
+}
+
+// UnreadableComparison returns the result for a capture whose report could not be produced. problem
+// is the reason.
+func UnreadableComparison(name, problem string) *Comparison {
+	return &Comparison{Capture: name, Golden: relativePath(name), State: Unreadable, Problem: problem}
+}
+
+// Compare applies the store's redactions r to current, and compares the result with the golden file
+// that BaselineName selects. If that file is missing or has merge conflict markers, the whole
+// report is new. Compare does not modify the store.
+func (s Store) Compare(current *Golden, r Redactions) *Comparison {
+	baseline := s.BaselineName(current.Capture)
+	c := &Comparison{
+		Capture: current.Capture, Golden: relativePath(baseline), Unchecked: current.Unchecked, source: current.Source,
+	}
+	current = r.Apply(current)
+	accepted, err := s.Read(baseline)
+	if err == nil {
+		r.Apply(accepted) // a redaction whose placeholder is in the file counts as used
+		c.acceptedSource = accepted.Source
+		c.Difference = Compare(accepted, current)
+	}
+	if err == nil || c.Unchecked != nil {
+		c.decideState()
+		return c
+	}
+
+	c.ReadErr = err
+	if errors.Is(err, fs.ErrNotExist) {
+		c.State, c.Problem = Missing, "no golden file"
+	} else { // the wrapped error omits the path of the store
+		c.State, c.Problem = Unreadable, "the golden file cannot be read: "+errors.Unwrap(err).Error()
+	}
+	if c.State == Missing || errors.Is(err, ErrConflict) {
+		c.Difference = Compare(nil, current)
+	}
+	return c
+}
+
+// decideState sets the state of a comparison without a ReadErr.
+func (c *Comparison) decideState() {
+	switch {
+	case c.Difference != nil && c.HasChanges():
+		c.State = Different
+	case c.Unchecked != nil:
+		c.State, c.Problem = Unreadable, "not checked: "+c.Unchecked.Reason
+		c.Difference = nil
+	default:
+		c.State = Matching
+	}
+}
+
+// ApplyFilter is like Difference.ApplyFilter, and updates the state. With OnlyGone, a new report
+// has nothing that could be accepted.
+func (c *Comparison) ApplyFilter(filter ChangeFilter) {
+	if c.State == Different {
+		c.Difference.ApplyFilter(filter)
+		c.decideState()
+	} else if c.ReadErr != nil && filter == OnlyGone {
+		c.Difference = nil
+	}
+}
+
+// CanAccept reports whether the report may replace the golden file.
+func (c *Comparison) CanAccept() bool { return c.Difference != nil && c.Unchecked == nil }

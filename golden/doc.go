@@ -1,0 +1,16 @@
+// Package golden stores the accepted reports of clusters in golden files, and compares later reports
+// with them. It backs the golden commands and package goldentest.
+//
+// A [Golden] is the report of one capture, reduced to its stable parts: the facts about each entity,
+// such as a node, and the findings with the exact segments, logs or partitions that they affect. It
+// omits values that change in normal operation, settings that have their default, all wording, and
+// rules without findings.
+//
+//   - [FromResult] makes a Golden from the result of a check, and [Decode] from a file.
+//   - [Compare] returns the [Difference] between two of them. It needs no capture.
+//   - [Difference.Accept] applies some or all of the changes.
+//   - A [Store] is a directory of golden files. It selects the file for a capture, and writes files.
+//
+// Golden files outlive releases. They have a version of their own, and Decode reads every version
+// since 3.
+package golden

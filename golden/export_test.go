@@ -1,0 +1,5 @@
+package golden
+
+var RelativePath = relativePath
+
+const FileVersion = fileVersion

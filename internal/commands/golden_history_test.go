@@ -1,0 +1,251 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testpath"
+)
+
+// readGoldens returns the content of each file in the directory goldens.
+func readGoldens(t *testing.T) map[string]string {
+	t.Helper()
+	files := make(map[string]string)
+	err := filepath.WalkDir("goldens", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		files[path] = string(content)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// mustNotWrite is like mustExit, and also fails if the command changes the directory goldens.
+func mustNotWrite(t *testing.T, commandLine string, code int) string {
+	t.Helper()
+	before := readGoldens(t)
+	out := mustExit(t, commandLine, code)
+	if !maps.Equal(before, readGoldens(t)) {
+		t.Errorf("%s changed the golden files:\n%s", commandLine, out)
+	}
+	return out
+}
+
+// realHistories returns the paths of the captures of several clusters, each in the order of time.
+func realHistories(t *testing.T) [][]string {
+	t.Helper()
+	dir, err := filepath.Abs(testpath.Captures(""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var histories [][]string
+	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "unknown-node-1.7.12"} {
+		steps, _ := filepath.Glob(filepath.Join(dir, "exports", series, "?-*"))
+		if len(steps) < 2 {
+			t.Fatal(series, "is no history")
+		}
+		histories = append(histories, steps)
+	}
+	for _, pair := range []string{
+		"changes/returned-node/%s/prod.tar.gz", "changes/lowered-replication/%s/prod.tar.gz",
+		"changes/lost-voter/%s/prod.tar.gz", "changes/restarts/%s/prod.tar.gz",
+		"nodesets/id-reused-empty-disk/%s-documents.tar.gz",
+	} {
+		histories = append(histories, []string{
+			filepath.Join(dir, fmt.Sprintf(pair, "before")), filepath.Join(dir, fmt.Sprintf(pair, "after")),
+		})
+	}
+	return histories
+}
+
+// copyToCaptures copies a directory or an archive to captures/NAME.
+func copyToCaptures(t *testing.T, source, name string) {
+	t.Helper()
+	target := filepath.Join("captures", name)
+	content, err := os.ReadFile(source)
+	if isDir(source) {
+		err = os.CopyFS(target, os.DirFS(source))
+	} else {
+		err = errors.Join(err, os.MkdirAll("captures", 0o700), os.WriteFile(target+".tar.gz", content, 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+var suggestedAccept = regexp.MustCompile(`: to (?:accept|delete) .*, run: restate-lint (golden accept .*)`)
+
+// Each history ends with a return to its first, older capture.
+func TestGoldenCheck_PassesAfterSuggestedCommand(t *testing.T) {
+	namings := map[string]func(step int) string{
+		"overwritten": func(int) string { return "prod" },
+		"renamed":     func(step int) string { return fmt.Sprint("prod-", step) },
+		"dated":       func(step int) string { return fmt.Sprintf("prod-2026-12-%02d", step+1) },
+	}
+	failures := 0
+	for _, history := range realHistories(t) {
+		for naming, nameOf := range namings {
+			for _, only := range []string{"all", "new", "gone"} {
+				t.Chdir(t.TempDir())
+				check := "golden check captures/... --only " + only
+				for step, source := range append(history, history[0]) {
+					if naming != "dated" && os.RemoveAll("captures") != nil {
+						t.Fatal("the captures cannot be deleted")
+					}
+					copyToCaptures(t, source, nameOf(step))
+					code, _, hints := runBuffered(strings.Fields(check))
+					if code == 0 {
+						continue
+					}
+					failures++
+					suggested := suggestedAccept.FindAllStringSubmatch(hints, -1)
+					if len(suggested) != 1 {
+						t.Fatalf("%s, %s: %s does not suggest one command:\n%s", source, naming, check, hints)
+					}
+					mustExit(t, suggested[0][1], 0)
+					mustExit(t, check, 0)
+				}
+			}
+		}
+	}
+	if failures < 150 {
+		t.Errorf("only %d checks failed", failures)
+	}
+}
+
+// raiseVersions returns the export with higher versions, as after a restart and a trim of nothing.
+func raiseVersions(export twoDocuments) twoDocuments {
+	raised := make(twoDocuments)
+	for name, content := range export {
+		raised[name] = strings.Replace(content, `"version": `, `"version": 1`, 1)
+	}
+	return raised
+}
+
+func TestGoldenAccept_HigherVersionsChangeNoFile(t *testing.T) {
+	_, removed, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	removed.writeTo(t, "captures/prod-2026-12-01")
+	mustExit(t, "golden accept captures/...", 0)
+	for _, name := range []string{"prod-2026-12-02", "prod-2026-12-01"} {
+		raiseVersions(removed).writeTo(t, "captures/"+name)
+		mustExit(t, "golden check captures/...", 0)
+		mustNotWrite(t, "golden accept --prune captures/...", 0)
+	}
+}
+
+func TestGolden_OlderExportResolvesNothing(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	now := raiseVersions(removed)
+	for _, older := range []twoDocuments{
+		healthy,
+		removed,
+		{nodesFile: healthy[nodesFile], logsFile: now[logsFile]},
+		{nodesFile: now[nodesFile], logsFile: healthy[logsFile]},
+	} {
+		t.Chdir(t.TempDir())
+		now.writeTo(t, "now/prod")
+		older.writeTo(t, "prod")
+		mustExit(t, "golden accept now/prod", 0)
+		for _, command := range []string{
+			"golden check", "golden check --only new", "golden check --only gone", "diff now/prod",
+			"golden accept", "golden accept --only new", "golden accept --only gone --allow-new-errors",
+		} {
+			out := mustNotWrite(t, command+" prod", 1)
+			if claimsRepair.MatchString(out) || strings.Contains(out, "joined") || !strings.Contains(out, "older export") {
+				t.Errorf("%s:\n%s", command, out)
+			}
+		}
+		// After a restore, the older state is the truth.
+		mustExit(t, "golden accept --allow-new-errors prod", 0)
+		mustExit(t, "golden check prod", 0)
+	}
+}
+
+func TestGolden_TrimResolvesFindingOfReturnedNode(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	removed.writeTo(t, "prod")
+	mustExit(t, "golden accept prod", 0)
+	var chains []string
+	for log := range 4 {
+		params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[1,2,4]}`,
+			uint64(log)<<32|50)
+		chains = append(chains, fmt.Sprintf(`[%d,{"chain":[[9000,{"kind":"replicated","index":50,"params":%q}]]}]`, log, params))
+	}
+	logs := `{"version": 100,"logs":[` + strings.Join(chains, ",") + "]}"
+	raiseVersions(twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}).writeTo(t, "prod")
+	if out := mustExit(t, "golden check --only gone prod", 1); !strings.Contains(out, "N4: 6 segments") {
+		t.Error(out)
+	}
+}
+
+func TestGoldenAccept_OnlyTheFirstRecordsErrors(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	for name, prepare := range map[string]func() error{
+		"renamed":  func() error { return os.Rename("captures/prod", "captures/production") },
+		"deleted":  func() error { return os.Remove("goldens/prod.golden.json") },
+		"conflict": func() error { return os.WriteFile("goldens/prod.golden.json", []byte("<<<<<<< HEAD\n"), 0o600) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			healthy.writeTo(t, "captures/prod")
+			removed.writeTo(t, "captures/staging")
+			mustExit(t, "golden accept captures/...", 0)
+			removed.writeTo(t, "captures/prod")
+			healthy.writeTo(t, "captures/added")
+			if err := prepare(); err != nil {
+				t.Fatal(err)
+			}
+			mustNotWrite(t, "golden accept --prune captures/...", 1)
+			mustNotWrite(t, "golden accept --only new captures/...", 1)
+			mustExit(t, "golden accept --key cluster captures/...", 1)
+			mustNotWrite(t, "golden accept --prune captures/...", 1)
+			mustExit(t, "golden accept --allow-new-errors --prune captures/...", 0)
+			mustExit(t, "golden check captures/...", 0)
+		})
+	}
+}
+
+func TestGoldenAccept_StopsAtTheFirstFailedStage(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "captures/prod")
+	healthy.writeTo(t, "captures/old")
+	mustExit(t, "golden accept captures/...", 0)
+	removed.writeTo(t, "captures/prod")
+	const accept = "golden accept --allow-new-errors --prune captures/..."
+
+	// Beside a failed export, a mistyped redaction could not be detected.
+	twoDocuments{nodesFile: healthy[nodesFile], logsFile: "null"}.writeTo(t, "captures/old")
+	mustNotWrite(t, accept, 3)
+
+	// The orphan stays if a write fails.
+	if err := errors.Join(os.RemoveAll("captures/old"), os.Chmod("goldens/prod.golden.json", 0o400)); err != nil {
+		t.Fatal(err)
+	}
+	mustNotWrite(t, accept, 3)
+}
+
+func TestGoldenCheck_NamesThePathThatWasAccepted(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "captures/prod")
+	mustExit(t, "golden accept captures/...", 0)
+	out := mustExit(t, "golden check", 1)
+	if !strings.Contains(out, "was accepted for captures/...") || suggestedAccept.MatchString(out) {
+		t.Error(out)
+	}
+}
