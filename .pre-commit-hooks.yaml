@@ -22,5 +22,5 @@
   name: restate-lint check of configurations
   description: check restate.toml and compose files before they are deployed
   language: golang
-  entry: restate-lint check --fail-on warning
+  entry: restate-lint check --fail-on warning --skip-unrelated
   files: '(^|/)(restate[^/]*\.toml|(docker-)?compose[^/]*\.ya?ml)$'

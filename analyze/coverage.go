@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/outcome"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -28,49 +29,71 @@ type Coverage struct {
 
 // Unchecked is the reason why the absence of findings in a capture proves nothing.
 type Unchecked struct {
-	Cause UncheckedCause `json:"cause"`
+	Cause outcome.Cause `json:"cause"`
 	// Reason is a clause, such as "bifrost_config lists no log". It may quote the capture.
 	Reason string `json:"reason"`
 }
 
-// An UncheckedCause classifies why a capture was not checked.
-type UncheckedCause string
-
-const (
-	// UnreadableInput means that input was supplied, but could not be read or understood.
-	UnreadableInput UncheckedCause = "unreadable"
-	// FailedExport means that the nodes or the logs were requested, and not all were returned.
-	FailedExport UncheckedCause = "failed-export"
-	// PartialExport means that the nodes or the logs were not requested, as far as the input shows.
-	PartialExport UncheckedCause = "partial-export"
-)
+// Outcome returns u as an outcome, which is passed if u is nil.
+func (u *Unchecked) Outcome() outcome.Outcome {
+	if u == nil {
+		return outcome.Pass()
+	}
+	return outcome.Unchecked(u.Cause, u.Reason)
+}
 
 // WhyUnchecked decides whether the capture s can be checked, whichever rules run. It returns nil if
 // all its files were understood, and all its nodesets can be compared with the nodes. Other evidence
 // may be missing. Server configurations alone describe no cluster, and need no nodesets.
 //
-// If the result is not nil, no command may pass the capture. Only a comparison of two partial
-// exports still has an answer: see statediff.Difference.Unchecked.
+// If the result is not nil, no command may pass the capture.
 func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
 	if reason := whyUnreadable(s); reason != "" {
-		return &Unchecked{UnreadableInput, reason}
+		return &Unchecked{outcome.Unreadable, reason}
 	}
-	switch verified, unverified := verifyPastedMembers(s); {
+	switch {
+	case s.Origin.HasOnlySettings && !s.IsFullyCaptured(documents.ServerConfigs):
+		return &Unchecked{outcome.NoServer, "no Restate server was recognized"}
 	case s.Origin.HasOnlySettings:
-	case s.Nodes != nil && s.Logs != nil:
-		if !s.IsFullyCaptured(documents.NodesConfig) || !s.IsFullyCaptured(documents.BifrostConfig) {
-			return &Unchecked{FailedExport, "the list of nodes or of logs is incomplete"}
-		}
-		// Restate creates a log for each partition, and never deletes a log.
-		if s.Logs.Len() == 0 && !s.HasNoPartitions() {
-			return &Unchecked{FailedExport, "bifrost_config lists no log"}
-		}
+		return nil
+	case s.Nodes != nil && !s.IsFullyCaptured(documents.NodesConfig):
+		return &Unchecked{outcome.FailedExport, "the input may not list all nodes"}
+	case s.Logs != nil && !s.IsFullyCaptured(documents.BifrostConfig):
+		return &Unchecked{outcome.FailedExport, "the input may not list all log segments"}
+	case s.Nodes == nil || s.Logs == nil:
+		return whyUncheckedWithoutDocument(s)
+	case s.Logs.Len() == 0 && !s.HasNoPartitions(): // each partition has a log, and no log is ever deleted
+		return &Unchecked{outcome.FailedExport, "bifrost_config lists no log"}
+	}
+	return nil
+}
+
+// WhyClusterUnchecked is like WhyUnchecked, for a question about the cluster as a whole. Neither
+// server configurations nor pasted tables can answer such a question.
+func WhyClusterUnchecked(s *snapshots.Snapshot) *Unchecked {
+	if s.Nodes != nil && s.Logs != nil {
+		return WhyUnchecked(s)
+	}
+	return cmp.Or(WhyUnchecked(s), &Unchecked{outcome.PartialExport, reasonMissingDocument})
+}
+
+const reasonMissingDocument = "nodesets need both nodes_config and bifrost_config"
+
+// whyUncheckedWithoutDocument is WhyUnchecked for a capture that lacks the nodes configuration or
+// the log metadata. Pasted tables can stand in for either.
+func whyUncheckedWithoutDocument(s *snapshots.Snapshot) *Unchecked {
+	verified, unverified := verifyPastedMembers(s)
+	switch {
 	case !verified && hasFailedExport(s):
-		return &Unchecked{FailedExport, "the export of nodes_config or bifrost_config returned no document"}
+		return &Unchecked{outcome.FailedExport, "the export of nodes_config or bifrost_config returned no document"}
 	case !verified:
-		return &Unchecked{PartialExport, "nodesets need both nodes_config and bifrost_config"}
-	case unverified || s.Logs == nil && s.Partial.LacksNodesets || s.Origin.ShowsNodesDown:
-		return &Unchecked{PartialExport, "the pasted output is incomplete, or shows nodes that are down"}
+		return &Unchecked{outcome.PartialExport, reasonMissingDocument}
+	case unverified:
+		return &Unchecked{outcome.PartialExport, "the pasted output does not list all nodes"}
+	case s.Logs == nil && s.Partial.LacksNodesets:
+		return &Unchecked{outcome.PartialExport, "the pasted output omits some log segments"}
+	case s.Origin.ShowsNodesDown:
+		return &Unchecked{outcome.PartialExport, "the pasted output shows nodes that are down"}
 	}
 	return nil
 }
@@ -109,9 +132,12 @@ func whyUnreadable(s *snapshots.Snapshot) string {
 // hasFailedExport reports whether the capture s, which lacks the nodes configuration or the log
 // metadata, shows an attempt to get it.
 func hasFailedExport(s *snapshots.Snapshot) bool {
-	return s.Origin.HasCaptureRecord || s.Origin.NoNodeResponded || slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
-		return gap.Source != "" && (gap.Kind == "" && gap.KeyNotFound || gap.Kind == documents.NodesConfig || gap.Kind == documents.BifrostConfig)
-	})
+	isFailed := func(gap documents.Gap) bool {
+		isNullFile := gap.Kind == "" && gap.KeyNotFound
+		mayBeDocument := isNullFile || gap.Kind == documents.NodesConfig || gap.Kind == documents.BifrostConfig
+		return gap.Source != "" && mayBeDocument
+	}
+	return s.Origin.HasCaptureRecord || s.Origin.NoNodeResponded || slices.ContainsFunc(s.Gaps, isFailed)
 }
 
 // verifyPastedMembers reports whether s shows the presence or absence of some nodeset members, and

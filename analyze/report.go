@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -27,6 +28,8 @@ type CaptureFailure struct {
 	// Path has the same meaning as Result.Path.
 	Path   string
 	Reason string
+	// Cause classifies Reason, unless Crashed is set. The zero value means outcome.Unreadable.
+	Cause outcome.Cause
 	// Crashed is true if the failure is a bug in restate-lint.
 	Crashed bool
 }
@@ -100,6 +103,9 @@ type Result struct {
 	Gaps       []Gap
 	// Coverage says what was read from loose files, and what the nodeset check lacks.
 	Coverage Coverage
+	// Outcome says whether the capture meets Criteria. Decide sets both.
+	Outcome  outcome.Outcome
+	Criteria Criteria
 	// Outcomes has one entry for every selected rule, sorted by rule id.
 	Outcomes []Outcome
 	// Findings is sorted by descending severity, then by rule and subject.

@@ -54,5 +54,6 @@ func (c *Checker) Check(target cluster.Release) *Result {
 	r.IsDataRiskSuppressed = r.suppressesDataRisk()
 	r.plan()
 	r.Verdict = r.conclude()
+	r.Decide(Criteria{})
 	return r
 }

@@ -14,8 +14,9 @@ import (
 // MayStop decides whether the nodes ids may stop at the same time, keeping their disks. budget
 // limits a series of such questions.
 func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decision {
+	isUnchecked := r.Coverage.Unchecked != nil || r.IsPartialExport()
 	return r.Health.Decide(r.Health.LossWithout(budget, ids...),
-		health.Objections{IsForbidden: r.ForbidsRestart(ids...), IsUnchecked: r.Coverage.Unchecked != nil})
+		health.Objections{IsForbidden: r.ForbidsRestart(ids...), IsUnchecked: isUnchecked})
 }
 
 // ForbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of the

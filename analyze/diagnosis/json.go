@@ -60,8 +60,8 @@ func NewHealthJSON(st *health.Status) HealthJSON {
 		}
 	}
 	return HealthJSON{
-		Service: st.Service, Data: st.Data, Basis: st.Basis,
-		Observer: st.Observer, FaultTolerance: st.FaultTolerance, Inconclusive: st.Inconclusive,
+		Service: st.Availability, Data: st.Data, Basis: st.Basis,
+		Observer: st.Observer, FaultTolerance: st.ObservedFaultTolerance(), Inconclusive: st.Inconclusive,
 		Conditions: st.Conditions, Unresponsive: st.Unresponsive, PossiblyRunning: st.PossiblyRunning,
 		Impaired: impaired, Metadata: st.Metadata, Logs: st.Logs,
 		Partitions: st.Partitions, PartitionsUnobserved: st.PartitionsUnobserved, RedundancyIncomplete: st.RedundancyIncomplete,

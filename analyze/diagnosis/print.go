@@ -51,6 +51,7 @@ func AddResult(p *page.Page, r *Result) {
 		if r.IsPartialExport() && !p.ShowAll {
 			addUnreadableSummary(p, r)
 		}
+		addOutcome(p, r)
 		return // there was nothing to check, so a count of findings would mislead
 	}
 	if hasFindings || p.ShowAll || needsAttention {
@@ -61,6 +62,7 @@ func AddResult(p *page.Page, r *Result) {
 		addUnreadableSummary(p, r)
 		addUndecidedSummary(p, r)
 	}
+	addOutcome(p, r)
 }
 
 // IsUrgent reports whether the plan of r comes before anything else: there is an outage, or a
@@ -258,6 +260,7 @@ func UndecidedBlocks(r *Result) []*page.Block {
 // missing evidence that could change the verdict.
 func CaveatBlocks(r *Result) []*page.Block {
 	p := &page.Page{Options: page.Options{ShowAll: true}}
+	addOutcome(p, r)
 	report.AddRuleCrashes(p, &r.Result)
 	addUnreadableSummary(p, r)
 	addUndecidedSummary(p, r)

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -174,6 +175,7 @@ func (r *Result) conclude() Verdict {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(problems)
 	case status.Service == health.ServiceUnknown && v.Severity == lint.Note && r.IsPartialExport() && !incomplete,
+		v.Severity == lint.Note && isAssumedAvailable(status) && r.Coverage.Unchecked != nil && !incomplete,
 		v.Severity == 0 && r.Coverage.Unchecked != nil && !incomplete:
 		v = coverageVerdict(r.Coverage)
 	case v.Severity > 0:
@@ -212,7 +214,7 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 	case unchecked == nil || worst.Severity == lint.Error:
 	case StatusSeverity(status) == 0:
 		label, sentences = NotCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
-	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == analyze.UnreadableInput:
+	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == outcome.Unreadable:
 		label = NotCheckedLabel + ", " + countWorst(problems)
 	}
 	v := composeVerdict(label, sentences)

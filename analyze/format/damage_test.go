@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/gather"
@@ -107,7 +108,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 			tried++
 			files[name] = &fstest.MapFile{Data: damages[tried%len(damages)](whole.Data)}
 			result := check()
-			if unchecked := result.Coverage.Unchecked; unchecked == nil || unchecked.Cause != analyze.UnreadableInput {
+			if unchecked := result.Coverage.Unchecked; unchecked == nil || unchecked.Cause != outcome.Unreadable {
 				t.Errorf("%s: %s is damaged, but what is unchecked is %+v", capture, name, unchecked)
 			}
 			for _, f := range format.Formats() {

@@ -126,6 +126,9 @@ var documentedRules = []*lint.Rule{rules.Find("metadata-corrupt"), rules.Find("n
 
 func TestFormats_ComprehensiveReport(t *testing.T) {
 	report := comprehensiveReport(t)
+	for _, r := range report.Captures {
+		r.Decide(diagnosis.Criteria{Criteria: analyze.Criteria{FailOn: lint.Warning}})
+	}
 	for _, f := range format.Formats() {
 		if f.Name == "json" {
 			continue // JSON has its own golden files
@@ -133,10 +136,9 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 		var first, second bytes.Buffer
 		for _, out := range []*bytes.Buffer{&first, &second} {
 			options := format.Options{
-				Tool:   report.Tool,
-				Rules:  documentedRules,
-				FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning },
-				Text:   page.Options{MultipleCaptures: true},
+				Tool:  report.Tool,
+				Rules: documentedRules,
+				Text:  page.Options{MultipleCaptures: true},
 			}
 			if f.Name == "html" {
 				options.Rules = rules.All() // the HTML page documents the rule of each finding
@@ -379,14 +381,7 @@ func assertWellFormedSARIF(t *testing.T, out []byte, report *checkRun) {
 			}
 		}
 	}
-	names := make(map[text.Untrusted]bool) // each distinct capture name has one run
-	for _, r := range report.Captures {
-		names[r.Name] = true
-	}
-	for _, f := range report.Failures {
-		names[f.Capture] = true
-	}
-	if err := json.Unmarshal(out, &log); err != nil || len(log.Runs) != max(len(names), 1) {
+	if err := json.Unmarshal(out, &log); err != nil || len(log.Runs) != 1 {
 		t.Fatal(len(log.Runs), err)
 	}
 	results := report.Summary.Error + report.Summary.Warning + report.Summary.Note
@@ -420,6 +415,9 @@ func assertWellFormedSARIF(t *testing.T, out []byte, report *checkRun) {
 func assertWellFormedJUnit(t *testing.T, out []byte, report *checkRun) {
 	tests, want := 0, len(report.Failures)
 	for _, r := range report.Captures {
+		if !r.Outcome.IsComplete() {
+			want++
+		}
 		want += 1 + len(r.Outcomes) // one extra test case for the cluster status
 		for _, gap := range r.Gaps {
 			if gap.Source != "" && !gap.Null {

@@ -30,7 +30,13 @@ type githubLine struct {
 
 // githubUrgencies rank the cluster status and outages above read errors, because one truncated
 // archive can use up all ten annotations.
-var githubUrgencies = map[noteKind]int{statusNote: outageUrgency + 1, unreadableNote: 1, captureFailureNote: 1, ruleCrashNote: 1}
+var githubUrgencies = map[noteKind]int{
+	statusNote:     outageUrgency + 1,
+	unreadableNote: 1,
+	notCheckedNote: 1,
+	failedNote:     1,
+	ruleCrashNote:  1,
+}
 
 const outageUrgency = 2
 

@@ -13,7 +13,7 @@ import (
 )
 
 // gitlabFormat writes a GitLab code quality report. GitLab compares fingerprints with the target
-// branch and considers absent issues fixed, so undecided rules are reported as issues too. The
+// branch and considers absent issues fixed, so a capture that was not checked is an issue. The
 // effects of a problem are part of the issue of its cause.
 var gitlabFormat = Format{Name: "gitlab", Usage: "GitLab's code quality report", makePrinter: collectingPrinter(gitlabIssues, writeGitLab)}
 
@@ -49,7 +49,7 @@ func gitlabIssues(_ Options, r *diagnosis.Result, notes []captureNote) (issues [
 		issues = append(issues, issue)
 	}
 	for _, n := range notes {
-		if n.severity > 0 || n.kind == undecidedNote {
+		if n.severity > 0 {
 			add(string(n.kind), n.fingerprint, n.severity, n.severity == lint.Error, text.Position{File: n.file}, n.text)
 		}
 	}

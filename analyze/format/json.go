@@ -39,7 +39,7 @@ func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 	p.End = func(total *report.Tally) error {
 		frame, err := escape.MarshalJSON(Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []diagnosis.ResultJSON{},
-			Failures:      lists.Map(total.Failures, func(f analyze.CaptureFailure) report.Failure { return report.Failure(f) }),
+			Failures:      lists.Map(total.Failures, report.NewFailure),
 			ConfigNotices: total.Remarks, Summary: report.Summary(total.Summary),
 		}, "", "  ")
 		if err != nil {

@@ -52,22 +52,20 @@ type (
 	}
 )
 
-func junitSuites(options Options, r *diagnosis.Result, notes []captureNote) []junitSuite {
-	failOn := lint.Error
-	if options.FailOn != nil && r.Health != nil {
-		failOn = options.FailOn(r)
-	}
+func junitSuites(_ Options, r *diagnosis.Result, notes []captureNote) []junitSuite {
 	suite := junitSuite{Name: r.Name.String()}
 	for _, n := range notes {
 		test := junitCase{Class: junitClassEscaper.Replace(suite.Name), Name: n.name}
 		switch {
-		case n.kind == unreadableNote, n.kind == captureFailureNote:
+		case n.kind == unreadableNote, n.kind == notCheckedNote:
 			test.Error = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
+		case n.kind == failedNote:
+			test.Failure = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
 		case n.kind == ruleCrashNote, n.kind == undecidedNote:
 			continue // reported by the rule's own test case
 		case n.kind == gapNote, r.Health.Service == health.ServiceUnknown && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
-		case r.Health.Service == health.Outage && failOn <= lint.Error:
+		case r.HasFailingOutage():
 			test.Failure = &junitProblem{string(health.Outage), r.Verdict.Text(), junitText{n.text}}
 		default:
 			test.Out = &junitText{n.text}
@@ -76,7 +74,7 @@ func junitSuites(options Options, r *diagnosis.Result, notes []captureNote) []ju
 	}
 	problems := r.Problems
 	for i := range r.Outcomes {
-		suite.add(junitRuleCase(r, &r.Outcomes[i], problems, failOn))
+		suite.add(junitRuleCase(r, &r.Outcomes[i], problems))
 	}
 	return []junitSuite{suite}
 }
@@ -99,11 +97,11 @@ func (s *junitSuite) add(test junitCase) {
 }
 
 // junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
-// problem of at least severity failOn. The rule's other findings go to system-out.
-func junitRuleCase(r *diagnosis.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn lint.Severity) junitCase {
+// problem that fails the capture. The rule's other findings go to system-out.
+func junitRuleCase(r *diagnosis.Result, o *analyze.Outcome, problems []*analyze.Problem) junitCase {
 	test := junitCase{Class: junitClassEscaper.Replace(r.Name.String()), Name: o.Rule}
 	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == o.Rule })
-	failing := i >= 0 && problems[i].Severity >= failOn
+	failing := i >= 0 && r.Criteria.Fails(problems[i].Severity)
 	var others []*lint.Finding
 	for k := range r.Findings {
 		if f := &r.Findings[k]; f.Rule == o.Rule && (!failing || f.Suppressed != nil || len(f.CausedBy) > 0) {

@@ -24,7 +24,7 @@ func TestJUnitFindings_CountsThoseBeyondLimit(t *testing.T) {
 
 func TestJUnitRuleCase_SkipsSuppressedRule(t *testing.T) {
 	for state, skipped := range map[analyze.OutcomeState]bool{analyze.Passed: false, analyze.Suppressed: true} {
-		got := junitRuleCase(new(diagnosis.Result), &analyze.Outcome{Rule: "r", State: state}, nil, lint.Error)
+		got := junitRuleCase(new(diagnosis.Result), &analyze.Outcome{Rule: "r", State: state}, nil)
 		if (got.Skipped != nil) != skipped || got.Failure != nil {
 			t.Errorf("%s: %+v", state, got)
 		}

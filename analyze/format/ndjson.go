@@ -6,7 +6,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
@@ -30,11 +32,12 @@ type NDJSONRow struct {
 	Capture string `json:"capture"`
 	Cluster string `json:"cluster"`
 	// null if unknown, so that the column keeps its timestamp type
-	CapturedAt *time.Time `json:"captured_at"`
-	Service    string     `json:"service"`
-	Data       string     `json:"data"`
+	CapturedAt *time.Time    `json:"captured_at"`
+	Outcome    outcome.State `json:"outcome"`
+	Service    string        `json:"service"`
+	Data       string        `json:"data"`
 	// Kind is "health" for the first row of a capture. Later rows are "finding", "suppressed",
-	// "undecided", "crashed", "unreadable" or "gap".
+	// "undecided", "not-checked", "failed", "crashed", "unreadable" or "gap".
 	Kind        string `json:"kind"`
 	Rule        string `json:"rule"`
 	Severity    string `json:"severity"`
@@ -79,7 +82,8 @@ func resultRows(r *diagnosis.Result) []NDJSONRow {
 	for i := range rows {
 		row := &rows[i]
 		row.Capture, row.Cluster = string(r.Name), string(r.ClusterName)
-		row.Service, row.Data = string(r.Health.Service), string(r.Health.Data)
+		row.Service, row.Data = string(r.Health.Availability), string(r.Health.Data)
+		row.Outcome = r.Outcome.State
 		if !r.CapturedAt.IsZero() {
 			row.CapturedAt = &r.CapturedAt
 		}
@@ -91,6 +95,9 @@ func failureRows(failures []analyze.CaptureFailure) (rows []NDJSONRow) {
 	for _, f := range failures {
 		rows = append(rows, NDJSONRow{
 			Capture:  string(f.Capture),
+			Outcome:  f.Outcome().State,
+			Service:  string(health.ServiceUnknown),
+			Data:     string(health.DataUnknown),
 			Kind:     string(unreadableNote),
 			Severity: lint.Error.String(),
 			Title:    f.Reason,

@@ -1,12 +1,14 @@
 package format
 
 import (
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
@@ -18,12 +20,13 @@ import (
 type noteKind string
 
 const (
-	statusNote         noteKind = "health"
-	ruleCrashNote      noteKind = "crashed"
-	captureFailureNote noteKind = "not-checked"
-	unreadableNote     noteKind = "unreadable"
-	gapNote            noteKind = "gap"
-	undecidedNote      noteKind = "undecided"
+	statusNote     noteKind = "health"
+	ruleCrashNote  noteKind = "crashed"
+	notCheckedNote noteKind = "not-checked"
+	failedNote     noteKind = "failed"
+	unreadableNote noteKind = "unreadable"
+	gapNote        noteKind = "gap"
+	undecidedNote  noteKind = "undecided"
 )
 
 // title returns the kind with spaces instead of hyphens.
@@ -48,13 +51,14 @@ func (n captureNote) isResult(r *diagnosis.Result) bool {
 	return n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage || r.Health.Service == health.ServiceUnknown)
 }
 
-// captureNotes returns the notes for r: the verdict first, then crashed rules, gaps and
-// undecided rules.
+// captureNotes returns the notes for r: the verdict first, then the outcome, crashed rules, gaps
+// and undecided rules.
 func captureNotes(r *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(r.Health)
 	verdict := appendStep(r.Verdict.WithCaveats(), wording.If(r.Verdict.Severity > 0, report.Legend(page.Options{}, r.NodeNames, report.InvolvedNodes(&r.Result))))
 	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
+	notes = append(notes, outcomeNotes(r)...)
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",
@@ -79,6 +83,20 @@ func captureNotes(r *diagnosis.Result) []captureNote {
 			"not checked, because " + absent.Document + " is missing: " + strings.Join(absent.Rules, ", ")})
 	}
 	return notes
+}
+
+// outcomeNotes returns an error for the outcome of r, unless the capture passed, or the errors for its
+// problems state the whole outcome.
+func outcomeNotes(r *diagnosis.Result) []captureNote {
+	kind := notCheckedNote
+	if r.Outcome.IsComplete() {
+		fails := func(p *analyze.Problem) bool { return r.Criteria.Fails(p.Severity) }
+		if r.Outcome.State != outcome.Failed || r.HasFailingOutage() || slices.ContainsFunc(r.Problems, fails) {
+			return nil
+		}
+		kind = failedNote
+	}
+	return []captureNote{{kind, string(kind), "capture", lint.Error, "", r.Outcome.Reason}}
 }
 
 // appendStep appends a remediation step to text as a new sentence. An empty step leaves text

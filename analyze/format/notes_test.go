@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
@@ -27,18 +25,6 @@ func renderAs(t *testing.T, name string, report *checkRun) string {
 	t.Helper()
 	i := slices.IndexFunc(format.Formats(), func(f format.Format) bool { return f.Name == name })
 	return string(renderReport(t, format.Formats()[i], report))
-}
-
-// In SARIF, an unsuccessful execution means that the tool failed, not that the cluster did.
-func TestSARIF_OnlyUnreadableInputFailsExecution(t *testing.T) {
-	for _, damaged := range []bool{false, true} {
-		r := invariant.Check(t, must(gather.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
-		r.Gaps = []analyze.Gap{{Kind: "nodes", Source: "a.json", Reason: "truncated", Damaged: damaged}}
-		got := gjson.Get(renderAs(t, "sarif", &checkRun{Captures: []*diagnosis.Result{r}}), "runs.0.invocations.0.executionSuccessful")
-		if !got.Exists() || got.Bool() == damaged {
-			t.Errorf("an outage, damaged input %t: executionSuccessful is %s", damaged, got)
-		}
-	}
 }
 
 func TestText_NamesOnlyFirstErrorOfEachDamagedFile(t *testing.T) {
@@ -71,6 +57,7 @@ func TestPrometheus_CaptureIsIncompleteIfRuleCrashed(t *testing.T) {
 		r, want := smallResult(t), "1"
 		if crashed {
 			r.Outcomes, want = []analyze.Outcome{{Rule: "a", State: analyze.Crashed}}, "0"
+			r.Decide(diagnosis.Criteria{})
 		}
 		got := renderAs(t, "prometheus", &checkRun{Captures: []*diagnosis.Result{r}})
 		if !regexp.MustCompile(`(?m)^\w+_complete\{.*\} ` + want + `$`).MatchString(got) {

@@ -24,9 +24,8 @@ type Printer struct {
 type Options struct {
 	Tool  analyze.Tool
 	Rules []*lint.Rule
-	// FailOn returns the lowest severity that fails a JUnit test of the given capture. nil means
-	// lint.Error.
-	FailOn func(*diagnosis.Result) lint.Severity
+	// IsStandardOutput is set if the output does not go to a file of its own.
+	IsStandardOutput bool
 	// Text configures the text format. Its MinSeverity and ShowAll also apply to the other
 	// human-readable formats.
 	Text page.Options
@@ -68,7 +67,7 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 
 // collectingPrinter returns a constructor of printers that convert each capture to items with
 // itemsOf, and pass all items to write at the end. For a capture that could not be checked, itemsOf
-// receives a result with only a name and path, and one captureFailureNote.
+// receives a result with only a name, a path and an outcome.
 func collectingPrinter[T any](
 	itemsOf func(Options, *diagnosis.Result, []captureNote) []T, write func(io.Writer, Options, []T, *report.Tally) error,
 ) func(io.Writer, Options) Printer {
@@ -80,8 +79,8 @@ func collectingPrinter[T any](
 		}
 		p.End = func(total *report.Tally) error {
 			for _, f := range total.Failures {
-				n := captureNote{captureFailureNote, string(captureFailureNote), "capture", lint.Error, "", f.Reason}
-				items = append(items, itemsOf(options, &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path}}, []captureNote{n})...)
+				r := &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path, Outcome: f.Outcome()}}
+				items = append(items, itemsOf(options, r, outcomeNotes(r))...)
 			}
 			return write(w, options, items, total)
 		}

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -35,11 +36,15 @@ type sample struct {
 	value  int64
 }
 
-// gauges begins with the only gauge that a capture has if it could not be checked at all.
+// outcomeGauges is the number of leading gauges that even an unreadable capture has.
+const outcomeGauges = 2
+
 var gauges = []gauge{
-	{"complete", "1 if all input was readable and no rule crashed.", func(r *diagnosis.Result) []sample {
-		hasCrashed := func(o analyze.Outcome) bool { return o.State == analyze.Crashed }
-		if r.Health == nil || slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable) || slices.ContainsFunc(r.Outcomes, hasCrashed) {
+	{"outcome", "1 for the outcome of the check, as in the exit code.", func(r *diagnosis.Result) []sample {
+		return stateSamples(r.Outcome.State, outcome.Passed, outcome.Failed, outcome.NotChecked)
+	}},
+	{"complete", "1 if the capture was checked, whether it passed or failed.", func(r *diagnosis.Result) []sample {
+		if !r.Outcome.IsComplete() {
 			return []sample{{value: 0}}
 		}
 		return []sample{{value: 1}}
@@ -51,11 +56,8 @@ var gauges = []gauge{
 		return []sample{{value: r.CapturedAt.Unix()}}
 	}},
 	{"service", "1 for the current availability of the cluster.", func(r *diagnosis.Result) []sample {
-		service := r.Health.Service
-		if service == health.ServiceAvailable && r.Health.Basis != health.Observed {
-			service = health.ServiceUnknown // the nodes are only assumed to be up
-		}
-		return stateSamples(service, health.ServiceAvailable, health.Degraded, health.Outage, health.ServiceUnknown)
+		return stateSamples(r.Health.Availability,
+			health.ServiceAvailable, health.Degraded, health.Outage, health.ServiceUnknown)
 	}},
 	{"data", "1 for the current safety of the data.", func(r *diagnosis.Result) []sample {
 		const suppressed health.Data = "suppressed"
@@ -125,12 +127,12 @@ func findingSamples(r *diagnosis.Result) (samples []sample) {
 		byLevel[f.Severity]++
 		counts[f.Rule] = byLevel
 	}
-	for _, outcome := range r.Outcomes {
-		isComplete := (outcome.State == analyze.Passed || outcome.State == analyze.Found || outcome.State == analyze.Suppressed) &&
-			len(outcome.Missing) == 0
+	for _, rule := range r.Outcomes {
+		isComplete := (rule.State == analyze.Passed || rule.State == analyze.Found || rule.State == analyze.Suppressed) &&
+			len(rule.Missing) == 0
 		for level := lint.Error; level >= lint.Note; level-- {
-			if n := counts[outcome.Rule][level]; n > 0 || isComplete && level == outcome.Severity {
-				samples = append(samples, sample{[]string{"rule", outcome.Rule, "level", level.String()}, n})
+			if n := counts[rule.Rule][level]; n > 0 || isComplete && level == rule.Severity {
+				samples = append(samples, sample{[]string{"rule", rule.Rule, "level", level.String()}, n})
 			}
 		}
 	}
@@ -146,7 +148,7 @@ type captureSamples struct {
 func prometheusSamples(_ Options, r *diagnosis.Result, _ []captureNote) []captureSamples {
 	all := captureSamples{capture: r.Name.String(), cluster: r.ClusterName.String(), byGauge: make([][]sample, len(gauges))}
 	for i, g := range gauges {
-		if i == 0 || r.Health != nil {
+		if i < outcomeGauges || r.Health != nil {
 			all.byGauge[i] = g.samples(r)
 		}
 	}

@@ -3,7 +3,6 @@ package format
 import (
 	"cmp"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"maps"
 	"net/url"
@@ -22,21 +21,17 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// sarifFormat writes one SARIF run for each capture. GitHub code scanning closes the alerts that a
-// run no longer reports, unless the run failed. A capture with unreadable documents therefore fails
-// its own run, which keeps its alerts open without affecting other captures. Columns count bytes,
-// which equals SARIF's counting for ASCII text.
-var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", makePrinter: collectingPrinter(newSARIFRun, writeSARIF)}
+// sarifFormat writes one SARIF run for all captures. GitHub code scanning closes an alert when a
+// later, successful run of the same category lacks it, so the run is successful only if every
+// capture was checked. It has no automationDetails: its category is that of the workflow, whichever
+// captures there are. Columns count bytes, which equals SARIF's counting for ASCII text.
+var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", makePrinter: collectingPrinter(newSARIFPart, writeSARIF)}
 
-type sarifRun struct {
-	name                   text.Untrusted
+// A sarifPart is what one capture contributes to the run.
+type sarifPart struct {
 	results, notifications []sarifObject
-	failed                 bool
+	isComplete             bool
 }
-
-// maxSARIFRuns is the number of runs that GitHub code scanning accepts in one file. With more
-// captures, several share a run.
-const maxSARIFRuns = 20
 
 // A sarifObject is a JSON object of SARIF 2.1.0. Tests validate the output against the official
 // schema.
@@ -58,26 +53,25 @@ func sarifRule(rule *lint.Rule) sarifObject {
 	}
 }
 
-// newSARIFRun returns the run for one capture. Every note becomes a notification, and also a result
+// newSARIFPart returns the part for one capture. Every note becomes a notification, and also a result
 // if captureNote.isResult says so.
-func newSARIFRun(options Options, r *diagnosis.Result, notes []captureNote) []*sarifRun {
-	run := &sarifRun{name: r.Name, results: []sarifObject{}, notifications: []sarifObject{}}
+func newSARIFPart(options Options, r *diagnosis.Result, notes []captureNote) []*sarifPart {
+	part := &sarifPart{isComplete: r.Outcome.IsComplete()}
 	for _, n := range notes {
 		level := cmp.Or(wording.NonZero(n.severity), "none")
 		if n.isResult(r) {
-			run.results = append(run.results,
+			part.results = append(part.results,
 				sarifResult(r, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
 					sarifLocation(r, text.Position{File: n.file})))
 		}
-		run.failed = run.failed || n.severity == lint.Error && n.kind != statusNote
-		run.notifications = append(run.notifications, sarifNotification(n.kind, level, r.Name.String()+": "+n.text))
+		part.notifications = append(part.notifications, sarifNotification(n.kind, level, r.Name.String()+": "+n.text))
 	}
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.Suppressed == nil || options.Text.ShowSuppressed {
-			run.results = append(run.results, sarifFinding(r, f))
+			part.results = append(part.results, sarifFinding(r, f))
 		}
 	}
-	return []*sarifRun{run}
+	return []*sarifPart{part}
 }
 
 func sarifNotification(id noteKind, level, text string) sarifObject {
@@ -195,48 +189,32 @@ func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 	return list
 }
 
-// writeSARIF writes the SARIF log. With several captures, each run gets an automation id by which
-// code scanning distinguishes it.
-func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *report.Tally) error {
-	if len(all) == 0 {
-		all = newSARIFRun(options, &diagnosis.Result{}, nil)
+// writeSARIF writes the SARIF log.
+func writeSARIF(w io.Writer, options Options, parts []*sarifPart, total *report.Tally) error {
+	results, notifications := []sarifObject{}, []sarifObject{}
+	isSuccessful := true
+	for _, part := range parts {
+		results = append(results, part.results...)
+		notifications = append(notifications, part.notifications...)
+		isSuccessful = isSuccessful && part.isComplete
 	}
-	byID := make(map[string]*sarifRun)
-	for _, run := range all {
-		id := "restate-lint/" + run.name.String() + "/"
-		if len(all) > maxSARIFRuns {
-			id = fmt.Sprintf("restate-lint/%d/", crc32.ChecksumIEEE([]byte(run.name))%maxSARIFRuns)
-		}
-		if shared := byID[id]; shared != nil {
-			run = &sarifRun{run.name, append(shared.results, run.results...),
-				append(shared.notifications, run.notifications...), shared.failed || run.failed}
-		}
-		byID[id] = run
-	}
-	var remarks, runs []sarifObject
+	invocation := sarifObject{"executionSuccessful": isSuccessful, "toolExecutionNotifications": notifications}
+	var remarks []sarifObject
 	for _, remark := range total.Remarks {
 		remarks = append(remarks, sarifNotification("suppression", "note", remark.String()))
 	}
-	for _, id := range slices.Sorted(maps.Keys(byID)) {
-		merged := byID[id]
-		invocation := sarifObject{"executionSuccessful": !merged.failed, "toolExecutionNotifications": merged.notifications}
-		if len(remarks) > 0 && len(runs) == 0 {
-			invocation["toolConfigurationNotifications"] = remarks
-		}
-		run := sarifObject{
-			"tool":        sarifObject{"driver": sarifDriver(options, merged.results)},
-			"results":     merged.results,
-			"invocations": []sarifObject{invocation},
-		}
-		if len(all) > 1 {
-			run["automationDetails"] = sarifObject{"id": id}
-		}
-		runs = append(runs, run)
+	if len(remarks) > 0 {
+		invocation["toolConfigurationNotifications"] = remarks
+	}
+	run := sarifObject{
+		"tool":        sarifObject{"driver": sarifDriver(options, results)},
+		"results":     results,
+		"invocations": []sarifObject{invocation},
 	}
 	return escape.EncodeJSON(w, sarifObject{
 		"version": "2.1.0",
 		"$schema": "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
-		"runs":    runs,
+		"runs":    []sarifObject{run},
 	})
 }
 
@@ -248,7 +226,8 @@ var sarifNoteDescriptors = []struct {
 	{"suppression", "a configuration entry is unused or has expired"},
 	{statusNote, "the verdict on the capture"},
 	{ruleCrashNote, "a rule crashed, so the results may be incomplete"},
-	{captureFailureNote, "a capture could not be checked at all"},
+	{notCheckedNote, "a capture was not checked, so the results are incomplete"},
+	{failedNote, "a capture does not meet a requirement"},
 	{unreadableNote, "a captured document cannot be read, so the results may be incomplete"},
 	{gapNote, "restatectl failed to retrieve a document"},
 	{undecidedNote, "rules were not checked, because their input was not captured"},

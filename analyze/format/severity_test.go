@@ -116,7 +116,8 @@ func checkPrintedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Fin
 	if err := format.Prepare(r, format.Formats()...); err != nil {
 		t.Fatal(err)
 	}
-	options := format.Options{Text: page.Options{ShowAll: true}, FailOn: func(*diagnosis.Result) lint.Severity { return lint.Warning }}
+	options := format.Options{Text: page.Options{ShowAll: true}}
+	r.Decide(diagnosis.Criteria{Criteria: analyze.Criteria{FailOn: lint.Warning}})
 	for _, output := range format.Formats() {
 		var out bytes.Buffer
 		printer := output.NewPrinter(&out, options)

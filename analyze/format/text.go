@@ -28,7 +28,7 @@ var markdownFormat = Format{
 	Usage:       "a page for an incident or a pull request",
 	makePrinter: newPagePrinter(page.RenderMarkdown, true),
 	WriteAnswer: func(w io.Writer, options Options, a page.Answer) (err error) {
-		if !a.SkipComment {
+		if !a.SkipComment || !a.Outcome.IsComplete() {
 			_, err = w.Write(page.RenderMarkdown(a.ToPage(options.Text)))
 		}
 		return err
@@ -44,13 +44,14 @@ type pagePrinter struct {
 	// isComment is set for output that will be posted, for example on a pull request. It gets a
 	// headline, includes the failures and remarks that otherwise go to standard error, and is
 	// limited in size unless ShowAll is set.
-	isComment bool
-	entries   []captureEntry
+	isComment        bool
+	isStandardOutput bool
+	entries          []captureEntry
 }
 
 func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) Printer {
-		p := &pagePrinter{Options: options.Text, w: w, render: write, isComment: comment}
+		p := &pagePrinter{Options: options.Text, w: w, render: write, isComment: comment, isStandardOutput: options.IsStandardOutput}
 		return Printer{p.printResult, p.finish}
 	}
 }
@@ -98,7 +99,7 @@ func (p *pagePrinter) printResult(r *diagnosis.Result) error {
 	return nil
 }
 
-// finish writes the buffered reports and the totals. Terminal output omits failures and unused
+// finish writes the buffered reports and the totals. Terminal output omits unused
 // configuration entries, which are already on standard error. It does name a configuration that
 // hides problems, so that the reader knows why they are absent.
 func (p *pagePrinter) finish(total *report.Tally) error {
@@ -117,6 +118,13 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 	if p.MultipleCaptures && len(p.entries) > 0 {
 		foot.AddParagraph(wording.Count(total.Captures, "capture"), ": ", total.FormatFindings(p.MinSeverity), " · ",
 			total.FormatOutcomes())
+	}
+	// Standard error has the failures too, and says it all if nothing else was checked.
+	isRedundant := p.isStandardOutput && total.Captures == 0
+	if !p.isComment && !isRedundant {
+		for _, f := range total.Failures {
+			foot.AddLine(page.Red.Span("NOT CHECKED"), ": ", f.Capture.String(), ": ", f.Reason).NoWrap = true
+		}
 	}
 	var remarks []string
 	for _, remark := range total.Remarks {

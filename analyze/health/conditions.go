@@ -422,10 +422,14 @@ func (st *Status) service() Service {
 	return serviceBySeverity[worst]
 }
 
-// conclude orders and words the conditions, and derives Service from them.
+// conclude orders and words the conditions, and derives Service and Availability from them.
 func (st *Status) conclude() {
 	slices.SortStableFunc(st.Conditions, func(a, b Condition) int { return kindIndex[a.Kind] - kindIndex[b.Kind] })
 	st.Service = st.service()
+	st.Availability = ServiceUnknown
+	if st.Basis == Observed || st.Service == Outage {
+		st.Availability = st.Service
+	}
 	hasMainProblem := false
 	for i := range st.Conditions {
 		c := &st.Conditions[i]

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
@@ -17,6 +18,10 @@ func (a *assessor) assessData() {
 	st.Data = Safe
 	if len(a.evidence.Durability.LogStores.PossiblyEmptied)+len(a.missingDataDirs()) > 0 || !a.snapshot.IsFullyCaptured(documents.NodesConfig) ||
 		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) || copies.hasUndecodable {
+		st.worsenData(DataUnknown)
+	}
+	// A damaged file counts only through the documents that it leaves incomplete.
+	if !a.snapshot.HasDamagedFiles() && analyze.WhyUnchecked(a.snapshot.Snapshot) != nil {
 		st.worsenData(DataUnknown)
 	}
 	if len(copies.lost.nodes) > 0 {

@@ -94,7 +94,7 @@ var sayNotAssessed = sayByCause(map[Cause]message.Template{
 
 func sayConfigurationOnly(_ *Status, c *Condition) message.Message {
 	if c.count == 0 {
-		return message.New("These files do not start any Restate server.")
+		return message.New("No Restate server was recognized in these files.")
 	}
 	return message.New("This is the configuration of {}, which does not show the state of the cluster.",
 		wording.Plural(c.count, "a server", wording.Count(c.count, "server")))

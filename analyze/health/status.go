@@ -22,6 +22,10 @@ import (
 // A Status describes the availability and data safety of a cluster. Its lists of ids are in
 // ascending order.
 type Status struct {
+	// Availability is what reports state. It is ServiceUnknown unless the nodes were observed, or the
+	// capture proves an outage.
+	Availability Service
+	// Service is the availability under the assumptions of Basis, from which rules and plans reason.
 	Service Service
 	Data    Data
 	Basis   Basis

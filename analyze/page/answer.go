@@ -1,9 +1,13 @@
 package page
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
 	"io"
 	"strings"
 
+	"restate-lint/analyze/outcome"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -17,6 +21,8 @@ type Answer struct {
 	// SkipComment is set if the answer does not merit a pull request comment. The Markdown format
 	// then writes nothing.
 	SkipComment bool
+	// Outcome is the outcome of the input. It is zero for an answer that judges nothing, such as a list.
+	Outcome outcome.Outcome
 }
 
 // NewAnswer returns an Answer whose JSON form is value and whose page is built by show. show
@@ -37,7 +43,7 @@ func (a Answer) WithJSON(value func() any) Answer {
 // WriteJSON writes the JSON documents of the answer to w, and returns the first error.
 func (a Answer) WriteJSON(w io.Writer) error {
 	for _, value := range a.JSONValues {
-		if err := escape.EncodeJSON(w, value()); err != nil {
+		if err := encodeAnswer(w, value(), a.Outcome); err != nil {
 			return err
 		}
 	}
@@ -48,6 +54,9 @@ func (a Answer) WriteJSON(w io.Writer) error {
 func (a Answer) ToPage(t Options) *Page {
 	p := &Page{Options: t}
 	a.BuildPage(p)
+	if a.Outcome.State == outcome.NotChecked { // the headline states the other outcomes
+		p.AddOutcome(a.Outcome)
+	}
 	return p
 }
 
@@ -62,3 +71,28 @@ func (a Answer) Summary() string {
 
 // Render returns the answer formatted for a terminal.
 func (t Options) Render(a Answer) string { return string(RenderText(a.ToPage(t))) }
+
+// AddOutcome adds a line with the state and the reason of o, unless the input passed.
+func (p *Page) AddOutcome(o outcome.Outcome) {
+	switch o.State {
+	case outcome.Failed:
+		p.AddLine(Red.Span("FAILED"), ": ", escape.Sanitize(o.Reason))
+	case outcome.NotChecked:
+		p.AddLine(Red.Span("NOT CHECKED"), ": ", escape.Sanitize(o.Reason))
+	}
+}
+
+// encodeAnswer writes value as JSON. Unless o is zero, value must encode as an object with at least
+// one property, and gets o as a further one.
+func encodeAnswer(w io.Writer, value any, o outcome.Outcome) error {
+	if o.State == "" {
+		return escape.EncodeJSON(w, value)
+	}
+	object, objectErr := escape.MarshalJSON(value, "", "  ")
+	property, propertyErr := escape.MarshalJSON(o, "  ", "  ")
+	if err := errors.Join(objectErr, propertyErr); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "%s,\n  \"outcome\": %s\n}\n", bytes.TrimSuffix(object, []byte("\n}")), property)
+	return err
+}

@@ -28,6 +28,7 @@ func NewContent(r *analyze.Result, steps []Step) Content {
 	c := Content{
 		Documents: analyze.OrEmpty(r.Documents),
 		Gaps:      analyze.OrEmpty(r.Gaps),
+		Outcome:   r.Outcome,
 		Coverage:  Coverage{Nodesets: r.Coverage.Nodesets, Unchecked: r.Coverage.Unchecked},
 		Unchecked: []UncheckedRule{},
 	}

@@ -4,16 +4,23 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/outcome"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
 // A Failure is a capture that could not be checked. See analyze.CaptureFailure.
 type Failure struct {
-	Capture text.Untrusted `json:"capture"`
-	Path    string         `json:"path,omitempty"`
-	Reason  string         `json:"reason"`
-	Crashed bool           `json:"crashed"`
+	Capture text.Untrusted  `json:"capture"`
+	Path    string          `json:"path,omitempty"`
+	Reason  string          `json:"reason"`
+	Crashed bool            `json:"crashed"`
+	Outcome outcome.Outcome `json:"outcome"`
+}
+
+// NewFailure returns the JSON form of f.
+func NewFailure(f analyze.CaptureFailure) Failure {
+	return Failure{Capture: f.Capture, Path: f.Path, Reason: f.Reason, Crashed: f.Crashed, Outcome: f.Outcome()}
 }
 
 // A Summary counts the findings and the rules of all captures. See analyze.Summary.
@@ -38,6 +45,7 @@ type Identity struct {
 
 // Content is what the rules found in a capture, and what they could not check.
 type Content struct {
+	Outcome outcome.Outcome `json:"outcome"`
 	// Plan has every step once, in the order of their ids.
 	Plan []Step `json:"plan"`
 	// Findings is sorted by descending severity, then by rule and subject.

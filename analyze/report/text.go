@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 )
@@ -30,8 +31,8 @@ func addResult(p *page.Page, r *analyze.Result) {
 	AddRuleCrashes(p, r)
 	AddGaps(p, lists.Filter(r.Gaps, IsUnreadable))
 	AddUndecidedRules(p, r)
-	if unchecked := r.Coverage.Unchecked; unchecked != nil {
-		p.AddParagraph("Not checked: ", unchecked.Reason)
+	p.AddOutcome(r.Outcome)
+	if r.Outcome.State == outcome.NotChecked {
 		return
 	}
 	var tally Tally

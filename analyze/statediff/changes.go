@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze"
@@ -47,7 +48,7 @@ type comparer struct {
 func Compare(before, after *State) *Difference {
 	c := &comparer{Difference: &Difference{}, before: before, after: after}
 	c.compareFacts()
-	c.Unchecked = whyIncomparable(before, after)
+	c.Unchecked = cmp.Or(after.Unchecked, before.Unchecked)
 	c.IdentityWarning = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
 	if c.IdentityWarning == "" {
 		c.OlderDocuments = olderDocuments(before.Versions, after.Versions)
@@ -82,21 +83,6 @@ func (c *comparer) isUnprovenImprovement(e Event) bool {
 	hasReusedID := len(c.ReplacedNodes) > 0 ||
 		slices.ContainsFunc(c.Findings, func(change FindingChange) bool { return change.IDRegisteredAgain })
 	return countsCopies && hasReusedID
-}
-
-// whyIncomparable returns the value of Difference.Unchecked.
-func whyIncomparable(before, after *State) *analyze.Unchecked {
-	for _, cause := range []analyze.UncheckedCause{analyze.UnreadableInput, analyze.FailedExport} {
-		for _, unchecked := range []*analyze.Unchecked{after.Unchecked, before.Unchecked} {
-			if unchecked != nil && unchecked.Cause == cause {
-				return unchecked
-			}
-		}
-	}
-	if before.Unchecked != nil {
-		return nil
-	}
-	return after.Unchecked
 }
 
 // HasChanges reports whether any finding changed, or anything happened beyond the routine activity

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -38,7 +39,7 @@ func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 // collect evidence and failed.
 func (e *evaluator) checkEvidence() {
 	var failed detection
-	if unchecked := e.report.checked.Coverage.Unchecked; unchecked != nil {
+	if unchecked := analyze.WhyClusterUnchecked(e.Snapshot); unchecked != nil {
 		failed.add(text.Position{}, "%s", unchecked.Reason)
 	}
 	for _, gap := range e.Gaps {

@@ -8,7 +8,22 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 )
+
+// Outcome returns the verdict as the outcome of the capture.
+func (r *Report) Outcome() outcome.Outcome {
+	answer := outcome.Pass()
+	switch {
+	case len(r.CrashedRules) > 0:
+		answer = outcome.Unchecked(outcome.Crashed, "a rule crashed: "+r.CrashedRules[0])
+	case r.Verdict == VerdictNoGo:
+		answer = outcome.Fail("the change of release is blocked")
+	case r.Verdict == VerdictUnknown:
+		answer = outcome.Unchecked(outcome.Inconclusive, "the change of release is not known to be safe")
+	}
+	return outcome.Combine(answer, analyze.WhyClusterUnchecked(r.checked.Snapshot.Snapshot).Outcome())
+}
 
 // AsResult returns a check result with the findings of r, for the formats that CI systems read. Each
 // title begins with the label of its class. Call Locate first.
@@ -18,6 +33,7 @@ func (r *Report) AsResult() *diagnosis.Result {
 		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot.Snapshot, Findings: []lint.Finding{},
 	}}
 	result.Snapshot = r.checked.Snapshot
+	result.Outcome = r.Outcome()
 	outcomes := map[string]analyze.Outcome{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
 	for _, f := range r.Findings {
 		f.Title = classes[f.Class].label + strings.TrimSuffix(f.Title, ".")

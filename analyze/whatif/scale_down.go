@@ -86,7 +86,7 @@ func NewScaleDownReport(version string, s, manifest *evidence.Capture) (*Removal
 	r := newRemovalChecker(s, affected)
 	r.evaluateRoleLosses(&match)
 	report := r.evaluateRemovals(version, match.Dropped, false)
-	if len(affected) == 0 && analyze.WhyUnchecked(s.Snapshot) == nil { // no verdict needs further evidence
+	if len(affected) == 0 && analyze.WhyClusterUnchecked(s.Snapshot) == nil { // no verdict needs further evidence
 		report.Undecided = []analyze.UndecidedPart{}
 	}
 	report.Manifest = &match

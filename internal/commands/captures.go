@@ -159,7 +159,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*ev
 	}
 	s, err := gather.Read(c.inputs[before])
 	if err != nil {
-		return nil, errors.New(formatMessage("%s: %v", displayName(c.inputs[before].Name), err))
+		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(c.inputs[before].Name), Reason: err.Error()}}
 	}
 	return s, nil
 }
@@ -171,7 +171,7 @@ func analysisError(s *evidence.Capture, flag string, err error) error {
 	text := formatMessage("%s: %v", s.Name, err)
 	switch {
 	case errors.Is(err, diagnosis.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease):
-		return errors.New(text)
+		return newInputError(s, err)
 	case flag != "":
 		return usageErrorf("%s: %s", flag, text)
 	}

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/snapshots/text/escape"
@@ -135,5 +136,6 @@ func (c *invocation) runCommand(spec commandSpec) (err error) {
 	if c.Bool("quiet") {
 		c.Stdout, c.stdout.dest = io.Discard, io.Discard
 	}
-	return spec.run(c)
+	err = spec.run(c)
+	return multierror.Append(err, c.reportUnanswered(err)).ErrorOrNil()
 }

@@ -1,12 +1,10 @@
 package commands
 
 import (
-	"fmt"
-	"slices"
+	"errors"
 
 	"github.com/hashicorp/go-multierror"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots/cluster"
@@ -32,9 +30,8 @@ func runDiff(c *invocation) error {
 	d := capturediff.NewDiff(Version, before, after)
 	d.Dir = localDir(c.inputs[len(c.inputs)-1])
 	c.reportIOError(d.Locate(&after.Result))
-	c.raiseExitCodeIf(d.HasChanges(), exitFindings)
-	c.raiseExitCode(uncheckedExitCode(d.Unchecked))
-	return c.writeAnswer(capturediff.Printable(d))
+	return c.writeDecision(capturediff.Printable(d),
+		after.InputOutcome(), before.InputOutcome(), failIf(d.HasChanges(), "the captures differ"))
 }
 
 // checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,
@@ -45,7 +42,8 @@ func checkDiffInput(c *invocation, argument string) (*diagnosis.Result, error) {
 		return nil, err
 	}
 	if s.HasOnlySettings() {
-		return nil, fmt.Errorf("%s: diff compares captures of a cluster, and cannot judge a change of configuration files", s.Name)
+		return nil, newInputError(s,
+			errors.New("diff compares captures of a cluster, and cannot judge a change of configuration files"))
 	}
 	checker, err := c.newCaptureChecker(c.inputs[len(c.inputs)-1:], cluster.Release{})
 	if err != nil {
@@ -53,6 +51,5 @@ func checkDiffInput(c *invocation, argument string) (*diagnosis.Result, error) {
 	}
 	result := checker.check(s)
 	c.reportUnchecked(string(s.Name), result.Coverage.Unchecked)
-	c.raiseExitCodeIf(slices.ContainsFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }), exitCrashed)
 	return result, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -107,12 +108,16 @@ func worstExitCode(codes ...exitCode) exitCode {
 	return exitOK
 }
 
-// uncheckedExitCode returns the exit code that a result of analyze.WhyUnchecked demands.
-func uncheckedExitCode(unchecked *analyze.Unchecked) exitCode {
+// exitCodeOf returns the exit code for the outcome of one input.
+func exitCodeOf(o outcome.Outcome) exitCode {
 	switch {
-	case unchecked == nil:
+	case o.State == outcome.Passed:
 		return exitOK
-	case unchecked.Cause == analyze.UnreadableInput:
+	case o.State == outcome.Failed:
+		return exitFindings
+	case o.Cause == outcome.Crashed:
+		return exitCrashed
+	case o.Cause == outcome.Unreadable:
 		return exitUnreadable
 	}
 	return exitUnknown

@@ -72,7 +72,9 @@ func TestExitCodeFor_Findings(t *testing.T) {
 		for _, state := range test.states {
 			result.Outcomes = append(result.Outcomes, outcome(state))
 		}
-		if got := (thresholds{failOn: test.failOn, requireComplete: test.requireComplete}).exitCodeFor(result); got != test.want {
+		criteria := analyze.Criteria{FailOn: test.failOn, RequireComplete: test.requireComplete}
+		result.Decide(diagnosis.Criteria{Criteria: criteria})
+		if got := exitCodeOf(result.Outcome); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}
 	}
@@ -94,7 +96,9 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		{health.Outage, health.DataUnknown, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
 	} {
 		result := &diagnosis.Result{Health: &health.Status{Service: test.service, Data: test.data}}
-		if got := test.t.exitCodeFor(result); got != test.want {
+		criteria := analyze.Criteria{FailOn: test.t.failOn, RequireComplete: test.t.requireComplete}
+		result.Decide(diagnosis.Criteria{Criteria: criteria})
+		if got := exitCodeOf(result.Outcome); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -42,7 +41,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 
 // defaultExitCode returns the code with which check exits on r, without flags or configuration.
 func defaultExitCode(r *diagnosis.Result) exitCode {
-	if code := (thresholds{failOn: lint.Error}).exitCodeFor(r); code != exitUnknown {
+	if code := exitCodeOf(r.Outcome); code != exitUnknown {
 		return code
 	}
 	return exitUnreadable // the process has one code for both

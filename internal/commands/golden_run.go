@@ -114,7 +114,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 			run.printError("%s: %s; please report it: %s", capture.Name, comparison.Problem, escape.Sanitize(crash.Crash))
 		}
 		run.reportUnchecked(capture.Name, comparison.Unchecked)
-		run.raiseExitCode(uncheckedExitCode(comparison.Unchecked))
+		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
 		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
 			run.anyNeedsConsent = true
 		}

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/safefile"
+	"restate-lint/snapshots/load"
 )
 
 // A formatFlag is a repeatable --format flag together with the formats that its command supports.
@@ -171,10 +172,16 @@ func formatForFile(file string) string {
 // every file that cannot be opened, and then changes none. commitOutputs replaces them. Files
 // do not inherit the colors and width of a terminal on standard output.
 func (c *invocation) openOutputs(options format.Options) error {
+	inputs := slices.Clip(c.inputs)
+	for _, failure := range c.unusable {
+		if pathExists(failure.Path) && !isDir(failure.Path) { // a damaged file is evidence too
+			inputs = append(inputs, load.Capture{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
+		}
+	}
 	var errs *multierror.Error
 	for _, o := range c.outputs {
 		if o.path != "" {
-			errs = multierror.Append(errs, checkOutsideCaptures(c.inputs, o.path))
+			errs = multierror.Append(errs, checkOutsideCaptures(inputs, o.path))
 		}
 	}
 	if err := errs.ErrorOrNil(); err != nil {
@@ -183,6 +190,7 @@ func (c *invocation) openOutputs(options format.Options) error {
 	for _, o := range c.outputs {
 		o.writer, o.options = c.stdout, options
 		if o.path == "" {
+			o.options.IsStandardOutput = true
 			continue
 		}
 		file, err := safefile.Create(o.path, 0o666) // not secret; the umask applies

@@ -209,21 +209,6 @@ func arbitraryValue(depth int) *rapid.Generator[any] {
 	return rapid.OneOf(generators...)
 }
 
-// isComposeOverride reports whether value has a service with volumes. As YAML, it is then a compose
-// file that starts no Restate server. That passes, because the pre-commit hook checks every compose
-// file of a repository.
-func isComposeOverride(value any) bool {
-	root, _ := value.(map[string]any)
-	services, _ := root["services"].(map[string]any)
-	for _, service := range services {
-		keys, _ := service.(map[string]any)
-		if _, found := keys["volumes"]; found {
-			return true
-		}
-	}
-	return false
-}
-
 func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 	dir := t.TempDir()
 	// One setting alone is a server configuration.
@@ -237,9 +222,6 @@ func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 			code, report := checkTexts(t, dir, content)
 			verdict := report.Get("captures.0.verdict")
 			isExpected := (code == 1 || code == 3) && (!verdict.Exists() || verdict.Get("severity").Exists())
-			if content == string(asYAML) && isComposeOverride(value) {
-				isExpected = code == 0 && strings.Contains(verdict.Get("text").Str, "do not start any Restate server")
-			}
 			if !isExpected {
 				r.Fatalf("exit code %d and verdict %s for\n%s", code, verdict, content)
 			}

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 func removableCommand() commandSpec {
@@ -87,6 +88,9 @@ func runScaleDown(c *invocation, manifestPath string, others []string) error {
 	if err != nil {
 		return err
 	}
+	if len(manifest.Configs) == 0 && slices.ContainsFunc(manifest.DeploymentFiles, serverconfig.IsChartValues) {
+		return &inputError{noServerFailure(manifest)}
+	}
 	s, err := c.loadCapture("one capture", paths...)
 	if err != nil {
 		return err
@@ -101,15 +105,17 @@ func runScaleDown(c *invocation, manifestPath string, others []string) error {
 // writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes
 // are named, those that are still needed are not a failure.
 func (c *invocation) writeRemovalReport(s *evidence.Capture, answer *whatif.RemovalReport, named bool) error {
+	printable := whatif.PrintableRemoval(answer, !named)
+	input := analyze.WhyClusterUnchecked(s.Snapshot).Outcome()
 	if named {
-		decision, _ := answer.Decide()
-		c.raiseExitCodeIf(decision == health.No, exitFindings)
-		c.raiseExitCodeIf(decision == health.Undecided, exitUnknown)
-	} else {
-		isTooEarly := func(n whatif.NodeRemoval) bool { return n.Verdict == whatif.RemovedTooEarly }
-		c.raiseExitCodeIf(answer.Status.Service == health.Outage || slices.ContainsFunc(answer.Nodes, isTooEarly), exitFindings)
-		c.raiseExitCodeIf(answer.Status.Inconclusive, exitUnknown)
+		decision, reason := answer.Decide()
+		return c.writeDecision(printable, input,
+			failIf(decision == health.No, strings.TrimSuffix(reason, ".")),
+			inconclusiveIf(decision == health.Undecided))
 	}
-	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
-	return c.writeAnswer(whatif.PrintableRemoval(answer, !named))
+	isTooEarly := func(n whatif.NodeRemoval) bool { return n.Verdict == whatif.RemovedTooEarly }
+	return c.writeDecision(printable, input,
+		failIf(answer.Status.Service == health.Outage, "the cluster has an outage"),
+		failIf(slices.ContainsFunc(answer.Nodes, isTooEarly), "a node was removed too early"),
+		inconclusiveIf(answer.Status.Inconclusive))
 }

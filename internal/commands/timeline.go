@@ -6,12 +6,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
@@ -39,13 +43,17 @@ func runTimeline(c *invocation) error {
 		return err
 	}
 	for _, problem := range splitErrors(err) {
-		c.printError("%v", problem)
-		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitUnreadable)
+		if errors.Is(problem, load.ErrSkipped) {
+			c.printError("%v", problem)
+		} else {
+			c.reportUnusable(problem)
+		}
 	}
+	c.inputs = timelineInputs(paths)
 	timelines := timeline.NewPerCluster(logs, captures...)
 	if len(timelines) == 0 {
-		if c.exitCode == exitOK {
-			return errors.New("found no Restate server logs and no metadata history")
+		if len(c.unusable) == 0 {
+			c.reportUnusable(errors.New("found no Restate server logs and no metadata history"))
 		}
 		return nil
 	}
@@ -56,8 +64,12 @@ func runTimeline(c *invocation) error {
 	for _, t := range timelines {
 		t.Select(selection)
 	}
-	c.inputs = timelineInputs(paths)
-	return c.writeAnswer(timeline.Printable(Version, timelines))
+	answer := timeline.Printable(Version, timelines)
+	if len(c.unusable) == 0 {
+		return c.writeAnswer(answer)
+	}
+	reasons := lists.Map(c.unusable, func(f analyze.CaptureFailure) string { return string(f.Capture) + ": " + f.Reason })
+	return c.writeDecision(answer, outcome.Unchecked(outcome.Unreadable, strings.Join(reasons, "; ")))
 }
 
 // timelineInputs returns the files, archives and directories that paths refer to as captures, so

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/go-multierror"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
@@ -76,11 +75,7 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	if err != nil {
 		return analysisError(s, "", err)
 	}
-	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictNoGo, exitFindings)
-	c.raiseExitCodeIf(report.Verdict == upgrade.VerdictUnknown, exitUnreadable)
-	c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
 	for _, crash := range report.CrashedRules {
-		c.raiseExitCode(exitCrashed)
 		c.printError("%s: a rule crashed, please report it: %s", s.Name, escape.Sanitize(crash))
 	}
 	c.reportIOError(fileError(string(s.Name), report.Locate()))
@@ -96,6 +91,8 @@ func (c *invocation) writeUpgradeReport(decision *upgrade.Report, root string) e
 		return err
 	}
 	answer, result := upgrade.Printable(decision), decision.AsResult()
+	answer.Outcome = result.Outcome
+	c.raiseExitCode(exitCodeOf(result.Outcome))
 	result.Path, result.Archive = reportPaths(root, c.inputs[0])
 	if root == "" {
 		result.LocalPath = localPath(c.inputs[0])

@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -43,31 +42,34 @@ func runWhatIf(c *invocation, replication cluster.Replication) error {
 	if err != nil {
 		return err
 	}
-	answer := func(a page.Answer, stops, undecided bool) error {
-		c.raiseExitCodeIf(stops, exitFindings)
-		c.raiseExitCode(uncheckedExitCode(analyze.WhyUnchecked(s.Snapshot)))
-		c.raiseExitCodeIf(undecided && c.Bool("require-complete"), exitUnknown)
-		return c.writeAnswer(a)
-	}
+	input := analyze.WhyClusterUnchecked(s.Snapshot).Outcome()
+	requireComplete := c.Bool("require-complete")
 	switch {
 	case c.IsSet("replication"):
 		a, err := whatif.NewReplicationReport(Version, s, replication, selectors)
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		return answer(whatif.PrintableReplication(a), !a.IsPossible(), len(a.Undecided) > 0)
+		return c.writeDecision(whatif.PrintableReplication(a), input,
+			failIf(!a.IsPossible(), "the cluster cannot provide that replication"),
+			inconclusiveIf(requireComplete && len(a.Undecided) > 0))
 	case c.Bool("survey") || len(selectors) == 0:
 		a, err := whatif.NewFailureSurvey(Version, s, rules.All(), selectors)
 		if err != nil {
 			return analysisError(s, "--without", err)
 		}
-		c.raiseExitCodeIf(a.Before.Inconclusive || a.Before.LacksEvidence(health.ClaimFaultTolerant) || s.MetadataStore.IsAssumed, exitUnknown)
-		return answer(whatif.PrintableSurvey(a), a.Before.Service == health.Outage, whatif.HasUndecidedParts(a.Before))
+		lacksEvidence := a.Before.Inconclusive || a.Before.LacksEvidence(health.ClaimFaultTolerant)
+		return c.writeDecision(whatif.PrintableSurvey(a), input,
+			failIf(a.Before.Service == health.Outage, "the cluster has an outage"),
+			inconclusiveIf(lacksEvidence || s.MetadataStore.IsAssumed),
+			inconclusiveIf(requireComplete && whatif.HasUndecidedParts(a.Before)))
 	}
 	a, err := whatif.NewWhatIf(Version, s, rules.All(), selectors)
 	if err != nil {
 		return analysisError(s, "--without", err)
 	}
-	c.raiseExitCodeIf(a.Answer == health.Undecided, exitUnknown)
-	return answer(whatif.Printable(a), a.Answer == health.No || a.Answer == health.Wait, whatif.HasUndecidedParts(a.After))
+	return c.writeDecision(whatif.Printable(a), input,
+		failIf(a.Answer == health.No || a.Answer == health.Wait, "the nodes may not stop now"),
+		inconclusiveIf(a.Answer == health.Undecided),
+		inconclusiveIf(requireComplete && whatif.HasUndecidedParts(a.After)))
 }

@@ -65,8 +65,9 @@ var rotatedLogPattern = text.LazyRegexp(`\.log[-.\d]*(?:\.(?:gz|xz|bz2|zst|lz4))
 var (
 	errMinIOFormat = errors.New("contains MinIO's on-disk files (xl.meta) instead of the objects of a bucket: " +
 		"copy the bucket through a running MinIO, with `mc mirror` or `rclone copy`")
-	errLFSPointer = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
-	errFailedDump = errors.New("named like a status dump, but empty or not JSON")
+	errLFSPointer   = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
+	errFailedExport = errors.New("looks like a failed export: its JSON files are empty, null or error messages")
+	errFailedDump   = errors.New("named like a status dump, but empty or not JSON")
 )
 
 // roleByPath returns the role of a file that need not be opened, and otherwise unclassified.
@@ -98,6 +99,8 @@ type classification struct {
 	err  error    // why the file, which may be or contain a capture, cannot be read
 	// isSingleValue is set for a path argument that holds one value of a store.
 	isSingleValue bool
+	// isFailedOutput is the result of the function of that name.
+	isFailedOutput bool
 }
 
 // classify examines the start of the file name in fsys. named is set for a path argument.
@@ -112,6 +115,7 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 	}
 	source, head := sniff(fsys, source)
 	c := classification{role: roleBySignature(f.formats, fsys, source, head)}
+	c.isFailedOutput = isFailedOutput(name, head)
 	if mayBeText(c.role, name, named) {
 		c.role, c.keys = f.formats.IdentifyText(source, head, named)
 	}
@@ -135,6 +139,16 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		}
 	}
 	return c
+}
+
+// isFailedOutput reports whether the file name, which starts with head, is named like JSON and has
+// what restatectl leaves when an export fails: nothing, null, or an error message.
+func isFailedOutput(name string, head []byte) bool {
+	if path.Ext(name) != ".json" {
+		return false
+	}
+	content := bytes.TrimSpace(head)
+	return len(content) == 0 || string(content) == "null" || bytes.HasPrefix(content, []byte("Error"))
 }
 
 // mayBeText reports whether the file name, whose signature gave it the role r, is worth reading as

@@ -292,6 +292,11 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 				report(f.path, f.err, false)
 			}
 		}
+		// An export has two documents. One empty file may be the redirected output of this very run.
+		failed := lists.Filter(d.files, func(f *file) bool { return isFree(f) && f.isFailedOutput })
+		if len(failed) >= 2 && only == nil {
+			report(d.dir, errFailedExport, false)
+		}
 		return true
 	})
 	return hasErrors

@@ -29,7 +29,7 @@ func rejectChartInput(source *text.Source, file []byte) error {
 	switch {
 	case len(file) > maxFileSize || !bytes.Contains(bytes.ToLower(file), []byte("restate")):
 		return nil
-	case valuesKeyPattern().Match(file) && !objectKeyPattern().Match(file):
+	case hasOnlyValues(file):
 		return fmt.Errorf("%w: %s", ErrNotRendered, RenderAdvice(source.Name))
 	case chartReferencePattern().Match(file):
 		return fmt.Errorf("%w: save its values in a file, %s", ErrNotRendered, RenderAdvice("VALUES.yaml"))
@@ -42,4 +42,11 @@ func rejectChartInput(source *text.Source, file []byte) error {
 func RenderAdvice(values text.Untrusted) string {
 	return "run `helm template restate oci://ghcr.io/restatedev/restate-helm --version VERSION --values " +
 		wording.ShellQuotePath(values.String()) + " > restate.rendered.yaml`, and pass the result instead"
+}
+
+// IsChartValues reports whether source looks like the values of some Helm chart.
+func IsChartValues(source *text.Source) bool { return hasOnlyValues(source.Head(maxFileSize)) }
+
+func hasOnlyValues(file []byte) bool {
+	return valuesKeyPattern().Match(file) && !objectKeyPattern().Match(file)
 }

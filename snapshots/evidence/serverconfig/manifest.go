@@ -14,7 +14,9 @@ import (
 
 var (
 	manifestKeyPattern = text.LazyRegexp(`^(apiVersion|kind|services|include|volumes|networks|configs|image|replicaCount)"?:`)
-	documentSeparator  = []byte("\n---")
+	// nodeVariablePattern matches the variables that only a server reads.
+	nodeVariablePattern = text.LazyRegexp(`\bRESTATE_(?:NODE_NAME|ADVERTISED_ADDRESS)\b`)
+	documentSeparator   = []byte("\n---")
 	// emptyDocumentPattern matches a YAML document that has only comments and document markers.
 	emptyDocumentPattern = text.LazyRegexp(`\A(?:\s|---|\.\.\.|#[^\n]*(?:\n|\z))*\z`)
 )
@@ -71,6 +73,10 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	}
 	if len(servers) == 0 && !hasManifestStructure(whole) {
 		return nil, ErrNotManifest
+	}
+	if len(servers) == 0 && nodeVariablePattern().Match(whole) && bytes.Contains(whole, []byte("image:")) {
+		return nil, errors.New("sets the variables of a Restate node, but no container was recognized as a server: " +
+			"check a copy in which the image is restatedev/restate")
 	}
 	return servers, nil
 }

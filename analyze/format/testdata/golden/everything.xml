@@ -40,9 +40,12 @@ error: N4 was removed, but 6 log segments still need it
     </testcase>
     <testcase classname="4-tombstone" name="trim-gap"></testcase>
   </testsuite>
-  <testsuite name="small" tests="7" failures="1" errors="2" skipped="2">
+  <testsuite name="small" tests="8" failures="1" errors="3" skipped="2">
     <testcase classname="small" name="health">
       <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Give log 0 a new segment. All nodes must be up: a failed seal stops the log. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR.]]></system-out>
+    </testcase>
+    <testcase classname="small" name="capture">
+      <error type="not checked" message="the rule metadata-corrupt crashed"><![CDATA[the rule metadata-corrupt crashed]]></error>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>

@@ -1,0 +1,59 @@
+package analyze
+
+import (
+	"cmp"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
+	"restate-lint/internal/wording"
+)
+
+// Criteria say what a capture must meet in order to pass. With the zero value, errors fail.
+type Criteria struct {
+	// FailOn is the lowest severity that fails; 0 means lint.Error. Above lint.Error, no finding fails.
+	FailOn lint.Severity
+	// RequireComplete leaves a capture unchecked if a rule lacked its input.
+	RequireComplete bool
+}
+
+// Fails reports whether a problem of the given severity fails a capture.
+func (c Criteria) Fails(severity lint.Severity) bool { return severity >= cmp.Or(c.FailOn, lint.Error) }
+
+// Decide sets r.Criteria and r.Outcome. Check has called it with the zero Criteria.
+func (r *Result) Decide(criteria Criteria) {
+	parts := []outcome.Outcome{r.InputOutcome()}
+	var worst lint.Severity
+	for finding := range r.Unsuppressed {
+		worst = max(worst, finding.Severity)
+	}
+	if criteria.Fails(worst) {
+		parts = append(parts, outcome.Fail("a finding has the severity "+worst.String()))
+	}
+	var summary Summary
+	summary.Add(r)
+	if criteria.RequireComplete && summary.Undecided > 0 {
+		reason := "a complete check is required, but " + wording.Count(summary.Undecided, "rule") + " lacked input"
+		parts = append(parts, outcome.Unchecked(outcome.Inconclusive, reason))
+	}
+	r.Criteria = criteria
+	r.Outcome = outcome.Combine(parts...)
+}
+
+// InputOutcome returns the part of the outcome that holds for every command, whatever it makes of
+// the findings: whether the nodesets were checked, and no rule crashed.
+func (r *Result) InputOutcome() outcome.Outcome {
+	for _, o := range r.Outcomes {
+		if o.State == Crashed {
+			return outcome.Unchecked(outcome.Crashed, "the rule "+o.Rule+" crashed")
+		}
+	}
+	return r.Coverage.Unchecked.Outcome()
+}
+
+// Outcome returns the outcome of the capture, which was not checked.
+func (f CaptureFailure) Outcome() outcome.Outcome {
+	if f.Crashed {
+		return outcome.Unchecked(outcome.Crashed, f.Reason)
+	}
+	return outcome.Unchecked(cmp.Or(f.Cause, outcome.Unreadable), f.Reason)
+}

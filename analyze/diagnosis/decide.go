@@ -1,0 +1,77 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+)
+
+// Criteria extend those of the engine by demands on the health of the cluster.
+type Criteria struct {
+	analyze.Criteria
+	// RequireFaultTolerance fails a cluster that does not tolerate the loss of any one node right now,
+	// and leaves it unchecked if that was not observed.
+	RequireFaultTolerance bool
+}
+
+// Decide sets r.Outcome from the findings and the health of the cluster. Check has called it with
+// the zero Criteria.
+func (r *Result) Decide(criteria Criteria) {
+	r.Result.Decide(criteria.Criteria)
+	parts := []outcome.Outcome{r.Outcome, r.healthOutcome()}
+	if criteria.RequireFaultTolerance {
+		parts = append(parts, r.faultToleranceOutcome())
+	}
+	r.Outcome = outcome.Combine(parts...)
+}
+
+// HasFailingOutage reports whether an outage fails the capture. It counts as an error.
+func (r *Result) HasFailingOutage() bool {
+	return r.Health.Service == health.Outage && r.Criteria.Fails(lint.Error)
+}
+
+func (r *Result) healthOutcome() outcome.Outcome {
+	status := r.Health
+	isRequired := r.Criteria.RequireComplete && status.Basis != health.ConfigFilesOnly
+	isUnknown := status.Service == health.ServiceUnknown || status.Data == health.DataUnknown
+	switch {
+	case r.HasFailingOutage():
+		return outcome.Fail("the cluster has an outage")
+	case status.Inconclusive, isRequired && isUnknown:
+		return outcome.Unchecked(outcome.Inconclusive, "the capture does not show whether the cluster is healthy")
+	}
+	return outcome.Pass()
+}
+
+func (r *Result) faultToleranceOutcome() outcome.Outcome {
+	const required = "fault tolerance is required, but "
+	if r.ForbidsRestart(ResponsiveNodes(r.Snapshot, r.Health)...) {
+		return outcome.Fail(required + "a node must not be restarted")
+	}
+	switch r.Health.ObservedFaultTolerance() {
+	case health.ToleratesAnyNode:
+		return outcome.Pass()
+	case health.ToleranceUnknown:
+		return outcome.Unchecked(outcome.Inconclusive, required+"the capture does not show it")
+	}
+	return outcome.Fail(required + "the cluster does not have it now")
+}
+
+// addOutcome adds the outcome of r, unless the verdict already states it.
+func addOutcome(p *page.Page, r *Result) {
+	isStated := r.Verdict.Severity == lint.Error && r.Criteria.Fails(lint.Error)
+	if r.Outcome.State == outcome.NotChecked {
+		isStated = r.Verdict.Label == NotCheckedLabel
+	}
+	shown := r.Outcome
+	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable) {
+		shown.Reason = "a part of the input is unreadable" // the report has listed the files
+	}
+	if !isStated {
+		p.AddOutcome(shown)
+	}
+}

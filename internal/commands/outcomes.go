@@ -1,0 +1,86 @@
+package commands
+
+import (
+	"errors"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/text/escape"
+)
+
+// failIf returns a failure with the given reason if condition holds, and otherwise a pass.
+func failIf(condition bool, reason string) outcome.Outcome {
+	if condition {
+		return outcome.Fail(reason)
+	}
+	return outcome.Pass()
+}
+
+// inconclusiveIf returns the outcome of a question that the evidence leaves open if condition holds,
+// and otherwise a pass.
+func inconclusiveIf(condition bool) outcome.Outcome {
+	if condition {
+		return outcome.Unchecked(outcome.Inconclusive, "the input lacks evidence that the answer needs")
+	}
+	return outcome.Pass()
+}
+
+// writeDecision combines parts into the outcome of the command's input. It sets the exit code from
+// that outcome, and writes the answer with it.
+func (c *invocation) writeDecision(answer page.Answer, parts ...outcome.Outcome) error {
+	answer.Outcome = outcome.Combine(parts...)
+	c.raiseExitCode(exitCodeOf(answer.Outcome))
+	return c.writeAnswer(answer)
+}
+
+// An inputError ends a command because one of its inputs cannot answer the question.
+type inputError struct{ analyze.CaptureFailure }
+
+func (e *inputError) Error() string { return e.Capture.String() + ": " + escape.Sanitize(e.Reason) }
+
+// newInputError returns the inputError for the capture s, with the reason err.
+func newInputError(s *evidence.Capture, err error) error {
+	decided := outcome.Combine(analyze.WhyClusterUnchecked(s.Snapshot).Outcome(), inconclusiveIf(true))
+	return &inputError{analyze.CaptureFailure{Capture: s.Name, Cause: decided.Cause, Reason: err.Error()}}
+}
+
+// reportUnanswered writes a report of the inputs that kept a command from answering, so that no
+// output is missing or left over from an earlier run. err is the result of the command. It does
+// nothing if the command has opened its outputs, or if no input failed.
+func (c *invocation) reportUnanswered(err error) error {
+	failures := lists.Map(c.unusable, func(f analyze.CaptureFailure) analyze.CaptureFailure {
+		return withReportPath(f, "", f.Path)
+	})
+	for _, problem := range splitErrors(err) {
+		if input, ok := errors.AsType[*inputError](problem); ok {
+			failures = append(failures, input.CaptureFailure)
+		} else if exit, ok := errors.AsType[*exitError](problem); ok && exit.code == exitUsage {
+			return nil
+		}
+	}
+	if len(failures) == 0 || len(c.outputs) == 0 || c.outputs[0].writer != nil {
+		return nil
+	}
+	report, err := c.openReport(format.Options{Tool: toolInfo, Text: c.textStyle()})
+	if err != nil {
+		return err
+	}
+	report.Failures = failures
+	report.finish()
+	return nil
+}
+
+// noServerFailure returns the failure for a deployment manifest in which no server was recognized.
+func noServerFailure(manifest *evidence.Capture) analyze.CaptureFailure {
+	reason := analyze.WhyUnchecked(manifest.Snapshot).Outcome().Reason
+	if slices.ContainsFunc(manifest.DeploymentFiles, serverconfig.IsChartValues) {
+		reason += ". If these are values for Restate's Helm chart, " + serverconfig.RenderAdvice(manifest.Name)
+	}
+	return analyze.CaptureFailure{Capture: manifest.Name, Cause: outcome.NoServer, Reason: reason}
+}

@@ -1,0 +1,238 @@
+package commands
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/outcome"
+	"restate-lint/internal/testing/testpath"
+)
+
+// An uncheckedInput is the content of a directory that must not pass.
+type uncheckedInput struct {
+	files twoDocuments
+	// argument is what the commands get: the directory prod, or a file.
+	argument string
+	// cause and reason are what check reports. reason is a part of the text.
+	cause  outcome.Cause
+	reason string
+}
+
+// uncheckedInputs returns an input for each reason why nodesets are not checked. None shows a fault
+// of the cluster.
+func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
+	nodes, logs := healthy[nodesFile], healthy[logsFile]
+	withLogs := func(content string) twoDocuments { return twoDocuments{nodesFile: nodes, logsFile: content} }
+	edited := func(file, old, replacement string) twoDocuments {
+		files := maps.Clone(healthy)
+		files[file] = strings.Replace(files[file], old, replacement, 1)
+		return files
+	}
+	directory := func(files twoDocuments, cause outcome.Cause, reason string) uncheckedInput {
+		return uncheckedInput{files, "prod", cause, reason}
+	}
+	file := func(name, content string, cause outcome.Cause, reason string) uncheckedInput {
+		return uncheckedInput{twoDocuments{name: content}, "prod/" + name, cause, reason}
+	}
+	m := moment{members: make([]memberState, 3), logs: [][][]int{{{1, 2, 3}, {1, 2, 3}}, {{1, 2, 3}, {1, 2, 3}}}}
+	const unreadable, failed, partial = outcome.Unreadable, outcome.FailedExport, outcome.PartialExport
+	const record = `{"captured_at": "2026-12-01T00:00:00Z", "restatectl_version": "restatectl 1.7.12", "asked": []}`
+	const status = " NODE-ID  NAME  UPTIME\n N1:1     n1    5m\n N2:1     n2    5m\n N3       n3    offline\n"
+	return map[string]uncheckedInput{
+		"no such path":  {nil, "absent.tar", unreadable, "no such file"},
+		"empty archive": file("c.tar", "", unreadable, ""),
+		"empty folder":  directory(nil, unreadable, "no Restate metadata"),
+		"failed export beside settings": directory(
+			twoDocuments{"nodes.json": "", "logs.json": "null", "restate.toml": "cluster-name = \"a\"\n"},
+			unreadable, "failed export"),
+		"Helm values": file("values.yaml", "nameOverride: restate\n", unreadable, "helm template"),
+		"no server":   file("secret.yaml", "apiVersion: v1\nkind: Secret\n", outcome.NoServer, "no Restate server"),
+
+		"truncated": directory(withLogs(logs[:len(logs)/2]), unreadable, logsFile),
+		"unknown kind of segment": directory(edited(logsFile, `"kind": "replicated"`, `"kind": "new"`),
+			unreadable, "later Restate"),
+		"two versions": directory(withLogs(logs+strings.Replace(logs, `"version": `, `"version": 1`, 1)),
+			unreadable, "more than once"),
+		"node twice": directory(edited(nodesFile, `"nodes": [`, `"nodes": [[1, "Tombstone"],`),
+			unreadable, "several entries"),
+		"key twice in a document": directory(edited(nodesFile, `"name":`, `"name": "a", "name":`),
+			unreadable, "nodes_config has a duplicate key"),
+		"key twice in a segment": directory(edited(logsFile, `nodeset\"`, `nodeset\":[1,2,3],\"nodeset\"`),
+			unreadable, "has a duplicate key"),
+		"empty chain": directory(edited(logsFile, `"chain"`, `"chain": [], "old"`), unreadable, "were not found"),
+
+		"null":        directory(withLogs("null"), failed, "returned no document"),
+		"placeholder": directory(withLogs(`{"version": 0, "logs": []}`), failed, "returned no document"),
+		"no log":      directory(edited(logsFile, `"logs"`, `"logs": [], "old"`), failed, "lists no log"),
+		"scripted capture without logs": directory(twoDocuments{nodesFile: nodes, "capture.json": record},
+			failed, "returned no document"),
+		"only tail segments": file("t.json", m.nodeRows()+m.segmentRows(1), failed, "all log segments"),
+		"hole in the log ids": file("t.json",
+			m.nodeRows()+strings.ReplaceAll(m.segmentRows(2), `"log_id":1`, `"log_id":2`), failed, "all log segments"),
+		"filtered nodes": file("t.txt",
+			"$ restatectl sql --json 'SELECT * FROM nodes LIMIT 3'\n"+m.nodeRows()+m.segmentRows(2), failed, "all nodes"),
+
+		"only nodes":     directory(twoDocuments{nodesFile: nodes}, partial, "need both"),
+		"only logs":      directory(twoDocuments{logsFile: logs}, partial, "need both"),
+		"same key twice": directory(withLogs(nodes), partial, "need both"),
+		"pasted without a node": file("t.txt", strings.Replace(m.nodesList(), " N3 ", " ...", 1)+m.logsDescribe(2),
+			partial, "all nodes"),
+		"pasted without a segment": file("t.txt", m.nodesList()+m.logsDescribe(1), partial, "omits some"),
+		"pasted with a node down":  file("t.txt", status+m.logsDescribe(2), partial, "are down"),
+	}
+}
+
+// notCheckedPatterns holds, for each format, what it prints for an input that was not checked.
+var notCheckedPatterns = map[string]string{
+	"text":       `(?i)not\s+checked[:,]`,
+	"markdown":   `(?i)not (be )?checked`,
+	"html":       `>NOT CHECKED<|<title>Not checked|">Not checked</span>| could not be checked:<`,
+	"json":       `"outcome": \{\s+"state": "not-checked",\s+"cause": "[a-z-]+",\s+"reason": "[^"]`,
+	"ndjson":     `"outcome":"not-checked"`,
+	"line":       `: error: .*\[not-checked\]`,
+	"sarif":      `"executionSuccessful": false`,
+	"junit":      `<error type="not checked"`,
+	"github":     `(?m)^::error .*title=not checked::`,
+	"gitlab":     `"check_name": "not-checked"`,
+	"prometheus": `(?ms)^restate_lint_outcome\S*"not-checked"\} 1$.*^restate_lint_complete\S* 0$`,
+}
+
+// failedPatterns is like notCheckedPatterns, for an input that fails on the part that was checked.
+// It has the formats whose readers would otherwise take absent findings for resolved.
+var failedPatterns = map[string]string{
+	"json":       `"state": "failed",\s+"cause"`,
+	"sarif":      notCheckedPatterns["sarif"],
+	"junit":      notCheckedPatterns["junit"],
+	"gitlab":     notCheckedPatterns["gitlab"],
+	"prometheus": `(?m)^restate_lint_complete\S* 0$`,
+}
+
+// runInFormats runs a command line once, and returns its exit code and its output in each of formats.
+func runInFormats(t *testing.T, commandLine string, formats []string) (code int, outputs map[string]string) {
+	t.Helper()
+	dir := t.TempDir()
+	arguments := strings.Fields(commandLine)
+	for _, name := range formats {
+		arguments = append(arguments, "--format", name+"="+filepath.Join(dir, name))
+	}
+	code, _, errOut := runBuffered(arguments)
+	outputs = make(map[string]string)
+	for _, name := range formats {
+		content, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatalf("%s: exit code %d, %v\n%s", commandLine, code, err, errOut)
+		}
+		outputs[name] = string(content)
+	}
+	return code, outputs
+}
+
+// requireUnchecked runs a command line, and checks that the exit code and each of formats show an
+// input that was not checked.
+func requireUnchecked(t *testing.T, commandLine string, formats []string) {
+	t.Helper()
+	code, outputs := runInFormats(t, commandLine, formats)
+	patterns, isExpected := map[int]map[string]string{1: failedPatterns, 3: notCheckedPatterns}[code]
+	if !isExpected {
+		t.Errorf("%s: exit code %d", commandLine, code)
+	}
+	for name, output := range outputs {
+		if notCheckedPatterns[name] == "" || !regexp.MustCompile(patterns[name]).MatchString(output) {
+			t.Errorf("%s: exit code %d, but %s has %.400q", commandLine, code, name, output)
+		}
+	}
+}
+
+func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	all, answers := formatNames(format.Formats()), formatNames(format.AnswerFormats())
+	for name, input := range uncheckedInputs(healthy) {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			healthy.writeTo(t, "whole/prod")
+			input.files.writeTo(t, "prod")
+			code, outputs := runInFormats(t, "check --fail-on never "+input.argument, []string{"json"})
+			got := gjson.Get(outputs["json"], "[failures.0.outcome,captures.0.outcome].0")
+			isExplained := got.Get("cause").Str == string(input.cause) && strings.Contains(got.Get("reason").Str, input.reason)
+			if code != 3 || !isExplained {
+				t.Errorf("exit code %d and the outcome %s, want the cause %s and %q", code, got, input.cause, input.reason)
+			}
+			if gjson.Get(outputs["json"], "captures.0.health.data").Str == "safe" {
+				t.Error("the data is called safe")
+			}
+			for commandLine, formats := range map[string][]string{
+				"check --fail-on never %s":            all,
+				"check --fail-on never whole/prod %s": all,
+				"upgrade --from 1.7.12 --to 1.8 %s":   all,
+				"whatif %s":                           answers,
+				"whatif --without N1 %s":              answers,
+				"whatif --replication 2 %s":           answers,
+				"removable %s":                        answers,
+				"diff whole/prod %s":                  answers,
+				"diff %s whole/prod":                  answers,
+				"diff %s %[1]s":                       answers,
+			} {
+				requireUnchecked(t, fmt.Sprintf(commandLine, input.argument), formats)
+			}
+		})
+	}
+}
+
+// These inputs pass check, but cannot answer the question that the command line asks.
+func TestRun_EveryFormatShowsUnansweredQuestion(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "prod")
+	m := moment{members: make([]memberState, 3), logs: [][][]int{{{1, 2, 3}}}}
+	twoDocuments{"restate.toml": "cluster-name = \"a\"\n", "t.txt": m.nodesList() + m.logsDescribe(1)}.writeTo(t, "other")
+	all := formatNames(format.Formats())
+	for _, argument := range []string{"prod", "other/restate.toml", "other/t.txt"} {
+		code, outputs := runInFormats(t, "check "+argument, all)
+		delete(outputs, "text") // these two also list the evidence that was not checked
+		delete(outputs, "markdown")
+		for name, output := range outputs {
+			if code != 0 || regexp.MustCompile(notCheckedPatterns[name]).MatchString(output) {
+				t.Errorf("%s: exit code %d, and %s has %.400q", argument, code, name, output)
+			}
+		}
+	}
+	requireUnchecked(t, "check --require-complete prod", all)
+	requireUnchecked(t, "check --require-fault-tolerance other/restate.toml", all)
+	requireUnchecked(t, "upgrade --from 1.7.12 --to 1.8 other/restate.toml", all)
+	requireUnchecked(t, "upgrade --from 1.7.12 --to 1.8 other/t.txt", all)
+	requireUnchecked(t, "timeline prod", formatNames(format.AnswerFormats()))
+	requireUnchecked(t, "describe absent.tar", []string{"text", "json"})
+}
+
+func TestCheck_FormatsShowFailureWithoutFinding(t *testing.T) {
+	t.Chdir(testpath.Captures("exports"))
+	patterns := map[string]string{
+		"text": "FAILED: fault tolerance", "json": `"state": "failed"`, "junit": "<failure", "github": "::error",
+		"sarif": `"executionSuccessful": true`,
+	}
+	const commandLine = "check --fail-on never --require-fault-tolerance --rule nodeset-* faults-1.8.1/9-n3-n5-dead"
+	code, outputs := runInFormats(t, commandLine, slices.Collect(maps.Keys(patterns)))
+	for name, output := range outputs {
+		if code != 1 || !strings.Contains(output, patterns[name]) {
+			t.Errorf("exit code %d, and %s has %.400q", code, name, output)
+		}
+	}
+}
+
+func TestRun_ReportDoesNotReplaceUnreadableInput(t *testing.T) {
+	t.Chdir(t.TempDir())
+	twoDocuments{"c.tar.gz": "\x1f\x8b damaged"}.writeTo(t, "prod")
+	mustExit(t, "whatif prod/c.tar.gz -o prod/c.tar.gz", 2, 3)
+	if content, err := os.ReadFile("prod/c.tar.gz"); string(content) != "\x1f\x8b damaged" {
+		t.Errorf("the input is now %q: %v", content, err)
+	}
+}
