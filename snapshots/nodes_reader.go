@@ -3,8 +3,8 @@ package snapshots
 import (
 	"cmp"
 	"math"
-	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/sorted"
@@ -148,8 +148,8 @@ func (node *Node) decode(fields *text.Object) {
 func decodeRoles(v text.Value) (list []cluster.Role) {
 	if v.InRow() {
 		columns := v.Object()
-		return slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool {
-			return !columns.Get(string(role), "").CheckedBool()
+		return lists.Filter(cluster.Roles, func(role cluster.Role) bool {
+			return columns.Get(string(role), "").CheckedBool()
 		})
 	}
 	for element := range v.Elements(text.MaxElements) {

@@ -162,7 +162,8 @@ func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 
 // inferLinksFromReads fills in the links that no query covered, such as those from nodes without
 // the admin role. The link from an ingress to a leader works if a read of that leader got a
-// response. It is broken if a read timed out that succeeded through another ingress.
+// response. It is broken if a read timed out that succeeded through another ingress. Restate 1.6 has
+// no table that shows links, so there the reads are the only evidence of a broken one.
 func (e *Evidence) inferLinksFromReads() {
 	if e.Snapshot.Progress == nil || e.links == nil {
 		return

@@ -168,8 +168,8 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 		return NoFMajority
 	}
 	out := func(member Member) bool { return !in(member) }
-	authoritative := func(member Member) bool { return member.State.Authoritative() }
-	lossy := func(member Member) bool { return !member.State.Authoritative() }
+	authoritative := func(member Member) bool { return member.State.isAuthoritative() }
+	lossy := func(member Member) bool { return !member.State.isAuthoritative() }
 	for _, scope := range scopes {
 		factor, constrained := checker.replication.Factor(scope)
 		if !constrained {

@@ -73,7 +73,7 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 			selection.Size += min(nodes, max(copies-factor+1, 1))
 		}
 	}
-	wanted := min(NodesetSize(replication, target), len(candidates))
+	wanted := min(nodesetSize(replication, target), len(candidates))
 	selection.Size = min(max(selection.Size, wanted), MaxNodesetSize)
 	if largestScope == RegionScope && replication.Zone > 0 {
 		selection.MayBeRejected = selection.fewestZones() < int(replication.Zone)
@@ -180,10 +180,10 @@ func (selection Selection) AlwaysHasWriteQuorum(replication Replication, respond
 	return nodes >= replication.Copies() && domains >= int(max(replication.Zone, replication.Region))
 }
 
-// NodesetSize returns the nodeset size that Restate aims for if there are enough candidates:
+// nodesetSize returns the nodeset size that Restate aims for if there are enough candidates:
 // target, raised to the minimum at which the replication factor tolerates node failures, and capped
 // at MaxNodesetSize.
-func NodesetSize(replication Replication, target int) int {
+func nodesetSize(replication Replication, target int) int {
 	copies := replication.Copies()
 	return min(max(target, 2*copies-1, copies+1), MaxNodesetSize)
 }

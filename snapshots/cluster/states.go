@@ -151,9 +151,9 @@ func (state StorageState) HasLostData() bool { return state.traits().lostData }
 // records and is excluded from the effective nodeset.
 func (state StorageState) HoldsNoData() bool { return state.IsRetired() && !state.HasLostData() }
 
-// Authoritative reports whether the absence of a record from a node in this state proves that it
+// isAuthoritative reports whether the absence of a record from a node in this state proves that it
 // was never written there. Restate's own checker also treats retired nodes as authoritative.
-func (state StorageState) Authoritative() bool { return !state.AwaitsRepair() }
+func (state StorageState) isAuthoritative() bool { return !state.AwaitsRepair() }
 
 // AcceptsWrites reports whether a node in this state takes records of a nodeset that already names
 // it. Where that depends on the release, the result is true if it holds for some in the range.

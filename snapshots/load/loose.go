@@ -27,9 +27,9 @@ type looseFile struct {
 // collectIfLoose reports whether the file at loc, which is classified as c, is a part of a capture,
 // and if so appends it to f.looseFiles.
 func (f *finder) collectIfLoose(loc location, c classification) bool {
-	isLoose := slices.Contains([]Role{RoleDocument, RoleOutput, RoleListing, RoleRepository}, c.role) ||
-		c.role == RoleLFSPointer && hasDocumentName(loc.dir)
-	isLoose = isLoose || c.isSingleValue
+	hasLooseRole := slices.Contains([]Role{RoleDocument, RoleOutput, RoleListing, RoleRepository}, c.role)
+	isUnfetchedDocument := c.role == RoleLFSPointer && hasDocumentName(loc.dir)
+	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue
 	if isLoose {
 		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
 	}

@@ -61,7 +61,10 @@ func parseStoreSummary(source *text.Source) []*stores.Store {
 		return nil
 	}
 	for _, store := range d.Databases {
-		if store == nil || store.Raft != nil && !store.Raft.HasValidMemberIndexes() {
+		if store == nil {
+			return nil
+		}
+		if store.Raft != nil && !store.Raft.HasValidMemberIndexes() {
 			return nil
 		}
 	}

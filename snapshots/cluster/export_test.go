@@ -1,0 +1,5 @@
+package cluster
+
+var NodesetSize = nodesetSize
+
+func (state StorageState) Authoritative() bool { return state.isAuthoritative() }
