@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -103,7 +104,7 @@ func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
 "logs":[[0,{"chain":[[1,{"index":0,%s}],[50,{"index":1,%s}]]}]]}
 `, strings.Join(nodes, ","), test.segment, open)))
 		if got := invariant.Check(t, s, nil, analyze.Options{}).Health; got.FaultTolerance != test.want {
-			t.Errorf("%s: the fault tolerance is %s, want %s: %s", name, got.FaultTolerance, test.want, got)
+			t.Errorf("%s: the fault tolerance is %s, want %s: %s", name, got.FaultTolerance, test.want, facts.ConditionTexts(got))
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -156,7 +157,7 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			result := invariant.Check(t, readEditedCapture(t, testpath.Captures("health/captures/faults-1.8.1-0-healthy.txtar"), test.edits...), rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
-				t.Errorf("got %s, %s: %s", got, result.Health.Service, result.Health)
+				t.Errorf("got %s, %s: %s", got, result.Health.Service, facts.ConditionTexts(result.Health))
 			}
 		})
 	}

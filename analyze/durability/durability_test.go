@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
@@ -167,7 +168,7 @@ func TestCheck_HealthyClusterHasNoErrorInAnyMode(t *testing.T) {
 				}
 				result := invariant.Check(t, truth.capture(t), rules.All(), analyze.Options{})
 				if data := result.Health.Data; data == health.AtRisk || data == health.Lost {
-					t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, result.Health)
+					t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, facts.ConditionTexts(result.Health))
 				}
 				for _, f := range result.Findings {
 					if f.Severity == lint.Error {

@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
@@ -88,10 +89,10 @@ func TestAssess_RealClusters(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			c := health.Assess(s.read(t, false))
 			if want := s.facts["service"]; want != "" && string(c.Service) != want {
-				t.Errorf("service is %s, want %s: %s", c.Service, want, c)
+				t.Errorf("service is %s, want %s: %s", c.Service, want, facts.ConditionTexts(c))
 			}
 			if want := s.facts["data"]; want != "" && string(c.Data) != want {
-				t.Errorf("data is %s, want %s: %s", c.Data, want, c)
+				t.Errorf("data is %s, want %s: %s", c.Data, want, facts.ConditionTexts(c))
 			}
 			if c.Service == health.Outage && len(remediation.Steps(c)) == 0 {
 				t.Error("an outage without a step")
@@ -245,7 +246,7 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
 		if snapshot, err := gather.ReadFS("damaged", damaged, listFiles(damaged)...); err == nil {
-			if c := health.Assess(snapshot, 1); c.String() == "" {
+			if c := health.Assess(snapshot, 1); facts.ConditionTexts(c) == "" {
 				t.Error("no headline")
 			}
 		}
@@ -266,8 +267,8 @@ func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(snapshot); c.String() != want || c.Service != health.ServiceUnknown {
-			t.Errorf("%s: %s: %s", file, c.Service, c)
+		if c := health.Assess(snapshot); facts.ConditionTexts(c) != want || c.Service != health.ServiceUnknown {
+			t.Errorf("%s: %s: %s", file, c.Service, facts.ConditionTexts(c))
 		}
 	}
 }
@@ -295,7 +296,7 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 				t.Fatal(err)
 			}
 			if c := health.Assess(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(remediation.Steps(c)) > 0 {
-				t.Errorf("%s cut after %d %%: %s, %s: %s", cut, part*5, c.Service, c.Data, c)
+				t.Errorf("%s cut after %d %%: %s, %s: %s", cut, part*5, c.Service, c.Data, facts.ConditionTexts(c))
 			}
 		}
 	}
@@ -368,8 +369,8 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 		s.Live.Loglets = append(s.Live.Loglets, evidence.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
 		if c := health.Assess(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
-			strings.Contains(c.String(), "lacks the log data of") == whole {
-			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c)
+			strings.Contains(facts.ConditionTexts(c), "lacks the log data of") == whole {
+			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, facts.ConditionTexts(c))
 		}
 	}
 }
@@ -387,7 +388,7 @@ func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 		request.Failed = failed
 		s.Record = &evidence.CaptureRecord{Requests: []evidence.Request{request}}
 		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
-			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c)
+			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, facts.ConditionTexts(c))
 		}
 	}
 }
@@ -413,7 +414,7 @@ func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c := health.Assess(s); c.Metadata.State != want || want == health.Unknown && c.Service != health.ServiceUnknown {
-			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, c)
+			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, facts.ConditionTexts(c))
 		}
 	}
 }
@@ -436,7 +437,7 @@ func TestAssess_MixedClustersAreUndecided(t *testing.T) {
 		slices.DeleteFunc(live.Files, in("restatectl/")))}
 	c := health.Assess(newSample(t, "mixed", mixed).read(t, false), 1)
 	if c.Service != health.ServiceUnknown || c.FaultTolerance == health.ToleratesAnyNode ||
-		!strings.Contains(c.String(), "two clusters") || len(remediation.Steps(c)) != 1 {
+		!strings.Contains(facts.ConditionTexts(c), "two clusters") || len(remediation.Steps(c)) != 1 {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
 }
@@ -478,7 +479,7 @@ func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c := health.Assess(s); c.IsImpaired(3) != test.restarts {
-			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, c)
+			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, facts.ConditionTexts(c))
 		}
 	}
 }

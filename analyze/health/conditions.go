@@ -442,12 +442,3 @@ func (st *Status) conclude() {
 
 // Describe returns the sentence for c, even if the headline omits it. Its kind must have one.
 func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }
-
-// String returns the texts of all conditions. Reports print an analyze.Verdict instead.
-func (st *Status) String() string {
-	var texts message.Message
-	for i := range st.Conditions {
-		texts = append(texts, st.Conditions[i].Text...)
-	}
-	return texts.String()
-}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -91,7 +92,7 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c := health.Assess(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {
-				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, c)
+				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, facts.ConditionTexts(c))
 			}
 		})
 	}

@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/disks"
@@ -41,7 +42,7 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 			})
 		}))
 		if changed && known.Service != health.ServiceAvailable && c.Service == health.ServiceAvailable {
-			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, known, c)
+			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, facts.ConditionTexts(known), facts.ConditionTexts(c))
 		}
 		for _, step := range remediation.Steps(c) {
 			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
@@ -75,7 +76,7 @@ func TestAssess_NodeThatServedMetadataIsRunning(t *testing.T) {
 		files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answer), 1)
 	}))
 	if !slices.Equal(c.Unresponsive, []cluster.NodeID{4}) {
-		t.Errorf("%v are unresponsive: %s", c.Unresponsive, c)
+		t.Errorf("%v are unresponsive: %s", c.Unresponsive, facts.ConditionTexts(c))
 	}
 }
 
@@ -89,7 +90,7 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
 	if len(c.Impaired) != 1 || !slices.Equal(c.ImpairmentsOf(3), []health.Kind{health.FaultMetadataStandby}) || c.FaultTolerance == health.ToleratesAnyNode {
-		t.Errorf("impaired nodes are %v: %s", c.Impaired, c)
+		t.Errorf("impaired nodes are %v: %s", c.Impaired, facts.ConditionTexts(c))
 	}
 }
 
@@ -108,7 +109,7 @@ func TestAssess_UnparsableStandbyDoesNotVote(t *testing.T) {
 			delete(files, "restatectl/metadata-servers.txt")
 		}))
 		if c.FaultTolerance == health.ToleratesAnyNode || c.IsImpaired(3) != known {
-			t.Errorf("%s%s", row, c)
+			t.Errorf("%s%s", row, facts.ConditionTexts(c))
 		}
 	}
 }
@@ -124,7 +125,7 @@ func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
 		state.Data = bytes.ReplaceAll(state.Data, []byte("last_record_applied_at"), []byte("left_out"))
 	}))
 	if c.Service == health.Outage || c.FaultTolerance == health.ToleratesAnyNode {
-		t.Errorf("%s: %s", c.Service, c)
+		t.Errorf("%s: %s", c.Service, facts.ConditionTexts(c))
 	}
 }
 
@@ -169,7 +170,7 @@ func TestAssess_UnexplainedFailureIsNotRedundant(t *testing.T) {
 			[]byte(`"error":"something new"`))
 	}))
 	if !c.IsImpaired(3) || c.FaultTolerance == health.ToleratesAnyNode || !c.IsCritical(2) {
-		t.Errorf("impaired nodes are %v: %s", c.Impaired, c)
+		t.Errorf("impaired nodes are %v: %s", c.Impaired, facts.ConditionTexts(c))
 	}
 }
 
@@ -183,7 +184,7 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 			c := health.Assess(s)
 			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.ClockLead > time.Hour }) ||
 				slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool { return step.Action == actions.CollectDataDirs }) {
-				t.Errorf("%s without %s: %s", name, table, c)
+				t.Errorf("%s without %s: %s", name, table, facts.ConditionTexts(c))
 			}
 		}
 	}
@@ -213,7 +214,7 @@ func TestSteps_NoRejoinWithMajorityOnStandby(t *testing.T) {
 	if len(c.Impaired) != 2 || slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool {
 		return step.Action == actions.RejoinMetadataStore
 	}) {
-		t.Errorf("%s %+v", c, remediation.Steps(c))
+		t.Errorf("%s %+v", facts.ConditionTexts(c), remediation.Steps(c))
 	}
 }
 
@@ -228,7 +229,7 @@ func TestAssess_NewRecordsDoNotHideWipedLogServer(t *testing.T) {
 		table.Data = row.ReplaceAll(table.Data, []byte("${1}161,"))
 	}))
 	if c.Data != health.DataUnknown || c.FaultTolerance == health.ToleratesAnyNode {
-		t.Errorf("data is %s: %s", c.Data, c)
+		t.Errorf("data is %s: %s", c.Data, facts.ConditionTexts(c))
 	}
 }
 

@@ -101,7 +101,7 @@ func renderAllFailures(s *evidence.Capture, render func(*health.Status) string) 
 }
 
 func renderDiagnosis(c *health.Status) string {
-	text := renderStatus(c, c.String()+"\n")
+	text := renderStatus(c, facts.ConditionTexts(c)+"\n")
 	for _, step := range remediation.Steps(c) {
 		text += "\n- " + strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n  ")
 	}

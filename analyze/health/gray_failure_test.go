@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
@@ -39,7 +40,7 @@ func (s *sample) checkFacts(t *testing.T) {
 	s.checkPartitions(t, c, "")
 	s.checkText(t, c)
 	if want, known := s.facts["reserve"]; known && fmt.Sprint(isFullyRedundant(c)) != want {
-		t.Errorf("want redundancy: %s, got %s", want, c)
+		t.Errorf("want redundancy: %s, got %s", want, facts.ConditionTexts(c))
 	}
 	if want, known := s.facts["data"]; known && !slices.Contains(strings.Fields(want), string(c.Data)) {
 		t.Errorf("data is %s, want %s", c.Data, want)
@@ -97,7 +98,7 @@ func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 	stopped = slices.DeleteFunc(stopped, func(id string) bool { return slices.Contains(undecided, id) || slices.Contains(unsure, id) })
 	if !slices.Equal(got[health.Unavailable], stopped) || !slices.Equal(got[health.Unknown], undecided) {
 		t.Errorf("stopped%s: %v, undecided %v; want %v and %v: %s", when, got[health.Unavailable], got[health.Unknown],
-			stopped, undecided, c)
+			stopped, undecided, facts.ConditionTexts(c))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )
@@ -31,7 +32,7 @@ func TestAssess_SharedAddressDoesNotReviveTheOldNode(t *testing.T) {
 		}
 		status := health.Assess(testcapture.ReadArchive(t, "renamed", archive))
 		if !changed || !status.IsUnresponsive(3) || len(status.Impaired) > 0 {
-			t.Errorf("%s as %s (changed: %v): %s", change[0], change[1], changed, status)
+			t.Errorf("%s as %s (changed: %v): %s", change[0], change[1], changed, facts.ConditionTexts(status))
 		}
 	}
 }

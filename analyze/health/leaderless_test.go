@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -36,7 +37,7 @@ func TestAssess_PartitionWithoutActiveLeader(t *testing.T) {
 		}
 		st := health.Assess(s)
 		if got := st.Partitions.State(0); got != c.want || st.Service == health.ServiceAvailable || st.Service == health.Degraded {
-			t.Errorf("%s after %v: the partition is %s, want %s: %s", c.status, c.uptime, got, c.want, st)
+			t.Errorf("%s after %v: the partition is %s, want %s: %s", c.status, c.uptime, got, c.want, facts.ConditionTexts(st))
 		}
 	}
 }

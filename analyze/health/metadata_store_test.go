@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -61,7 +62,7 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
-	if headline := health.Assess(s).String(); !strings.Contains(headline,
+	if headline := facts.ConditionTexts(health.Assess(s)); !strings.Contains(headline,
 		"N4 was removed, but still counts toward the metadata quorum.") {
 		t.Errorf("the headline is %q", headline)
 	}
@@ -83,8 +84,8 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 				[]byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := health.Assess(answeredAfter("0")); reached.String() != toleratesFailureHeadline {
-		t.Errorf("all nodes reach etcd: %s", reached)
+	if reached := health.Assess(answeredAfter("0")); facts.ConditionTexts(reached) != toleratesFailureHeadline {
+		t.Errorf("all nodes reach etcd: %s", facts.ConditionTexts(reached))
 	}
 	s := answeredAfter("13")
 	now := health.Assess(s)
@@ -129,6 +130,6 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 		t.Errorf("it takes %.0f allocations", made)
 	}
 	if len(c.Impaired) < nodes/2 || c.Service == health.ServiceAvailable {
-		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), c)
+		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), facts.ConditionTexts(c))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence/gather"
@@ -80,9 +81,9 @@ func TestAssess_PartialCaptures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(s); !strings.HasPrefix(c.String(), test.want) ||
+		if c := health.Assess(s); !strings.HasPrefix(facts.ConditionTexts(c), test.want) ||
 			wording.Join(c.Unresponsive, ",") != test.unresponsive || len(c.Impaired) > 0 {
-			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c, c.Unresponsive, c.Impaired)
+			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, facts.ConditionTexts(c), c.Unresponsive, c.Impaired)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -80,7 +81,7 @@ func TestAssess_ObservationOutranksInference(t *testing.T) {
 	for _, s := range loadSamples(t, "progress") {
 		st := health.Assess(s.read(t, false))
 		if got := summarizeStates(st); got != want[s.name].observed {
-			t.Errorf("%s: got %s, want %s: %s", s.name, got, want[s.name].observed, st)
+			t.Errorf("%s: got %s, want %s: %s", s.name, got, want[s.name].observed, facts.ConditionTexts(st))
 		}
 		failing := slices.Sorted(slices.Values(slices.Concat(st.Partitions.Unavailable, st.Partitions.Unknown)))
 		if got := strings.Trim(fmt.Sprint(failing), "[]"); got != s.facts["stopped"] {
@@ -134,7 +135,7 @@ func TestAssess_TransientDeadVerdicts(t *testing.T) {
 			return withReads(test.reads...)(file, withStates(test.states)(file, data))
 		}))
 		if (st.Service == health.ServiceAvailable) != test.available {
-			t.Errorf("%s: %s: %s", name, st.Service, st)
+			t.Errorf("%s: %s: %s", name, st.Service, facts.ConditionTexts(st))
 		}
 	}
 }
@@ -168,7 +169,7 @@ func TestAssess_MissingSampleFallsBackToInference(t *testing.T) {
 			return data
 		}))
 		if got := summarizeStates(st); got != want || (st.Service == health.ServiceAvailable) != (name == "healthy") {
-			t.Errorf("%s: %s, %s: %s", name, got, st.Service, st)
+			t.Errorf("%s: %s, %s: %s", name, got, st.Service, facts.ConditionTexts(st))
 		}
 	}
 }
@@ -198,8 +199,8 @@ func TestAssess_SkippedAndTimedOutReads(t *testing.T) {
 	} {
 		d := health.Assess(readProgressCapture(t, "healthy", withReads(test.reads...)))
 		restarts := slices.ContainsFunc(remediation.Steps(d), func(step actions.Step) bool { return step.Action == actions.RestartNodes })
-		if got := summarizeStates(d); got != test.states || restarts || !strings.Contains(d.String(), test.headline) {
-			t.Errorf("%v: %s, restarts: %t: %s", test.reads, got, restarts, d)
+		if got := summarizeStates(d); got != test.states || restarts || !strings.Contains(facts.ConditionTexts(d), test.headline) {
+			t.Errorf("%v: %s, restarts: %t: %s", test.reads, got, restarts, facts.ConditionTexts(d))
 		}
 	}
 }
@@ -223,7 +224,7 @@ func TestAssess_LostSettingsOfAdvancingLeader(t *testing.T) {
 func TestAssess_LostRowsOfFollower(t *testing.T) {
 	st := health.Assess(readProgressCapture(t, "large-packets-no-leader", unedited))
 	if st.Service != health.ServiceAvailable || !st.LacksEvidence(health.ClaimFaultTolerant) {
-		t.Errorf("%s, %s: %s", st.Service, summarizeStates(st), st)
+		t.Errorf("%s, %s: %s", st.Service, summarizeStates(st), facts.ConditionTexts(st))
 	}
 }
 
@@ -279,7 +280,7 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 			kind = remediation.Steps(d)[0].Action
 		}
 		if got := summarizeStates(d); d.Service != test.service || got != test.states || kind != test.kind {
-			t.Errorf("%s %s: %s, %s, first step %q: %s", test.pattern, test.result, d.Service, got, kind, d)
+			t.Errorf("%s %s: %s, %s, first step %q: %s", test.pattern, test.result, d.Service, got, kind, facts.ConditionTexts(d))
 		}
 	}
 }
@@ -289,14 +290,14 @@ func TestAssess_ReadsOfHealthyCluster(t *testing.T) {
 func TestAssess_TimeoutDuringElection(t *testing.T) {
 	d := health.Assess(readProgressCapture(t, "leaders-change", unedited))
 	if d.Service != health.ServiceAvailable || len(d.HangingIngresses()) > 0 {
-		t.Errorf("%s, requests hang at %v: %s", d.Service, d.HangingIngresses(), d)
+		t.Errorf("%s, requests hang at %v: %s", d.Service, d.HangingIngresses(), facts.ConditionTexts(d))
 	}
 	d = health.Assess(readProgressCapture(t, "leaders-change", func(_ string, data []byte) []byte {
 		return bytes.Replace(data, []byte(`"N3","partition_id":1,"ingress_read":"responded"`),
 			[]byte(`"N3","partition_id":1,"ingress_read":"timed-out"`), 1)
 	}))
 	if d.Service != health.Degraded || !slices.Equal(d.HangingIngresses(), []cluster.NodeID{3}) {
-		t.Errorf("after a timeout of partition 1: %s, requests hang at %v: %s", d.Service, d.HangingIngresses(), d)
+		t.Errorf("after a timeout of partition 1: %s, requests hang at %v: %s", d.Service, d.HangingIngresses(), facts.ConditionTexts(d))
 	}
 }
 
@@ -351,7 +352,7 @@ func TestAssess_PredictionsAreInferred(t *testing.T) {
 func TestAssess_RecentProgressContradictsUnwritableLog(t *testing.T) {
 	st := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/zones-3-zone-dead-third-just-started.txtar")))
 	if st.Service == health.Outage || st.Logs.State(0) != health.Unknown || len(st.UnknownReasons) == 0 {
-		t.Errorf("%s: %s", st.Service, st)
+		t.Errorf("%s: %s", st.Service, facts.ConditionTexts(st))
 	}
 }
 

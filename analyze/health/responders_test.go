@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -63,7 +64,7 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 					t.Fatal(err)
 				}
 				if c.IsUnresponsive(id) {
-					t.Errorf("%s responded, but is reported as dead: %s", node, c)
+					t.Errorf("%s responded, but is reported as dead: %s", node, facts.ConditionTexts(c))
 				}
 				for _, step := range remediation.Steps(c) {
 					if slices.Contains(killOrStartActions, step.Action) &&

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )
@@ -49,7 +50,7 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 			}))
 			intact := test.unknown == ""
 			if st.FaultTolerance == health.ToleratesAnyNode != intact || !intact && !st.LacksEvidence(test.unknown) || st.Service == health.Outage {
-				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, st)
+				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, facts.ConditionTexts(st))
 			}
 		})
 	}
@@ -68,6 +69,6 @@ func TestAssess_StatusWithoutARunningNodeIsLostEvidence(t *testing.T) {
 	}
 	st := health.Assess(testcapture.ReadArchive(t, "edited", archive))
 	if st.FaultTolerance == health.ToleratesAnyNode || !st.LacksEvidence(health.ClaimFaultTolerant) {
-		t.Errorf("lost %v: %s", st.LostEvidence, st)
+		t.Errorf("lost %v: %s", st.LostEvidence, facts.ConditionTexts(st))
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -28,7 +29,7 @@ func TestAssess_CriticalNodesAgreeWithExhaustiveSearch(t *testing.T) {
 	st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: 9, Partitions: 9, BrokenLinks: 1}.FS()))
 	scenarios := st.Scenarios
 	if !scenarios.HasNetworkPartition() || len(st.CriticalNodes()) == 0 {
-		t.Fatal("the cluster has no network partition, or no critical node:", st)
+		t.Fatal("the cluster has no network partition, or no critical node:", facts.ConditionTexts(st))
 	}
 	for id := cluster.NodeID(1); id <= 9; id++ {
 		var want []cluster.PartitionID
@@ -52,8 +53,8 @@ func TestAssess_StatesThatTheSearchWasBounded(t *testing.T) {
 		st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
 		bounded := nodes > 30
 		if st.RedundancyIncomplete != bounded || st.FaultTolerance == health.ToleratesAnyNode == bounded ||
-			strings.Contains(st.String(), "too large") != bounded {
-			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, st)
+			strings.Contains(facts.ConditionTexts(st), "too large") != bounded {
+			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, facts.ConditionTexts(st))
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -84,7 +85,7 @@ func checkStepsConsistent(t rapid.TB, s *evidence.Capture, diagnosis *health.Sta
 	for i := range remediation.Steps(diagnosis) {
 		step := &remediation.Steps(diagnosis)[i]
 		if missing := findUnknownReference(t, s, step); missing != "" && !slices.Contains(standInActions, step.Action) &&
-			!strings.Contains(diagnosis.String(), missing) {
+			!strings.Contains(facts.ConditionTexts(diagnosis), missing) {
 			fail(step, "there is no "+missing)
 		}
 		for k := range remediation.Steps(diagnosis) {

@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -274,7 +275,7 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
 	if len(diagnosis.NodesWith(health.PossiblyWiped)) == 0 || len(critical) == 0 {
-		t.Fatalf("want a possibly wiped log server and critical nodes: %s", diagnosis)
+		t.Fatalf("want a possibly wiped log server and critical nodes: %s", facts.ConditionTexts(diagnosis))
 	}
 	if step := findStep(remediation.Steps(diagnosis), actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
 		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
@@ -427,7 +428,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		test.change(node, status)
 		d := status
 		if got := slices.ContainsFunc(remediation.Goals(d), func(r remediation.Goal) bool { return r.Actions.Has(actions.StartEmpty) }); got != test.want {
-			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, d, d.Service, d.Data, actionsOf(remediation.Steps(d)))
+			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, facts.ConditionTexts(d), d.Service, d.Data, actionsOf(remediation.Steps(d)))
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -58,7 +59,7 @@ func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status
 		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
 			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable
 		if node.Verdict == whatif.RemovalSafe && stops {
-			t.Errorf("%s may be removed, and without it: %s", node.Node, without)
+			t.Errorf("%s may be removed, and without it: %s", node.Node, facts.ConditionTexts(without))
 		}
 	}
 }
@@ -80,7 +81,7 @@ func checkStepsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 			if slices.ContainsFunc(status.PossiblyRunning, func(id cluster.NodeID) bool {
 				return strings.Contains(called[1], id.String())
 			}) {
-				t.Errorf("%s says %q, but the headline is %q", f.Rule, f.Title, status)
+				t.Errorf("%s says %q, but the headline is %q", f.Rule, f.Title, facts.ConditionTexts(status))
 			}
 		}
 	}
@@ -163,7 +164,7 @@ func checkLayoutAgrees(t *testing.T, s *evidence.Capture, status *health.Status)
 	for _, failure := range result.Layout.Failures {
 		if failure.Domain == "" && len(failure.Nodes) == 1 && status.FaultTolerance == health.ToleratesAnyNode &&
 			(failure.Metadata || len(failure.Partitions) > 0) {
-			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, status)
+			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, facts.ConditionTexts(status))
 		}
 	}
 }
@@ -176,7 +177,7 @@ func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	if w.Answer == health.Yes {
-		t.Errorf("N1 may stop: %s", w.After)
+		t.Errorf("N1 may stop: %s", facts.ConditionTexts(w.After))
 	}
 }
 

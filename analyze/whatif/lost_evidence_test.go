@@ -23,6 +23,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -76,7 +77,7 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 		}
 		whole := answersFor(capture.load(t))
 		if whole.restart[1] != health.Yes || whole.status.FaultTolerance != health.ToleratesAnyNode {
-			t.Fatalf("the whole capture is not healthy: %s", whole.status)
+			t.Fatalf("the whole capture is not healthy: %s", facts.ConditionTexts(whole.status))
 		}
 		for _, table := range nodeTables {
 			file := "restatectl/" + table
@@ -150,7 +151,7 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 	} {
 		s := readRecordedCapture(t, testpath.Captures("health/"+name+".txtar")).load(t)
 		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || !passesCheck(s) {
-			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, st)
+			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, facts.ConditionTexts(st))
 		}
 	}
 }
@@ -195,7 +196,7 @@ func (whole answers) reversalsIn(got answers) (reversals []string) {
 	before, after := whole.status, got.status
 	report := func(reversed bool, format string, args ...any) {
 		if reversed {
-			reversals = append(reversals, fmt.Sprintf(format, args...)+": "+after.String())
+			reversals = append(reversals, fmt.Sprintf(format, args...)+": "+facts.ConditionTexts(after))
 		}
 	}
 	serves := func(st *health.Status) bool {

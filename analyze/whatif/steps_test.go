@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -67,7 +68,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 							predictions[stillDown] = whatIf(t, s, stillDown)
 						}
 						if w := predictions[stillDown]; w.After.Service == health.Outage || len(w.After.Partitions.Unknown) > 0 {
-							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, w.After)
+							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, facts.ConditionTexts(w.After))
 						}
 					}
 				}

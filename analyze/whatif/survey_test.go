@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
@@ -59,14 +60,14 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !equalAsJSON(t, survey.Before, now) {
-			t.Errorf("the survey starts from %+v, want %+v", survey.Before, now)
+			t.Errorf("the survey starts from %+v, want %+v", facts.ConditionTexts(survey.Before), facts.ConditionTexts(now))
 		}
 		plan, err := upgrade.Evaluate("", s, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8}})
 		if err != nil && !errors.Is(err, upgrade.ErrUnknownRelease) {
 			t.Fatal(err)
 		}
 		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.VerdictNoGo {
-			t.Errorf("an upgrade may start: %s", now)
+			t.Errorf("an upgrade may start: %s", facts.ConditionTexts(now))
 		}
 		survives := true
 		for _, loss := range survey.Failures {
@@ -84,7 +85,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				}
 			}
 			if !equalAsJSON(t, w.Before, now) || now.Service != health.Outage && (w.After.Service == health.Outage) != (loss.Service == health.Outage) {
-				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss)
+				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, facts.ConditionTexts(w.After), loss)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
 			// be sealed keeps working if no node attempts the seal.
@@ -101,11 +102,11 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := r.Nodes[0]; w.After.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
-				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, w.After)
+				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, facts.ConditionTexts(w.After))
 			}
 		}
-		if strings.Contains(now.String(), "tolerates the loss of any one node.") && !survives {
-			t.Errorf("some node cannot be lost: %s", now)
+		if strings.Contains(facts.ConditionTexts(now), "tolerates the loss of any one node.") && !survives {
+			t.Errorf("some node cannot be lost: %s", facts.ConditionTexts(now))
 		}
 	})
 	if outages == 0 || fine == 0 {

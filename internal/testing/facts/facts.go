@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 )
@@ -109,4 +110,13 @@ func listed[T any](label string, items []T) string {
 
 func ranges[ID ~uint32](label string, ids []ID) string {
 	return listed(label, wording.FirstRanges(ids, len(ids)))
+}
+
+// ConditionTexts returns the texts of all conditions.
+func ConditionTexts(st *health.Status) string {
+	var texts message.Message
+	for i := range st.Conditions {
+		texts = append(texts, st.Conditions[i].Text...)
+	}
+	return texts.String()
 }
