@@ -56,7 +56,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 						continue
 					}
 					before := len(got)
-					for o := range analyze.NewLocator(result.Snapshot.Snapshot, result.Model).Examples(&f, f.Affected) {
+					for o := range analyze.NewLocator(result.Snapshot, result.Model).Examples(&f, f.Affected) {
 						var place int
 						if _, err := fmt.Sscanf(o.Pos.Pointer[len("/logs/"):], "%d/1/chain/%d/1/params", new(int), &place); err != nil {
 							t.Fatal(err)

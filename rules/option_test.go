@@ -77,7 +77,7 @@ func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
 		rule := rules.Find(c.rule)
 		plain, _ := runRule(t, rule, c.files, c.target, c.options)
 		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {
-			result := invariant.Check(t, plain.Snapshot, []*lint.Rule{rule}, analyze.Options{
+			result := invariant.Check(t, plain.Capture, []*lint.Rule{rule}, analyze.Options{
 				Target:   c.target,
 				Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.options}},
 			})

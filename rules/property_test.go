@@ -307,7 +307,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 			if f.Subject.Node == nil {
 				continue
 			}
-			for o := range analyze.NewLocator(result.Snapshot.Snapshot, result.Model).Examples(&f, f.Affected) {
+			for o := range analyze.NewLocator(result.Snapshot, result.Model).Examples(&f, f.Affected) {
 				if _, err := analyze.ResolvePositions([]*text.Position{&o.Pos}); err != nil {
 					t.Fatal(err)
 				}

@@ -169,7 +169,7 @@ func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
 }
 
 func checkVerdictNamesAbsentNodes(t *testing.T, r *diagnosis.Result) bool {
-	absent := absentMembers(r.Snapshot)
+	absent := absentMembers(r.Capture)
 	_, named, _ := strings.Cut(r.Verdict.WithCaveats(), "odesets reference ")
 	for _, id := range absent {
 		if !strings.Contains(named, id.String()+" (") {
@@ -187,8 +187,8 @@ func checkNodesetRulesFailLikeFullRun(t *testing.T, full *diagnosis.Result) bool
 	if err != nil {
 		t.Fatal(err)
 	}
-	faulty := len(absentMembers(full.Snapshot)) > 0
-	if fails := hasError(invariant.Check(t, full.Snapshot, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full) {
+	faulty := len(absentMembers(full.Capture)) > 0
+	if fails := hasError(invariant.Check(t, full.Capture, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full) {
 		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full))
 	}
 	return faulty
@@ -254,7 +254,7 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *diagnosis.Result) bool 
 	if full.Health.Service != health.Outage {
 		return false
 	}
-	bare := invariant.Check(t, full.Snapshot, nil, analyze.Options{})
+	bare := invariant.Check(t, full.Capture, nil, analyze.Options{})
 	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !strings.Contains(bare.Verdict.Label, "OUTAGE") {
 		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text(), bare.Verdict.Text())
 	}

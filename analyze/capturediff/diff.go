@@ -31,7 +31,7 @@ type Diff struct {
 // NewDiff compares the check results of two captures. version is the version of restate-lint, for
 // the report header.
 func NewDiff(version string, before, after *diagnosis.Result) *Diff {
-	header := analyze.NewHeader(version, after.Snapshot.Snapshot)
+	header := analyze.NewHeader(version, after.Snapshot)
 	// The report mentions the nodes of both captures, so it omits the name of a node whose id was reused.
 	header.NodeNames = slices.DeleteFunc(header.NodeNames, func(named analyze.NodeName) bool {
 		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
@@ -40,5 +40,5 @@ func NewDiff(version string, before, after *diagnosis.Result) *Diff {
 	d := statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))
 	addLostFeatures(d, before.Result.Snapshot, after.Result.Snapshot)
 	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
-		describe.Services(after.Snapshot), d}
+		describe.Services(after.Capture), d}
 }

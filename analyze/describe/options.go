@@ -64,7 +64,7 @@ func describeOptions(e *sim.Evidence) (described []ServerOption) {
 		}
 		return byName[name]
 	}
-	if live := e.Snapshot.Live; live != nil {
+	if live := e.Capture.Live; live != nil {
 		for i := range live.Settings {
 			if setting := &live.Settings[i]; !setting.IsDisabled() && classifyOption(setting.Key) != "" {
 				option(setting.Key).Nodes = append(option(setting.Key).Nodes, setting.Node)
@@ -77,7 +77,7 @@ func describeOptions(e *sim.Evidence) (described []ServerOption) {
 			option(migration).Nodes = append(option(migration).Nodes, e.NodeStates[i].ID)
 		}
 	}
-	for _, config := range e.Snapshot.Configs {
+	for _, config := range e.Capture.Configs {
 		for name, value := range config.All() {
 			if value != false && classifyOption(name) != "" && !slices.Contains(option(name).Files, config.Source.Name) {
 				option(name).Files = append(option(name).Files, config.Source.Name)

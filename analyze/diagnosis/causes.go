@@ -51,7 +51,7 @@ type causeMap map[*lint.Finding][]*lint.Finding
 // must come from one of the rules.
 func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []*lint.Finding) causeMap {
 	linked := make(causeMap)
-	if e.Snapshot.Nodes == nil || len(findings) < 2 {
+	if e.Capture.Nodes == nil || len(findings) < 2 {
 		return linked
 	}
 	scenarios := e.Scenarios()
@@ -99,7 +99,7 @@ func isHarmlessMember(f *lint.Finding) bool { return f.IsAboutMember() && f.Seve
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
 // finding f. A cause explains an effect if the two share a key.
 func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []any) {
-	s, subject := scenarios[0].Evidence().Snapshot, &f.Subject
+	s, subject := scenarios[0].Evidence().Capture, &f.Subject
 	log := subject.Log
 	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
 		log = &s.Partitions.Get(*subject.Partition).Log

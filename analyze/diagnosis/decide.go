@@ -49,7 +49,7 @@ func (r *Result) healthOutcome() outcome.Outcome {
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	const required = "fault tolerance is required, but "
-	if r.ForbidsRestart(ResponsiveNodes(r.Snapshot, r.Health)...) {
+	if r.ForbidsRestart(ResponsiveNodes(r.Capture, r.Health)...) {
 		return outcome.Fail(required + "a node must not be restarted")
 	}
 	switch r.Health.ObservedFaultTolerance() {

@@ -15,9 +15,9 @@ import (
 // A Result is the result of the engine, with the diagnosis of the cluster.
 type Result struct {
 	analyze.Result
-	// Snapshot extends the metadata in analyze.Result by all other evidence.
-	Snapshot *evidence.Capture
-	Health   *health.Status
+	// Capture extends the metadata in analyze.Result by all other evidence.
+	Capture *evidence.Capture
+	Health  *health.Status
 	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
 	Steps, LaterSteps []actions.Step
 	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report that.
@@ -50,7 +50,7 @@ func NewChecker(s *evidence.Capture, selected []*lint.Rule, options analyze.Opti
 
 // Check is like the function Check, with target as Options.Target.
 func (c *Checker) Check(target cluster.Release) *Result {
-	r := &Result{Result: *c.engine.Check(target), Snapshot: c.Health.Evidence().Snapshot, Health: c.Health}
+	r := &Result{Result: *c.engine.Check(target), Capture: c.Health.Evidence().Capture, Health: c.Health}
 	r.IsDataRiskSuppressed = r.suppressesDataRisk()
 	r.plan()
 	r.Verdict = r.conclude()

@@ -22,8 +22,8 @@ import (
 // AddFacts adds the health of the cluster, its live state, its settings and its services. Golden
 // files store the names and values of these facts, so neither may change.
 func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
-	s := m.Evidence().Snapshot
-	diagnosed := &Result{Result: *result, Snapshot: s, Health: m.Status}
+	s := m.Evidence().Capture
+	diagnosed := &Result{Result: *result, Capture: s, Health: m.Status}
 	diagnosed.addHealthFacts(table.Of(statediff.Health), s)
 	if nodes := s.EffectiveMetadata().Nodes; nodes != nil {
 		m.addNodeFacts(table, nodes)
@@ -110,7 +110,7 @@ const restartSettleTime = 2 * time.Minute
 // addNodeFacts adds the liveness of each node, and marks the replica sets as transient if a node
 // has just restarted.
 func (m model) addNodeFacts(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
-	s := m.Evidence().Snapshot
+	s := m.Evidence().Capture
 	hasRecentRestart := false
 	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Unreadable }) {
 		liveness := NodeLiveness(s, m.Status, node.ID)

@@ -14,7 +14,7 @@ import (
 // FillLayout computes r.Layout if the capture has a nodes configuration, and r.Timeline if the
 // capture has server logs. Fields that are already set stay unchanged.
 func (r *Result) FillLayout() {
-	s := r.Snapshot
+	s := r.Capture
 	if s != nil && len(s.ServerLogs) > 0 && r.Timeline == nil {
 		r.Timeline = timeline.New(s.ServerLogs)
 	}

@@ -59,7 +59,7 @@ func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCa
 			t.Errorf("without %v, the survey loses %q, but %s has %+v", id, loss.Describe(), command, got)
 		}
 	}
-	w, err := whatif.NewWhatIf("", r.Snapshot, nil, []string{id.String()})
+	w, err := whatif.NewWhatIf("", r.Capture, nil, []string{id.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCa
 	logs := slices.DeleteFunc(after.Logs.Unavailable, r.Health.Scenarios.IsLogUnwritable)
 	require((after.Metadata.State == health.Unavailable) == loss.Metadata && slices.Equal(logs, loss.Logs) &&
 		(after.Partitions.Total == 0 || slices.Equal(after.Partitions.Unavailable, loss.Partitions)), "the assessment", after)
-	if removal, err := whatif.NewRemovalReport("", r.Snapshot, []string{id.String()}); err == nil && removal.Nodes[0].Class == cluster.Registered {
+	if removal, err := whatif.NewRemovalReport("", r.Capture, []string{id.String()}); err == nil && removal.Nodes[0].Class == cluster.Registered {
 		blockers := removal.Nodes[0].Blockers
 		stops := slices.ContainsFunc(blockers, func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByOutage })
 		require(stops == loss.IsCertain(), "removable", blockers)
@@ -93,9 +93,9 @@ func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCa
 // the upgrade states that downtime.
 func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 	t.Helper()
-	report, err := upgrade.Evaluate("", r.Snapshot, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}})
+	report, err := upgrade.Evaluate("", r.Capture, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}})
 	isGo := err == nil && report.Verdict == upgrade.VerdictGo && r.Health.Service != health.Outage
-	for _, id := range diagnosis.ResponsiveNodes(r.Snapshot, r.Health) {
+	for _, id := range diagnosis.ResponsiveNodes(r.Capture, r.Health) {
 		decision := r.MayStop(new(sim.Budget), id)
 		if decision.Answer == health.Yes {
 			continue

@@ -11,8 +11,8 @@ import (
 // A Pass is one run of a rule that needs the diagnosis.
 type Pass struct {
 	*lint.Pass
-	// Snapshot extends the metadata in lint.Pass by all other evidence.
-	Snapshot *evidence.Capture
+	// Capture extends the metadata in lint.Pass by all other evidence.
+	Capture *evidence.Capture
 	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
 	// themselves.
 	Health *health.Status
@@ -53,7 +53,7 @@ func (m model) bind(run func(*Pass)) func(*lint.Pass) {
 	if run == nil {
 		return nil
 	}
-	return func(pass *lint.Pass) { run(&Pass{Pass: pass, Snapshot: m.Evidence().Snapshot, Health: m.Status}) }
+	return func(pass *lint.Pass) { run(&Pass{Pass: pass, Capture: m.Evidence().Capture, Health: m.Status}) }
 }
 
 // report calls the function of each fault of the cluster, and links its findings to that fault.

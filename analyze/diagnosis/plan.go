@@ -102,7 +102,7 @@ func newGoalIndex(r *Result) *goalIndex {
 		GoalList:     GoalList{remediation.Goals(r.Health), make(map[*lint.Finding][]int, len(r.Findings))},
 		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
 		result:        r,
-		mixesClusters: integrity.ClusterMismatch(r.Snapshot) != nil,
+		mixesClusters: integrity.ClusterMismatch(r.Capture) != nil,
 	}
 	for f := range r.Unsuppressed {
 		index.unsuppressed[f.Fingerprint] = f

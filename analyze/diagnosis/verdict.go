@@ -264,7 +264,7 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 		}
 		return max(cmp.Or(r.UrgencyOf(f).Topic, lint.TopicHousekeeping), lint.TopicFault)
 	}
-	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Snapshot, f) != "" }
+	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Capture, f) != "" }
 	rank := rankCause // that of the next problem
 	for _, p := range problems {
 		own := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == health.Kind(p.Causes[0].Fault.Kind) })
@@ -278,7 +278,7 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 			return health.Kind(f.Fault.Kind) == health.PartitionsUnavailable && r.FaultOf(f).Cause != "" // its sentence has the cause
 		}):
 		case p == problems[0], rank == rankCause && p.Severity == lint.Error,
-			r.Snapshot.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
+			r.Capture.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
 			sentences = append(sentences, sentence{topic: topicOf(p.Severity, p.Causes[0]), text: r.TitleOf(p.Causes), rank: rank, isDetail: true})
 		}
 		rank = rankOther
@@ -291,7 +291,7 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 	slices.SortStableFunc(absent, func(a, b *lint.Finding) int { return cmp.Compare(*a.Subject.Node, *b.Subject.Node) })
 	members := make([]lint.Member, len(absent))
 	for i, f := range absent {
-		members[i] = lint.Member{Node: *f.Subject.Node, State: absenceOf(r.Snapshot, f)}
+		members[i] = lint.Member{Node: *f.Subject.Node, State: absenceOf(r.Capture, f)}
 	}
 	return append(sentences, sentence{topic: topic, text: "nodesets reference " + wording.JoinAnd(slices.Compact(members)), rank: rankAbsent})
 }

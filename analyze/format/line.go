@@ -54,7 +54,7 @@ func findingLines(options Options, r *diagnosis.Result, notes []captureNote) (li
 // splitBySegment returns the unsuppressed findings of r, with one finding for each affected segment.
 // Their positions have lines and columns unless their source is unreadable.
 func splitBySegment(r *diagnosis.Result) (findings []*lint.Finding) {
-	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(r.Snapshot.Snapshot, r.Model) })
+	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(r.Snapshot, r.Model) })
 	for f := range r.Unsuppressed {
 		if f.Affected.Unit != lint.SegmentUnit {
 			findings = append(findings, &lint.Finding{Rule: f.Rule, Severity: f.Severity, Subject: f.Subject, Title: f.Title, Pos: f.Pos})

@@ -41,7 +41,7 @@ func TestText_NamesOnlyFirstErrorOfEachDamagedFile(t *testing.T) {
 }
 
 func TestText_PartialExportListsUncheckedRulesOnlyOnRequest(t *testing.T) {
-	s := smallResult(t).Snapshot
+	s := smallResult(t).Capture
 	s.Logs, s.Documents = nil, slices.DeleteFunc(s.Documents, func(d *documents.Document) bool { return d.Kind == documents.BifrostConfig })
 	for _, all := range []bool{false, true} {
 		r := invariant.Check(t, s, rules.All(), analyze.Options{})

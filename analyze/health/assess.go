@@ -32,20 +32,20 @@ func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
-		SealedLogs:       logsWhere(e.Snapshot, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
-		StoreDefects:     integrity.StoreDefects(e.Snapshot),
+		SealedLogs:       logsWhere(e.Capture, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
+		StoreDefects:     integrity.StoreDefects(e.Capture),
 		evidence:         e,
 	}
 	switch _, listed := e.EffectiveNodes.UnreadableIDs(); {
-	case len(st.StoreDefects) > 0 && (e.Snapshot.Nodes == nil || st.HasStoreDefect(integrity.StoreForeign)):
+	case len(st.StoreDefects) > 0 && (e.Capture.Nodes == nil || st.HasStoreDefect(integrity.StoreForeign)):
 		st.add(Condition{Kind: NotAssessed, Cause: causeStoreDefective})
 		st.addStoreDefects()
-	case e.Snapshot.Nodes == nil:
-		st.addReasonWithoutNodes(e.Snapshot)
+	case e.Capture.Nodes == nil:
+		st.addReasonWithoutNodes(e.Capture)
 		st.assessPartitionData()
 		st.addDataRisks()
 		st.LostEvidence = st.findLostEvidence()
-	case integrity.ClusterMismatch(e.Snapshot) != nil:
+	case integrity.ClusterMismatch(e.Capture) != nil:
 		st.add(Condition{Kind: NotAssessed, Cause: CauseMixedClusters})
 	case !listed:
 		st.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
@@ -69,12 +69,12 @@ func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
 	}
 	st.Scenarios, st.AssumedDown = e.Scenarios().Without(assumedDown...), assumedDown
 	a := &assessor{
-		snapshot:     e.Snapshot,
+		snapshot:     e.Capture,
 		evidence:     e,
 		status:       st,
 		unresponsive: make(nodeSet),
 		copies:       findLogCopies(e),
-		backingOff:   logsWhere(e.Snapshot, e.IsSequencerInBackoff),
+		backingOff:   logsWhere(e.Capture, e.IsSequencerInBackoff),
 	}
 	for i := range e.NodeStates {
 		if node := &e.NodeStates[i]; node.Running != sim.Yes || slices.Contains(assumedDown, node.ID) {
@@ -98,7 +98,7 @@ func (a *assessor) assess() {
 	a.addImpairedNodes()
 	st.LostEvidence = st.findLostEvidence()
 	a.decideStates()
-	st.PartitionsUnobserved = e.HasLivenessData && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0) &&
+	st.PartitionsUnobserved = e.HasLivenessData && (e.Capture.Live == nil || len(e.Capture.Live.Processors) == 0) &&
 		slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
 			return !e.RespondedToRead(p.ID) && e.ObservedAvailability(p.ID) == sim.Unknown
 		})

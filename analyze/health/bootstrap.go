@@ -40,7 +40,7 @@ const (
 // The result is empty if the capture has no nodes configuration or mixes two clusters.
 func (st *Status) Bootstraps() []Bootstrap {
 	list, e := []Bootstrap{}, st.evidence
-	if e.Snapshot.Nodes == nil || integrity.ClusterMismatch(e.Snapshot) != nil {
+	if e.Capture.Nodes == nil || integrity.ClusterMismatch(e.Capture) != nil {
 		return list
 	}
 	scenarios := e.Scenarios()
@@ -61,14 +61,14 @@ func (st *Status) Bootstraps() []Bootstrap {
 // the replica could start.
 func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.Partition) (source BootstrapSource, reason message.Message) {
 	e := st.evidence
-	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.LeaderStatus(partition.ID)
+	latest, leader := e.Capture.Repository.Get(partition.ID), e.LeaderStatus(partition.ID)
 	if latest != nil { // Restate prefers a snapshot even if the log is complete
-		if flaw := integrity.FindSnapshotDefect(e.Snapshot, latest); flaw != "" {
+		if flaw := integrity.FindSnapshotDefect(e.Capture, latest); flaw != "" {
 			return FromNothing, message.New("the newest snapshot {}", flaw)
 		}
 	}
-	state, known := e.PartitionState(partition.ID), e.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
-	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
+	state, known := e.PartitionState(partition.ID), e.Capture.IsFullyCaptured(documents.SnapshotRepository)
+	log := e.Capture.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.OverdueSnapshot(partition.ID)
 	data := e.Durability.Partition(partition.ID)
 	switch covered, readable := data.CanRebuild(), data.CanReadLog(st.isResponsive); {
@@ -84,7 +84,7 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 		return FromUndecided, message.New("some records may have no copy on the nodes that are up")
 	case covered == sim.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
-	case data.LastHole() != nil || e.Snapshot.Repository.HasPartition(partition.ID) ||
+	case data.LastHole() != nil || e.Capture.Repository.HasPartition(partition.ID) ||
 		!known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
 	case log == nil || log.TrimPoint.Report == nil:

@@ -65,7 +65,7 @@ func (st *Status) assessPartitionData() {
 	e := st.evidence
 	for _, p := range e.Durability.Partitions() {
 		// Without a partition table, a log that is merely trimmed may belong to no partition.
-		isInUse := p.Missing != nil || len(p.AheadOfLog) > 0 || p.SnapshotLSN > 0 || e.Snapshot.Repository.Get(p.ID) != nil
+		isInUse := p.Missing != nil || len(p.AheadOfLog) > 0 || p.SnapshotLSN > 0 || e.Capture.Repository.Get(p.ID) != nil
 		if len(e.EffectivePartitions) > 0 || isInUse || p.LeftLocalLog != sim.No {
 			st.addPartitionData(p)
 		}

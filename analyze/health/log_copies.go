@@ -51,9 +51,9 @@ func findLogCopies(e *sim.Evidence) *logCopies {
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
-	for log := range e.Snapshot.Logs.All() {
+	for log := range e.Capture.Logs.All() {
 		if isUndecodable(log) {
-			if cached := e.Snapshot.EffectiveMetadata().Logs.Get(log.ID); cached != nil {
+			if cached := e.Capture.EffectiveMetadata().Logs.Get(log.ID); cached != nil {
 				log = cached
 			}
 			c.hasUndecodable = c.hasUndecodable || isUndecodable(log)
@@ -76,7 +76,7 @@ func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
 		if segment.Placement == nil || end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
 		}
-		if model.MayLackCopies(&segment) && e.Snapshot.Nodes != nil {
+		if model.MayLackCopies(&segment) && e.Capture.Nodes != nil {
 			c.members = model.MembersInto(c.members, &segment)
 			c.mayHaveNoCopy = c.mayHaveNoCopy || end-1 > archived && durability.MayHaveNoCopy(&segment, c.members)
 			for _, member := range c.members {

@@ -108,7 +108,7 @@ func (st *Status) isInconclusive() bool {
 	if st.Service != ServiceUnknown || slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Cause == causeReleaseTooOld }) {
 		return false
 	}
-	s := st.evidence.Snapshot
+	s := st.evidence.Capture
 	hasFailures := len(s.FailedRequests()) > 0 || len(integrity.FailedRereads(s)) > 0
 	return st.LacksEvidence(ClaimAvailable) || s.NoResponseReason() != "" ||
 		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || hasFailures)
@@ -118,10 +118,10 @@ func (st *Status) isInconclusive() bool {
 // the order of Requirements. Of several failed requests of one kind, it returns only the first.
 func (st *Status) findLostEvidence() (list []LostEvidence) {
 	e := st.evidence
-	if e.Snapshot.NoResponseReason() != "" {
+	if e.Capture.NoResponseReason() != "" {
 		return nil // the headline names the one cause of all failed requests
 	}
-	requests := slices.Concat(e.Snapshot.FailedRequests(), integrity.FailedRereads(e.Snapshot), silentFailures(e))
+	requests := slices.Concat(e.Capture.FailedRequests(), integrity.FailedRereads(e.Capture), silentFailures(e))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
 			failed := st.firstLoss(requests, kind, requirement)
@@ -206,7 +206,7 @@ func newLostEvidence(e *sim.Evidence, failed *evidence.FailedRequest) LostEviden
 		lost.Command = "restatectl --single-address " + address + " metadata get --key nodes_config"
 	default:
 		capture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
-		lost.Request, lost.Command = "the listing of the snapshot repository", capture.SparingInputs(e.Snapshot.Snapshot).String()
+		lost.Request, lost.Command = "the listing of the snapshot repository", capture.SparingInputs(e.Capture.Snapshot).String()
 	}
 	return lost
 }
@@ -225,7 +225,7 @@ func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
 // the link to their node is broken, or the nodes consider each other dead because of clock skew.
 // Such a result is an observation, from which the scenarios derive the availability.
 func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster.NodeID) bool {
-	hasProgress := e.Snapshot.Progress != nil
+	hasProgress := e.Capture.Progress != nil
 	if len(missing) == 0 {
 		// Only admin nodes serve SQL. Without one, the ingress reads take the place of these
 		// tables.
@@ -237,8 +237,8 @@ func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster
 	}
 	// An unreliable connection is explanation enough for settings, but not for state that the same
 	// fault may have changed, unless the capture observed that state in another way.
-	anyFailureExplains := hasCompleteSamples(e.Snapshot) || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
-		e.Snapshot.Record != nil && len(e.UnreachablePeers(e.Snapshot.Record.Node)) > 0
+	anyFailureExplains := hasCompleteSamples(e.Capture) || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
+		e.Capture.Record != nil && len(e.UnreachablePeers(e.Capture.Record.Node)) > 0
 	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
 		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
 	})

@@ -55,7 +55,7 @@ func (st *Status) MayLackTail(log cluster.LogID) bool {
 
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
 func (st *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
-	for log := range st.evidence.Snapshot.EffectiveMetadata().Logs.All() {
+	for log := range st.evidence.Capture.EffectiveMetadata().Logs.All() {
 		if scenarios.IsLogUnwritable(log.ID) {
 			logs = append(logs, log.ID)
 		}
@@ -89,5 +89,5 @@ func (st *Status) NodesToKeepRunning() []cluster.NodeID {
 
 // HasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.
 func (st *Status) HasForeignSnapshots() bool {
-	return st.evidence.Snapshot.LoggedError(func(m *serverlog.Message) bool { return m.Reason == serverlog.ReasonForeignSnapshots }) != nil
+	return st.evidence.Capture.LoggedError(func(m *serverlog.Message) bool { return m.Reason == serverlog.ReasonForeignSnapshots }) != nil
 }

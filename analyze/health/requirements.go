@@ -83,7 +83,7 @@ var Requirements = []Requirement{
 			documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry, evidence.StoreProbe,
 		},
 		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			s := st.evidence.Snapshot
+			s := st.evidence.Capture
 			if s.Record.MetadataStoreUnresponsive() {
 				return false // the failure is the observation of an outage
 			} else if failed.Kind == evidence.StoreProbe {
@@ -163,7 +163,7 @@ var Requirements = []Requirement{
 		Sources: []documents.Kind{evidence.StatusRequest, evidence.MetadataServersRequest},
 		isLost: func(st *Status, _ *evidence.FailedRequest) bool {
 			return slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
-				return n.Running == sim.Yes && n.IsMetadataMember() && !st.evidence.Snapshot.Observations.ShowsMetadataRole(n.ID)
+				return n.Running == sim.Yes && n.IsMetadataMember() && !st.evidence.Capture.Observations.ShowsMetadataRole(n.ID)
 			})
 		},
 	},
@@ -176,7 +176,7 @@ var Requirements = []Requirement{
 		Evidence: "for how long a replica has been starting", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.StatusRequest},
 		isLost: func(st *Status, _ *evidence.FailedRequest) bool {
-			s := st.evidence.Snapshot
+			s := st.evidence.Capture
 			return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p evidence.ProcessorStatus) bool {
 				return sim.IsReplicaWaiting(&p) && s.Observations.Uptime(p.Node.ID) == 0
 			})
@@ -194,7 +194,7 @@ var Requirements = []Requirement{
 		Sources: []documents.Kind{evidence.StoreProbe},
 		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
 			node := st.evidence.Node(failed.Through)
-			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable && st.evidence.Snapshot.MetadataStore.IsExternal
+			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable && st.evidence.Capture.MetadataStore.IsExternal
 		},
 	},
 	{
@@ -207,7 +207,7 @@ var Requirements = []Requirement{
 // lacksDocument returns a test for the loss of a metadata document, for which the copy that a node
 // has cached can substitute.
 func lacksDocument(kind documents.Kind) func(*Status, *evidence.FailedRequest) bool {
-	return func(st *Status, _ *evidence.FailedRequest) bool { return !st.evidence.Snapshot.IsFullyCaptured(kind) }
+	return func(st *Status, _ *evidence.FailedRequest) bool { return !st.evidence.Capture.IsFullyCaptured(kind) }
 }
 
 // lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
@@ -229,13 +229,13 @@ func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log clust
 	}
 	tail := e.TailSegment(log)
 	if tail.Placement == nil || slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
-		return n.Running == sim.Yes && n.FailureReason != "" && e.Snapshot.LacksRows(documents.LiveLoglets, n.ID)
+		return n.Running == sim.Yes && n.FailureReason != "" && e.Capture.LacksRows(documents.LiveLoglets, n.ID)
 	}) {
 		return true
 	}
 	involved := append([]cluster.NodeID{tail.Sequencer.ID, e.PartitionState(partition).Leader}, tail.Placement.Nodeset...)
 	return slices.ContainsFunc(involved, func(id cluster.NodeID) bool {
-		return slices.Contains(missing, id) || e.Snapshot.LacksRows(documents.LiveLoglets, id)
+		return slices.Contains(missing, id) || e.Capture.LacksRows(documents.LiveLoglets, id)
 	})
 }
 
@@ -262,7 +262,7 @@ func isLeaderObserved(e *sim.Evidence, id cluster.PartitionID) bool {
 func isSporadic(e *sim.Evidence, failed *evidence.FailedRequest) bool {
 	node := e.Node(failed.Through)
 	return node != nil && node.Running == sim.Yes && node.HasRole(cluster.RoleAdmin) &&
-		!slices.ContainsFunc(e.Snapshot.FailedRequests(), func(other evidence.FailedRequest) bool {
+		!slices.ContainsFunc(e.Capture.FailedRequests(), func(other evidence.FailedRequest) bool {
 			return other.Through == failed.Through && other.Kind != failed.Kind && other.Kind != evidence.StoreProbe &&
 				len(other.MissingNodes) == 0
 		})
@@ -276,7 +276,7 @@ func (st *Status) disputedNodes() (ids []cluster.NodeID) {
 	for _, id := range st.Unresponsive {
 		seenRunning := func(o evidence.Observation) bool { return o.State.IsRunning() }
 		if st.evidence.Node(id).Running == sim.Unknown &&
-			slices.ContainsFunc(st.evidence.Snapshot.Observations.ForTarget(id), seenRunning) {
+			slices.ContainsFunc(st.evidence.Capture.Observations.ForTarget(id), seenRunning) {
 			ids = append(ids, id)
 		}
 	}

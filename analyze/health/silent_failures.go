@@ -12,7 +12,7 @@ import (
 // silentFailures returns the queries whose results lack rows that a running node must have,
 // although no warning says so. A capture without a record of its requests has no warnings at all.
 func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
-	s := e.Snapshot
+	s := e.Capture
 	if !e.HasLivenessData || s.Live == nil {
 		return nil
 	}
@@ -74,9 +74,9 @@ func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
 // its rows of table. A failed connection does not explain missing loglets if a capture record would have
 // recorded its warning.
 func shouldRespond(e *sim.Evidence, n *sim.Node, table documents.Kind) bool {
-	wouldWarn := table == documents.LiveLoglets && e.Snapshot.Record != nil && len(e.Snapshot.Record.Requests) > 0
+	wouldWarn := table == documents.LiveLoglets && e.Capture.Record != nil && len(e.Capture.Record.Requests) > 0
 	connects := n.FailureReason == "" && len(e.UnreachablePeers(n.ID)) == 0
-	row := e.Snapshot.Live.Node(n.ID)
+	row := e.Capture.Live.Node(n.ID)
 	return n.Running == sim.Yes && !n.Starting && !n.CrashLooping && !n.ClockSkewed &&
 		(row == nil || row.State == evidence.Alive) && (connects || wouldWarn)
 }
@@ -92,8 +92,8 @@ func hasLeaderOnReplicatedLog(e *sim.Evidence) bool {
 // every member, and a server lists each loglet that it has used since its start.
 func logServersWithoutRows(e *sim.Evidence) nodeSet {
 	unreported := make(nodeSet)
-	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
-		if tail := e.TailSegment(log.ID); tail.Placement != nil && len(e.Snapshot.Live.LogletWorkers(tail)) > 0 {
+	for log := range e.Capture.EffectiveMetadata().Logs.All() {
+		if tail := e.TailSegment(log.ID); tail.Placement != nil && len(e.Capture.Live.LogletWorkers(tail)) > 0 {
 			for _, id := range tail.Placement.Nodeset {
 				unreported[id] = !e.ReportedLoglets(id)
 			}
@@ -108,13 +108,13 @@ func nodesWithSilentReplicas(e *sim.Evidence) nodeSet {
 	silent := make(nodeSet)
 	for _, partition := range e.EffectivePartitions {
 		reported := make(nodeSet)
-		processors := e.Snapshot.Live.ProcessorsOf(partition.ID)
+		processors := e.Capture.Live.ProcessorsOf(partition.ID)
 		for i := range processors {
 			reported[processors[i].Node.ID] = true
 		}
 		for _, id := range e.PartitionState(partition.ID).Replicas {
 			if !reported[id] && !silent[id] {
-				silent[id], _ = sim.IsReplicaStartOverdue(e.Snapshot, partition.ID, id)
+				silent[id], _ = sim.IsReplicaStartOverdue(e.Capture, partition.ID, id)
 			}
 		}
 	}

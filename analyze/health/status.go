@@ -181,7 +181,7 @@ func (st *Status) IsImpaired(id cluster.NodeID) bool { return slices.Contains(st
 func (st *Status) IsStoreAccessUnverified() bool {
 	return st.Metadata.Members == 0 &&
 		slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
-			return !st.IsUnresponsive(n.ID) && !st.evidence.Snapshot.Record.QueriedStoreThrough(n.ID)
+			return !st.IsUnresponsive(n.ID) && !st.evidence.Capture.Record.QueriedStoreThrough(n.ID)
 		})
 }
 

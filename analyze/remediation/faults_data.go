@@ -32,7 +32,7 @@ func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.Lis
 		p := e.Durability.Partition(id)
 		gap := p.LastHole()
 		isUncovered := gap != nil && gap.Covered != sim.Yes
-		isStranded := isUncovered && len(gap.Holders) == 0 && len(e.Snapshot.Live.ProcessorsOf(id)) > 0
+		isStranded := isUncovered && len(gap.Holders) == 0 && len(e.Capture.Live.ProcessorsOf(id)) > 0
 		if p.SnapshotAheadOfLog {
 			abandoned = append(abandoned, id)
 		}

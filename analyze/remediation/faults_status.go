@@ -134,7 +134,7 @@ type missingNodes struct {
 }
 
 func newTriage(status *health.Status) *triage {
-	p := &triage{status: status, evidence: status.Evidence(), snapshot: status.Evidence().Snapshot}
+	p := &triage{status: status, evidence: status.Evidence(), snapshot: status.Evidence().Capture}
 	if !status.IsAssessed() {
 		return p
 	}

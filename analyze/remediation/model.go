@@ -114,7 +114,7 @@ func (m model) after(action *actions.Action) model {
 	return m
 }
 
-func (m *model) snapshot() *evidence.Capture { return m.status.Evidence().Snapshot }
+func (m *model) snapshot() *evidence.Capture { return m.status.Evidence().Capture }
 
 func (m *model) nodes() *snapshots.NodesConfiguration { return m.snapshot().EffectiveMetadata().Nodes }
 

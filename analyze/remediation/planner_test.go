@@ -77,7 +77,7 @@ func TestPlan_ChecksEachUnknownPreconditionOnce(t *testing.T) {
 
 func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
-	s := d.Evidence().Snapshot
+	s := d.Evidence().Capture
 	plan := remediation.NewPlan(d,
 		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}},
 		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 0), actions.MoveLogWrites.For(message.Logs(0))}},

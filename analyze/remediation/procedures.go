@@ -26,7 +26,7 @@ func startActions(e *sim.Evidence, ids ...cluster.NodeID) actions.List {
 // of nodes that logged a fatal error, or whose processes may be hung or running behind a network
 // partition.
 func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
-	list, ids = ExitErrorActions(e.Snapshot, ids)
+	list, ids = ExitErrorActions(e.Capture, ids)
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
 		node := e.Node(id)
 		return node != nil && node.Running == sim.Unknown

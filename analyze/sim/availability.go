@@ -112,7 +112,7 @@ func (s *Scenario) replicaBecomesActive(c *component, state *PartitionState, rep
 // log stays in use. This was observed with Restate 1.8.1 behind a broken link, with logs that keep
 // a single copy of each record, and with replicas that are placed by zone.
 func (s *Scenario) mayKeepLeader(c *component, log *logState) bool {
-	if table := s.evidence.Snapshot.Partitions; table != nil && max(table.Replication.Zone, table.Replication.Region) > 1 {
+	if table := s.evidence.Capture.Partitions; table != nil && max(table.Replication.Zone, table.Replication.Region) > 1 {
 		return true
 	}
 	return log.tail().Placement.Replication.Copies() == 1 || s.reachable != nil && len(s.withoutEachBrokenEndpoint(c)) > 0

@@ -29,8 +29,8 @@ func (e *Evidence) markCrashLoops() {
 func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 	crashLooping, uptime := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]time.Duration)
 	first, last := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]uint32)
-	for i := range e.Snapshot.Observations {
-		observation := &e.Snapshot.Observations[i]
+	for i := range e.Capture.Observations {
+		observation := &e.Capture.Observations[i]
 		uptime[observation.Target.ID] = max(uptime[observation.Target.ID], observation.Uptime)
 		seen := first
 		if observation.AtCaptureEnd {
@@ -38,10 +38,10 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 		}
 		seen[observation.Target.ID] = max(seen[observation.Target.ID], observation.Target.Generation)
 	}
-	for i := range e.Snapshot.Observations {
-		id := e.Snapshot.Observations[i].Target.ID
-		generation := e.Snapshot.Observations[i].Target.Generation
-		life := e.Snapshot.Observations[i].Uptime
+	for i := range e.Capture.Observations {
+		id := e.Capture.Observations[i].Target.ID
+		generation := e.Capture.Observations[i].Target.Generation
+		life := e.Capture.Observations[i].Uptime
 		if generation > 0 && generation < last[id] && (last[id] > first[id]+1 || life > 0 && life < crashLoopMaxUptime) {
 			crashLooping[id] = true
 		}
@@ -73,7 +73,7 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 // only itself in the nodeset. Restarts up to that generation may predate all other nodes.
 func (e *Evidence) generationsAlone() map[cluster.NodeID]uint32 {
 	generations := make(map[cluster.NodeID]uint32)
-	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		for i := range log.Segments {
 			placement, sequencer := log.Segments[i].Placement, log.Segments[i].Sequencer
 			if placement != nil && len(placement.Nodeset) == 1 && placement.Nodeset[0] == sequencer.ID {

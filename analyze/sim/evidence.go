@@ -95,9 +95,9 @@ const NoNode cluster.NodeID = math.MaxUint32
 // Evidence holds the facts that a capture shows about the nodes, links, logs and partitions of a
 // cluster. It contains no conclusions about availability; a [Scenario] draws those.
 type Evidence struct {
-	// Snapshot is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
+	// Capture is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
 	// documents of the metadata store.
-	Snapshot *evidence.Capture
+	Capture *evidence.Capture
 	// EffectiveNodes is the nodes configuration that the running nodes use, which may be their
 	// cached copy instead of the stored one. It is empty, never nil, if none was captured.
 	EffectiveNodes *snapshots.NodesConfiguration

@@ -129,7 +129,7 @@ func TestQueryRules(t *testing.T) {
 		}},
 		{ruleNextSegment, Unknown, func(s subject) nodes {
 			replaceTail(s, snapshots.Segment{Kind: snapshots.SealMarker})
-			s.Snapshot.Logs.DefaultProvider, s.selector = nil, nil
+			s.Capture.Logs.DefaultProvider, s.selector = nil, nil
 			return nil
 		}},
 		{ruleTailRepair, Unknown, func(s subject) nodes {
@@ -168,8 +168,8 @@ func TestQueryRules(t *testing.T) {
 		}},
 		{ruleReplicaNeedsRepository, No, func(s subject) nodes {
 			s.Durability.Partition(0).Trimmed = &durability.Hole{Range: durability.Range{First: 1, Last: 1}, Covered: Yes}
-			s.Snapshot.Live.Settings = []evidence.Setting{{Node: 1, Key: evidence.SettingSnapshotIntervalRecords, Value: "10"}}
-			s.Snapshot.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
+			s.Capture.Live.Settings = []evidence.Setting{{Node: 1, Key: evidence.SettingSnapshotIntervalRecords, Value: "10"}}
+			s.Capture.Observations, s.state.Replicas = nil, nodes{s.state.Leader}
 			// snapshots are overdue
 			s.LeaderStatus(0).ArchivedLSN, s.LeaderStatus(0).DurableLSN = 1, 5000
 			return nodes{s.state.Leader}
@@ -184,7 +184,7 @@ func TestQueryRules(t *testing.T) {
 	} {
 		t.Run(row.rule.Name, func(t *testing.T) {
 			e := NewEvidence(testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar"))
-			e.Snapshot.Record = nil // its responses would prove a metadata quorum
+			e.Capture.Record = nil // its responses would prove a metadata quorum
 			s := subject{Evidence: e, state: e.PartitionState(0), log: e.logState(0)}
 			s.state.recentlyApplied = false
 			s.others = slices.DeleteFunc(nodes{1, 2, 3}, func(id cluster.NodeID) bool { return id == s.state.Leader })

@@ -19,7 +19,7 @@ func (e *Evidence) markUnjoinedServers() {
 	deadByAddress := make(map[text.Untrusted][]*Node)
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		if live := e.Snapshot.Live.Node(node.ID); live != nil && live.State == evidence.Dead && node.Address != "" {
+		if live := e.Capture.Live.Node(node.ID); live != nil && live.State == evidence.Dead && node.Address != "" {
 			deadByAddress[node.Address] = append(deadByAddress[node.Address], node)
 		}
 	}
@@ -33,7 +33,7 @@ func (e *Evidence) markUnjoinedServers() {
 // respondedNotReady reports whether the server at the address of a node responded that it does not
 // serve requests yet.
 func (e *Evidence) respondedNotReady(id cluster.NodeID) bool {
-	return slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o evidence.Observation) bool {
+	return slices.ContainsFunc(e.Capture.Observations.ForTarget(id), func(o evidence.Observation) bool {
 		return o.Reason == evidence.NotReady
 	})
 }
@@ -50,7 +50,7 @@ func (e *Evidence) concernsPreviousProcess(observation *evidence.Observation) bo
 func (e *Evidence) markJustStartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		observations := e.Snapshot.Observations.ForTarget(node.ID)
+		observations := e.Capture.Observations.ForTarget(node.ID)
 		deadInOwnView := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
 			return o.FromOwnAddress && o.State == evidence.Dead
 		})
@@ -69,7 +69,7 @@ func (e *Evidence) markReusedGenerations() {
 	for i, outgoing := range e.links {
 		node := &e.NodeStates[i]
 		isRunning, deadForPeer, shutDown := false, false, false
-		for _, o := range e.Snapshot.Observations.ForTarget(node.ID) {
+		for _, o := range e.Capture.Observations.ForTarget(node.ID) {
 			current := o.Target.Generation == node.Generation.Generation
 			isRunning = isRunning || current && o.Observer == node.ID && o.State == evidence.Alive ||
 				!node.HasRole(cluster.RoleAdmin) && o.FromClient && o.Direct && o.State != evidence.Offline
@@ -84,7 +84,7 @@ func (e *Evidence) markReusedGenerations() {
 // hasLoggedClockOffset reports whether a captured server log shows that the clock of a node is
 // ahead of a peer's, or behind it.
 func (e *Evidence) hasLoggedClockOffset(id cluster.NodeID) bool {
-	return slices.ContainsFunc(e.Snapshot.ServerLogs, func(log *serverlog.Log) bool {
+	return slices.ContainsFunc(e.Capture.ServerLogs, func(log *serverlog.Log) bool {
 		return slices.ContainsFunc(log.Messages, func(m serverlog.Message) bool {
 			return m.Kind == serverlog.PeerClockAhead && (m.Peer.ID == id || m.Process.Node.ID == id)
 		})

@@ -19,8 +19,8 @@ const gossipSettleTime = 15 * time.Second
 // rows of its own, and as dead if it did not and some peer considers it dead.
 func (e *Evidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
-	for i := range e.Snapshot.Observations {
-		if observation := &e.Snapshot.Observations[i]; observation.State == evidence.Dead {
+	for i := range e.Capture.Observations {
+		if observation := &e.Capture.Observations[i]; observation.State == evidence.Dead {
 			consideredDead[observation.Target.ID] = true
 		}
 	}
@@ -32,7 +32,7 @@ func (e *Evidence) markReplacedNodes() {
 	living := make(map[text.Untrusted]bool)
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		switch now := e.Snapshot.Live.Node(node.ID); {
+		switch now := e.Capture.Live.Node(node.ID); {
 		case node.Address == "":
 		case hasOwnRows[node.ID]:
 			living[node.Address] = true
@@ -70,7 +70,7 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 	unknownPeerFailed := signals.unreachableFromUnknownPeer && !unreached
 	storageLost := node.StorageState.HasLostData()
 	dead := signals.reportedDown || storageLost || clientFailed && e.isMissedByEveryProbe(node.ID)
-	live := e.Snapshot.Live.Node(node.ID)
+	live := e.Capture.Live.Node(node.ID)
 	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
 		// gossip may still arrive from a node that accepts no connections
 		dead = live.State == evidence.Dead
@@ -84,14 +84,14 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
 		node.Flaky, node.UnreachableFromClient = unknownPeerFailed && signals.reachedByUnknownPeer ||
-			clientFailed && e.Snapshot.Record.IsMetadataStoreSlow(), clientFailed
+			clientFailed && e.Capture.Record.IsMetadataStoreSlow(), clientFailed
 		e.hasFlakyNode = e.hasFlakyNode || unknownPeerFailed && signals.reachedByUnknownPeer
 	case dead && (storageLost || singleHost || provenDown):
 		node.Running = No
 	case dead:
 		node.Running = Unknown
 	case !unreached && (clientFailed || unknownPeerFailed):
-		node.Flaky = unknownPeerFailed || e.Snapshot.Record.IsMetadataStoreSlow()
+		node.Flaky = unknownPeerFailed || e.Capture.Record.IsMetadataStoreSlow()
 		node.UnreachableFromClient = clientFailed
 	}
 }
@@ -119,7 +119,7 @@ func (e *Evidence) markLossyNodes() {
 // no connection between two other nodes did. Otherwise it returns -1. Blaming that node clears its
 // peers, so it also returns -1 if no samples or reads would reveal a fault of those peers.
 func (e *Evidence) commonSourceOfDrops() int {
-	if e.Snapshot.Progress == nil {
+	if e.Capture.Progress == nil {
 		return -1
 	}
 	opened, involved, total := make([]int, len(e.NodeStates)), make([]int, len(e.NodeStates)), 0
@@ -180,7 +180,7 @@ func (e *Evidence) inferUnobservedLinks() {
 func (e *Evidence) dropTransientVerdicts() {
 	servedRead := e.nodesThatServedReads()
 	isAliveAtEnd := func(i int) bool {
-		last := e.Snapshot.Live.Node(e.NodeStates[i].ID)
+		last := e.Capture.Live.Node(e.NodeStates[i].ID)
 		return last != nil && last.State.IsRunning()
 	}
 	for observer, outgoing := range e.links {
@@ -331,7 +331,7 @@ func (e *Evidence) showsClockOffset(id cluster.NodeID) bool {
 // timestamps of processor statuses or, failing that, of the last loglet requests. known is false if
 // either side has no timestamp.
 func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, known bool) {
-	if e.Snapshot.Live == nil {
+	if e.Capture.Live == nil {
 		return 0, false
 	}
 	var own, others time.Time
@@ -344,12 +344,12 @@ func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, kno
 			*latest = at
 		}
 	}
-	for i := range e.Snapshot.Live.Processors {
-		record(e.Snapshot.Live.Processors[i].Node.ID, e.Snapshot.Live.Processors[i].ReportTime)
+	for i := range e.Capture.Live.Processors {
+		record(e.Capture.Live.Processors[i].Node.ID, e.Capture.Live.Processors[i].ReportTime)
 	}
 	if own.IsZero() || others.IsZero() {
-		for i := range e.Snapshot.Live.Loglets {
-			record(e.Snapshot.Live.Loglets[i].Node.ID, e.Snapshot.Live.Loglets[i].LastRequestTime)
+		for i := range e.Capture.Live.Loglets {
+			record(e.Capture.Live.Loglets[i].Node.ID, e.Capture.Live.Loglets[i].LastRequestTime)
 		}
 	}
 	if own.IsZero() || others.IsZero() {

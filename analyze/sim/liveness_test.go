@@ -60,8 +60,8 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 		m.Process.Node.ID, m.Peer.ID = writer, peer
 		return m
 	}
-	e := &Evidence{Snapshot: evidence.FromMetadata(new(snapshots.Snapshot))}
-	e.Snapshot.ServerLogs = []*serverlog.Log{{Messages: []serverlog.Message{
+	e := &Evidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
+	e.Capture.ServerLogs = []*serverlog.Log{{Messages: []serverlog.Message{
 		logged(serverlog.PeerClockAhead, 1, 2), logged(serverlog.PeerDead, 1, 3),
 	}}}
 	for id, want := range map[cluster.NodeID]bool{1: true, 2: true, 3: false} {
@@ -72,7 +72,7 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 }
 
 func TestEstimateClockLead_UnknownWithoutLiveState(t *testing.T) {
-	e := &Evidence{Snapshot: evidence.FromMetadata(new(snapshots.Snapshot))}
+	e := &Evidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
 	if lead, known := e.estimateClockLead(1); known || lead != 0 {
 		t.Errorf("got %v, %t", lead, known)
 	}

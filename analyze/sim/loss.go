@@ -118,7 +118,7 @@ func (l Loss) Mitigated(atLeast func(Part) Tristate) Loss {
 func (l Loss) InRollingRestart() Loss {
 	if l.NewSegments {
 		l.Partitions = nil
-		for log := range l.evidence.Snapshot.EffectiveMetadata().Logs.All() {
+		for log := range l.evidence.Capture.EffectiveMetadata().Logs.All() {
 			l.Partitions = append(l.Partitions, l.evidence.PartitionOfLog(log.ID))
 		}
 		slices.Sort(l.Partitions)

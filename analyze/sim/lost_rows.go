@@ -28,7 +28,7 @@ func (e *Evidence) MayHideCrashLoop() bool {
 		}
 	}
 	return secondHighest > 0 && highest.Generation.Generation-secondHighest >= crashLoopMinRestarts &&
-		!highest.CrashLooping && e.Snapshot.Observations.Uptime(highest.ID) == 0
+		!highest.CrashLooping && e.Capture.Observations.Uptime(highest.ID) == 0
 }
 
 // mayLackRows reports whether node id is running, and the query of table failed to return its rows,
@@ -40,7 +40,7 @@ func (e *Evidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
 		reported = e.reportedLoglets
 	}
 	node := e.Node(id)
-	return node != nil && node.Running == Yes && (e.Snapshot.LacksRows(table, id) || !reported[id])
+	return node != nil && node.Running == Yes && (e.Capture.LacksRows(table, id) || !reported[id])
 }
 
 // ReportedLoglets reports whether the table loglet_workers has any row of node id.

@@ -10,7 +10,7 @@ import (
 // inferMaintenanceModes finds the options in force that stop all work although every node is
 // healthy.
 func (e *Evidence) inferMaintenanceModes() {
-	for _, setting := range e.Snapshot.Live.SettingsOf(evidence.SettingDisableScheduler) {
+	for _, setting := range e.Capture.Live.SettingsOf(evidence.SettingDisableScheduler) {
 		if node := e.Node(setting.Node); node != nil && setting.Value == "true" {
 			node.SchedulerDisabled, e.hasDisabledScheduler = true, true
 		}
@@ -67,7 +67,7 @@ func (s *Scenario) possibleLeaders(c *component, state *PartitionState) (nodes [
 // usesScheduler reports whether a partition is known to be like those on which the effect of
 // worker.disable-scheduler was measured: it runs on Restate 1.8 or has the feature vqueues.
 func (e *Evidence) usesScheduler(id cluster.PartitionID) bool {
-	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Snapshot.Live.ProcessorsOf(id), func(p evidence.ProcessorStatus) bool {
+	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), func(p evidence.ProcessorStatus) bool {
 		return slices.Contains(p.Features, "vqueues")
 	})
 }

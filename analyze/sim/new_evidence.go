@@ -18,7 +18,7 @@ func NewEvidence(s *evidence.Capture) *Evidence { return inferEvidence(s, infere
 func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 	effective := s.EffectiveMetadata()
 	e := &Evidence{
-		Snapshot: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),
+		Capture: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),
 		quorums: make(map[*snapshots.Placement]*nodesetQuorum), reportedProcessors: make(map[cluster.NodeID]bool),
 		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
 		reportedLoglets: make(map[cluster.NodeID]bool),
@@ -74,11 +74,11 @@ func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 }
 
 func (e *Evidence) newLogState(log *snapshots.Log) *logState {
-	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Snapshot.Live.NodesWithSealedTail(log)}
-	state.trimPoint, state.sequencerRuns = durability.TrimPoint(e.Snapshot, log), e.sequencerRuns(state.tail())
+	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Capture.Live.NodesWithSealedTail(log)}
+	state.trimPoint, state.sequencerRuns = durability.TrimPoint(e.Capture, log), e.sequencerRuns(state.tail())
 	sequencer := e.Node(state.tail().Sequencer.ID)
 	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.HasRole(cluster.RoleLogServer)
-	inBackoff := e.Snapshot.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {
+	inBackoff := e.Capture.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {
 		quorum := e.quorumOf(log.Tail().Placement)
 		return quorum == nil || quorum.WriteQuorum(func(m cluster.Member) bool { return has(m.Node) || e.mayHoldUnreportedRecords(m.Node) })
 	})
@@ -101,23 +101,23 @@ func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 // inferRoleStates determines for each node whether it votes in the metadata
 // store, reaches an external metadata store, and accepts records.
 func (e *Evidence) inferRoleStates() {
-	reportedMembers := e.Snapshot.Observations.MetadataMembers()
+	reportedMembers := e.Capture.Observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
 	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		member := node.IsMetadataMember() && (len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID))
 		node.Voting = tristateOf(!node.Starting && member && node.HasRole(cluster.RoleMetadataServer) &&
-			!e.Snapshot.Observations.IsStandby(node.ID))
-		if e.Snapshot.Observations.IsMetadataServerUnresponsive(node.ID) || e.Snapshot.Observations.HasUnparsedStatus(node.ID) {
+			!e.Capture.Observations.IsStandby(node.ID))
+		if e.Capture.Observations.IsMetadataServerUnresponsive(node.ID) || e.Capture.Observations.HasUnparsedStatus(node.ID) {
 			node.Voting = min(node.Voting, Unknown)
 		}
 		if node.Voting == Unknown {
 			e.doubts = addReason(e.doubts, ruleRoleState, node.ID)
 		}
-		node.MetadataStoreUnreachable = e.Snapshot.MetadataStore.IsExternal &&
-			slices.Contains(e.Snapshot.Record.NodesWithoutStoreAccess(), node.ID)
+		node.MetadataStoreUnreachable = e.Capture.MetadataStore.IsExternal &&
+			slices.Contains(e.Capture.Record.NodesWithoutStoreAccess(), node.ID)
 		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.HasRole(cluster.RoleLogServer)
-		node.AcceptsRecords = !node.Starting && !e.Snapshot.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
+		node.AcceptsRecords = !node.Starting && !e.Capture.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
 	}
 }

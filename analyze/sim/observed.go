@@ -56,13 +56,13 @@ func (e *Evidence) collectObservations() *observed {
 			o.nodes[i].responded = true
 		}
 	}
-	for _, id := range e.Snapshot.Record.RelayingNodes() {
+	for _, id := range e.Capture.Record.RelayingNodes() {
 		if i := e.nodeIndex(id); i >= 0 && !isReplaced(i) {
 			o.nodes[i].responded = true
 		}
 	}
-	for i := range e.Snapshot.Observations {
-		observation := &e.Snapshot.Observations[i]
+	for i := range e.Capture.Observations {
+		observation := &e.Capture.Observations[i]
 		observer, target := e.nodeIndex(observation.Observer), e.nodeIndex(observation.Target.ID)
 		if target < 0 || isReplaced(observer) || observation.State.IsRunning() && isReplaced(target) {
 			continue
@@ -112,17 +112,17 @@ func (e *Evidence) adoptObservations() {
 // nodesWithOwnRows returns the nodes that contributed rows to the processor, loglet or settings
 // tables. Only a node itself produces these rows, so they prove that it responded.
 func (e *Evidence) nodesWithOwnRows() (ids []cluster.NodeID) {
-	if e.Snapshot.Live == nil {
+	if e.Capture.Live == nil {
 		return nil
 	}
-	for i := range e.Snapshot.Live.Processors {
-		ids = append(ids, e.Snapshot.Live.Processors[i].Node.ID)
+	for i := range e.Capture.Live.Processors {
+		ids = append(ids, e.Capture.Live.Processors[i].Node.ID)
 	}
-	for i := range e.Snapshot.Live.Loglets {
-		ids = append(ids, e.Snapshot.Live.Loglets[i].Node.ID)
+	for i := range e.Capture.Live.Loglets {
+		ids = append(ids, e.Capture.Live.Loglets[i].Node.ID)
 	}
-	for i := range e.Snapshot.Live.Settings {
-		ids = append(ids, e.Snapshot.Live.Settings[i].Node)
+	for i := range e.Capture.Live.Settings {
+		ids = append(ids, e.Capture.Live.Settings[i].Node)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)

@@ -24,7 +24,7 @@ const recentApplyWindow = 3 * time.Second
 func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *PartitionState {
 	p, epochLeader := &PartitionState{Leader: NoNode}, NoNode
 	restarted := false // whether the last leader has restarted since its election
-	if epoch := e.Snapshot.Epoch(id); epoch != nil {
+	if epoch := e.Capture.Epoch(id); epoch != nil {
 		p.LeadershipFrozen, p.PlacementFrozen = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
 		if epoch.Current != nil {
 			p.Replicas, p.ReplicasKnown = slices.DeleteFunc(slices.Clone(epoch.Current.ReplicaSet), e.lacksWorkerRole), true
@@ -34,7 +34,7 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 			restarted = e.Node(epochLeader) != nil && e.Node(epochLeader).Generation.Generation > epoch.Leader.Node.Generation
 		}
 	}
-	processors := e.Snapshot.Live.ProcessorsOf(id)
+	processors := e.Capture.Live.ProcessorsOf(id)
 	for i := range processors {
 		p.reportingNodes = append(p.reportingNodes, processors[i].Node.ID)
 		p.recentlyApplied = p.recentlyApplied ||
@@ -43,7 +43,7 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 	}
 	if len(processors) > 0 {
 		p.applyProcessorStatuses(e, id, processors)
-		stalled, _ := e.Snapshot.Live.StalledLeader(id, log.Log)
+		stalled, _ := e.Capture.Live.StalledLeader(id, log.Log)
 		p.Stalled = p.Stalled || stalled != nil
 	}
 	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
@@ -120,8 +120,8 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 		}
 		if processor.BrokenReason != "" || IsReplicaWaiting(processor) {
 			p.StartingReplicas = append(p.StartingReplicas, node)
-			late, known := IsReplicaStartOverdue(e.Snapshot, id, node)
-			if late && known && !e.Snapshot.Live.RejectsWrites(node) {
+			late, known := IsReplicaStartOverdue(e.Capture, id, node)
+			if late && known && !e.Capture.Live.RejectsWrites(node) {
 				p.OverdueReplicas = append(p.OverdueReplicas, node)
 			}
 			// the replica may be about to take over
@@ -148,7 +148,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 		}
 		allReplicasReported = false
 		p.CannotStart = p.CannotStart && !e.mayLackRows(documents.LiveProcessors, replica)
-		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == evidence.Alive {
+		if live := e.Capture.Live.Node(replica); live != nil && live.State == evidence.Alive {
 			p.AllReplicasQueried = false // the replica that did not report may be the leader
 		}
 	}
@@ -160,7 +160,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 func (e *Evidence) mayBeElecting(p *evidence.ProcessorStatus) bool {
 	isRecent := func(age time.Duration) bool { return age > 0 && age < leaderElectionTimeout }
 	node := e.Node(p.Node.ID)
-	return isRecent(p.IdleDuration) || node != nil && !node.CrashLooping && isRecent(e.Snapshot.Observations.Uptime(node.ID))
+	return isRecent(p.IdleDuration) || node != nil && !node.CrashLooping && isRecent(e.Capture.Observations.Uptime(node.ID))
 }
 
 // IsReplicaStartOverdue reports whether the replica of partition id on node, which has no data yet,
@@ -185,14 +185,14 @@ func IsReplicaStartOverdue(s *evidence.Capture, id cluster.PartitionID, node clu
 // are on their way: starting, replaying the log, or on a node that started too recently to run
 // them. Replicas that are parked or overdue are in neither list.
 func (e *Evidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp []cluster.NodeID) {
-	state, processors := e.PartitionState(id), e.Snapshot.Live.ProcessorsOf(id)
+	state, processors := e.PartitionState(id), e.Capture.Live.ProcessorsOf(id)
 	if len(processors) == 0 {
 		return nil, nil
 	}
 	for _, node := range state.Replicas {
 		switch i := slices.IndexFunc(processors, func(p evidence.ProcessorStatus) bool { return p.Node.ID == node }); {
 		case i < 0:
-			if uptime := e.Snapshot.Observations.Uptime(node); uptime > 0 && uptime < gossipSettleTime {
+			if uptime := e.Capture.Observations.Uptime(node); uptime > 0 && uptime < gossipSettleTime {
 				catchingUp = append(catchingUp, node)
 			}
 		case processors[i].BrokenReason != "", slices.Contains(state.OverdueReplicas, node):

@@ -29,7 +29,7 @@ const maxTieBreakers = 16
 // newNodesetSelector returns the selector for the effective nodes configuration, or nil if the
 // default provider is not the replicated one or was not captured.
 func (e *Evidence) newNodesetSelector() *nodesetSelector {
-	provider := e.Snapshot.Logs.ReplicatedProvider()
+	provider := e.Capture.Logs.ReplicatedProvider()
 	if provider.Kind != snapshots.Replicated {
 		return nil
 	}

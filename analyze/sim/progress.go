@@ -63,7 +63,7 @@ type verdict struct {
 // records, No if the samples or the reads show that it serves no requests, and Unknown if its
 // availability has to be inferred.
 func (e *Evidence) ObservedAvailability(id cluster.PartitionID) Tristate {
-	if e.Snapshot.Progress == nil {
+	if e.Capture.Progress == nil {
 		return Unknown
 	} else if observed := e.PartitionState(id).observed; observed.rule != nil {
 		return observed.available
@@ -74,7 +74,7 @@ func (e *Evidence) ObservedAvailability(id cluster.PartitionID) Tristate {
 // LeaderProgress returns what the progress samples show of the leader of partition, without the
 // samples of observers in a minority.
 func (e *Evidence) LeaderProgress(partition *snapshots.Partition) evidence.LeaderProgress {
-	return e.Snapshot.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, func(observer cluster.NodeID) bool {
+	return e.Capture.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, func(observer cluster.NodeID) bool {
 		return !e.IsInMinority(observer)
 	})
 }
@@ -125,7 +125,7 @@ func (n *Node) hasIngress() bool {
 // IngressReads returns the reads of partition id, without those through nodes that are down or have
 // no ingress. A frozen node accepts connections, and another service may listen on the port.
 func (e *Evidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
-	return slices.DeleteFunc(slices.Clone(e.Snapshot.Progress.ReadsOf(id)), func(read evidence.IngressRead) bool {
+	return slices.DeleteFunc(slices.Clone(e.Capture.Progress.ReadsOf(id)), func(read evidence.IngressRead) bool {
 		node := e.Node(read.Node)
 		return node == nil || !node.hasIngress()
 	})
@@ -135,24 +135,24 @@ func (e *Evidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
 // an observation shows node id as running. Without an admin node, nothing else shows a dead node.
 func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 	othersResponded := false
-	for _, read := range e.Snapshot.Progress.Reads() {
+	for _, read := range e.Capture.Progress.Reads() {
 		if read.Result == evidence.ReadResponded && read.Node == id {
 			return false
 		}
 		othersResponded = othersResponded || read.Result == evidence.ReadResponded
 	}
 	return othersResponded &&
-		!slices.ContainsFunc(e.Snapshot.Observations.ForTarget(id), func(o evidence.Observation) bool { return o.State.IsRunning() })
+		!slices.ContainsFunc(e.Capture.Observations.ForTarget(id), func(o evidence.Observation) bool { return o.State.IsRunning() })
 }
 
 // nodesThatServedReads returns the nodes that took part in a read that got a response: as its
 // ingress, or as the leader of its partition before and after it.
 func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 	served := make(map[cluster.NodeID]bool)
-	for _, read := range e.Snapshot.Progress.Reads() {
+	for _, read := range e.Capture.Progress.Reads() {
 		if read.Result == evidence.ReadResponded {
 			served[read.Node] = true
-			if leadership := e.Snapshot.Leadership(read.Partition); leadership.IsSampled {
+			if leadership := e.Capture.Leadership(read.Partition); leadership.IsSampled {
 				served[leadership.Node] = true
 			}
 		}
@@ -165,7 +165,7 @@ func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 // response. It is broken if a read timed out that succeeded through another ingress. Restate 1.6 has
 // no table that shows links, so there the reads are the only evidence of a broken one.
 func (e *Evidence) inferLinksFromReads() {
-	if e.Snapshot.Progress == nil || e.links == nil {
+	if e.Capture.Progress == nil || e.links == nil {
 		return
 	}
 	isSteady := func(i int) bool {
@@ -173,8 +173,8 @@ func (e *Evidence) inferLinksFromReads() {
 	}
 	responded := func(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
 	works := make(map[[2]int]Tristate) // Unknown if the reads of two partitions disagree
-	for partition := range e.Snapshot.EffectiveMetadata().Partitions.All() {
-		leadership := e.Snapshot.Leadership(partition.ID)
+	for partition := range e.Capture.EffectiveMetadata().Partitions.All() {
+		leadership := e.Capture.Leadership(partition.ID)
 		reads, leader := e.IngressReads(partition.ID), e.nodeIndex(leadership.Node)
 		if leadership.HasChanged || leadership.Node == 0 || !isSteady(leader) || !slices.ContainsFunc(reads, responded) {
 			continue
@@ -210,7 +210,7 @@ func (e *Evidence) inferLinksFromReads() {
 // applyProgress corrects the states of all partitions by the progress samples and the ingress
 // reads, which outrank the signs in a single sample of the tables.
 func (e *Evidence) applyProgress() {
-	if e.Snapshot.Progress == nil {
+	if e.Capture.Progress == nil {
 		return
 	}
 	e.findMinority()
@@ -244,7 +244,7 @@ func (e *Evidence) applyProgress() {
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
 		if trend != evidence.NotCompared || state.leaderResponded && e.release.Has(cluster.ReadsProveLeader) {
-			lagging, _ := e.Snapshot.Live.StalledLeader(partition.ID, log.Log)
+			lagging, _ := e.Capture.Live.StalledLeader(partition.ID, log.Log)
 			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == evidence.NotCompared && lagging != nil
 			state.leaderCatchingUp = false
 		}
@@ -266,7 +266,7 @@ type ingressRoute struct{ ingress, leader cluster.NodeID }
 func (e *Evidence) findHangingRoutes() map[ingressRoute]bool {
 	hanging := make(map[ingressRoute]bool)
 	for _, partition := range e.EffectivePartitions {
-		for _, read := range e.Snapshot.Progress.ReadsOf(partition.ID) {
+		for _, read := range e.Capture.Progress.ReadsOf(partition.ID) {
 			if read.Result == evidence.ReadTimedOut {
 				hanging[ingressRoute{read.Node, e.PartitionState(partition.ID).Leader}] = true
 			}
@@ -311,8 +311,8 @@ func (e *Evidence) hasBrokenLink(id cluster.NodeID) bool {
 // that only observers in a minority asked, or none, is not included.
 func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
 	failed := make(map[[2]cluster.NodeID]bool) // by observer and target
-	for i := range e.Snapshot.Observations {
-		if o := &e.Snapshot.Observations[i]; o.State == evidence.Offline && !o.FromClient {
+	for i := range e.Capture.Observations {
+		if o := &e.Capture.Observations[i]; o.State == evidence.Offline && !o.FromClient {
 			failed[[2]cluster.NodeID{o.Observer, o.Target.ID}] = true
 		}
 	}
@@ -340,7 +340,7 @@ func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
 // doubtAboutLog returns the rule by which the observations of its partition leave log at best
 // unknown, or nil if there is none.
 func (e *Evidence) doubtAboutLog(log *logState) *Rule {
-	if e.Snapshot.Progress == nil {
+	if e.Capture.Progress == nil {
 		return nil
 	}
 	switch rule := e.PartitionState(log.partitionID).observed.rule; rule {

@@ -152,11 +152,11 @@ func TestWhyUnknown_ExplainsExactlyTheUnknownResults(t *testing.T) {
 
 func TestNewEvidence_LeavesObservationsUnchanged(t *testing.T) {
 	forEachCapture(t, func(name string, e *Evidence) {
-		raw := slices.Clone(e.Snapshot.Observations)
-		e = NewEvidence(e.Snapshot)
+		raw := slices.Clone(e.Capture.Observations)
+		e = NewEvidence(e.Capture)
 		first := []cluster.NodeID{e.NodeStates[0].ID}
 		e.Scenarios().Without(first...).AfterRepair(&lint.Repair{Nodes: first})
-		if !reflect.DeepEqual(raw, e.Snapshot.Observations) || !reflect.DeepEqual(e.observed, e.collectObservations()) {
+		if !reflect.DeepEqual(raw, e.Capture.Observations) || !reflect.DeepEqual(e.observed, e.collectObservations()) {
 			t.Errorf("%s: the observations were modified", name)
 		}
 	})

@@ -50,7 +50,7 @@ func TestHasWriteQuorum_CountingAgreesWithQuorumChecker(t *testing.T) {
 		e := randomLogCluster(t, random)
 		e.logCount = len(e.NodeStates) + 1 // enough logs for counting to pay
 		for _, s := range e.Scenarios() {
-			for log := range e.Snapshot.Logs.All() {
+			for log := range e.Capture.Logs.All() {
 				placement := e.TailSegment(log.ID).Placement
 				if s.countsWriteQuorum(placement) {
 					counted++
@@ -80,7 +80,7 @@ func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
 		captured := e.Scenarios()
 		for _, failed := range failures {
 			scenarios, references := captured.Without(failed...), reference.Scenarios().Without(failed...)
-			for log := range e.Snapshot.Logs.All() {
+			for log := range e.Capture.Logs.All() {
 				survives := captured.ToleratedFailures(log.ID) > 0
 				if survives {
 					proven++

@@ -130,7 +130,7 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 		state.LeadershipFrozen, state.PlacementFrozen = false, false
 	}
 	for _, id := range slices.Concat([]cluster.NodeID{state.Leader}, state.Replicas) {
-		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Snapshot.CanReadSchema(s.evidence.release) {
+		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Capture.CanReadSchema(s.evidence.release) {
 			// the replica is assumed to have been ready before its node failed
 			state.Leader, state.CannotStart, state.awaitsLeader, state.leaderCatchingUp = id, false, false, false
 			break

@@ -226,7 +226,7 @@ func (s *Scenario) canSelectReplicas(nodeMask []bool) bool {
 		return true
 	}
 	replication := cluster.Replication{Node: 1}
-	if table := s.evidence.Snapshot.Partitions; table != nil && table.Replication.Copies() > 0 {
+	if table := s.evidence.Capture.Partitions; table != nil && table.Replication.Copies() > 0 {
 		replication = table.Replication
 	}
 	workers := s.evidence.roster.workers.sample(replication, func(i int) bool { return nodeMask[i] })
@@ -240,10 +240,10 @@ func (s *Scenario) canSelectNodeset(nodeMask []bool) Tristate {
 		return Yes
 	}
 	// cached metadata does not include the default provider
-	if s.evidence.Snapshot.Logs == nil || s.evidence.Snapshot.Logs.DefaultProvider == nil {
+	if s.evidence.Capture.Logs == nil || s.evidence.Capture.Logs.DefaultProvider == nil {
 		return Unknown
 	}
-	provider := s.evidence.Snapshot.Logs.DefaultProvider
+	provider := s.evidence.Capture.Logs.DefaultProvider
 	if provider.Kind != snapshots.Replicated {
 		return Yes
 	}
@@ -339,7 +339,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 	case !listed || quorumOfAll != (c.voters+living > (len(s.evidence.metadataMembers)+living)/2):
 		return Unknown
 	case len(s.evidence.metadataMembers) == 0:
-		return tristateOf(s.evidence.Snapshot.MetadataStore.IsExternal)
+		return tristateOf(s.evidence.Capture.MetadataStore.IsExternal)
 	}
 	return tristateOf(quorumOfAll)
 }

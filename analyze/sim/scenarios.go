@@ -59,11 +59,11 @@ func (e *Evidence) newScenario(threshold Tristate) *Scenario {
 // where the request may have gone to the minority.
 func (s *Scenario) reconcileWithMetadataStore() {
 	for i := range s.components {
-		if s.evidence.Snapshot.Record.MetadataStoreUnresponsive() && s.reachable == nil && s.components[i].metadataQuorum == Yes {
+		if s.evidence.Capture.Record.MetadataStoreUnresponsive() && s.reachable == nil && s.components[i].metadataQuorum == Yes {
 			s.metadataUnresponsive = true
 		}
 	}
-	if s.evidence.Snapshot.Record.MetadataStoreResponded() && s.HasMetadataQuorum() != Yes {
+	if s.evidence.Capture.Record.MetadataStoreResponded() && s.HasMetadataQuorum() != Yes {
 		votes := 0
 		for i := range s.components {
 			votes = max(votes, s.components[i].voters)

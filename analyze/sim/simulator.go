@@ -166,7 +166,7 @@ func (m *Simulator) index(failures int) {
 			m.add(Part{PartitionPart, e.EffectivePartitions[i].Log, e.EffectivePartitions[i].ID})
 		}
 	}
-	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		if spare := m.before.ToleratedFailures(log.ID); spare < failures && (isFirst || spare >= m.indexedFailures) {
 			m.add(Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
 		}

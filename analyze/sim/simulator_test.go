@@ -20,7 +20,7 @@ func nodeIDs(e *Evidence) (ids []cluster.NodeID) {
 // exhaustiveEffects evaluates every part without the nodes failed, and uses no index.
 func exhaustiveEffects(ss Scenarios, failed []cluster.NodeID) map[Effect]bool {
 	e, parts := ss[0].evidence, []Part{{Kind: MetadataPart}}
-	for log := range e.Snapshot.EffectiveMetadata().Logs.All() {
+	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		parts = append(parts, Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
 	}
 	for _, partition := range e.EffectivePartitions {

@@ -31,11 +31,11 @@ func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 		return No
 	}
 	// other nodes may have access
-	if e.Snapshot.LoggedError((*serverlog.Message).IsRepositoryError) != nil {
+	if e.Capture.LoggedError((*serverlog.Message).IsRepositoryError) != nil {
 		return Unknown
 	}
-	if e.Snapshot.Repository.Get(id) != nil ||
-		leader != nil && e.Snapshot.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {
+	if e.Capture.Repository.Get(id) != nil ||
+		leader != nil && e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {
 		return Yes
 	}
 	return Unknown
@@ -55,29 +55,29 @@ const maxRecordsPastInterval = 1000
 // if snapshots are up to date or the capture is inconclusive.
 func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.ProcessorStatus, records cluster.LSN) {
 	leader = e.LeaderStatus(id)
-	interval := cluster.LSN(min(e.Snapshot.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), 1<<32))
-	pause, readable := e.Snapshot.Live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
+	interval := cluster.LSN(min(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), 1<<32))
+	pause, readable := e.Capture.Live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
 	if leader == nil || interval == 0 && pause == 0 || !readable {
 		return nil, 0
 	}
-	if uptime := e.Snapshot.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < snapshotGracePeriod {
+	if uptime := e.Capture.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < snapshotGracePeriod {
 		return nil, 0
 	}
 	// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
 	// belongs to a newer one. The allowed lag therefore grows with the number of retained
 	// snapshots.
-	retained := cluster.LSN(min(max(e.Snapshot.Live.MinUintSetting(evidence.SettingSnapshotsRetained), 1), 1<<20))
+	retained := cluster.LSN(min(max(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotsRetained), 1), 1<<20))
 	newest := leader.ArchivedLSN
 	last := leader.DurableLSN
 	maxLag := interval * (retained + 1)
-	latest := e.Snapshot.Repository.Get(id)
+	latest := e.Capture.Repository.Get(id)
 	if latest != nil {
 		newest, maxLag = max(newest, latest.MinAppliedLSN), 2*interval
 	}
 	// Both the record interval and the time interval must elapse, and only the repository has the
 	// creation time of a snapshot.
 	if pause > 0 {
-		if latest == nil || latest.CreatedAt.IsZero() || e.Snapshot.Live.Time.Sub(latest.CreatedAt) < 3*pause+time.Minute {
+		if latest == nil || latest.CreatedAt.IsZero() || e.Capture.Live.Time.Sub(latest.CreatedAt) < 3*pause+time.Minute {
 			return nil, 0
 		}
 		last = leader.LastAppliedLSN
@@ -95,7 +95,7 @@ func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.Pro
 // LeaderStatus returns the processor status that the leader of a partition reported, or nil if no
 // leader reported one.
 func (e *Evidence) LeaderStatus(id cluster.PartitionID) *evidence.ProcessorStatus {
-	state, processors := e.PartitionState(id), e.Snapshot.Live.ProcessorsOf(id)
+	state, processors := e.PartitionState(id), e.Capture.Live.ProcessorsOf(id)
 	for i := range processors {
 		if processors[i].Node.ID == state.Leader {
 			return &processors[i]

@@ -43,7 +43,7 @@ func (e *Evidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
 	}
 	isIdle := p.IdleDuration >= recentApplyWindow
 	if p.IdleDuration == 0 { // it has applied no record since its start
-		late, known := IsReplicaStartOverdue(e.Snapshot, p.Partition, p.Node.ID)
+		late, known := IsReplicaStartOverdue(e.Capture, p.Partition, p.Node.ID)
 		isIdle = late && known
 	}
 	// Once a member is lost, the others may never agree on the end of a segment, although one of
@@ -62,7 +62,7 @@ func (e *Evidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
 // another has neither that record nor the seal.
 func (e *Evidence) hasMemberBehindSeal(segment *snapshots.Segment, lsn cluster.LSN) bool {
 	sealed, behind := false, false
-	for _, row := range e.Snapshot.Live.LogletWorkers(segment) {
+	for _, row := range e.Capture.Live.LogletWorkers(segment) {
 		hasRecord := row.LocalTail.LSN(segment.BaseLSN) > lsn
 		sealed, behind = sealed || row.Sealed && hasRecord, behind || !row.Sealed && !hasRecord
 	}

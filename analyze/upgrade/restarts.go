@@ -113,9 +113,9 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		reported[fault.ID()] = true
 	}
 	pass := &diagnosis.Pass{
-		Pass:     &lint.Pass{Snapshot: e.Snapshot, Model: e.report.checked.Model},
-		Snapshot: e.Capture,
-		Health:   e.report.checked.Health,
+		Pass:    &lint.Pass{Snapshot: e.Snapshot, Model: e.report.checked.Model},
+		Capture: e.Capture,
+		Health:  e.report.checked.Health,
 	}
 	for _, fault := range knownfaults.OfReleases() {
 		if !fault.Affects(target) {

@@ -22,7 +22,7 @@ func (r *Report) Outcome() outcome.Outcome {
 	case r.Verdict == VerdictUnknown:
 		answer = outcome.Unchecked(outcome.Inconclusive, "the change of release is not known to be safe")
 	}
-	return outcome.Combine(answer, analyze.WhyClusterUnchecked(r.checked.Snapshot.Snapshot).Outcome())
+	return outcome.Combine(answer, analyze.WhyClusterUnchecked(r.checked.Snapshot).Outcome())
 }
 
 // AsResult returns a check result with the findings of r, for the formats that CI systems read. Each
@@ -30,9 +30,9 @@ func (r *Report) Outcome() outcome.Outcome {
 func (r *Report) AsResult() *diagnosis.Result {
 	result := &diagnosis.Result{Health: r.checked.Health, Verdict: r.checked.Verdict, Result: analyze.Result{
 		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Model: r.checked.Model,
-		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot.Snapshot, Findings: []lint.Finding{},
+		Inventory: r.checked.Inventory, Snapshot: r.checked.Snapshot, Findings: []lint.Finding{},
 	}}
-	result.Snapshot = r.checked.Snapshot
+	result.Capture = r.checked.Capture
 	result.Outcome = r.Outcome()
 	outcomes := map[string]analyze.Outcome{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
 	for _, f := range r.Findings {

@@ -154,7 +154,7 @@ func checkLogsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 // layout forecasts an outage for a node failure that the status tolerates.
 func checkLayoutAgrees(t *testing.T, s *evidence.Capture, status *health.Status) {
 	t.Helper()
-	result := &diagnosis.Result{Result: analyze.Result{Snapshot: s.Snapshot}, Snapshot: s, Health: status}
+	result := &diagnosis.Result{Result: analyze.Result{Snapshot: s.Snapshot}, Capture: s, Health: status}
 	result.FillLayout()
 	for _, p := range result.Layout.Partitions {
 		if state := status.Partitions.State(p.Partition); status.Partitions.Total > 0 && p.State != state {

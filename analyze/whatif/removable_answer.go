@@ -23,7 +23,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	}
 	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
 	removesNodes := len(r.Nodes) > 0
-	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Snapshot.Snapshot); {
+	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Capture.Snapshot); {
 	case removesNodes && r.Status.Service == health.Outage:
 		return health.No, "remove no node during an outage."
 	case len(nodes[RemovedTooEarly]) > 0:

@@ -38,7 +38,7 @@ func newPartitionData(status *health.Status) partitionData {
 		unproven:      canRebuild(sim.Unknown),
 		inactive:      make(map[cluster.PartitionID][]cluster.NodeID),
 	}
-	if e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0 {
+	if e.Capture.Live == nil || len(e.Capture.Live.Processors) == 0 {
 		return data
 	}
 	for _, p := range e.Durability.Partitions() {

@@ -168,7 +168,7 @@ func (v *FailureSurvey) simulate(living diagnosis.NodeList) {
 			}
 		}
 	}
-	for domain, nodes := range living.Domains(evidence.Snapshot.Nodes) {
+	for domain, nodes := range living.Domains(evidence.Capture.Nodes) {
 		try(domain, nodes)
 	}
 }

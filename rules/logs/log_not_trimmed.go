@@ -49,7 +49,7 @@ func checkLogNotTrimmed(pass *diagnosis.Pass) {
 		return
 	}
 	slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
-	trim := retire.TrimAction(pass.Snapshot.Snapshot, lists.SortedUnion(inspect.LogIDs(long))...)
+	trim := retire.TrimAction(pass.Snapshot, lists.SortedUnion(inspect.LogIDs(long))...)
 	pass.Report(lint.Finding{
 		Subject: lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title: fmt.Sprintf("%s not being trimmed: log %d has %d segments",
@@ -60,7 +60,7 @@ func checkLogNotTrimmed(pass *diagnosis.Pass) {
 		Expected: fmt.Sprintf("at most %d segments", maxSegments),
 		Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
 		Pos:      long[0].Pos(),
-		Actions:  append(actions.List{trim}, remediation.CompactActions(pass.Snapshot, trim)...),
+		Actions:  append(actions.List{trim}, remediation.CompactActions(pass.Capture, trim)...),
 	})
 }
 
@@ -91,7 +91,7 @@ func reportOverdueSnapshots(pass *diagnosis.Pass) {
 // reportStaleSnapshots reports active partitions whose latest snapshot is more than max-days older
 // than the median of all partitions.
 func reportStaleSnapshots(pass *diagnosis.Pass) {
-	repo, maxLag := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
+	repo, maxLag := pass.Capture.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
 	if repo == nil {
 		return
 	}

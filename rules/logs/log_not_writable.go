@@ -114,7 +114,7 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 	default:
 		f.Why = "The log is sealed, and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
 	}
-	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), inspect.IsAheadOfLog) {
+	if slices.ContainsFunc(pass.Capture.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), inspect.IsAheadOfLog) {
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
 		f.Actions = actions.List{{Kind: actions.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
 	}

@@ -92,7 +92,7 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 			Severity: severity,
 			Title:    "Old log segments are stored on the disk of only one node",
 			Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
-			Actions:  actions.List{retire.TrimAction(pass.Snapshot.Snapshot, local.Logs()...)},
+			Actions:  actions.List{retire.TrimAction(pass.Snapshot, local.Logs()...)},
 		})
 	}
 	if len(writers) > 1 {

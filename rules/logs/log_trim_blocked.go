@@ -49,7 +49,7 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		Expected: "enough log servers to confirm a trim",
 		Why:      "A trim needs a write quorum of the oldest segment. Until then the logs keep growing.",
 		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
-		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot.Snapshot, logs...)),
+		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
 	}
 	if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
 		f.Pos = first.Pos()

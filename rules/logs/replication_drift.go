@@ -63,12 +63,12 @@ func checkDeclaredReplication(pass *diagnosis.Pass) {
 		})
 		return true
 	}
-	for _, setting := range pass.Snapshot.Live.EnabledSettings("default-replication") {
+	for _, setting := range pass.Capture.Live.EnabledSettings("default-replication") {
 		if report(setting.Value, setting.Pos()) {
 			return
 		}
 	}
-	for _, config := range pass.Snapshot.Configs {
+	for _, config := range pass.Capture.Configs {
 		if report(config.FormatValue("default-replication"), config.Pos("default-replication")) {
 			return
 		}

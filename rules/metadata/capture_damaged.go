@@ -149,7 +149,7 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 // reportClusterMismatch reports a capture whose stored metadata and live query results come from
 // different clusters.
 func reportClusterMismatch(pass *diagnosis.Pass) {
-	if mixed := integrity.ClusterMismatch(pass.Snapshot); mixed != nil {
+	if mixed := integrity.ClusterMismatch(pass.Capture); mixed != nil {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
 			Title:    "nodes_config and the live state come from different clusters",
@@ -167,7 +167,7 @@ func reportClusterMismatch(pass *diagnosis.Pass) {
 // Problems without a key are grouped by the kind of store.
 func reportUnreadableStores(pass *diagnosis.Pass) {
 	var all []lint.Finding
-	for _, store := range pass.Snapshot.Stores {
+	for _, store := range pass.Capture.Stores {
 		for _, problem := range store.ReadErrors {
 			if isTornTail(store, problem) || problem.Cause.PreventsReading() {
 				continue
@@ -176,14 +176,14 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 			if stores.IsMetadataKey(problem.Key) {
 				what, subject = problem.Key, lint.Subject{Document: problem.Key, Part: "store"}
 			}
-			reason := formatStorePosition(pass.Snapshot, store, problem) + ": " + problem.Reason
+			reason := formatStorePosition(pass.Capture, store, problem) + ": " + problem.Reason
 			all = append(all, lint.Finding{
 				Subject:  subject,
 				Title:    what + ": " + reason,
 				Observed: reason,
 				Expected: "a complete, readable store",
 				Why:      "The values read from the store may be outdated or incomplete.",
-				Pos:      pass.Snapshot.ReadErrorPos(store, problem),
+				Pos:      pass.Capture.ReadErrorPos(store, problem),
 				Actions:  advice.New(actions.Recapture, "Copy the whole store again while no process writes to it."),
 			})
 		}

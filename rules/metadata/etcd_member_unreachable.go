@@ -21,7 +21,7 @@ var EtcdMemberUnreachable = &lint.Rule{
 }
 
 func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
-	record := pass.Snapshot.Record
+	record := pass.Capture.Record
 	// if no read succeeded, the whole store is unavailable, which the verdict reports
 	if !record.MetadataStoreResponded() || len(record.EtcdConnectFailures) == 0 {
 		return

@@ -24,10 +24,10 @@ var FingerprintMismatch = &lint.Rule{
 }
 
 func checkFingerprintMismatch(pass *diagnosis.Pass) {
-	if len(pass.Snapshot.Markers) == 0 {
+	if len(pass.Capture.Markers) == 0 {
 		return
 	}
-	own := pass.Snapshot.Markers[0]
+	own := pass.Capture.Markers[0]
 	if nodes := pass.Snapshot.Nodes; nodes == nil {
 		// the markers can only be compared with each other
 		pass.MarkMissing(documents.NodesConfig)
@@ -45,7 +45,7 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 	}
 	// key 0: only the cluster name differs
 	foreign := make(map[cluster.Fingerprint][]*disks.Marker)
-	for _, marker := range pass.Snapshot.Markers {
+	for _, marker := range pass.Capture.Markers {
 		switch {
 		case marker.Fingerprint != 0 && own.Fingerprint != 0 && marker.Fingerprint != own.Fingerprint:
 			foreign[marker.Fingerprint] = append(foreign[marker.Fingerprint], marker)

@@ -113,7 +113,7 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 		}
 	}
 	if len(corrupt) > 0 {
-		pass.Report(corruptSegmentsFinding(pass.Snapshot, corrupt))
+		pass.Report(corruptSegmentsFinding(pass.Capture, corrupt))
 	}
 }
 
@@ -147,7 +147,7 @@ func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed,
 		Expected: expected,
 		Why:      "Restate and restatectl panic when they read this log.",
 		Pos:      log.Pos(),
-		Actions:  chainRepairActions(pass.Snapshot),
+		Actions:  chainRepairActions(pass.Capture),
 	}
 }
 

@@ -50,10 +50,10 @@ func checkMetadataOversize(pass *diagnosis.Pass) {
 	for _, kind := range sizeCheckedKinds {
 		d := pass.Snapshot.Document(kind)
 		if d == nil {
-			pass.Require(wasQueried(pass.Snapshot, kind), kind)
+			pass.Require(wasQueried(pass.Capture, kind), kind)
 			continue
 		}
-		size, exact := pass.Snapshot.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
+		size, exact := pass.Capture.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
 		// of equally severe limits, MaxFunc returns the first, which is the smallest
 		limit := slices.MaxFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.severityAt(size), b.severityAt(size)) })
 		if limit.severityAt(size) != 0 {
@@ -90,10 +90,10 @@ func (l sizeLimit) severityAt(size int64) lint.Severity {
 // sizeLimits returns the limits that apply to the cluster, smallest first. There is at least one.
 func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 	limits := []sizeLimit{{
-		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Snapshot)), name: "the message size limit",
+		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Capture)), name: "the message size limit",
 		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
 	}}
-	switch pass.Snapshot.MetadataStore.Type {
+	switch pass.Capture.MetadataStore.Type {
 	case evidence.Etcd:
 		limits = append(limits, etcdLimits(pass)...)
 	case evidence.DynamoDB:
@@ -117,7 +117,7 @@ func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 		bytes: pass.Option("etcd-request-limit-kib") << 10, name: "etcd's request limit", maxSeverity: lint.Warning,
 		why: "Above the limit, etcd rejects every change to the document.",
 	}
-	if request.bytes == 0 && !exceedsEtcdDefault(pass.Snapshot) {
+	if request.bytes == 0 && !exceedsEtcdDefault(pass.Capture) {
 		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
 	}
 	if request.bytes > 0 && request.bytes < integrity.EtcdReadLimit {
@@ -197,7 +197,7 @@ func oversizeFinding(pass *diagnosis.Pass, d *documents.Document, size int64, ex
 			{Kind: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
 		}
 	case documents.BifrostConfig:
-		f.Actions = actions.List{retire.TrimAction(pass.Snapshot.Snapshot)}
+		f.Actions = actions.List{retire.TrimAction(pass.Snapshot)}
 	}
 	f.Actions = append(f.Actions, limit.plannedActions...)
 	return f

@@ -55,12 +55,12 @@ func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 	switch {
 	case pass.Health.HasStoreDefect(integrity.StoreLostEncoding):
 		f.Title = "The nodes cannot read their metadata"
-	case store.Members == 0 && pass.Snapshot.Record.MetadataStoreUnresponsive():
+	case store.Members == 0 && pass.Capture.Record.MetadataStoreUnresponsive():
 	case store.Members > 0 && store.Alive == 0:
 		f.Title = "The metadata store has no quorum: no member is up"
 	case store.Members > 0:
 		f.Title = "The metadata store has no quorum: " + pass.Health.DescribeQuorum()
-	case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Record.MetadataStoreUnresponsive():
+	case len(members) == 0 && len(nodes) > 0 && !pass.Capture.Record.MetadataStoreUnresponsive():
 		f.Title = "No metadata server is a member of the metadata store"
 		f.Pos = nodes[0].MetadataServerStatePos
 		if server := lists.FindFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {

@@ -28,7 +28,7 @@ var MetadataStoreUnusable = &lint.Rule{
 }
 
 func checkMetadataStoreUnusable(pass *diagnosis.Pass) {
-	s := pass.Snapshot
+	s := pass.Capture
 	pass.Require(s.Nodes != nil, documents.NodesConfig)
 	if len(pass.Health.StoreDefects) > 0 {
 		return

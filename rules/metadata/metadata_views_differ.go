@@ -33,7 +33,7 @@ var MetadataViewsDiffer = &lint.Rule{
 
 func checkMetadataViewsDiffer(pass *diagnosis.Pass) {
 	reportOutdatedViews(pass)
-	for _, store := range pass.Snapshot.Stores {
+	for _, store := range pass.Capture.Stores {
 		if store.Raft != nil {
 			reportRaftInconsistencies(pass, store)
 		}
@@ -43,7 +43,7 @@ func checkMetadataViewsDiffer(pass *diagnosis.Pass) {
 // reportOutdatedViews reports each document of which the nodes have cached an older version than
 // the metadata store holds.
 func reportOutdatedViews(pass *diagnosis.Pass) {
-	s := pass.Snapshot
+	s := pass.Capture
 	for _, pair := range []struct{ stored, asked documents.Kind }{
 		{documents.NodesConfig, documents.LiveNodes},
 		{documents.BifrostConfig, documents.LiveLogs},
@@ -146,7 +146,7 @@ func reportRaftInconsistencies(pass *diagnosis.Pass, store *stores.Store) {
 				path.Base(member.TornWrite.Source), member.TornWrite.Offset, member.LastEntry.Index),
 			Expected: "a Raft log that ends with a complete record",
 			Why:      "This is normal after a server is killed. If the copied file was truncated instead, later writes are missing too.",
-			Pos:      pass.Snapshot.ReadErrorPos(store, stores.ReadError{Source: member.TornWrite.Source}),
+			Pos:      pass.Capture.ReadErrorPos(store, stores.ReadError{Source: member.TornWrite.Source}),
 			Actions: advice.New(actions.Recapture, "Compare the size of the copied file with the original on the node. "+
 				"If the sizes differ, copy the file again."),
 		})
@@ -165,8 +165,8 @@ func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict sto
 			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
 		Expected: "the same entries on all members",
 		Why:      "Raft does not produce such a conflict. One directory belongs to another cluster, is an old copy, or is damaged.",
-		Pos:      pass.Snapshot.ReadErrorPos(store, stores.ReadError{Source: member.Directory}),
-		Evidence: lint.EvidenceAt(pass.Snapshot.ReadErrorPos(store, stores.ReadError{Source: used.Directory}),
+		Pos:      pass.Capture.ReadErrorPos(store, stores.ReadError{Source: member.Directory}),
+		Evidence: lint.EvidenceAt(pass.Capture.ReadErrorPos(store, stores.ReadError{Source: used.Directory}),
 			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
 		Actions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
 			{Kind: actions.Inspect, Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
@@ -210,7 +210,7 @@ func uncommittedEntriesFinding(pass *diagnosis.Pass, store *stores.Store) lint.F
 			uniqueMemberName(raft, used), last),
 		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
 		Why:      "These writes were never acknowledged, and may be discarded when the servers restart.",
-		Pos:      pass.Snapshot.ReadErrorPos(store, stores.ReadError{Source: used.Directory}),
+		Pos:      pass.Capture.ReadErrorPos(store, stores.ReadError{Source: used.Directory}),
 		Actions: actions.List{
 			{Kind: actions.Recapture, Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
 			{Kind: actions.EditConfiguration, Do: message.New("Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",

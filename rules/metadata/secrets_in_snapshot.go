@@ -25,7 +25,7 @@ var SecretsInSnapshot = &lint.Rule{
 }
 
 func checkSecretsInSnapshot(pass *diagnosis.Pass) {
-	registry := pass.Snapshot.Registry
+	registry := pass.Capture.Registry
 	report := func(subject lint.Subject, owner string, secrets []schema.Secret) {
 		fields := slices.Compact(lists.Map(secrets, func(secret schema.Secret) string { return secret.Description }))
 		pass.Report(lint.Finding{

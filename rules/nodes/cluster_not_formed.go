@@ -31,7 +31,7 @@ func reportUnformed(severity lint.Severity, observed string) func(*diagnosis.Pas
 			Title:    inspect.TitleOf(pass, fault),
 			Observed: observed,
 			Expected: "servers that form one cluster",
-			Pos:      capturePos(pass.Snapshot),
+			Pos:      capturePos(pass.Capture),
 		})
 	}
 }

@@ -64,7 +64,7 @@ func drainIncompleteFinding(pass *diagnosis.Pass, node *snapshots.Node, index *n
 		Pos:      node.StorageStatePos,
 		Evidence: related,
 	}
-	f.Actions = append(retire.Node(pass.Snapshot.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+	f.Actions = append(retire.Node(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
 		f.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && inspect.IsPartitionReplicationUnsatisfiable(pass, table) {

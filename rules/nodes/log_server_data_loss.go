@@ -69,9 +69,9 @@ func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 				f.Severity = lint.Warning // no untrimmed record had a copy on the node
 			}
 			f.Why = "Every segment with the node in its nodeset has lost a copy."
-			f.Actions = append(retire.Segments(pass.Snapshot.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+			f.Actions = append(retire.Segments(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 		case state.AwaitsRepair():
-			f.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot.Snapshot, named), node.ID)
+			f.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, named), node.ID)
 		default:
 			segments := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID]
 			says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
@@ -79,7 +79,7 @@ func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 				"If another node fails now, records can be lost.",
 				wording.Count(len(segments), "log segment"))
-			f.Actions = actions.List{retire.TrimAction(pass.Snapshot.Snapshot, lists.SortedUnion(lists.Map(segments, cluster.LogletID.Log))...)}
+			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, lists.SortedUnion(lists.Map(segments, cluster.LogletID.Log))...)}
 		}
 		pass.ReportAs(says, f)
 	}

@@ -44,7 +44,7 @@ var NodeDead = &lint.Rule{
 }
 
 func checkNodeDead(pass *diagnosis.Pass) {
-	live := pass.Snapshot.Live
+	live := pass.Capture.Live
 	if !slices.ContainsFunc(live.Nodes, func(n evidence.NodeStatus) bool { return n.State == evidence.Alive }) {
 		pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
 		return
@@ -69,7 +69,7 @@ func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {
 		return // only inferred from the storage state
 	}
 	reportDeadNodes(pass, lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
-		return cmp.Or(inspect.NodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Snapshot)}) // an outage can hide the nodes configuration
+		return cmp.Or(inspect.NodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Capture)}) // an outage can hide the nodes configuration
 	}), fault.Name)
 }
 
@@ -99,7 +99,7 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 			f.Why = "The node's log server lost its data and refuses to start."
 		}
 		if !hasFault(pass, node, health.NodesDown) && !node.StorageState.AwaitsRepair() { // no fault has its actions
-			f.Actions, _ = remediation.ExitErrorActions(pass.Snapshot, []cluster.NodeID{node.ID})
+			f.Actions, _ = remediation.ExitErrorActions(pass.Capture, []cluster.NodeID{node.ID})
 		}
 		inspect.AddLogEvidence(pass, &f, node.ID, nil)
 		pass.ReportAs(says, f)
@@ -108,7 +108,7 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 
 // livenessPos returns the position of the live state of a node, or else that of its entry.
 func livenessPos(pass *diagnosis.Pass, node *snapshots.Node) text.Position {
-	if live := pass.Snapshot.Live.Node(node.ID); live != nil {
+	if live := pass.Capture.Live.Node(node.ID); live != nil {
 		return live.Pos()
 	}
 	return node.Pos

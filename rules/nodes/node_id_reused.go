@@ -45,13 +45,13 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 				fmt.Sprint("leader of partition ", epoch.Partition), leader.Pos)
 		}
 	}
-	for _, reported := range cmp.Or(pass.Snapshot.Live, new(evidence.LiveState)).Nodes {
+	for _, reported := range cmp.Or(pass.Capture.Live, new(evidence.LiveState)).Nodes {
 		if generation := (cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}); isAhead(generation) {
 			ahead[generation.ID] = generationAheadFinding(nodes, generation, "generation in the live state", reported.Pos())
 		}
 	}
 	// Any old segment may mean the earlier server, whose copies the present one may lack.
-	trimAll := retire.TrimAction(pass.Snapshot.Snapshot)
+	trimAll := retire.TrimAction(pass.Snapshot)
 	reused := make(map[cluster.NodeID]bool)
 	type segmentRef struct {
 		log   *snapshots.Log
@@ -84,8 +84,8 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 		}
 	}
 	for id, f := range ahead {
-		if !reused[id] && !pass.Snapshot.Observations.RestartedDuringCapture(id) &&
-			pass.Require(!pass.Snapshot.ChangedDuringCapture(documents.NodesConfig), documents.NodesConfig) {
+		if !reused[id] && !pass.Capture.Observations.RestartedDuringCapture(id) &&
+			pass.Require(!pass.Capture.ChangedDuringCapture(documents.NodesConfig), documents.NodesConfig) {
 			pass.Report(f)
 		}
 	}

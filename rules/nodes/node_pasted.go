@@ -13,14 +13,14 @@ import (
 // reportPastedDataLoss reports the nodes that pasted restatectl output shows in the storage state
 // data-loss. The output does not show which records they held, so the steps only collect evidence.
 func reportPastedDataLoss(pass *diagnosis.Pass) {
-	for _, node := range pass.Snapshot.Pasted.NodesWithLostData() {
+	for _, node := range pass.Capture.Pasted.NodesWithLostData() {
 		pass.ReportAs(lint.Predicate{One: "lost its log data", Many: "lost their log data"}, lint.Finding{
 			Subject:  lint.Subject{Node: &node.ID},
 			Observed: fmt.Sprintf("storage state %s", node.StorageState),
 			Expected: "a log server with its data",
 			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
 			Pos:      node.StorageStatePos,
-			Actions:  advice.ExportMetadata(pass.Snapshot.Snapshot),
+			Actions:  advice.ExportMetadata(pass.Snapshot),
 		})
 	}
 }
@@ -28,7 +28,7 @@ func reportPastedDataLoss(pass *diagnosis.Pass) {
 // reportPastedDownNodes reports the nodes that pasted restatectl output shows as offline or dead,
 // if there is no nodes configuration with which the health of the cluster could be assessed.
 func reportPastedDownNodes(pass *diagnosis.Pass) {
-	s := pass.Snapshot
+	s := pass.Capture
 	if s.Pasted == nil || s.Nodes != nil || s.Record != nil {
 		return
 	}

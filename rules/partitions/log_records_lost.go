@@ -56,7 +56,7 @@ func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
 		f.Observed = "parked as ahead_of_log on " + phrases.NodeIDs(p.AheadOfLog)
 		f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
 			wording.ListWithVerb(p.AheadOfLog, "has", "have"))
-		processors := pass.Snapshot.Live.ProcessorsOf(p.ID)
+		processors := pass.Capture.Live.ProcessorsOf(p.ID)
 		f.Pos = processors[slices.IndexFunc(processors, inspect.IsAheadOfLog)].Pos()
 	}
 	pass.ReportAs(says, f)

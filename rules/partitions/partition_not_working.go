@@ -53,7 +53,7 @@ func reportPartitionsUnavailable(pass *diagnosis.Pass, fault *health.Condition) 
 
 // checkLeader reports a partition unless it has exactly one working leader.
 func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
-	processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
+	processors := pass.Capture.Live.ProcessorsOf(partition.ID)
 	leaders := lists.Filter(processors, func(p evidence.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
 	})
@@ -68,7 +68,7 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 		f.Pos = processors[0].Pos()
 	}
 	sampled := pass.Health.Evidence().LeaderProgress(partition)
-	leader, backlog := pass.Snapshot.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
+	leader, backlog := pass.Capture.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
 	if leader != nil && sampled.Trend == evidence.NotCompared {
 		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
 		f.Pos = leader.Pos()
@@ -93,7 +93,7 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 // shows the partition as available.
 func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
 	state := pass.Health.Partitions.State(id)
-	return pass.Snapshot.Progress != nil && (state == health.Available || state == health.NoRedundancy)
+	return pass.Capture.Progress != nil && (state == health.Available || state == health.NoRedundancy)
 }
 
 // explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
@@ -130,8 +130,8 @@ func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, pr
 			actions.PreservePartitionStores.For(message.Args{Nodes: inspect.ProcessorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
 			{Kind: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
 		}
-	case pass.Snapshot.RejectedWrite(partition.Log) != nil:
-		rejected := pass.Snapshot.RejectedWrite(partition.Log)
+	case pass.Capture.RejectedWrite(partition.Log) != nil:
+		rejected := pass.Capture.RejectedWrite(partition.Log)
 		says.One = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
 		says.Many = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
 		f.AddEvidence(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")

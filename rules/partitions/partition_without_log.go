@@ -30,7 +30,7 @@ var PartitionWithoutLog = &lint.Rule{
 
 func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 	logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
-	if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || noProcessorStarted(pass.Snapshot.Live)) {
+	if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || noProcessorStarted(pass.Capture.Live)) {
 		return // no partition has started yet
 	}
 	for partition := range table.All() {
@@ -109,5 +109,5 @@ func reportOrphanedLogs(pass *diagnosis.Pass) {
 // hasLoggedStartFailure reports whether a server log has an unresolved error that explains why the
 // partition's processor fails.
 func hasLoggedStartFailure(p *diagnosis.Pass, partition *snapshots.Partition) bool {
-	return p.Snapshot.ProcessorError(partition.ID, 0) != nil
+	return p.Capture.ProcessorError(partition.ID, 0) != nil
 }

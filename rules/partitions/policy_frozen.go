@@ -124,7 +124,7 @@ func canSatisfyAffinity(nodes *snapshots.NodesConfiguration, pin *snapshots.Affi
 // leaderLossReason returns a phrase that explains why the partition's last leader can no longer
 // lead, or "" if the capture shows no such reason.
 func leaderLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
-	processors := pass.Snapshot.Live.ProcessorsOf(epoch.Partition)
+	processors := pass.Capture.Live.ProcessorsOf(epoch.Partition)
 	if len(processors) > 0 && !isPartitionDown(pass, epoch.Partition) {
 		return ""
 	}

@@ -41,7 +41,7 @@ var ReplicaNotReady = &lint.Rule{
 }
 
 func checkReplicaNotReady(pass *diagnosis.Pass) {
-	s := pass.Snapshot
+	s := pass.Capture
 	maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
 	hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
 	recordsReplicaSets := s.Release().Has(cluster.ReplicaSets) || slices.ContainsFunc(s.Epochs, hasReplicaSet)
@@ -81,7 +81,7 @@ func reportReplicasUnready(pass *diagnosis.Pass, fault *health.Condition) {
 
 // checkProcessors reports the replicas of a partition that run, and do not become ready.
 func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
-	s, partition := pass.Snapshot, pass.Health.Evidence().PartitionState(id)
+	s, partition := pass.Capture, pass.Health.Evidence().PartitionState(id)
 	for _, p := range s.Live.ProcessorsOf(id) {
 		if stranded := partition.StrandedOn(p.Node.ID); stranded != nil {
 			f := lint.Finding{Subject: lint.Subject{Partition: &id, Node: &p.Node.ID}, Expected: "replicas that can read their log"}

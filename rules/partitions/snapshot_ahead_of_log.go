@@ -29,7 +29,7 @@ var SnapshotAheadOfLog = &lint.Rule{
 
 func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
 	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
-	s := pass.Snapshot
+	s := pass.Capture
 	for _, p := range pass.Health.Evidence().Durability.Partitions() {
 		if archived := s.Live.LatestArchived(p.ID); !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
 			// only a later status tells a new snapshot from one that predates a restore
@@ -39,7 +39,7 @@ func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
 }
 
 func reportSnapshotAhead(pass *diagnosis.Pass, p *durability.Partition) {
-	s := pass.Snapshot
+	s := pass.Capture
 	says := lint.Predicate{
 		One:  "has a snapshot that is newer than its log",
 		Many: "have snapshots that are newer than their logs",

@@ -35,7 +35,7 @@ var SnapshotUnusable = &lint.Rule{
 }
 
 func checkSnapshotUnusable(pass *diagnosis.Pass) {
-	s := pass.Snapshot
+	s := pass.Capture
 	reportRepositoryErrors(pass)
 	for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
 		pass.Require(s.Document(kind) != nil, kind)
@@ -77,7 +77,7 @@ func checkSnapshotUnusable(pass *diagnosis.Pass) {
 // cluster, partition or log. Otherwise it returns the zero Finding.
 func foreignSnapshotFinding(pass *diagnosis.Pass, o *repository.Origin) (says lint.Predicate, f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
-	switch name, fingerprint := integrity.OriginMismatch(pass.Snapshot, o); {
+	switch name, fingerprint := integrity.OriginMismatch(pass.Capture, o); {
 	case name:
 		says = lint.Predicate{
 			One:  fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
@@ -143,7 +143,7 @@ func snapshotAheadOfLogFinding(pass *diagnosis.Pass, latest *repository.LatestSn
 	if log == nil || log.Tail() == nil || log.Tail().Kind != snapshots.SealMarker || latest.MinAppliedLSN < log.Tail().BaseLSN {
 		return says, f
 	}
-	if pass.Snapshot.ChangedDuringCapture(documents.BifrostConfig) {
+	if pass.Capture.ChangedDuringCapture(documents.BifrostConfig) {
 		return says, f // the log may have got a new segment before the repository was read
 	}
 	end := log.Tail().BaseLSN
@@ -159,7 +159,7 @@ func snapshotAheadOfLogFinding(pass *diagnosis.Pass, latest *repository.LatestSn
 // reportMissingSnapshots reports the snapshots that a partition's latest.json references, but that
 // are absent or truncated in the repository.
 func reportMissingSnapshots(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {
-	repo := pass.Snapshot.Repository
+	repo := pass.Capture.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
 		folder, known := repo.Folder(latest, s.Path)
 		return s.Path != "" && pass.Require(known, documents.SnapshotRepository) && !folder.HasMetadata &&
@@ -229,9 +229,9 @@ func reportRetainedOrder(pass *diagnosis.Pass, latest *repository.LatestSnapshot
 // snapshot repository.
 func reportRepositoryErrors(pass *diagnosis.Pass) {
 	reported := make(map[cluster.NodeID]bool)
-	for i := range pass.Snapshot.UnresolvedErrors {
-		m := &pass.Snapshot.UnresolvedErrors[i]
-		node := pass.Snapshot.EffectiveMetadata().Nodes.Get(pass.Snapshot.WriterOf(m))
+	for i := range pass.Capture.UnresolvedErrors {
+		m := &pass.Capture.UnresolvedErrors[i]
+		node := pass.Snapshot.EffectiveMetadata().Nodes.Get(pass.Capture.WriterOf(m))
 		if !m.IsRepositoryError() || node == nil || reported[node.ID] || pass.Health.IsUnresponsive(node.ID) {
 			continue
 		}

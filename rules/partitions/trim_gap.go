@@ -49,7 +49,7 @@ func reportTrimGap(pass *diagnosis.Pass, p *durability.Partition) {
 // trimGapFinding returns the finding for a partition whose trimmed records no usable snapshot
 // covers.
 func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predicate, lint.Finding) {
-	s, model, gap := pass.Snapshot, pass.Health.Evidence().Durability, p.Trimmed
+	s, model, gap := pass.Capture, pass.Health.Evidence().Durability, p.Trimmed
 	trimmed := trimPointEvidence(pass, p.Log)
 	says := lint.Predicate{One: "cannot be rebuilt on another node", Many: "cannot be rebuilt on another node"}
 	f := lint.Finding{

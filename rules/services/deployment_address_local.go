@@ -35,7 +35,7 @@ func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
 		e, ok := cluster.ParseEndpoint(node.Address)
 		return ok && !e.IsLoopback()
 	}
-	local := lists.Filter(pass.Snapshot.Registry.Deployments, hasHostLocalEndpoint)
+	local := lists.Filter(pass.Capture.Registry.Deployments, hasHostLocalEndpoint)
 	if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, isRemote) {
 		return
 	}

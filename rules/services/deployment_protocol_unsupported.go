@@ -38,7 +38,7 @@ var DeploymentProtocolUnsupported = &lint.Rule{
 }
 
 func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
-	registry := pass.Snapshot.Registry
+	registry := pass.Capture.Registry
 	release := inspect.EffectiveRelease(pass).Exact()
 	highest := uint64(0)
 	if release.Major == 1 && release.Minor < len(maxServiceProtocolByMinor) {

@@ -29,7 +29,7 @@ var SchemaUnreadable = &lint.Rule{
 }
 
 func checkSchemaUnreadable(pass *diagnosis.Pass) {
-	s, release := pass.Snapshot, inspect.EffectiveRelease(pass)
+	s, release := pass.Capture, inspect.EffectiveRelease(pass)
 	f := lint.Finding{Subject: lint.DocumentSubject(documents.SchemaRegistry, ""), Pos: lint.DocumentPos(s.Nodes.Document)}
 	if s.Schema != nil {
 		f.Pos = lint.DocumentPos(s.Schema)

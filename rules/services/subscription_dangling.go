@@ -28,7 +28,7 @@ var SubscriptionDangling = &lint.Rule{
 }
 
 func checkSubscriptionDangling(pass *diagnosis.Pass) {
-	registry := pass.Snapshot.Registry
+	registry := pass.Capture.Registry
 	services := make(map[text.Untrusted]*schema.ServiceRevision)
 	for _, list := range registry.ServicesByDeployment() {
 		for _, service := range list {
@@ -81,7 +81,7 @@ func reportMissingKafkaCluster(pass *diagnosis.Pass, subscription *schema.Subscr
 // server configurations. isComplete is false if a node may have further ones.
 func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, isComplete bool) {
 	const setting = "ingress.kafka-clusters"
-	s, names := pass.Snapshot, make(map[text.Untrusted]bool)
+	s, names := pass.Capture, make(map[text.Untrusted]bool)
 	for _, kafka := range s.Registry.KafkaClusters {
 		names[kafka.Name] = true
 	}

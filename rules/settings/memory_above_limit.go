@@ -20,7 +20,7 @@ var MemoryAboveLimit = &lint.Rule{
 }
 
 func checkMemoryAboveLimit(pass *diagnosis.Pass) {
-	for _, config := range pass.Snapshot.Configs {
+	for _, config := range pass.Capture.Configs {
 		if config.Container == nil || config.Container.MemoryLimit == 0 {
 			continue
 		}

@@ -29,7 +29,7 @@ var MetadataAddressSingle = &lint.Rule{
 func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
 	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
-	reported := pass.Snapshot.Live.SettingsOf(evidence.SettingMetadataAddresses)
+	reported := pass.Capture.Live.SettingsOf(evidence.SettingMetadataAddresses)
 	if len(members) < 2 || len(reported) == 0 {
 		return
 	}

@@ -26,7 +26,7 @@ var NoSnapshotInterval = &lint.Rule{
 }
 
 func checkNoSnapshotInterval(pass *diagnosis.Pass) {
-	s := pass.Snapshot
+	s := pass.Capture
 	if s.Release().Has(cluster.DefaultSnapshotInterval) {
 		return
 	}
@@ -61,14 +61,14 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 // has a row for an unset record interval.
 func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 	workers := pass.Health.Evidence().Durability.Workers
-	return lists.Filter(pass.Snapshot.Live.EnabledSettings(evidence.SettingSnapshotDestination), func(destination *evidence.Setting) bool {
+	return lists.Filter(pass.Capture.Live.EnabledSettings(evidence.SettingSnapshotDestination), func(destination *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
 		records := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalRecords)
 		time := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalTime)
 		if !isWorker || records == nil || !records.IsDisabled() {
 			return false
 		} else if time == nil {
-			return pass.Require(!pass.Snapshot.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)
+			return pass.Require(!pass.Capture.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)
 		}
 		return time.IsDisabled()
 	})

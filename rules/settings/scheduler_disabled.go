@@ -30,7 +30,7 @@ var SchedulerDisabled = &lint.Rule{
 
 func checkSchedulerDisabled(pass *diagnosis.Pass) {
 	const setting = evidence.SettingDisableScheduler
-	s := pass.Snapshot
+	s := pass.Capture
 	if pass.Health.Has(health.SchedulerDisabled) {
 		return
 	}

@@ -83,11 +83,11 @@ func configuredCopies(c *serverconfig.Server) int {
 // metadata server address. The result is nil if the capture contains a real cluster, whose nodes
 // are the better source.
 func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
-	if !pass.Snapshot.HasOnlySettings() {
+	if !pass.Capture.HasOnlySettings() {
 		return nil
 	}
 	related := make(map[any]int)
-	for _, config := range pass.Snapshot.Configs {
+	for _, config := range pass.Capture.Configs {
 		if config.Mounted || config.Container != nil && config.Container.Replicas == 0 {
 			continue
 		}
@@ -177,5 +177,5 @@ func settingEndpoints(c *serverconfig.Server, setting string) (list []cluster.En
 // liveSetting returns the value of the setting key that the running node id reported, or nil if it
 // reported none.
 func liveSetting(pass *diagnosis.Pass, id cluster.NodeID, key string) *evidence.Setting {
-	return lists.FindFirst(pass.Snapshot.Live.SettingsOf(key), func(s *evidence.Setting) bool { return s.Node == id })
+	return lists.FindFirst(pass.Capture.Live.SettingsOf(key), func(s *evidence.Setting) bool { return s.Node == id })
 }

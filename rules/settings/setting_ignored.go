@@ -37,7 +37,7 @@ var SettingIgnored = &lint.Rule{
 func checkSettingIgnored(pass *diagnosis.Pass) {
 	oldest, newest := serverconfig.TestedRange()
 	reported := make(map[string]bool)
-	for _, config := range pass.Snapshot.Configs {
+	for _, config := range pass.Capture.Configs {
 		release := releaseForConfig(pass, config)
 		if config.Mounted || release.Compare(oldest) < 0 || release.Compare(newest) > 0 {
 			continue // checked with its container, or no settings are known for the release
@@ -60,7 +60,7 @@ func checkSettingIgnored(pass *diagnosis.Pass) {
 // target of an upgrade or a rollback does not read. It skips what a configuration file shows,
 // because only the file tells whether a renamed setting is written with its former name.
 func reportIgnoredLiveSettings(pass *diagnosis.Pass) {
-	s, target := pass.Snapshot, pass.Target()
+	s, target := pass.Capture, pass.Target()
 	if oldest, newest := serverconfig.TestedRange(); s.Live == nil || target.Compare(oldest) < 0 || target.Compare(newest) > 0 {
 		return
 	}
@@ -146,7 +146,7 @@ func ignoredSettingFinding(pass *diagnosis.Pass, config *serverconfig.Server, se
 // preference, that is the upgrade target, the release that config names, that of the node with the
 // same name, and that of the cluster.
 func releaseForConfig(pass *diagnosis.Pass, config *serverconfig.Server) cluster.Release {
-	s := pass.Snapshot
+	s := pass.Capture
 	if release := cmp.Or(pass.Target(), config.Release()); !release.IsZero() {
 		return release
 	}

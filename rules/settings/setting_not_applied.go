@@ -30,15 +30,15 @@ var SettingNotApplied = &lint.Rule{
 }
 
 func checkSettingNotApplied(pass *diagnosis.Pass) {
-	live := pass.Snapshot.Live
-	for _, config := range pass.Snapshot.Configs {
+	live := pass.Capture.Live
+	for _, config := range pass.Capture.Configs {
 		if config.Container != nil {
 			continue // the container definition may not be deployed yet
 		}
 		differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
 		appliesTo := configScope(live, config)
 		for setting, value := range config.All() {
-			if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Snapshot, setting) {
+			if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Capture, setting) {
 				continue
 			}
 			for _, running := range live.SettingsOf(setting) {
@@ -65,7 +65,7 @@ func checkSettingNotApplied(pass *diagnosis.Pass) {
 				"If the value does not change, the node reads another file (see --config-file and RESTATE_CONFIG), "+
 				"or an environment variable or flag overrides the value.",
 				id)
-			if file := loggedConfigFile(pass.Snapshot, id); file != "" {
+			if file := loggedConfigFile(pass.Capture, id); file != "" {
 				sentence = message.New("{} reads {}. If that is the checked file, restart the node. "+
 					"Otherwise, make the change in the file that the node reads. "+
 					"If the value still does not change, an environment variable or flag overrides it.",

@@ -26,7 +26,7 @@ var SettingUnusable = &lint.Rule{
 }
 
 func checkSettingUnusable(pass *diagnosis.Pass) {
-	for _, config := range pass.Snapshot.Configs {
+	for _, config := range pass.Capture.Configs {
 		if !config.Mounted { // a mounted file is checked with its container
 			checkSettingValues(pass, config)
 		}

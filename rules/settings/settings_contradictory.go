@@ -30,10 +30,10 @@ var SettingsContradictory = &lint.Rule{
 }
 
 func checkSettingsContradictory(pass *diagnosis.Pass) {
-	if !pass.Snapshot.HasOnlySettings() {
+	if !pass.Capture.HasOnlySettings() {
 		return // the nodes of a real cluster are the better source
 	}
-	for _, config := range pass.Snapshot.Configs {
+	for _, config := range pass.Capture.Configs {
 		checkProbes(pass, config)
 		if !config.Mounted {
 			checkContradictions(pass, config)

@@ -32,7 +32,7 @@ var SettingsDiffer = &lint.Rule{
 }
 
 func checkSettingsDiffer(pass *diagnosis.Pass) {
-	if pass.Snapshot.HasOnlySettings() {
+	if pass.Capture.HasOnlySettings() {
 		for _, configs := range plannedClusters(pass) {
 			compareSettings(pass, collectConfigSettings(configs))
 		}
@@ -105,7 +105,7 @@ func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
 		return
 	}
 	if len(groupBySettingValue(nodes, "metadata-client.path")) < 2 &&
-		(pass.Snapshot.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[evidence.SettingMetadataClientType])) {
+		(pass.Capture.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[evidence.SettingMetadataClientType])) {
 		return // nodes that share an etcd or a bucket form one cluster in any start order
 	}
 	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
@@ -126,7 +126,7 @@ func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
 				Command: message.New("restatectl provision"),
 			}}
 	}
-	if pass.Snapshot.HasOnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
+	if pass.Capture.HasOnlySettings() && len(pass.Capture.DeploymentFiles) > 0 {
 		f.Severity = lint.Error
 	}
 	pass.Report(f)
@@ -165,7 +165,7 @@ func isComparedSetting(key string) bool {
 // collectNodeSettings returns the settings that the running nodes reported. If those were not
 // captured, it falls back to the configuration files that name a node.
 func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
-	s := pass.Snapshot
+	s := pass.Capture
 	if !s.IsFullyCaptured(documents.LiveConfig) {
 		return collectConfigSettings(lists.Filter(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
 	}

@@ -33,7 +33,7 @@ func describeProcessors(pass *diagnosis.Pass, prefix string, want func(evidence.
 		return ""
 	}
 	var found []string
-	for _, p := range pass.Snapshot.Live.Processors {
+	for _, p := range pass.Capture.Live.Processors {
 		if want(p) {
 			found = append(found, fmt.Sprintf("partition %d on %v", p.Partition, p.Node.ID))
 		}
@@ -70,7 +70,7 @@ func capturedDeployments(pass *diagnosis.Pass) []schema.Deployment {
 	if pass.Snapshot.HasNoSchema() || !pass.RequireDocuments(documents.SchemaRegistry) {
 		return nil
 	}
-	return pass.Snapshot.Registry.Deployments
+	return pass.Capture.Registry.Deployments
 }
 
 func describeHasServices(pass *diagnosis.Pass) string {
@@ -84,7 +84,7 @@ func describeAmbiguousRevisions(pass *diagnosis.Pass) string {
 		return ""
 	}
 	var found []string
-	for _, service := range pass.Snapshot.Registry.Services() {
+	for _, service := range pass.Capture.Registry.Services() {
 		if newest := service.NewestDeployments(); len(newest) > 1 {
 			var ids []string
 			for _, deployment := range newest {

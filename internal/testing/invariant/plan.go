@@ -114,7 +114,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 		}
 	}
 	e := r.Evidence()
-	nodes := e.Snapshot.EffectiveMetadata().Nodes
+	nodes := e.Capture.EffectiveMetadata().Nodes
 	for _, other := range slices.Concat(r.before, r.after) {
 		// a warning applies until its step is done, and nothing ends that of a step without a repair
 		if other.Number > step.Number || other.Action == actions.NoKnownRepair {
@@ -139,7 +139,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 	case actions.ConfigureSnapshots:
 		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "lets replicas import snapshots that are newer than their logs")
 	case actions.AwaitPartitionsMoved:
-		table := e.Snapshot.EffectiveMetadata().Partitions
+		table := e.Capture.EffectiveMetadata().Partitions
 		staying := nodes.Registered(func(n *snapshots.Node) bool {
 			return n.HasRole(cluster.RoleWorker) && !slices.Contains(step.Args.Nodes, n.ID)
 		})
@@ -165,7 +165,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 // lacksWriteQuorum reports whether a segment of logs, or of any log if that is empty, has lost so many
 // members that it has fewer than it needs copies, and no earlier step has brought them back.
 func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
-	s := r.Evidence().Snapshot
+	s := r.Evidence().Capture
 	if !r.IsAssessed() {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 // NodesAppliedUpTo returns the nodes whose working replica of the partition has applied the log at
 // least up to lsn. captured is false if the capture has no processor status for the partition.
 func NodesAppliedUpTo(pass *diagnosis.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, captured bool) {
-	all := pass.Snapshot.Live.ProcessorsOf(id)
+	all := pass.Capture.Live.ProcessorsOf(id)
 	return ProcessorNodeIDs(lists.Filter(all, func(p evidence.ProcessorStatus) bool {
 		return p.LastAppliedLSN >= lsn && p.BrokenReason == ""
 	})), len(all) > 0

@@ -34,13 +34,13 @@ func AddLogEvidence(p *diagnosis.Pass, f *lint.Finding, node cluster.NodeID, par
 	if t.Quote != "" && (t.Reason == "" || strings.HasPrefix(cause, t.Quote)) {
 		cause = `"` + t.Quote + `"`
 	}
-	f.Why = strings.TrimSpace(fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v. %s", p.Snapshot.WriterOf(t),
+	f.Why = strings.TrimSpace(fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v. %s", p.Capture.WriterOf(t),
 		t.Time.UTC().Format(time.DateTime), cause, f.Why))
 	f.AddEvidence(t.Source.Pos(t.Offset, ""), "the error in the server log")
 	if t.Kind == serverlog.FatalError { // the steps that start a node already respond to its error
 		return
 	}
-	switch writer := p.Snapshot.WriterOf(t); {
+	switch writer := p.Capture.WriterOf(t); {
 	case t.Subject != "":
 		f.Actions = actions.KillInvocation.UnlessEmpty(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
 	case t.Reason == serverlog.ReasonForeignSnapshots:
@@ -58,10 +58,10 @@ func AddLogEvidence(p *diagnosis.Pass, f *lint.Finding, node cluster.NodeID, par
 // count for a node that is running again.
 func loggedErrorOf(p *diagnosis.Pass, node cluster.NodeID, partition *cluster.PartitionID) *serverlog.Message {
 	if partition != nil {
-		return p.Snapshot.ProcessorError(*partition, node)
+		return p.Capture.ProcessorError(*partition, node)
 	}
 	isRunning := p.Health.Basis != health.MetadataOnly && p.Health.IsUp(node)
-	return p.Snapshot.LoggedError(func(m *serverlog.Message) bool {
-		return (m.Kind == serverlog.LogStoreDisabled || m.Kind == serverlog.FatalError && !isRunning) && p.Snapshot.WriterOf(m) == node
+	return p.Capture.LoggedError(func(m *serverlog.Message) bool {
+		return (m.Kind == serverlog.LogStoreDisabled || m.Kind == serverlog.FatalError && !isRunning) && p.Capture.WriterOf(m) == node
 	})
 }
