@@ -49,7 +49,8 @@ func lostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Find
 		Steps: []actions.Step{{
 			Action: actions.NoKnownRepair,
 			Do: message.New("Avoid restarting nodes, and stop clients from repeating earlier requests. " +
-				"No tested repair is known. Ask Restate's developers how to restore the features."),
+				"No tested repair is known. Keep all disks and snapshots, " +
+				"and ask Restate's developers how to restore the features."),
 		}},
 	}
 	analyze.AssignFingerprints(f)

@@ -88,8 +88,11 @@ func statusLabel(status *health.Status) string {
 // statusLabel is like the function statusLabel, with what only the findings and the plan show.
 func (r *Result) statusLabel() string {
 	givesUp := func(branch actions.Branch) bool {
-		return r.Health.Service == health.Outage &&
-			slices.ContainsFunc(r.Steps, func(s actions.Step) bool { return s.Action == actions.NoKnownRepair && s.Branch == branch })
+		if r.Health.Service != health.Outage || len(r.Steps) == 0 {
+			return false
+		}
+		last := &r.Steps[len(r.Steps)-1]
+		return last.Action == actions.NoKnownRepair && last.Branch == branch
 	}
 	switch {
 	case givesUp(""):

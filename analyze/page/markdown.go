@@ -54,7 +54,12 @@ func markdownBlock(b *Block) (lines []string) {
 			if heading := actions.Heading(b.Steps, i); heading != "" {
 				lines = append(lines, "", markdownInline(Join(Bold.Span(heading)), "**"), "")
 			}
-			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), wording.Capitalize(parts.Do))
+			label := b.LabelOf(i)
+			if parts.Precondition != "" {
+				parts.Precondition = wording.JoinNonEmpty(" ", label, parts.Precondition)
+				label = "Then:"
+			}
+			parts.Do = wording.JoinNonEmpty(" ", label, wording.Capitalize(parts.Do))
 			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
 		}
 		return lines
@@ -121,6 +126,9 @@ func markdownStep(mark string, step actions.StepText) (lines []string) {
 			mark = strings.Repeat(" ", len(mark))
 		}
 	}
+	add(step.Precondition, escapeMarkdown(step.Precondition))
+	add(step.PreconditionCommand, "Run:")
+	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
 	add(step.Do, escapeMarkdown(step.Do))
 	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
 	add(step.Command, "Run:")

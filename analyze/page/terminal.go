@@ -145,6 +145,13 @@ func (s *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 		prefix = blankPrefix(prefix)
 		return start
 	}
+	if step.Precondition != "" {
+		s.writeWrapped(nextLine(Plain, instructionLabel), step.Precondition)
+		instructionLabel = "Then:"
+	}
+	if step.PreconditionCommand != "" {
+		s.writeLine(nextLine(Plain, "Run:") + s.Palette.paint(Bold, step.PreconditionCommand))
+	}
 	if step.Do != "" {
 		s.writeWrapped(nextLine(Plain, instructionLabel), wording.Capitalize(step.Do))
 	}

@@ -1,9 +1,6 @@
 package remediation
 
-import (
-	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
-)
+import "restate-lint/analyze/remediation/actions"
 
 // Warnings that several actions share.
 const (
@@ -11,34 +8,35 @@ const (
 	onlyWithDataWarning   = "Only with the original data directory: otherwise records are lost."
 	keepRunningWarning    = "Keep {nodes} running until then."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
-	standInWarning        = "A stand-in has none of the old records. Keep the other log servers and their disks until the logs are trimmed."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
 )
 
-// untestedNotice ends the instruction of an action that no test has run.
-const untestedNotice = "This step is untested."
-
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
 // fail, so the operator has to read their output.
 const (
-	verifyReconfigured   = "It prints no ERROR."
-	verifySnapshotted    = "It prints no ERROR. Otherwise retry."
-	verifyWritable       = "`restatectl nodes list --extra` shows {nodes} as Alive and read-write."
-	verifyNoneOffline    = "`restatectl status` shows no node as offline."
+	verifyReconfigured   = "It prints no ERROR. It exits with 0 even if it fails."
+	verifySnapshotted    = `It prints "Snapshot created" for each partition. It exits with 0 even if it fails.`
+	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
 )
 
 // Instructions and commands that are used more than once.
 const (
+	statusCommand          = "restatectl status"
+	destinationQuery       = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
+	peerQuery              = "restatectl --address {} sql 'SELECT plain_node_id, state FROM nodes'"
+	trimCommand            = "restatectl snapshots create{partition args} --trim-log"
 	probeCommand           = "restatectl --address {} status"
 	killHungInstruction    = "If its process runs and does not respond, kill it."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	returningIDInstruction = "Peers refuse a returning id at first: restart {it|each} until they list it as Alive, which can take several restarts."
-	checkCaptureCommand    = "restate-lint capture | sh | restate-lint check -"
-	surveyHint             = "`restate-lint whatif --survey` shows the downtime."
-	removableCommand       = "restate-lint capture | sh | restate-lint removable {ids} -"
+	returningIDInstruction = "Peers refuse a returning id at first: restart {it|each} until a peer shows it as alive, which can take several restarts."
+	fromOldDiskInstruction = "{nodes} from {its old disk|their old disks}, with the old configuration and " +
+		"force-node-id = {}. " + returningIDInstruction
+	checkCaptureCommand = "restate-lint capture | sh | restate-lint check -"
+	surveyHint          = "`restate-lint whatif --survey` shows the downtime."
+	removableCommand    = "restate-lint capture | sh | restate-lint removable {ids} -"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -46,13 +44,13 @@ const (
 var catalog = []definition{
 	// CaptureSeparately applies to a capture that mixes documents of two clusters.
 	{
-		kind: actions.CaptureSeparately, phase: phasePreserve,
+		kind: actions.CaptureSeparately, phase: phasePreserve, isPassive: true,
 		do: "Capture each cluster separately, into its own empty directory.",
 	},
 	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
 	// unreadable.
 	{
-		kind: actions.SaveCachedMetadata, phase: phasePreserve,
+		kind: actions.SaveCachedMetadata, phase: phasePreserve, isPassive: true,
 		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
 		outputFile: "{table}.saved",
@@ -61,7 +59,7 @@ var catalog = []definition{
 	},
 	// RepairStoredDocument has the stored copy of Args.Document repaired.
 	{
-		kind: actions.RepairStoredDocument, phase: phasePreserve,
+		kind: actions.RepairStoredDocument, phase: phasePreserve, isPassive: true,
 		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
 			"Send them the saved file and this capture.",
 
@@ -69,14 +67,14 @@ var catalog = []definition{
 	},
 	// StopWorkers stops all workers, and leaves them stopped.
 	{
-		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true, isUntested: true,
+		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true,
 
 		requires: requires(livenessIsKnown), effect: leavesOutcomeOpen, takesDown: stopsWorkers,
 	},
 	// SaveNodeState and ReconnectOriginalStore apply to a metadata store that is outdated, belongs
 	// to another cluster, or lacks a document.
 	{
-		kind: actions.SaveNodeState, phase: phasePreserve,
+		kind: actions.SaveNodeState, phase: phasePreserve, isPassive: true,
 		do: "Keep this capture, and back up the metadata store as it is now. " +
 			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
 		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,
@@ -163,7 +161,7 @@ var catalog = []definition{
 	},
 	// CaptureAtOtherAddress applies when the capture may have used the wrong address.
 	{
-		kind: actions.CaptureAtOtherAddress, phase: phaseReachCluster,
+		kind: actions.CaptureAtOtherAddress, phase: phaseReachCluster, isPassive: true,
 		do: "If the servers are running, capture on one of their machines, or pass the advertised address of a node. " +
 			"The default port is 5122.",
 		command:    "restate-lint capture --address http://HOST:5122/ | sh",
@@ -171,43 +169,25 @@ var catalog = []definition{
 	},
 	// CaptureThroughSocket applies when the cluster uses TLS and restatectl does not support it.
 	{
-		kind: actions.CaptureThroughSocket, phase: phaseReachCluster,
+		kind: actions.CaptureThroughSocket, phase: phaseReachCluster, isPassive: true,
 		do:         "Capture on a node, through the Unix socket in its data directory.",
 		command:    "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh",
 		outputFile: "capture.tar",
 	},
-	// JoinExistingCluster applies to an unprovisioned server.
-	{
-		kind: actions.JoinExistingCluster, phase: phaseReachCluster,
-		do: "If this server belongs to a cluster that is running elsewhere, " +
-			"list all metadata servers of that cluster in the server's metadata-client.addresses. Then restart the server.",
-		warning: "Do not run `restatectl provision` if the cluster already exists.",
-	},
-	// StartRemainingNodes applies to a server that waits for a metadata quorum.
-	{
-		kind: actions.StartRemainingNodes, phase: phaseReachCluster,
-		do:           "Start the other nodes of the cluster with their existing data directories.",
-		warning:      "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
-		verification: verifyNoneOffline,
-	},
-	// ConnectRemainingNodes applies to a server that waits for a metadata quorum whose other
-	// members may be running.
-	{
-		kind: actions.ConnectRemainingNodes, phase: phaseReachCluster,
-		do: "If the other nodes are running, restore network connectivity to them. " +
-			"Check that metadata-client.addresses of this server lists all metadata servers.",
-	},
-	// StartPossiblePeers applies to a server that has not found its cluster.
+	// StartPossiblePeers applies to a server that has not found its cluster, and to a lost
+	// metadata quorum if the capture does not show which nodes are down.
 	{
 		kind: actions.StartPossiblePeers, phase: phaseReachCluster,
 		do:      "If the cluster has other nodes that are down, start them with their existing data directories.",
 		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
 	},
 	// ConfigurePeerAddresses applies to a server that has not found its cluster, although the
 	// cluster may be running.
 	{
 		kind: actions.ConfigurePeerAddresses, phase: phaseReachCluster,
-		do: "If the other nodes are running, " +
+		do: "If the cluster has other nodes that are running, check that this server can reach them, and " +
 			"list all metadata servers in metadata-client.addresses of this server. Then restart this server.",
 	},
 	// ProvisionCluster creates a new cluster.
@@ -248,19 +228,19 @@ var catalog = []definition{
 	// RecaptureNodes rules out that a finding stems from a nodes configuration that is older than
 	// the other documents.
 	{
-		kind: actions.RecaptureNodes, phase: phaseInvestigate,
+		kind: actions.RecaptureNodes, phase: phaseInvestigate, isPassive: true,
 		do:      "The nodes configuration may be outdated. If a full capture has other findings, follow its report.",
 		command: checkCaptureCommand,
 
 		isDone: areNodesCurrent,
 	},
 	// Recapture has the operator export or copy some input again.
-	{kind: actions.Recapture, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	{kind: actions.Recapture, phase: phaseInvestigate, isPassive: true, isGeneral: true, isIndependent: true},
 	// Inspect has the operator look something up, without changing anything.
-	{kind: actions.Inspect, phase: phaseInvestigate, isGeneral: true, isIndependent: true},
+	{kind: actions.Inspect, phase: phaseInvestigate, isPassive: true, isGeneral: true, isIndependent: true},
 	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
 	{
-		kind: actions.ProbeNodes, phase: phaseInvestigate,
+		kind: actions.ProbeNodes, phase: phaseInvestigate, isPassive: true,
 		do: "Query {nodes} from your machine and from another node. A node that responds is running, but isolated: " +
 			"restore connectivity first.",
 		command: probeCommand,
@@ -271,15 +251,15 @@ var catalog = []definition{
 	},
 	// PreserveSnapshots applies to a capture that contains only partition snapshots.
 	{
-		kind: actions.PreserveSnapshots, phase: phaseInvestigate,
-		do: "If all disks of the cluster are lost, no repair is known. Keep these snapshots unchanged.",
+		kind: actions.PreserveSnapshots, phase: phaseInvestigate, isPassive: true,
+		do: "If all disks of the cluster are lost, no repair is known. Keep these snapshots unchanged, and any disk that is left.",
 	},
 	// CollectDataDirs applies to the log servers Args.Nodes, whose data directories are missing
 	// from the captured ones.
 	{
-		kind: actions.CollectDataDirs, phase: phaseInvestigate,
+		kind: actions.CollectDataDirs, phase: phaseInvestigate, isPassive: true,
 		do: "Add {a copy|copies} of the data {directory|directories} of {nodes}, and check again. " +
-			"If {that disk is|those disks are} permanently lost, no repair is known: keep all remaining disks.",
+			"If {that disk is|those disks are} permanently lost, no repair is known: keep all remaining disks and snapshots.",
 
 		effect: leavesOutcomeOpen,
 	},
@@ -300,7 +280,7 @@ var catalog = []definition{
 		kind: actions.RestoreNetwork, phase: phaseRestoreConnectivity,
 		do:           "Restore network connectivity. {network partition}",
 		warning:      noRestartWarning,
-		verification: verifyNoneOffline,
+		verification: "The report on a new capture shows no network partition.",
 
 		effect: effects(restoresNodes, leavesOutcomeOpen), forbidsRestart: ofAnyNode,
 	},
@@ -322,17 +302,6 @@ var catalog = []definition{
 		verification: verifyAllHaveLeaders,
 
 		requires: requires(metadataIsWritable), effect: leavesOutcomeOpen,
-	},
-	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
-	// is its new entry, and Args.OtherNodes its original entry, which must not be empty.
-	{
-		kind: actions.RestoreNodeName, phase: phaseFixConfiguration,
-		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
-			"With the data directory of {other nodes} in base-dir, set node-name = {} on {nodes} and restart it, " +
-			"so that it becomes {other nodes} again.",
-		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
-
-		vary: varyNodeName, requires: restartPreconditions, effect: usesOldDisks, takesDown: restartsNodes,
 	},
 	// CheckSnapshotDestination applies when the snapshot repository may belong to another cluster.
 	{
@@ -356,34 +325,11 @@ var catalog = []definition{
 		takesDown: restartsNodes,
 		requires:  requires(livenessIsKnown, restartIsAllowed), effect: effects(sharesRepository, leavesOutcomeOpen),
 	},
-	// RestoreOldDisk applies to Args.Nodes, which started without their log data. It belongs to the
-	// branch DiskKept.
-	{
-		kind: actions.RestoreOldDisk, phase: phaseFixConfiguration,
-		do:      "Reattach the {disk|disks} of {nodes}, run this command, and start the {node|nodes}.",
-		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
-		warning: onlyWithDataWarning,
-		risk:    actions.RiskCommand,
-
-		requires: requires(metadataIsWritable), effect: usesOldDisks,
-	},
-	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
-	// intact.
-	{
-		kind: actions.EnableLogServerReads, phase: phaseFixConfiguration,
-		do: "Run this command, then start {nodes} with {its|their} existing data {directory|directories}. " +
-			"Keep the {node|nodes} until the logs are trimmed.",
-		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
-		warning: onlyWithDataWarning,
-		risk:    actions.RiskCommand,
-
-		requires: requires(metadataIsWritable), effect: usesOldDisks,
-	},
 	// FixClock applies to Args.Nodes, which their peers consider dead because of clock skew.
 	{
 		kind: actions.FixClock, phase: phaseFixConfiguration,
-		do:           "Synchronize the {clock|clocks} of {nodes}, for example with NTP.",
-		verification: "`restatectl nodes list` shows {nodes} as Alive.",
+		do:             "Synchronize the {clock|clocks} of {nodes}, for example with NTP.",
+		verifiesAtPeer: true,
 
 		warnKeepRunning: true,
 		effect:          restoresNodes,
@@ -391,10 +337,10 @@ var catalog = []definition{
 	// DiagnoseDeadVerdict applies to Args.Nodes, which their peers consider dead for an unknown
 	// reason, although connections succeed.
 	{
-		kind: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration,
+		kind: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration, isPassive: true,
 		do: "Capture again in a minute. If peers still consider {nodes} dead, compare the clocks of all nodes: " +
 			"an offset of two seconds has this effect. If the clocks agree, look for pauses in the server {log|logs}.",
-		verification: "`restatectl nodes list` shows {nodes} as Alive.",
+		verifiesAtPeer: true,
 
 		warnKeepRunning: true,
 		effect:          restoresNodes,
@@ -402,7 +348,7 @@ var catalog = []definition{
 	// ProbeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
 	{
-		kind: actions.ProbeOtherServers, phase: phaseFixConfiguration,
+		kind: actions.ProbeOtherServers, phase: phaseFixConfiguration, isPassive: true,
 		do:      "Check whether the other servers also provisioned their own clusters.",
 		command: probeCommand,
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
@@ -413,7 +359,7 @@ var catalog = []definition{
 		kind: actions.StopForeignNodes, phase: phaseFixConfiguration,
 		do: "Stop {nodes}, and keep the data {directory|directories}. Start a node again only with its own data directory. " +
 			"Then ask Restate's developers whether foreign records have reached the logs: no tested repair is known for that.",
-		warning: "Until then, create no snapshot and trim no log: either would make foreign data permanent.",
+		warning: "Keep all disks and snapshots. Create no snapshot and trim no log: either would make foreign data permanent.",
 
 		isExclusive: true,
 	},
@@ -434,7 +380,7 @@ var catalog = []definition{
 		kind: actions.FixAddressPlaceholder, phase: phaseFixConfiguration,
 		do: "Correct the advertised-address of {nodes}, then restart the {node|nodes}. " +
 			"The {address contains an unexpanded placeholder|addresses contain unexpanded placeholders}: {}.",
-		verification: verifyNoneOffline,
+		verification: verifyNoFault,
 
 		warnKeepRunning: true,
 		takesDown:       restartsNodes,
@@ -442,14 +388,14 @@ var catalog = []definition{
 	},
 	// EditConfiguration changes a configuration file, a manifest or the machines. It needs no restart
 	// now.
-	{kind: actions.EditConfiguration, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{kind: actions.EditConfiguration, phase: phaseFixConfiguration, isPassive: true, isGeneral: true, isIndependent: true},
 	// ManageServices changes deployments, invocations or subscriptions.
 	{kind: actions.ManageServices, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
 	// ChooseRelease has the operator pick the release for an upgrade or a rollback.
-	{kind: actions.ChooseRelease, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{kind: actions.ChooseRelease, phase: phaseFixConfiguration, isPassive: true, isGeneral: true, isIndependent: true},
 	// CheckVqueues has the operator find out, between the stop and the start of a node, whether its
 	// partitions have migrated to vqueues.
-	{kind: actions.CheckVqueues, phase: phaseFixConfiguration, isGeneral: true, isIndependent: true},
+	{kind: actions.CheckVqueues, phase: phaseFixConfiguration, isPassive: true, isGeneral: true, isIndependent: true},
 
 	// ConnectLogServers applies to Args.Nodes, whose sequencers cannot reach their log servers.
 	{
@@ -465,7 +411,7 @@ var catalog = []definition{
 	{
 		kind: actions.FixNodeReachability, phase: phaseFixReachability,
 		do:           "Check the advertised-address{} and the network link of {nodes}.",
-		verification: verifyNoneOffline,
+		verification: verifyNoFault,
 
 		warnKeepRunning: true,
 		vary:            varyReachability, effect: restoresNodes,
@@ -473,7 +419,7 @@ var catalog = []definition{
 	// DiagnoseHangingNode applies to Args.Nodes, which accept connections and do not respond in
 	// time.
 	{
-		kind: actions.DiagnoseHangingNode, phase: phaseFixReachability,
+		kind: actions.DiagnoseHangingNode, phase: phaseFixReachability, isPassive: true,
 		do: "Capture the cluster again. If requests to {nodes} still time out, check {that machine|those machines} for a slow disk, " +
 			"low memory or an attached debugger.",
 
@@ -482,7 +428,7 @@ var catalog = []definition{
 	},
 	// DiagnoseFlakyNode applies to Args.Nodes, which respond intermittently.
 	{
-		kind: actions.DiagnoseFlakyNode, phase: phaseFixReachability,
+		kind: actions.DiagnoseFlakyNode, phase: phaseFixReachability, isPassive: true,
 		do: "Find out why requests to {nodes} fail intermittently. " +
 			"Check for packet loss, which may affect only large packets, and for an overloaded machine.",
 
@@ -501,7 +447,7 @@ var catalog = []definition{
 	// ConnectIngresses repairs the links from Args.Nodes, whose ingress reads timed out, to the
 	// partition leaders.
 	{
-		kind: actions.ConnectIngresses, phase: phaseFixReachability,
+		kind: actions.ConnectIngresses, phase: phaseFixReachability, isPassive: true,
 		do: "Find out why {nodes} cannot reach every partition leader. Check for a broken network link and for an overloaded machine.",
 
 		warnKeepRunning: true,
@@ -509,7 +455,7 @@ var catalog = []definition{
 	},
 	// CaptureOnNode applies to Args.Nodes, which only the machine that ran restatectl cannot reach.
 	{
-		kind: actions.CaptureOnNode, phase: phaseFixReachability,
+		kind: actions.CaptureOnNode, phase: phaseFixReachability, isPassive: true,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
 			"then the problem is the connection from your machine to {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
@@ -519,7 +465,7 @@ var catalog = []definition{
 	},
 	// ReadCaptureError applies to Args.Nodes, to which a request failed for an unknown reason.
 	{
-		kind: actions.ReadCaptureError, phase: phaseFixReachability,
+		kind: actions.ReadCaptureError, phase: phaseFixReachability, isPassive: true,
 		do: "Read the error that restatectl reported for {nodes} in capture.json. Then capture again.",
 
 		warnKeepRunning: true,
@@ -528,13 +474,13 @@ var catalog = []definition{
 
 	// StopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
 	{
-		kind: actions.StopRequests, phase: phaseMitigate,
+		kind: actions.StopRequests, phase: phaseMitigate, isPassive: true,
 		do: "Until connectivity is restored, send no client requests to {nodes}: the requests would hang.",
 	},
 	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes are the unaffected nodes with an ingress, if any.
 	{
-		kind: actions.RedirectRequests, phase: phaseMitigate,
+		kind: actions.RedirectRequests, phase: phaseMitigate, isPassive: true,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"{link start} and {link end} cannot forward requests to each other, so requests to them may hang.",
 
@@ -544,14 +490,14 @@ var catalog = []definition{
 	// UseWorkingIngresses routes client requests to Args.Nodes, whose ingress reads succeeded, and
 	// away from Args.OtherNodes, whose reads timed out.
 	{
-		kind: actions.UseWorkingIngresses, phase: phaseMitigate,
+		kind: actions.UseWorkingIngresses, phase: phaseMitigate, isPassive: true,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"Test requests through {other nodes} timed out.",
 	},
 	// ExpectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
 	// Args.Text names the partitions that responded through each ingress.
 	{
-		kind: actions.ExpectTimeouts, phase: phaseMitigate,
+		kind: actions.ExpectTimeouts, phase: phaseMitigate, isPassive: true,
 		do: "Until connectivity is restored, let clients retry through another node. " +
 			"No node is known to reach all partitions. These responded: {}.",
 	},
@@ -620,7 +566,7 @@ var catalog = []definition{
 	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
 	// Args.OtherNodes, which may include them, all run after the step.
 	{
-		kind: actions.StartAnyNode, phase: phaseStartNodes,
+		kind: actions.StartAnyNode, phase: phaseStartNodes, startsNodes: true,
 		do:      "Start {any} with its existing data directory: {that|one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
 
@@ -628,7 +574,7 @@ var catalog = []definition{
 	},
 	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
 	{
-		kind: actions.StartNodes, phase: phaseStartNodes,
+		kind: actions.StartNodes, phase: phaseStartNodes, startsNodes: true,
 		do:      "Start {nodes} with {its|their} existing data {directory|directories}. If {it|one} exits, read its server log.",
 		warning: neverEmptyWarning,
 
@@ -646,49 +592,32 @@ var catalog = []definition{
 	},
 	// AwaitStartup applies to Args.Nodes, which are running but not serving yet.
 	{
-		kind: actions.AwaitStartup, phase: phaseStartNodes,
+		kind: actions.AwaitStartup, phase: phaseStartNodes, isPassive: true, recaptures: true,
 		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
 			"look for the cause in {its server log|their server logs}.",
 		warning: "Do not restart a node that is starting.",
 
 		effect: leavesOutcomeOpen, forbidsRestart: ofOwnNodes,
 	},
-	// FindOfflineNodes applies when the metadata quorum is lost and the capture does not show which
-	// nodes are down.
-	{
-		kind: actions.FindOfflineNodes, phase: phaseStartNodes,
-		do:      "Find the nodes that are offline, and start them with their existing data directories. Then capture again.",
-		command: "restatectl status",
-		warning: neverEmptyWarning,
-
-		effect: leavesOutcomeOpen,
-	},
 	// StartIfExited applies to the unresponsive Args.Nodes, each of which may still be running.
 	{
-		kind: actions.StartIfExited, phase: phaseStartNodes,
+		kind: actions.StartIfExited, phase: phaseStartNodes, startsNodes: true,
 		do:      "If the process on {any} has exited, start it with its existing data directory.",
 		warning: neverEmptyWarning,
 
 		effect: restoresNodes, isDone: areNodesRestored,
 	},
-	// The next five actions replace the start of Args.Nodes, whose server logs end with a fatal
+	// The next four actions replace the start of Args.Nodes, whose server logs end with a fatal
 	// error. FixLoggedError applies if none of the others does.
 	{
-		kind: actions.FreeDiskAndStart, phase: phaseStartNodes,
-		do:      "Free disk space on {nodes}, then start {it with its|them with their} existing data {directory|directories}.",
-		warning: keepDataDirsWarning,
-
-		vary: quoteExitErrors, effect: restoresNodes,
-	},
-	{
-		kind: actions.FixClusterName, phase: phaseStartNodes,
+		kind: actions.FixClusterName, phase: phaseStartNodes, startsNodes: true,
 		do:      "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, and start the {node|nodes}.",
 		warning: neverEmptyWarning,
 
 		vary: varyClusterName, effect: restoresNodes,
 	},
 	{
-		kind: actions.StartPreviousRelease, phase: phaseStartNodes,
+		kind: actions.StartPreviousRelease, phase: phaseStartNodes, startsNodes: true,
 		do:      "Start {nodes} again with the release that {it|they} ran before. Then upgrade one minor release at a time.",
 		warning: neverEmptyWarning,
 
@@ -702,17 +631,8 @@ var catalog = []definition{
 		effect: leavesOutcomeOpen,
 		vary:   quoteExitErrors,
 	},
-	// ReplaceRetainedVolume applies to the new Args.Nodes, which exit because their log store belongs
-	// to another id. Measured with Restate 1.7.12: after a removal, the next id exits in the same way.
 	{
-		kind: actions.ReplaceRetainedVolume, phase: phaseStartNodes,
-		do:      "{nodes} {exits|exit} on the volume of another node, probably a removed one. Start {it|them} with an empty volume.",
-		warning: "Keep the old volume while a nodeset references its node.",
-
-		vary: quoteExitErrors, effect: restoresNodes,
-	},
-	{
-		kind: actions.FixLoggedError, phase: phaseStartNodes,
+		kind: actions.FixLoggedError, phase: phaseStartNodes, startsNodes: true,
 		do: "Fix the error with which {nodes} exited, " +
 			"then start {it with its|them with their} existing data {directory|directories}.",
 		warning: neverEmptyWarning,
@@ -722,7 +642,7 @@ var catalog = []definition{
 	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
 	// metadata server that is down.
 	{
-		kind: actions.AddMetadataAddresses, phase: phaseStartNodes,
+		kind: actions.AddMetadataAddresses, phase: phaseStartNodes, isFallback: true,
 		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
 			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, and restart {other nodes}.",
 	},
@@ -730,25 +650,61 @@ var catalog = []definition{
 	// PreservePartitionStores applies to Args.Nodes, whose disks may have the only copies of some
 	// records of Args.Partitions, in replicas that do not run.
 	{
-		kind: actions.PreservePartitionStores, phase: phaseSnapshotBeforeRestart,
+		kind: actions.PreservePartitionStores, phase: phaseBackUp, isPassive: true,
 		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
 		warning: keepDataDirsWarning,
+	},
+
+	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
+	// is its new entry, and Args.OtherNodes its original entry, which must not be empty.
+	{
+		kind: actions.RestoreNodeName, phase: phaseUseOldDisks,
+		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, {nodes}. " +
+			"With the data directory of {other nodes} in base-dir, set node-name = {} on {nodes} and restart it, " +
+			"so that it becomes {other nodes} again.",
+		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
+
+		vary: varyNodeName, requires: restartPreconditions, effect: usesOldDisks, takesDown: restartsNodes,
+	},
+	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
+	{
+		kind: actions.RestoreOldDisk, phase: phaseUseOldDisks,
+		do:      "Reattach the {disk|disks} of {nodes}, run this command, and start the {node|nodes}.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		requires: requires(metadataIsWritable), effect: usesOldDisks,
+	},
+	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
+	// intact.
+	{
+		kind: actions.EnableLogServerReads, phase: phaseUseOldDisks,
+		do: "Run this command, then start {nodes} with {its|their} existing data {directory|directories}. " +
+			"Keep the {node|nodes} until the logs are trimmed.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
 	// StartRemovedNode applies to the removed Args.Nodes: see OwnDiskActions. Measured with Restate
 	// 1.8.1: it restored all writes after snapshots and trims had failed.
 	{
-		kind: actions.StartRemovedNode, phase: phaseSnapshotBeforeRestart,
-		do: "Start {nodes} from {that disk|as many of those disks as exist}, with the old configuration and force-node-id = {}. " +
-			returningIDInstruction + " Then check a full capture.",
-		command: checkCaptureCommand,
-		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes.",
+		kind: actions.StartRemovedNode, phase: phaseUseOldDisks,
+		do: "Start " + fromOldDiskInstruction,
+		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes. " +
+			"Before you remove the {node|nodes} again, ask `restate-lint removable {ids}`.",
+		verifiesAtPeer: true,
 
-		vary: varyNodeNumbers, requires: requires(metadataIsWritable), effect: effects(usesOldDisks, leavesOutcomeOpen), endsPlan: true,
+		vary: varyStartRemovedNode, requires: requires(metadataIsWritable, oldNamesAreFree),
+		effect: effects(usesOldDisks, leavesOutcomeOpen),
 	},
+
 	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
 	// usable replica of a partition.
 	{
-		kind: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart, isUntested: true,
+		kind: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
 		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
 			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
@@ -797,7 +753,7 @@ var catalog = []definition{
 	},
 	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
 	{
-		kind: actions.DiagnoseCrashLoop, phase: phaseRepairNodes,
+		kind: actions.DiagnoseCrashLoop, phase: phaseRepairNodes, isPassive: true,
 		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +
 			"If there is no error, look for a second server with the same node id.",
 		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
@@ -809,8 +765,8 @@ var catalog = []definition{
 	// with Restate 1.8.1: an id that was removed at generation 3 needed three restarts.
 	{
 		kind: actions.RenewGeneration, phase: phaseRepairNodes,
-		do:           "Restart {nodes}. " + returningIDInstruction,
-		verification: verifyNoneOffline,
+		do:             "Restart {nodes}. " + returningIDInstruction,
+		verifiesAtPeer: true,
 
 		warnKeepRunning: true, takesDown: restartsNodes,
 		requires: restartPreconditions, effect: restoresNodes,
@@ -835,6 +791,27 @@ var catalog = []definition{
 		warnKeepRunning: true, takesDown: restartsNodes,
 		requires: append(requires(takenIDsAreUnreferenced), restartPreconditions...), effect: restoresNodes,
 		isDone: haveLogServerRole,
+	},
+	// ReplaceRetainedVolume applies to the new Args.Nodes: see isOnRetainedVolume. Measured with Restate
+	// 1.7.12: after a removal, the next id exits in the same way.
+	{
+		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,
+		do: "Set the {volume|volumes} of {nodes} aside, and start {it|each} with an empty volume. " +
+			"{It has|They have} no log records, and probably {exits|exit} on the volume of a removed node.",
+		warning:        "Keep the old volume while a nodeset references the removed node.",
+		verifiesAtPeer: true,
+
+		vary: quoteExitErrors, requires: requires(votesAreRemoved), effect: restoresNodes, then: rejoinActions,
+	},
+	// ReleaseNodeName removes the new ids Args.Nodes: see oldNamesAreFree.
+	{
+		kind: actions.ReleaseNodeName, phase: phaseRepairNodes,
+		do: "Keep {nodes} stopped, and remove {this id|these ids}. " +
+			"{It has|They have} no log records, and probably {holds the name of a removed node|hold the names of removed nodes}.",
+		command: "restatectl nodes remove --nodes {ids}",
+		warning: "Keep the {volume|volumes}: the next step needs {it|them}.",
+
+		requires: requires(metadataIsWritable, votesAreRemoved), effect: confirms,
 	},
 	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
 	// standby and does not vote.
@@ -867,7 +844,7 @@ var catalog = []definition{
 
 	// CopyDataDirs applies when the nodes that are down may fail to start.
 	{
-		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss,
+		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss, isPassive: true, isFallback: true,
 		do: "If the nodes do not start, run `restate-lint check` on copies of all data directories. If most disks are lost, " +
 			"no repair is known.",
 		warning: "Keep all disks and snapshots unchanged. Do not run `restatectl provision`, even if an error suggests it.",
@@ -875,7 +852,7 @@ var catalog = []definition{
 	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
 	// Args.Nodes, no longer exists.
 	{
-		kind: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss, isPassive: true, givesUpDisk: true, recaptures: true,
 		do:      "Keep the new node-name, and remove {nodes}. This command prints the steps.",
 		command: removableCommand,
 
@@ -884,38 +861,29 @@ var catalog = []definition{
 	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
 	// wrong name.
 	{
-		kind: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
 		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
 		command: removableCommand,
 	},
 	// RemoveDisabledNode applies to Args.Nodes, which are down and cannot start because their log
 	// servers are disabled.
 	{
-		kind: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss,
+		kind: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss, isPassive: true, givesUpDisk: true, recaptures: true,
 		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} disabled. " +
 			"This command prints the steps.",
 		command: removableCommand,
 	},
-	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
+	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
 	{
-		kind: actions.ReplaceLostNode, phase: phaseHandlePermanentLoss,
-		do:      "If {any} is permanently lost or corrupt, add a new node, and get the steps to remove the old one.",
-		command: removableCommand,
+		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
+		do:             "Run this command, then start {nodes} with the same node-name and an empty data directory.",
+		command:        allowEmptyDiskCommand,
+		warning:        "Only if the old disk is lost for good. A record is then permanently lost unless a running node has a copy.",
+		verifiesAtPeer: true,
+		risk:           actions.RiskCommand,
 
-		vary: appendIf(hasSeveralNodes, "List only the lost nodes."),
-	},
-	// RecreateLostNode applies to Args.Nodes, a single node that a quorum needs and whose disk may
-	// be lost. The same applies to Args.OtherNodes, which are recreated one at a time.
-	{
-		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss,
-		do:           "Only if the disk of {nodes} is permanently lost: run this command, then start the node with an empty data directory.",
-		command:      allowEmptyDiskCommand,
-		warning:      "Start all other nodes first. A record is then permanently lost unless a running node has a copy.",
-		verification: verifyWritable,
-		risk:         actions.RiskCommand,
-
-		vary:     appendIf(hasOtherNodes, "The same applies to {other nodes}. Recreate one node at a time, and capture again after each."),
-		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes, isSingular: true, hidesDamage: true,
+		requires: requires(metadataIsWritable, otherCopiesAreReadable), effect: recreatesNodes,
+		isDone: areNodesRecreated, hidesDamage: true,
 	},
 
 	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
@@ -963,13 +931,13 @@ var catalog = []definition{
 	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown. It precedes
 	// the drains and trims, which the missing evidence might forbid.
 	{
-		kind: actions.RepeatRequest, phase: phaseReopenLogs,
+		kind: actions.RepeatRequest, phase: phaseReopenLogs, isPassive: true,
 		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
 		verification: "It prints no error and no \"partial results\".",
 	},
 	// CheckFullCapture applies when the metadata alone does not show which repair is safe.
 	{
-		kind: actions.CheckFullCapture, phase: phaseReopenLogs,
+		kind: actions.CheckFullCapture, phase: phaseReopenLogs, isPassive: true, recaptures: true,
 		do:      "Check a full capture: the metadata does not show which repair is safe.",
 		command: checkCaptureCommand,
 
@@ -989,14 +957,14 @@ var catalog = []definition{
 	// VerifyPartitionsActive applies when partitions are expected to start, or their state was not
 	// captured.
 	{
-		kind: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions,
+		kind: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions, isPassive: true,
 		do:      "Check that all partitions are active.",
 		command: "restatectl partitions list",
 	},
 	// DiagnoseUnreadyReplicas applies to Args.Nodes, which host replicas that are needed and do not
 	// become ready.
 	{
-		kind: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions,
+		kind: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions, isPassive: true,
 		do: "Search the server {log|logs} of {nodes} for the error that keeps the replicas from starting. " +
 			"Check in particular that the {node|nodes} can read the snapshot repository (worker.snapshots.destination).",
 		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
@@ -1014,7 +982,7 @@ var catalog = []definition{
 	},
 	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
 	{
-		kind: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions,
+		kind: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions, isPassive: true,
 		do:      "Search the server logs for the error that keeps {partition} from starting.",
 		warning: keepDataDirsWarning,
 
@@ -1033,7 +1001,7 @@ var catalog = []definition{
 	},
 	// AwaitNewLeaders applies to stalled partitions, whose leaders may be changing.
 	{
-		kind: actions.AwaitNewLeaders, phase: phaseRecoverPartitions,
+		kind: actions.AwaitNewLeaders, phase: phaseRecoverPartitions, isPassive: true,
 		do:      "Check the partitions again in a minute: a new leader may have taken over by then.",
 		command: "restatectl partitions list",
 
@@ -1121,7 +1089,7 @@ var catalog = []definition{
 	// ReconfigurePartitions gives Args.Partitions, which must not be empty, replica sets with the
 	// configured replication.
 	{
-		kind: actions.ReconfigurePartitions, phase: phasePrepareRemoval, isUntested: true,
+		kind: actions.ReconfigurePartitions, phase: phasePrepareRemoval,
 		do: "On Restate 1.4 to 1.7.2, run this command for each of {partition}, with the restatectl of that release. " +
 			"Later releases do that automatically.",
 		command: "restatectl partitions reconfigure --id {}",
@@ -1149,9 +1117,11 @@ var catalog = []definition{
 	// lost their data or their role.
 	{
 		kind: actions.RemoveMetadataMember, phase: phaseDrain,
-		do:      "Remove {nodes} from the metadata store.",
-		command: "restatectl metadata-server remove-node {ids}",
-		warning: "Unless `restatectl status` shows the others as Member and online, this can break the quorum.",
+		check: "Check that the other members of the metadata store are online. " +
+			"If not, stop here and check a full capture: this step could break the quorum.",
+		checkCommand: statusCommand,
+		do:           "Remove {nodes} from the metadata store.",
+		command:      "restatectl metadata-server remove-node {ids}",
 
 		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
@@ -1163,7 +1133,7 @@ var catalog = []definition{
 			"If no other role is left, use http-ingress.",
 		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",
 
-		requires: requires(metadataIsWritable), effect: confirms, isUntested: true,
+		requires: requires(metadataIsWritable), effect: confirms,
 	},
 	// DrainLogServer makes the log servers Args.Nodes read-only.
 	{
@@ -1210,7 +1180,7 @@ var catalog = []definition{
 	},
 	// AwaitPartitionsMoved waits until no partition runs on Args.Nodes.
 	{
-		kind: actions.AwaitPartitionsMoved, phase: phaseDrain,
+		kind: actions.AwaitPartitionsMoved, phase: phaseDrain, isPassive: true,
 		do:      "Wait until no partition runs on {nodes}.",
 		command: "restatectl partitions list",
 
@@ -1232,49 +1202,38 @@ var catalog = []definition{
 
 	// LocateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
 	{
-		kind: actions.LocateRecords, phase: phaseTrim,
+		kind: actions.LocateRecords, phase: phaseTrim, isPassive: true,
 		do: "Check which other nodes have the older log records that {nodes} lacks. " +
 			"{nodes} either was down while these records were written, or lost its disk.",
 		command: "restatectl replicated-loglet digest {}",
-	},
-	// StartStandIn starts an empty log server under each of the ids Args.Nodes, which are not in the
-	// nodes configuration, so that their segments have a write quorum again. Measured with Restate
-	// 1.7.12 and 1.8.1, for removed nodes: the trim then succeeds, and no acknowledged write is
-	// lost. See isStandInSafe for the segments that a stand-in would damage.
-	{
-		kind: actions.StartStandIn, phase: phaseTrim,
-		do: "As a last resort, start a stand-in for {nodes}: a server with an empty data directory, a new node-name, " +
-			"roles = [\"log-server\"], force-node-id = {}, and the location of the old node, if it had one. " +
-			"Omit its own address from metadata-client.addresses. " + returningIDInstruction,
-		warning:      standInWarning,
-		verification: verifyWritable,
-		risk:         actions.RiskRedundancy,
-
-		vary: varyStandIn, requires: requires(captureIsFull, metadataIsWritable, otherCopiesAreReadable), effect: restoresNodes,
-		then: followedBy(actions.RemoveStandIn), hidesDamage: true,
-	},
-	// UseAsStandIn is StartStandIn for Args.Nodes, which took the ids of earlier log servers.
-	{
-		kind: actions.UseAsStandIn, phase: phaseTrim, isUntested: true,
-		do:           "As a last resort, let {nodes} stand in for the earlier log {server|servers}: add the log-server role, and restart {it|them}.",
-		warning:      standInWarning,
-		verification: verifyWritable,
-		risk:         actions.RiskRedundancy,
-
-		requires: append(requires(captureIsFull, otherCopiesAreReadable), restartPreconditions...),
-		effect:   restoresNodes, takesDown: restartsNodes, hidesDamage: true,
 	},
 	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction. Measured
 	// with Restate 1.7.12 and 1.8.1: the first trim after a restart usually does nothing and reports
 	// success, an idle partition creates no new snapshot, and each retained snapshot takes a round.
 	{
 		kind: actions.TrimLogs, phase: phaseTrim,
-		do:      "Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log.",
-		command: "restatectl snapshots create{partition args} --trim-log",
+		do:           "Create snapshots and trim the logs.",
+		command:      trimCommand,
+		verification: verifySnapshotted,
 
 		requires: requires(metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs, onlyMembersHaveRecords,
 			trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
 		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, isPerLog: true, vary: varyTrim,
+		then: restartIfTrimFails,
+	},
+	// RestartAndTrim follows TrimLogs, with the same arguments, if a segment has no write quorum
+	// without its absent members. Measured with Restate 1.7.12 and 1.8.1: three trims failed, the
+	// first one after a rolling restart succeeded, and no acknowledged write was lost. One run still
+	// failed: see docs/outages.md.
+	{
+		kind: actions.RestartAndTrim, phase: phaseTrim,
+		do: `If the trim keeps failing with "trim loglet operation failed", restart all nodes gracefully, ` +
+			"one at a time. Then repeat the trim until the finding is gone. If it still fails, restart them again.",
+		command:      trimCommand,
+		verification: verifySnapshotted,
+
+		requires: append(requires(captureIsFull, logsSurviveRestarts), restartPreconditions...),
+		effect:   confirms, isDone: waitsForEndOfOutage, takesDown: restartsNodes,
 	},
 	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
 	{
@@ -1299,8 +1258,8 @@ var catalog = []definition{
 	},
 	// AllowEmptyDisk applies to the log servers Args.Nodes, which lost their data.
 	{
-		kind: actions.AllowEmptyDisk, phase: phaseRejoin,
-		do:      "If the old {disk is|disks are} permanently lost, allow {nodes} to start with an empty disk.",
+		kind: actions.AllowEmptyDisk, phase: phaseRejoin, givesUpDisk: true,
+		do:      "Allow {nodes} to start with an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Only after the logs are trimmed: earlier, this can lose records.",
 		risk:    actions.RiskCommand,
@@ -1309,11 +1268,12 @@ var catalog = []definition{
 	},
 	// StartEmpty starts Args.Nodes with an empty data directory.
 	{
-		kind: actions.StartEmpty, phase: phaseRejoin,
-		do:           "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
-		verification: verifyWritable,
+		kind: actions.StartEmpty, phase: phaseRejoin, givesUpDisk: true,
+		do:             "Move the data {directory|directories} of {nodes} aside, and start the {node|nodes} with {an empty one|empty ones}.",
+		verifiesAtPeer: true,
 
-		vary: varyStartEmpty, requires: requires(mayRejoinEmpty), effect: recreatesNodes, then: rejoinActions,
+		vary: varyStartEmpty, requires: requires(otherCopiesAreReadable, votesAreRemoved, mayRejoinEmpty),
+		effect: recreatesNodes, then: rejoinActions,
 	},
 	// JoinMetadataStore adds Args.Nodes to the metadata store after StartEmpty, or as its third
 	// member.
@@ -1338,7 +1298,7 @@ var catalog = []definition{
 	// Measured with Restate 1.8.1: a new replica waited forever for a record that only lost log
 	// servers had. It needs the snapshot of the trim, so this step comes after that.
 	{
-		kind: actions.AwaitActiveReplicas, phase: phaseRemove,
+		kind: actions.AwaitActiveReplicas, phase: phaseRemove, isPassive: true,
 		do:           "Wait until all replicas of {partition} are active. A draining worker gives up its replica before the new one has started.",
 		command:      "restatectl partitions list",
 		warning:      keepDataDirsWarning,
@@ -1346,24 +1306,25 @@ var catalog = []definition{
 
 		requires: requires(partitionsCanBeRebuilt), effect: confirms,
 	},
+	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
+	{
+		kind: actions.ReplaceLostNode, phase: phaseRemove, isFallback: true,
+		do:      "If {any} is permanently lost or corrupt, add a new node, and get the steps to remove the old one.",
+		command: removableCommand,
+
+		vary: varyReplaceLostNode, effect: replacesNodes, isDone: areNodesRecreated,
+	},
 	// ContinueRemoval applies to Args.Nodes, which are down and were already drained.
 	{
-		kind: actions.ContinueRemoval, phase: phaseRemove,
+		kind: actions.ContinueRemoval, phase: phaseRemove, isPassive: true, recaptures: true,
 		do: "Finish removing {nodes}, which {is|are} already drained. Keep the {disk|disks} until then. " +
 			"This command prints the steps.",
 		command: removableCommand,
 	},
-	// RemoveStandIn follows StartStandIn. The stand-ins Args.Nodes join new nodesets within seconds,
-	// so the operator keeps them, or drains them before they stop.
-	{
-		kind: actions.RemoveStandIn, phase: phaseRemove,
-		do:      "Keep {nodes}, or get the steps to remove {it|them}. Do not just stop a stand-in: it holds new records.",
-		command: removableCommand,
-	},
 	// RecheckRemovable applies to Args.Nodes, which can be removed once nothing depends on them.
 	{
-		kind: actions.RecheckRemovable, phase: phaseRemove,
-		do:      "Ask again, to get the command that removes {nodes}.",
+		kind: actions.RecheckRemovable, phase: phaseRemove, isPassive: true, recaptures: true,
+		do:      "Check whether {nodes} can be removed now.",
 		command: removableCommand,
 	},
 	// StopNodes stops Args.Nodes, which are being removed and still running.
@@ -1382,24 +1343,22 @@ var catalog = []definition{
 
 		requires: requires(metadataIsWritable, nodesAreUnused), effect: confirms,
 	},
+	// CheckAgain ends a branch, and the plan for an outage.
+	{
+		kind: actions.CheckAgain, phase: phaseRecapture, isPassive: true, recaptures: true,
+		do:      "Check a new capture, and follow its report.",
+		command: checkCaptureCommand,
+
+		vary: varyCheckAgain,
+	},
 	// CaptureAgain ends a plan whose further steps depend on a new capture.
-	{kind: actions.CaptureAgain, phase: phaseRecapture, isGeneral: true},
+	{kind: actions.CaptureAgain, phase: phaseRecapture, isPassive: true, recaptures: true, isGeneral: true},
 	// NoKnownRepair states what no tested step repairs. Without wording, that is the lost data of
 	// Args.Partitions. With RiskRestart, the plan restarts none of Args.Nodes, or no node at all.
 	{
-		kind: actions.NoKnownRepair, phase: phaseUnrepaired,
+		kind: actions.NoKnownRepair, phase: phaseUnrepaired, isPassive: true,
 		do: "No running replica has the missing records of {partition}.",
 
 		vary: varyNoKnownRepair, effect: leavesOutcomeOpen,
 	},
-}
-
-// followedBy returns the value of action.then for actions that take the same arguments.
-func followedBy(kinds ...actions.Kind) func(*model, message.Args) actions.List {
-	return func(_ *model, args message.Args) (list actions.List) {
-		for _, kind := range kinds {
-			list = append(list, kind.For(args))
-		}
-		return list
-	}
 }

@@ -71,9 +71,9 @@ func TestCatalog_RendersSentences(t *testing.T) {
 // An action that has the operator stop or restart a node declares that, so that it is simulated.
 func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
-	exempt := []actions.Kind{actions.JoinExistingCluster, actions.ConfigurePeerAddresses, actions.JoinCluster,
+	exempt := []actions.Kind{actions.ConfigurePeerAddresses, actions.JoinCluster,
 		actions.KeepOneCluster, actions.StopUnjoinedServer,
-		actions.AddMetadataAddresses, actions.StopForeignNodes, actions.StartRemovedNode, actions.StartStandIn}
+		actions.AddMetadataAddresses, actions.StopForeignNodes, actions.StartRemovedNode}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
 		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && want != (a.takesDown != 0) {

@@ -34,8 +34,6 @@ var (
 		actions.ChangeSnapshotDestination,
 		actions.ConfigureSnapshots, actions.StartNewerRelease, actions.UndoDowngrade,
 	}
-	// standInActions name nodes that are not registered.
-	standInActions = []actions.Kind{actions.StartStandIn, actions.RemoveStandIn, actions.StartRemovedNode}
 	// connectivityActions must be complete before any node restarts.
 	connectivityActions = []actions.Kind{actions.ProbeNodes, actions.RestoreNetwork, actions.RestoreMetadataStore}
 )
@@ -84,13 +82,14 @@ func checkStepsConsistent(t rapid.TB, s *evidence.Capture, diagnosis *health.Sta
 	}
 	for i := range remediation.Steps(diagnosis) {
 		step := &remediation.Steps(diagnosis)[i]
-		if missing := findUnknownReference(t, s, step); missing != "" && !slices.Contains(standInActions, step.Action) &&
+		if missing := findUnknownReference(t, s, step); missing != "" && step.Action != actions.StartRemovedNode &&
 			!strings.Contains(facts.ConditionTexts(diagnosis), missing) {
 			fail(step, "there is no "+missing)
 		}
 		for k := range remediation.Steps(diagnosis) {
 			other := &remediation.Steps(diagnosis)[k]
 			switch {
+			case step.Branch == actions.DiskKept && other.Branch == actions.DiskLost:
 			case slices.Contains(startActions, step.Action) && slices.Contains(retireActions, other.Action) &&
 				haveCommonNode(step.Args.Nodes, other.Args.Nodes):
 				fail(step, "a node starts that must not")

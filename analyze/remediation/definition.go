@@ -24,6 +24,8 @@ const (
 	phaseFixReachability                        // repair the connections of individual nodes
 	phaseMitigate                               // restore service without starting a node
 	phaseStartNodes                             // start the nodes that are down and have their data
+	phaseBackUp                                 // copy disks that may hold the only records
+	phaseUseOldDisks                            // bring back the disks of removed and emptied nodes
 	phaseSnapshotBeforeRestart                  // protect partitions that have no usable snapshot
 	phaseRepairNodes                            // repair running nodes, which may take a restart
 	phaseResumeWrites                           // end the backoff of sequencers
@@ -47,6 +49,10 @@ type definition struct {
 	phase phase
 	index int // in the catalog
 
+	// check and checkCommand are the templates for a precondition that the operator always confirms.
+	check, checkCommand message.Template
+	// verifiesAtPeer is true if the step is verified by asking another node about Args.Nodes.
+	verifiesAtPeer bool
 	// do, command, warning and verification are the templates for the parts of the Step.
 	do, command, warning, verification message.Template
 	risk                               actions.Risk
@@ -85,8 +91,16 @@ type definition struct {
 	endsPlan bool
 	// hidesDamage is true if Args.Nodes look like intact members of their old segments afterwards.
 	hidesDamage bool
-	// isUntested is true if no test has run the action on a cluster. Its step says so.
-	isUntested bool
+	// recaptures is true if the step asks for a new capture, so that it can be the last of a plan.
+	recaptures bool
+	// isPassive is described at IsPassive.
+	isPassive bool
+	// startsNodes is true if the action starts nodes that are down, with their data.
+	startsNodes bool
+	// givesUpDisk is true if the cluster goes on without the records on the disks of Args.Nodes.
+	givesUpDisk bool
+	// isFallback is true if the action applies in case a node does not start.
+	isFallback bool
 }
 
 // A downtimeKind identifies the running nodes that an action takes down, if any.
@@ -135,9 +149,6 @@ func ActionKinds() (kinds []actions.Kind) {
 // these actions.
 func ChangesCluster(kind actions.Kind) bool { return len(definitionOf(kind).requires) > 0 }
 
-// IsUntested reports whether no test has run the action on a cluster. Its steps say so.
-func IsUntested(kind actions.Kind) bool { return definitionOf(kind).isUntested }
-
 // instantiate returns the step for an action of this kind, in the cluster m.
 func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 	args := action.Args
@@ -163,19 +174,30 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		Args:         action.Args,
 		Downtime:     a.downtime(m, args.Nodes),
 	}
-	step.Do = step.Do.Append(m.describeChecks(step.Checks))
+	step.Precondition, step.PreconditionCommand = m.describeChecks(step.Checks)
+	if a.check != "" {
+		step.Precondition, step.PreconditionCommand = args.Expand(a.check), args.Expand(a.checkCommand)
+	}
+	if a.verifiesAtPeer {
+		step.Verification = m.peerVerification(args.Nodes)
+	}
+	if bringsBackDisk(*action) && len(m.disksInQuestion) > 1 {
+		step.Do = step.Do.Append(args.Format("{Skip this step if its|Leave out any node whose} disk is gone."))
+	}
 	if (strings.Contains(string(a.command), "{logs}") || strings.Contains(string(a.command), "{partition args}")) && args.HasTooManyRanges() {
 		step.Do = step.Do.Append(message.New("The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
 	}
-	if a.isUntested {
+	if IsUntested(a.kind) {
 		step.Do = step.Do.Append(message.New(untestedNotice))
 	}
 	if a.outputFile != "" {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile).String())
 	}
 	step.Command = step.Command.SparingInputs(m.snapshot().Snapshot)
-	if step.HidesDamage = a.hidesDamage && len(m.segmentsOn(args.Nodes)) > 0; step.HidesDamage {
-		step.Warning = step.Warning.Append(message.New("From then on, only a full capture shows the missing copies."))
+	step.HidesDamage = a.hidesDamage && len(m.segmentsOn(args.Nodes)) > 0
+	if step.HidesDamage {
+		step.Warning = step.Warning.Append(message.New(
+			"Afterwards a report may look healthy, although copies are missing until the logs are trimmed."))
 	}
 	if a.warnKeepRunning {
 		step.KeepRunning = m.status.NodesToKeepRunning()

@@ -35,6 +35,8 @@ type simulator struct {
 	states []*clusterState
 	// unsealable caches the result of unsealableSegments. It is nil before the first call.
 	unsealable []health.LogPlacement
+	// missing caches the result of missingMembers in the same way.
+	missing []cluster.NodeID
 }
 
 // A clusterState is the cluster at one point of a list of steps.

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -17,7 +18,7 @@ import (
 
 // endCrashLoop returns the remedy for the error that each node logged, or else the general advice.
 func (p *triage) endCrashLoop(c *health.Condition) actions.List {
-	list, unexplained := ExitErrorActions(p.snapshot, c.Nodes)
+	list, unexplained := ExitErrorActions(p.status, c.Nodes)
 	return append(list, actions.DiagnoseCrashLoop.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 
@@ -158,20 +159,20 @@ func (p *triage) restoreMissingNodes(c *health.Condition) actions.List {
 }
 
 // handleUnstartableNodes returns the actions for missing nodes that cannot simply be started: those
-// with a disabled log server, and those whose server runs under another name.
+// with a disabled log server or the volume of another node, and those whose server runs under another name.
 func (p *triage) handleUnstartableNodes() (list actions.List) {
 	switch disabled := p.missing.disabled; {
 	case len(disabled) == 0:
 	case p.status.Service == health.Outage:
-		list = append(actions.EnableLogServerReads.UnlessEmpty(message.Nodes(disabled...)).In(actions.DiskKept),
-			actions.List{recreateAction(disabled)}.In(actions.DiskLost)...)
+		list = actions.List{actions.EnableLogServerReads.For(message.Nodes(disabled...)), recreateAction(disabled)}
 	default:
-		list = actions.RemoveDisabledNode.UnlessEmpty(message.Nodes(disabled...)).In(actions.DiskLost)
+		list = actions.RemoveDisabledNode.UnlessEmpty(message.Nodes(disabled...))
 	}
 	if len(p.missing.renamed) > 0 {
 		original := p.node(p.missing.renamed[0])
 		list = append(list, RenameActions(original, p.status.RenamedNode(original))...)
 	}
+	list = append(list, actions.ReplaceRetainedVolume.UnlessEmpty(message.Nodes(p.missing.onRetainedVolume...))...)
 	return append(list, actions.RemoveLeftoverNode.UnlessEmpty(message.Nodes(p.missing.leftover...))...)
 }
 
@@ -182,10 +183,17 @@ func (p *triage) startNodes() actions.List {
 	if len(startable) == 0 {
 		return nil
 	}
-	exited, list := prepareStart(p.evidence, startable)
+	exited, list := prepareStart(p.status, startable)
 	startOrder := p.startOrder(exited)
 	if len(startOrder.OtherNodes) > 0 {
 		list = append(list, actions.AddMetadataAddresses.For(startOrder))
+	}
+	// An earlier plan has allowed these nodes to start empty, so that is what remains if their disks are gone.
+	mayStartEmpty := filter(startable, func(id cluster.NodeID) bool {
+		return isUnprovisionedLogServer(p.node(id)) && len(logsNaming(p.snapshot, id)) > 0
+	})
+	if len(mayStartEmpty) > 0 && !p.awaitsMetadataQuorum() {
+		return slices.Concat(list, actions.StartNodes.UnlessEmpty(startOrder), emptyDiskActions(p.status, mayStartEmpty))
 	}
 	if p.status.Service != health.Outage {
 		list = append(list, actions.StartNodes.UnlessEmpty(startOrder)...)
@@ -286,4 +294,10 @@ func (p *triage) nodesToKeepRunning() []cluster.NodeID {
 	return p.nodesWhere(func(n *sim.Node) bool {
 		return p.status.IsCritical(n.ID) || p.status.RedundancyIncomplete && p.status.IsUp(n.ID)
 	})
+}
+
+// isUnprovisionedLogServer reports whether node, which may be nil, has a log server of which Restate
+// expects no records.
+func isUnprovisionedLogServer(node *snapshots.Node) bool {
+	return node != nil && node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
 }

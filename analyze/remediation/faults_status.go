@@ -119,6 +119,8 @@ type missingNodes struct {
 	dataLost []cluster.NodeID
 	// awaitingEmptyStart were allowed to start with an empty disk, and have not started yet.
 	awaitingEmptyStart []cluster.NodeID
+	// onRetainedVolume exit at every start: see isOnRetainedVolume.
+	onRetainedVolume []cluster.NodeID
 	// beingRemoved were drained by the operator, who is not going to start them again.
 	beingRemoved []cluster.NodeID
 	// withData are all others: the union of the four lists below.
@@ -141,6 +143,10 @@ func newTriage(status *health.Status) *triage {
 	p.missing.dataLost = status.NodesWith(health.NodesLostData)
 	for _, id := range status.NodesWith(health.NodesDown) {
 		node, m := p.node(id), &p.missing
+		if isOnRetainedVolume(status, id) {
+			m.onRetainedVolume = append(m.onRetainedVolume, id)
+			continue
+		}
 		if p.awaitsEmptyStart(node) {
 			m.awaitingEmptyStart = append(m.awaitingEmptyStart, id)
 			continue
@@ -207,7 +213,7 @@ func (p *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
 	case len(p.votersWithoutRole()) > 0:
 		list = append(list, actions.RestoreMetadataRole.For(message.Nodes(p.votersWithoutRole()...)))
 	case !isExplained:
-		list = append(list, actions.Action{Kind: actions.FindOfflineNodes})
+		list = append(list, actions.Action{Kind: actions.StartPossiblePeers})
 	}
 	return list
 }
@@ -251,14 +257,18 @@ func (p *triage) retireSegments(c *health.Condition) actions.List {
 		return nil
 	}
 	restored := filter(c.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
+	emptied := filter(c.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Damaged[id] != nil })
 	logs := c.DamagedLogs
+	if len(emptied) > 0 {
+		logs = union(logs, logsNaming(p.snapshot, emptied...))
+	}
 	if len(logs) == p.snapshot.Logs.Len() {
 		logs = nil // the command needs no list
 	}
 	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{retire.TrimAction(p.snapshot.Snapshot, logs...)},
 		actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...)))
 	if isSubset(c.Nodes, p.missing.dataLost) { // the old disks would restore every copy
-		return list.In(actions.DiskLost)
+		return list
 	}
 	return append(list, OwnDiskActions(p.status)...)
 }
@@ -331,12 +341,6 @@ func (p *triage) checkPossiblyWipedNodes(c *health.Condition) actions.List {
 		return nil
 	}
 	nodes, logletsByNode := c.Nodes, p.evidence.Durability.LogStores.PossiblyEmptied
-	var logs []cluster.LogID
-	for _, id := range nodes {
-		for _, loglet := range logletsByNode[id] {
-			logs = append(logs, loglet.Log())
-		}
-	}
 	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
-	return actions.List{locate, retire.TrimAction(p.snapshot.Snapshot, sortedUnique(logs)...)}
+	return actions.List{locate, retire.TrimAction(p.snapshot.Snapshot, logsNaming(p.snapshot, nodes...)...)}
 }

@@ -39,6 +39,8 @@ type toyCluster struct {
 	states    [8]string // by node id
 	logs      [][]toySegment
 	sequencer cluster.NodeID
+	// isDiskGone is true, by node id, if a node that does not work cannot return with its records.
+	isDiskGone [8]bool
 }
 
 type toySegment struct {
@@ -52,6 +54,7 @@ func drawToyCluster(t *rapid.T) *toyCluster {
 	c.sequencer = rapid.SampledFrom([]cluster.NodeID{5, 1}).Draw(t, "sequencer")
 	for id := 1; id <= 4; id++ {
 		c.states[id] = rapid.SampledFrom([]string{working, removed, working, dataLoss, takenID, stopped, unknown, disabled}).Draw(t, "state")
+		c.isDiskGone[id] = rapid.Bool().Draw(t, "gone")
 	}
 	for log := range c.logs {
 		for index := range rapid.IntRange(1, 2).Draw(t, "segments") {
@@ -119,28 +122,41 @@ func (c *toyCluster) check(t *testing.T, failures invariant.T, isFull bool) *dia
 	return invariant.Check(failures, testcapture.ReadArchive(t, "toy", &txtar.Archive{Files: files}), rules.All(), analyze.Options{})
 }
 
-// take carries out a step, and returns the harm that it does without a warning, or "".
-func (c *toyCluster) take(step actions.Step, isFull bool) (harm string) {
-	if slices.Contains(step.Checks, actions.MembersAreUp) || slices.Contains(step.Checks, actions.NodesAreUp) {
-		c.set(c.with([]cluster.NodeID{1, 2, 3, 4}, stopped), working)
+// unusedDisks returns those of ids that do not work, and whose old disks exist.
+func (c *toyCluster) unusedDisks(ids []cluster.NodeID) []cluster.NodeID {
+	return slices.DeleteFunc(c.with(ids, stopped, removed, dataLoss, disabled), func(id cluster.NodeID) bool {
+		return c.isDiskGone[id]
+	})
+}
+
+// branchOf returns the steps that apply to the cluster.
+func (c *toyCluster) branchOf(steps []actions.Step) []actions.Step {
+	skipped := actions.DiskKept
+	for _, step := range steps {
+		if step.Branch == actions.DiskKept && len(c.unusedDisks(slices.Concat(step.Args.Nodes, step.Args.OtherNodes))) > 0 {
+			skipped = actions.DiskLost
+		}
 	}
+	return slices.DeleteFunc(slices.Clone(steps), func(step actions.Step) bool { return step.Branch == skipped })
+}
+
+// take carries out a step, and returns the harm that it does, or "".
+func (c *toyCluster) take(step actions.Step) (harm string) {
 	switch nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes); step.Action {
 	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited:
-		c.set(c.with(nodes, stopped), working)
+		c.set(c.with(c.unusedDisks(nodes), stopped), working)
 	case actions.StartRemovedNode, actions.RestoreOldDisk, actions.EnableLogServerReads:
+		nodes = c.unusedDisks(nodes)
 		c.set(nodes, working)
 		for _, log := range c.logs {
 			for i := range log {
 				log[i].lacking = slices.DeleteFunc(log[i].lacking, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
 			}
 		}
-	case actions.AllowEmptyDisk, actions.AddLogServerRole, actions.StartStandIn, actions.UseAsStandIn:
-		return c.admitEmptyServers(step, isFull)
+	case actions.AllowEmptyDisk, actions.AddLogServerRole, actions.RecreateLostNode:
+		return c.admitEmptyServers(step)
 	case actions.StartEmpty:
 		c.set(nodes, working)
-	case actions.RecreateLostNode: // a stopped node still has its disk
-		step.Args.Nodes = c.with(nodes, disabled)
-		return c.admitEmptyServers(step, isFull)
 	}
 	for id, log := range c.logs {
 		switch open := log[len(log)-1]; {
@@ -152,7 +168,7 @@ func (c *toyCluster) take(step actions.Step, isFull bool) (harm string) {
 			c.logs[id] = append(log, toySegment{open.index + 1, 2, []cluster.NodeID{5, 6, 7}, nil})
 		case step.Action == actions.TrimLogs:
 			for _, s := range log[:len(log)-1] {
-				if len(c.with(s.nodeset, working)) < s.copies && len(c.with(s.nodeset, removed, disabled)) < len(s.nodeset) {
+				if len(c.with(s.nodeset, working)) < s.copies && len(c.with(s.nodeset, stopped, dataLoss)) > 0 {
 					return fmt.Sprintf("cannot trim log %d", id)
 				}
 			}
@@ -163,15 +179,14 @@ func (c *toyCluster) take(step actions.Step, isFull bool) (harm string) {
 }
 
 // admitEmptyServers is take for a step after which servers without records count as members.
-func (c *toyCluster) admitEmptyServers(step actions.Step, isFull bool) (harm string) {
-	isStandIn := step.Action == actions.StartStandIn || step.Action == actions.UseAsStandIn
+func (c *toyCluster) admitEmptyServers(step actions.Step) (harm string) {
 	for _, s := range slices.Concat(c.logs...) {
 		switch {
-		case !haveCommonNode(s.lacking, step.Args.Nodes):
+		case !haveCommonNode(s.nodeset, step.Args.Nodes):
 		case step.Risk == "" || step.Warning == nil:
 			return "gives up copies without a warning"
-		case isStandIn && (!isFull || len(s.nodeset) == 1):
-			return "starts a stand-in without a full capture, or for the only member"
+		case len(c.unusedDisks(s.nodeset)) > 0:
+			return fmt.Sprint("gives up records that may be on the disks of ", c.unusedDisks(s.nodeset))
 		}
 	}
 	if c.set(step.Args.Nodes, working); step.Action == actions.AllowEmptyDisk {
@@ -186,53 +201,66 @@ func (c *toyCluster) set(ids []cluster.NodeID, state string) {
 	}
 }
 
-// TestPlan_RestoresService covers the harm of restarts.
-func TestPlan_NoStepDoesOrHidesDamageWithoutWarning(t *testing.T) {
+// follow carries out one plan, until the operator sees that a check or a start has failed.
+func (c *toyCluster) follow(t *testing.T, random *rapid.T, isFull bool, hasWarned *bool) {
+	result := c.check(t, random, isFull)
+	steps := slices.Concat(result.Steps, result.LaterSteps)
+	isError := func(f lint.Finding) bool { return f.Severity == lint.Error }
+	for _, step := range c.branchOf(steps) {
+		checksNodes := slices.Contains(step.Checks, actions.MembersAreUp) || slices.Contains(step.Checks, actions.NodesAreUp)
+		if checksNodes && !isFull && slices.Contains(c.states[:], stopped) {
+			return
+		}
+		harm := c.take(step)
+		*hasWarned = *hasWarned || step.HidesDamage
+		lacksCopies := slices.ContainsFunc(slices.Concat(c.logs...), func(s toySegment) bool { return len(s.lacking) > 0 })
+		if lacksCopies && !*hasWarned && !slices.ContainsFunc(c.check(t, random, false).Findings, isError) {
+			harm = "hides the missing copies from the two documents"
+		}
+		if harm != "" {
+			random.Fatalf("step %d %s:\n%s", step.Number, harm, strings.Join(actions.FormatSteps(steps, ""), "\n"))
+		}
+		notStarted := c.with(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), stopped)
+		if step.Branch == "" && slices.Contains(startActions, step.Action) && len(notStarted) > 0 {
+			return
+		}
+	}
+}
+
+// Each disk may exist or not, and the operator follows three plans in a row. TestPlan_RestoresService
+// covers the harm of restarts.
+func TestPlan_UsesEveryDiskAndDoesNoHarm(t *testing.T) {
 	property.Check(t, func(random *rapid.T) {
-		for range 5 { // most clusters have a short plan
-			c, isFull := drawToyCluster(random), rapid.Bool().Draw(random, "full")
-			skipped := rapid.SampledFrom([]actions.Branch{actions.DiskKept, actions.DiskLost}).Draw(random, "skipped")
-			random.Log("the cluster is", *c, isFull, "without", skipped)
-			result, hasWarned := c.check(t, random, isFull), false
-			steps := slices.Concat(result.Steps, result.LaterSteps)
-			for _, step := range steps {
-				if step.Branch == skipped {
-					continue
-				}
-				harm := c.take(step, isFull)
-				lacksCopies := slices.ContainsFunc(slices.Concat(c.logs...), func(s toySegment) bool { return len(s.lacking) > 0 })
-				if hasWarned = hasWarned || step.HidesDamage; lacksCopies && !hasWarned &&
-					!slices.ContainsFunc(c.check(t, random, false).Findings, func(f lint.Finding) bool { return f.Severity == lint.Error }) {
-					harm = "hides the missing copies from the two documents"
-				}
-				if harm != "" {
-					random.Fatalf("step %d %s:\n%s", step.Number, harm, strings.Join(actions.FormatSteps(steps, ""), "\n"))
-				}
+		for range 3 { // most clusters have a short plan
+			c, hasWarned := drawToyCluster(random), false
+			for _, isFull := range []bool{rapid.Bool().Draw(random, "full"), true, true} {
+				random.Log("the cluster is", *c, isFull)
+				c.follow(t, random, isFull, &hasWarned)
 			}
 		}
 	})
 }
 
 // N3 is absent, and a segment has no write quorum without it.
-func TestPlan_OffersStandInOnlyWhereItIsSafe(t *testing.T) {
+func TestPlan_RestartsOnlyForSealedSegments(t *testing.T) {
 	type nodes = []cluster.NodeID
-	threeCopies, twoCopies := toySegment{1, 3, nodes{1, 2, 3}, nil}, toySegment{1, 2, nodes{1, 2, 3}, nil}
+	sealed := []toySegment{{0, 3, nodes{1, 2, 3}, nil}, {1, 2, nodes{5, 6, 7}, nil}}
 	for name, test := range map[string]struct {
 		second, third string
 		log           []toySegment
 		isFull        bool
 		want          actions.Kind
 	}{
-		"others have all records": {working, removed, []toySegment{threeCopies}, true, actions.StartStandIn},
-		"a worker has the id":     {working, takenID, []toySegment{threeCopies}, true, actions.UseAsStandIn},
-		"two documents":           {working, removed, []toySegment{threeCopies}, false, actions.CheckFullCapture},
-		"no tombstone":            {working, unknown, []toySegment{threeCopies}, false, actions.CheckFullCapture},
-		"both copies removed":     {removed, removed, []toySegment{twoCopies}, true, actions.NoKnownRepair},
-		"only member elsewhere":   {working, removed, []toySegment{{0, 1, nodes{3}, nil}, threeCopies}, true, actions.NoKnownRepair},
+		"removed":             {working, removed, sealed, true, actions.RestartAndTrim},
+		"a worker has the id": {working, takenID, sealed, true, actions.RestartAndTrim},
+		"two documents":       {working, removed, sealed, false, actions.CheckFullCapture},
+		"no tombstone":        {working, unknown, sealed, false, actions.CheckFullCapture},
+		"open segment":        {removed, removed, []toySegment{{1, 2, nodes{1, 2, 3}, nil}}, true, actions.NoKnownRepair},
 	} {
-		c := toyCluster{[8]string{1: working, test.second, test.third, working, working, working, working}, [][]toySegment{test.log}, 3}
+		c := toyCluster{logs: [][]toySegment{test.log}, sequencer: 3}
+		c.states = [8]string{1: working, test.second, test.third, working, working, working, working}
 		planned := actionsOf(c.check(t, t, test.isFull).Steps)
-		for _, kind := range []actions.Kind{actions.StartStandIn, actions.UseAsStandIn, actions.CheckFullCapture, actions.NoKnownRepair} {
+		for _, kind := range []actions.Kind{actions.RestartAndTrim, actions.CheckFullCapture, actions.NoKnownRepair} {
 			if slices.Contains(planned, kind) != (kind == test.want) {
 				t.Errorf("%s: the plan is %v, want %s", name, planned, test.want)
 			}

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -14,7 +16,6 @@ import (
 
 // actionByExitReason maps the reasons for which a server exits to their specific remedies.
 var actionByExitReason = map[serverlog.Reason]actions.Kind{
-	serverlog.ReasonDiskFull:       actions.FreeDiskAndStart,
 	serverlog.ReasonClusterName:    actions.FixClusterName,
 	serverlog.ReasonSkippedRelease: actions.StartPreviousRelease,
 	serverlog.ReasonCorruptFiles:   actions.SetAsideCorruptData,
@@ -27,20 +28,45 @@ func remediesExit(kind actions.Kind) bool {
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// ExitErrorActions returns the actions for those of the nodes whose server logs end with a fatal error,
-// and the other nodes. The nodes must be down or crash-looping.
-func ExitErrorActions(s *evidence.Capture, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
+// isOnRetainedVolume reports whether the node id, which must be down or crash-looping, probably exits
+// because it has the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a server
+// registers under a new id, and its log server never leaves the state provisioning.
+func isOnRetainedVolume(status *health.Status, id cluster.NodeID) bool {
+	e := status.Evidence()
+	node := e.Node(id)
+	if node == nil || !node.StorageState.IsProvisioning() || !node.HasRole(cluster.RoleLogServer) {
+		return false
+	}
+	if exit := e.Capture.ExitError(id); exit != nil {
+		return exit.Reason == serverlog.ReasonOtherNodesStore
+	}
+	isVoteNeeded := node.IsMetadataMember() && status.Metadata.State == health.Unavailable
+	return !isVoteNeeded && hasRemovedNodeBelow(e.EffectiveNodes, id) && len(logsNaming(e.Capture, id)) == 0
+}
+
+// hasRemovedNodeBelow reports whether a node that registered before id has been removed.
+func hasRemovedNodeBelow(nodes *snapshots.NodesConfiguration, id cluster.NodeID) bool {
+	for node := range nodes.All() {
+		if node.ID < id && nodes.Class(node.ID) == cluster.Removed {
+			return true
+		}
+	}
+	return false
+}
+
+// ExitErrorActions returns the actions for those of the nodes for which the capture shows why they
+// exit, and the other nodes. The nodes must be down or crash-looping.
+func ExitErrorActions(status *health.Status, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
 	nodesByAction := make(map[actions.Kind][]cluster.NodeID)
 	for _, id := range ids {
+		switch exit := status.Evidence().Capture.ExitError(id); {
+		case isOnRetainedVolume(status, id):
+			nodesByAction[actions.ReplaceRetainedVolume] = append(nodesByAction[actions.ReplaceRetainedVolume], id)
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
-		if exit := s.ExitError(id); exit != nil && exit.Reason != serverlog.ReasonPreempted {
+		case exit != nil && exit.Reason != serverlog.ReasonPreempted:
 			kind := cmp.Or(actionByExitReason[exit.Reason], actions.FixLoggedError)
-			// a node that has left the provisioning state needs its own volume, and not an empty one
-			if exit.Reason == serverlog.ReasonOtherNodesStore && s.EffectiveMetadata().Nodes.Member(id).State.IsProvisioning() {
-				kind = actions.ReplaceRetainedVolume
-			}
 			nodesByAction[kind] = append(nodesByAction[kind], id)
-		} else {
+		default:
 			unexplained = append(unexplained, id)
 		}
 	}

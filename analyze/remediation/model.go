@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -50,8 +49,9 @@ type model struct {
 	// hasLogServers and hasWorkers are true once a step has matched the number of nodes and the
 	// replication of the logs, or of the partitions.
 	hasLogServers, hasWorkers bool
-	// disks are the nodes whose old disks decide between the branches of the plan.
-	disks []cluster.NodeID
+	// disksInQuestion are the nodes whose old disks decide between the branches of the plan. Of those,
+	// restoredDisks are in use again, and lostDisks are assumed to be gone.
+	disksInQuestion, restoredDisks, lostDisks []cluster.NodeID
 
 	// starts are the actions of the current stage that start nodes.
 	starts actions.List
@@ -82,13 +82,15 @@ func capturedModel(status *health.Status) model {
 }
 
 // expect records those actions of a stage that the preconditions of its other actions depend on. It
-// returns the queue without the starts of nodes that one of the actions forbids to start.
-func (m *model) expect(queue []queuedAction) (allowed []queuedAction) {
-	var mustStayDown []cluster.NodeID
+// returns the queue without the starts of mustStayDown, and of nodes that an action forbids to start.
+func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (allowed []queuedAction) {
 	for i := range queue {
 		if action := &queue[i].Action; action.Kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart {
-			m.deadEnds, mustStayDown = append(slices.Clip(m.deadEnds), *action), append(mustStayDown, action.Args.Nodes...)
+			m.deadEnds = append(slices.Clip(m.deadEnds), *action)
 		}
+	}
+	for _, action := range m.deadEnds {
+		mustStayDown = append(mustStayDown, action.Args.Nodes...)
 	}
 	m.starts = nil
 	for _, action := range queue {
@@ -151,30 +153,7 @@ func (m *model) logScenarios(restored ...cluster.NodeID) sim.Scenarios {
 // Starting a node, or repairing one of its faults, does not change its storage state.
 func (m *model) isRestoredLogServer(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	return has(m.repaired, id) && (node == nil || !node.StorageState.IsOutOfService() || has(m.mayStartEmpty, id) || has(m.disks, id))
-}
-
-// remainingOutage returns a sentence about what is certain to be unavailable in the model, or nil.
-// It also returns nil if the steps so far leave the outcome open.
-func (m *model) remainingOutage() message.Message {
-	if !m.isAssessed() || m.isOpenEnded {
-		return nil
-	}
-	scenarios := m.status.Scenarios.AfterRepair(&lint.Repair{
-		Nodes: m.repaired, Logs: m.status.Logs.Unavailable, Unfrozen: union(m.freeLeaders, m.freePlacements),
-		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
-	})
-	scenarios = m.withoutFormerMembers(scenarios, m.progress)
-	logs, partitions := m.status.StoppedIn(scenarios)
-	switch {
-	case scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No:
-		return message.New(noQuorumObstacle)
-	case len(logs) > 0:
-		return message.Args{Logs: logs, Count: len(logs)}.Format("No step makes {log names} writable.")
-	case len(partitions) > 0:
-		return message.Partitions(partitions...).Format("No step makes {partition} available.")
-	}
-	return nil
+	return has(m.repaired, id) && (node == nil || !node.StorageState.IsOutOfService() || has(m.mayStartEmpty, id) || has(m.restoredDisks, id))
 }
 
 // An effect changes the model as a successful step with the given arguments changes the cluster.
@@ -208,16 +187,22 @@ func usesOldDisks(m *model, args message.Args) {
 	if len(args.OtherNodes) > 0 {
 		args.Nodes = args.OtherNodes
 	}
-	m.disks, m.progress = union(m.disks, args.Nodes), m.withRepaired(args.Nodes)
+	m.restoredDisks = union(m.restoredDisks, args.Nodes)
+	restoresNodes(m, args)
 }
 
 func allowsEmptyDisks(m *model, args message.Args) {
 	m.mayStartEmpty = union(m.mayStartEmpty, args.Nodes)
 }
 
-func recreatesNodes(m *model, args message.Args) {
-	all := message.Nodes(slices.Concat(args.Nodes, args.OtherNodes)...)
-	effects(allowsEmptyDisks, restoresNodes)(m, all)
+func recreatesNodes(m *model, args message.Args) { effects(allowsEmptyDisks, restoresNodes)(m, args) }
+
+// replacesNodes is the effect of new nodes in place of Args.Nodes, if their disks are gone. Otherwise
+// the plan assumes that the old nodes have started.
+func replacesNodes(m *model, args message.Args) {
+	if intersect(args.Nodes, m.lostDisks) {
+		m.hasLogServers, m.hasWorkers = true, true
+	}
 }
 
 func leavesMetadataStore(m *model, args message.Args) {
@@ -285,13 +270,17 @@ func areNodesCurrent(m *model, _ message.Args) bool {
 }
 
 func haveLogServerRole(m *model, args message.Args) bool {
-	return m.hasDone(actions.AddLogServerRole, actions.UseAsStandIn) && areNodesRestored(m, args)
+	return m.hasDone(actions.AddLogServerRole) && areNodesRestored(m, args)
 }
 
 func areNodesProbed(m *model, args message.Args) bool { return isSubset(args.Nodes, m.probed) }
 
 func areNodesRestored(m *model, args message.Args) bool {
 	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), m.repaired)
+}
+
+func areNodesRecreated(m *model, args message.Args) bool {
+	return areNodesRestored(m, args) && isSubset(args.Nodes, m.mayStartEmpty)
 }
 
 // haveLeftMetadataStore is also true of nodes that have since rejoined with an empty disk.

@@ -35,14 +35,15 @@ import (
 var repairActions = []actions.Kind{
 	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.DiagnoseCrashLoop,
 	actions.FixNodeReachability, actions.FreeDiskSpace, actions.AddLogServerRole,
-	actions.DiagnoseUnreadyReplicas, actions.RestartNodes, actions.StartStandIn,
+	actions.DiagnoseUnreadyReplicas, actions.RestartNodes,
 }
 
 // openEndedActions have an outcome that cannot be simulated: the operator has to investigate and
 // capture again.
 var openEndedActions = []actions.Kind{
 	actions.ProbeNodes, actions.RestoreNetwork, actions.DiagnosePartitionStart,
-	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.FindOfflineNodes,
+	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.StartPossiblePeers,
+	actions.StartRemovedNode,
 	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName,
 	actions.RestoreMetadataStore, actions.CreateMissingSnapshots, actions.RestoreOldDisk, actions.LowerLogReplication,
 	actions.UnfreezeLeadership, actions.EnableLogServerReads, actions.KillInvocation,
@@ -131,6 +132,9 @@ func simulatePlan(t rapid.TB, s *evidence.Capture, assumedDown ...cluster.NodeID
 	checkStepsConsistent(t, s, diagnosis)
 	repair, isConclusive := lint.Repair{}, true
 	for _, step := range remediation.Steps(diagnosis) {
+		if step.Branch == actions.DiskLost {
+			break
+		}
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == actions.StartAnyNode {
 			for _, id := range step.Args.Nodes {
@@ -162,6 +166,12 @@ func simulatePlan(t rapid.TB, s *evidence.Capture, assumedDown ...cluster.NodeID
 		switch {
 		case slices.Contains(openEndedActions, step.Action):
 			isConclusive = false
+		case step.Action == actions.CheckAgain: // the next report repairs what the assumed failures did not cause
+			before := health.Assess(s)
+			hasOtherFaults := before.Service == health.Outage || before.Has(health.UnknownMembers) || before.Has(health.UnderReplicated)
+			if len(assumedDown) > 0 && hasOtherFaults {
+				isConclusive = false
+			}
 		case slices.Contains(repairActions, step.Action):
 			repair.Nodes = append(repair.Nodes, nodes...)
 		case slices.Contains(reconfigureActions, step.Action):
@@ -427,7 +437,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
 		test.change(node, status)
 		d := status
-		if got := slices.ContainsFunc(remediation.Goals(d), func(r remediation.Goal) bool { return r.Actions.Has(actions.StartEmpty) }); got != test.want {
+		if got := remediation.Steps(d)[0].Action == actions.StartEmpty; got != test.want {
 			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, facts.ConditionTexts(d), d.Service, d.Data, actionsOf(remediation.Steps(d)))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
@@ -78,50 +79,50 @@ type placedStep struct {
 // the stage ends with a step of the kind NoKnownRepair that states what remains. A precondition that
 // is unknown becomes a check of the step. Actions that earlier steps have covered get no step.
 //
+// A plan has at most one fork, on old disks: see planFork. It ends with that fork, or with the stage
+// that repairs an outage. The goals that are left get its last step, which asks for a new capture.
+//
 // To include what the conditions of the cluster need, pass the result of Goals.
 func NewPlan(status *health.Status, goals ...Goal) *Plan {
 	plan := &Plan{Steps: []actions.Step{}, parts: make([][]*placedStep, len(goals))}
 	goals = withExclusiveActions(goals)
-	runs := []*run{{model: capturedModel(status), branch: actions.DiskLost}}
-	if slices.ContainsFunc(goals, func(r Goal) bool { return slices.ContainsFunc(r.Actions, usesKeptDisk) }) {
-		runs = []*run{{model: runs[0].model, branch: actions.DiskKept}, runs[0]}
-	}
+	main := &run{model: capturedModel(status)}
 	var byStage [Unnumbered + 1][]int
 	for i, goal := range goals {
 		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
 	position := 0
-	planStage := func(runs []*run, members []int, isNumbered bool) (steps []actions.Step) {
-		for _, placed := range runStage(runs, goals, members) {
-			if position++; isNumbered {
-				placed.Number = position
+	planStage := func(r *run, members []int, isNumbered bool) (steps []actions.Step) {
+		for _, branch := range r.planStage(goals, members) {
+			for _, step := range branch.done[branch.stageStart:] {
+				if step.placed.position > 0 { // it precedes the fork
+					continue
+				}
+				position++
+				step.placed.position = position
+				if isNumbered {
+					step.placed.Number = position
+				}
+				steps = append(steps, step.placed.Step)
 			}
-			placed.position, steps = position, append(steps, placed.Step)
-		}
-		for _, r := range runs {
-			r.collectParts(plan.parts)
+			branch.collectParts(plan.parts)
 		}
 		return steps
 	}
 	for _, members := range byStage[:Later] {
-		plan.Steps = append(plan.Steps, planStage(runs, members, true)...)
+		plan.Steps = append(plan.Steps, planStage(main, members, true)...)
 	}
-	plan.LaterSteps = planStage(runs, byStage[Later], true)
+	plan.LaterSteps = planStage(main, byStage[Later], true)
 	for _, i := range byStage[Unnumbered] {
-		var forks []*run
-		for _, r := range runs {
-			if r.branch == actions.DiskLost || slices.ContainsFunc(goals[i].Actions, usesKeptDisk) { // no choice concerns the others
-				fork := r.fork()
-				fork.hasEnded = r.hasEnded && !AreIndependent(goals[i].Actions)
-				forks = append(forks, fork)
-			}
+		separate := main.clone()
+		if AreIndependent(goals[i].Actions) {
+			separate.hasEnded = false
+			separate.branch, separate.when = "", nil
 		}
-		planStage(forks, []int{i}, false)
+		planStage(separate, []int{i}, false)
 	}
 	return plan
 }
-
-func usesKeptDisk(action actions.Action) bool { return action.Branch == actions.DiskKept }
 
 // withExclusiveActions returns goals, or, if one of them has an exclusive action, a copy in which
 // all have the actions of that goal.
@@ -135,51 +136,23 @@ func withExclusiveActions(goals []Goal) []Goal {
 	return slices.Repeat([]Goal{{Actions: goals[i].Actions}}, len(goals))
 }
 
-// runStage plans the goals with the indexes members in each run, and returns the new steps as
-// one list. Those in which two runs differ form the two branches.
-func runStage(runs []*run, goals []Goal, members []int) []*placedStep {
-	var added [][]*placedStep
-	for _, r := range runs {
-		added = append(added, r.planStage(goals, members))
-	}
-	if len(runs) == 1 {
-		return added[0]
-	}
-	var steps []*placedStep
-	addBranch := func(r *run, own []*placedStep) {
-		for _, placed := range own {
-			placed.Branch, placed.When = r.branch, branchCondition(r.branch, runs[0].model.disks)
-		}
-		steps = append(steps, own...)
-	}
-	lost := added[1]
-	for _, kept := range added[0] {
-		i := slices.IndexFunc(lost, kept.isCoveredBy)
-		if i < 0 {
-			addBranch(runs[0], []*placedStep{kept})
-			continue
-		}
-		addBranch(runs[1], lost[:i])
-		runs[0].replace(kept, lost[i])
-		steps, lost = append(steps, lost[i]), lost[i+1:]
-	}
-	addBranch(runs[1], lost)
-	return steps
-}
-
-// isCoveredBy reports whether other, a step of another run, does the same with all the checks and
-// warnings of s.
-func (s *placedStep) isCoveredBy(other *placedStep) bool {
-	return s.Equal(other.Step) || s.Action == other.Action && s.Command != nil && s.Command.Equal(other.Command) &&
-		isSubset(s.Checks, other.Checks) && (s.Warning == nil || s.Warning.Equal(other.Warning))
-}
-
-// A run follows the steps of a plan on the model, for one outcome of its choice. A copy is
+// A run follows the steps of a plan on the model, along one branch. A copy is
 // independent of the original, because the lists are only appended to after slices.Clip, or
 // replaced.
 type run struct {
-	model  model
+	model model
+	// branch and when are those of the next steps. They are empty before the fork.
 	branch actions.Branch
+	when   message.Message
+	// stageStart is the index in done of the first step of the current stage.
+	stageStart int
+	// outageGoals are the goals of the current stage that describe an outage, and waitingGoals those
+	// with an action that is left to the next report.
+	outageGoals, waitingGoals []int
+	// asksForOldDisk is true if the current stage has an action of phaseUseOldDisks.
+	asksForOldDisk bool
+	// needsFork is true once the run has stopped at an action for which mustForkAt is true.
+	needsFork bool
 	// queue holds the actions of the current stage that have no step yet, in order.
 	queue []queuedAction
 	done  []doneStep
@@ -217,39 +190,83 @@ type assignment struct {
 	goals []int
 }
 
-func (r *run) fork() *run {
-	fork := *r
-	fork.done, fork.assignments = slices.Clip(r.done), slices.Clip(r.assignments)
-	return &fork
+func (r *run) clone() *run {
+	clone := *r
+	clone.done, clone.assignments = slices.Clip(r.done), slices.Clip(r.assignments)
+	return &clone
 }
 
-// replace makes the run refer to a step of another run in place of its own.
-func (r *run) replace(own, other *placedStep) {
-	r.done = slices.Clone(r.done)
-	r.done[slices.IndexFunc(r.done, func(s doneStep) bool { return s.placed == own })].placed = other
+// pop takes the first action out of the queue, which must not be empty.
+func (r *run) pop() queuedAction {
+	next := r.queue[0]
+	r.queue = r.queue[1:]
+	return next
+}
+
+// queuedGoals returns the indexes of the goals that have an action in the queue, with repeats.
+func (r *run) queuedGoals() (goals []int) {
+	for _, action := range r.queue {
+		goals = append(goals, action.goals...)
+	}
+	return goals
 }
 
 // maxSteps limits the steps of one stage, because hostile input can have thousands of findings.
 const maxSteps = 50
 
-// planStage adds the steps for the goals with the indexes members, and returns them.
-func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
-	start := len(r.done)
-	r.assignments, r.queue = nil, r.model.expect(mergeGoals(goals, members, r.branch))
-	for len(r.queue) > 0 {
-		next := r.queue[0]
-		r.queue = r.queue[1:]
-		if next.follows < 0 && r.reuseEarlierStep(next) || r.leaveToNextReport(next) || !r.dropBlockedLogs(&next) {
+// planStage adds the steps for the goals with the indexes members. It returns the runs that have
+// them: r itself, after the run of the first branch if the stage forks.
+func (r *run) planStage(goals []Goal, members []int) []*run {
+	r.stageStart = len(r.done)
+	r.assignments, r.waitingGoals = nil, nil
+	r.queue = r.model.expect(mergeGoals(goals, members))
+	r.outageGoals = filter(members, func(i int) bool {
+		return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage
+	})
+	r.asksForOldDisk = slices.ContainsFunc(r.queue, func(action queuedAction) bool {
+		return definitionOf(action.Kind).phase == phaseUseOldDisks
+	})
+	straight := r.clone()
+	straight.planQueue()
+	switch {
+	case !straight.needsFork:
+		*r = *straight
+		r.admitRemainingOutage()
+		repairsOutage := r.model.hasOutage() && len(r.outageGoals) > 0
+		if repairsOutage || len(r.waitingGoals) > 0 {
+			r.end(r.outageGoals)
+		}
+	case len(r.model.repaired) > 0: // which disks are needed depends on the result of an earlier stage
+		r.end(r.queuedGoals())
+	default:
+		return []*run{r.planFork(), r}
+	}
+	return []*run{r}
+}
+
+// planQueue adds the steps for the queued actions, until none is left or the run needs a fork.
+func (r *run) planQueue() {
+	for len(r.queue) > 0 && !r.needsFork {
+		next := r.pop()
+		isCovered := next.follows < 0 && r.reuseEarlierStep(next)
+		if isCovered || r.leaveToNextReport(next) {
 			continue
 		}
-		if len(r.done)-start >= maxSteps {
+		if r.canWait(&next) {
+			r.waitingGoals = slices.Concat(r.waitingGoals, next.goals)
+			continue
+		}
+		if !r.dropBlockedLogs(&next) {
+			continue
+		}
+		if len(r.done)-r.stageStart >= maxSteps {
 			next.Action = actions.CaptureAgain.Described(
 				"Capture the cluster again, and follow the new report: more steps remain than this plan lists.")
 			if r.reuseEarlierStep(next) {
 				continue
 			}
 		}
-		attempt := r.fork()
+		attempt := r.clone()
 		if unrepaired := attempt.place(next, 0); unrepaired == nil {
 			*r = *attempt
 		} else { // steps that only prepare this one would be in vain
@@ -260,16 +277,6 @@ func (r *run) planStage(goals []Goal, members []int) (added []*placedStep) {
 			}
 		}
 	}
-	outages := filter(members, func(i int) bool { return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage })
-	if len(outages) > 0 {
-		if remains := r.model.remainingOutage(); remains != nil {
-			r.apply(queuedAction{Action: actions.Action{Kind: actions.NoKnownRepair, Do: remains}, goals: outages, follows: -1}, nil)
-		}
-	}
-	for _, step := range r.done[start:] {
-		added = append(added, step.placed)
-	}
-	return added
 }
 
 // leaveToNextReport reports whether the plan has ended, and then gives its last step to the goals of
@@ -303,13 +310,12 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	return len(logs) > 0
 }
 
-// mergeGoals returns the actions that the goals with the indexes members have in branch, merged
-// and in order.
-func mergeGoals(goals []Goal, members []int, branch actions.Branch) (queue []queuedAction) {
+// mergeGoals returns the actions that the goals with the indexes members have, merged and in order.
+func mergeGoals(goals []Goal, members []int) (queue []queuedAction) {
 	var same []actions.List
 	indexByKey := make(map[actionKey]int)
 	for _, member := range members {
-		list := filter(goals[member].Actions, func(action actions.Action) bool { return action.Branch == "" || action.Branch == branch })
+		list := goals[member].Actions
 		for k, rank := range ranks(list) {
 			key := keyOf(&list[k])
 			i, known := indexByKey[key]
@@ -422,6 +428,10 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 		if a.isDone != nil && r.reuseEarlierStep(action) || r.leaveToNextReport(action) { // a prerequisite may have done it
 			return nil
 		}
+		if r.needsFork || r.mustForkAt(&action.Action) {
+			r.needsFork = true
+			return nil
+		}
 		unmet := a.firstFailed(&r.model, action.Args)
 		if unmet == nil {
 			break
@@ -434,7 +444,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 			return unmet.unrepaired(&r.model, action.Args)
 		}
 		attempts = append(attempts, unmet)
-		for _, prerequisite := range mergeGoals([]Goal{{Actions: remedy}}, []int{0}, r.branch) {
+		for _, prerequisite := range mergeGoals([]Goal{{Actions: remedy}}, []int{0}) {
 			if unrepaired := r.place(r.withdraw(prerequisite.Action, action.goals), depth+1); unrepaired != nil {
 				return unrepaired
 			}
@@ -450,6 +460,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 		}
 	}
 	r.apply(action, prerequisites)
+	r.complete(action, depth)
 	return nil
 }
 
@@ -457,13 +468,35 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 func (r *run) apply(action queuedAction, prerequisites []int) {
 	a, before := definitionOf(action.Kind), r.model
 	step := a.instantiate(&before, &action.Action)
-	r.model, r.hasEnded = before.after(&action.Action), a.endsPlan
+	step.Branch, step.When = r.branch, r.when
+	r.model = before.after(&action.Action)
+	r.hasEnded = a.endsPlan
 	r.model.checked = slices.Concat(before.checked, step.Checks)
 	r.assignments = append(r.assignments, assignment{len(r.done), action.goals})
 	r.done = append(r.done, doneStep{&placedStep{Step: step}, action.Action, before, prerequisites, action.follows})
-	if a.then != nil {
-		for _, next := range a.then(&before, action.Args) {
-			r.enqueue(next, action.goals, len(r.done)-1)
+}
+
+// complete adds the steps that directly follow the last one, which carried out action. If that step
+// has emptied servers, it also queues the trim of every log that names them.
+func (r *run) complete(action queuedAction, depth int) {
+	last := len(r.done) - 1
+	step := r.done[last]
+	if emptied := excluding(r.model.mayStartEmpty, step.before.mayStartEmpty); r.model.mayHoldRecords(emptied...) {
+		logs := r.model.segmentsOn(emptied).Logs()
+		r.enqueue(retire.TrimAction(r.model.snapshot().Snapshot, logs...), action.goals, last)
+	}
+	then := definitionOf(action.Kind).then
+	if then == nil {
+		return
+	}
+	for _, next := range then(&step.before, action.Args) {
+		attempt := r.clone()
+		queued := attempt.withdraw(next, action.goals)
+		queued.follows = last
+		if attempt.place(queued, depth) == nil {
+			*r = *attempt
+		} else {
+			r.enqueue(next, action.goals, last)
 		}
 	}
 }

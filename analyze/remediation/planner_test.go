@@ -146,7 +146,7 @@ func TestPlan_SaysWhichStepsAreUntested(t *testing.T) {
 	d, untested := diagnoseCapture(t), 0
 	for _, kind := range remediation.ActionKinds() {
 		for _, step := range stepsFor(d, kind.For(message.Nodes(1))) {
-			if step.Action != kind || kind == actions.StartStandIn { // that depends on the node
+			if step.Action != kind {
 				continue
 			}
 			if strings.Contains(step.Do.String(), "untested") != remediation.IsUntested(kind) {
@@ -221,8 +221,8 @@ func TestHeading_NamesTheStepsOfABranch(t *testing.T) {
 	step := func(number int, branch actions.Branch) actions.Step {
 		return actions.Step{Number: number, Branch: branch, When: message.New("If so")}
 	}
-	steps := []actions.Step{step(1, ""), step(2, actions.DiskKept), step(3, actions.DiskLost), step(4, actions.DiskLost), step(5, "")}
-	for i, want := range []string{"", "If so (step 2):", "If so (steps 3-4):", "", "Then, in either case:"} {
+	steps := []actions.Step{step(1, ""), step(2, actions.DiskKept), step(3, actions.DiskLost), step(4, actions.DiskLost)}
+	for i, want := range []string{"", "If so (step 2):", "If so (steps 3-4):", ""} {
 		if got := actions.Heading(steps, i); got != want {
 			t.Errorf("step %d has the heading %q, want %q", i+1, got, want)
 		}

@@ -3,6 +3,7 @@ package remediation
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
@@ -54,26 +55,36 @@ func (a *definition) checks(m *model, args message.Args) (checks []actions.Check
 	return checks
 }
 
-// describeChecks returns the sentences that ask for checks, or nil if there are none.
-func (m *model) describeChecks(checks []actions.Check) (sentences message.Message) {
-	nodesUp := message.Template("All nodes must be up")
-	if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-		nodesUp = "No further node may be down"
+// describeChecks returns the sentences that ask for checks and say what to do otherwise, and the
+// command for the checks. Both are nil if there are none.
+func (m *model) describeChecks(checks []actions.Check) (sentences, command message.Message) {
+	if len(checks) == 0 {
+		return nil, nil
 	}
-	if slices.Contains(checks, actions.MembersAreUp) {
-		sentences = message.New(nodesUp + ": a failed seal stops the log.")
-	} else if slices.Contains(checks, actions.NodesAreUp) {
-		sentences = message.New(nodesUp + ".")
-	}
-	if slices.Contains(checks, actions.RepositoryIsShared) {
-		// Setting the destination takes restarts, whose downtime this plan has not simulated.
-		otherwise := message.Template(". Setting it takes restarts: " + surveyHint)
-		if m.status.Basis == health.MetadataOnly {
-			otherwise = ", or check a full capture."
+	var clauses, commands []string
+	isSeal := slices.Contains(checks, actions.MembersAreUp)
+	if isSeal || slices.Contains(checks, actions.NodesAreUp) {
+		clause := "all nodes are up"
+		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
+			clause = "no further node is down"
 		}
-		sentences = sentences.Append(message.New("First confirm that all workers have the same worker.snapshots.destination (not null)" + otherwise))
+		if isSeal {
+			clause += ", or this step can stop a log"
+		}
+		clauses, commands = append(clauses, clause), append(commands, statusCommand)
 	}
-	return sentences
+	otherwise := message.Template("If not, stop here and check a full capture.")
+	if slices.Contains(checks, actions.RepositoryIsShared) {
+		clauses = append(clauses, "all workers have the same worker.snapshots.destination (not null)")
+		if m.snapshot().Release().MayHave(cluster.NodeTables) {
+			commands = append(commands, destinationQuery)
+		}
+		if m.status.Basis != health.MetadataOnly { // another capture would not show the setting either
+			otherwise = "If not, set it first. That takes restarts: " + surveyHint
+		}
+	}
+	sentences = message.New("Check that {}. "+otherwise, strings.Join(clauses, ", and that "))
+	return sentences, message.Verbatim(strings.Join(commands, "; "))
 }
 
 // unrepaired returns the action that takes the place of a step whose precondition cannot be established.
@@ -122,8 +133,7 @@ var livenessIsKnown = &precondition{
 	check: actions.NodesAreUp,
 }
 
-const noQuorumObstacle = "No step gives the metadata store a quorum, so no metadata can be changed. " +
-	"If the disks of most members are lost, no repair is known: keep all remaining disks."
+const noQuorumObstacle = "No step gives the metadata store a quorum, so no metadata can be changed."
 
 // metadataIsWritable requires a metadata quorum, without which restatectl changes nothing.
 var metadataIsWritable = &precondition{
@@ -141,9 +151,11 @@ var metadataIsWritable = &precondition{
 		return sim.Yes
 	},
 	establish: func(m *model, _ message.Args) actions.List {
-		return m.restoreEnough(m.repairableNodes(m.progress, actions.Downtime{}), func(restored []cluster.NodeID) bool {
+		list := m.restoreEnough(m.repairableNodes(m.progress, actions.Downtime{}), func(restored []cluster.NodeID) bool {
 			return m.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
 		})
+		// a node with an empty disk has no vote
+		return filter(list, func(action actions.Action) bool { return !definitionOf(action.Kind).givesUpDisk })
 	},
 	check:    actions.NodesAreUp,
 	obstacle: says(noQuorumObstacle),
@@ -162,7 +174,7 @@ var restartIsAllowed = &precondition{
 // They come from the cluster's conditions, and from the start of nodeset members, which the
 // precondition of a later step may ask for. An empty list of nodes means any node.
 func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
-	list := startActions(m.status.Evidence(), m.downMembers()...)
+	list := startActions(m.status, m.downMembers()...)
 	for _, goal := range m.faults() {
 		list = append(list, goal.Actions...)
 	}
@@ -397,46 +409,56 @@ func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
 		isSubset(nodeIDs(m.nodes().Registered((*snapshots.Node).IsMetadataMember)), leaving)
 }
 
-// otherCopiesAreReadable requires that the other log servers run, if they still have their data.
-// Once Args.Nodes count as empty, a record that no running node has is permanently lost.
+// otherCopiesAreReadable requires that the capture shows the other running nodeset members at work.
+// Once Args.Nodes count as empty, a record that no working node has is permanently lost, so a repair
+// that the plan only assumes does not count. The fork of the plan covers the members that are down.
 var otherCopiesAreReadable = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.downLogServers(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.List {
-		return startActions(m.status.Evidence(), m.downLogServers(args.Nodes)...)
+	holds: func(m *model, args message.Args) sim.Tristate {
+		return yesIf(!m.mayHoldRecords(args.Nodes...) || !m.mayHoldRecords(m.unsteadyLogServers(args.Nodes)...))
 	},
-	obstacle: says("{nodes} must not start with an empty disk while other log servers are down."),
+	obstacle: says("{nodes} must not start with an empty disk until the other log servers work."),
+	mayPass:  true,
 }
 
-// downLogServers returns the log servers other than those in except that only need to be started.
-func (m *model) downLogServers(except []cluster.NodeID) []cluster.NodeID {
-	if !m.isAssessed() {
-		return nil
-	}
-	return filter(m.repairableNodes(m.progress, actions.Downtime{Nodes: except}), func(id cluster.NodeID) bool {
+// unsteadyLogServers returns the log servers, other than those in except, that are starting or impaired.
+func (m *model) unsteadyLogServers(except []cluster.NodeID) []cluster.NodeID {
+	ids := union(m.status.Impaired, m.status.NodesWith(health.NodesStarting))
+	ids = excluding(ids, slices.Concat(except, m.lostDisks, m.status.NodesWith(health.FaultMetadataStandby)))
+	return filter(ids, func(id cluster.NodeID) bool { return !m.hasTakenID(id) })
+}
+
+// votesAreRemoved requires that Args.Nodes are not members of the metadata store. A member that starts
+// with an empty disk stays on standby, and still counts towards the quorum.
+var votesAreRemoved = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.voters(args.Nodes)) == 0) },
+	establish: func(m *model, args message.Args) actions.List {
+		return actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(m.voters(args.Nodes)...))
+	},
+	obstacle: says("{nodes} cannot leave the metadata store."),
+}
+
+// voters returns those of ids that are members of the metadata store.
+func (m *model) voters(ids []cluster.NodeID) []cluster.NodeID {
+	return filter(ids, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
-		return node.HasRole(cluster.RoleLogServer) && m.remedyFor(id) == startNode
+		return node != nil && node.IsMetadataMember() && !has(m.leftMetadata, id)
 	})
 }
 
-// mayRejoinEmpty requires that Args.Nodes are no longer expected to have log data or a vote.
-// Otherwise a log server exits, and a metadata server stays on standby while it counts as a member.
+// mayRejoinEmpty requires that Args.Nodes are no longer expected to have log data. Otherwise their
+// log servers exit.
 var mayRejoinEmpty = &precondition{
 	holds:     func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.beforeEmptyStart(args.Nodes)) == 0) },
 	establish: func(m *model, args message.Args) actions.List { return m.beforeEmptyStart(args.Nodes) },
 	obstacle:  says("{nodes} cannot start with an empty disk."),
 }
 
-// beforeEmptyStart returns the actions that are left until the nodes ids may rejoin with empty disks.
+// beforeEmptyStart returns the action that is left until the nodes ids may rejoin with empty disks.
 func (m *model) beforeEmptyStart(ids []cluster.NodeID) actions.List {
-	ids = filter(ids, func(id cluster.NodeID) bool { return m.nodes().Get(id) != nil })
-	return slices.Concat(
-		actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
-			return m.nodes().Get(id).IsMetadataMember() && !has(m.leftMetadata, id)
-		})...)),
-		actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
-			return !m.nodes().Get(id).StorageState.IsProvisioning() && !has(m.mayStartEmpty, id)
-		})...)),
-	)
+	return actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		return node != nil && !node.StorageState.IsProvisioning() && !has(m.mayStartEmpty, id)
+	})...))
 }
 
 // nodesAreRunning requires that Args.Nodes are not down.
@@ -479,21 +501,20 @@ const (
 	repairNode   nodeRemedy = iota + 1 // it runs, and has a fault
 	startNode                          // it has its data
 	emptyNode                          // it has lost its data, or was taken out of service
-	recreateNode                       // its server runs under another name
-	standIn                            // no log server has its id
+	recreateNode                       // its disk is gone, or its server runs under another name
 	noRemedy
 )
 
 func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 	node, class := m.nodes().Get(id), m.nodes().Class(id)
 	switch {
-	case m.isRestoredLogServer(id) || class == cluster.Undetermined:
+	case m.isRestoredLogServer(id) || class != cluster.Registered || m.hasTakenID(id):
 		return noRemedy
-	case class != cluster.Registered || m.hasTakenID(id):
-		return standIn
 	case node.StorageState.IsOutOfService(),
 		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
 		return emptyNode
+	case has(m.lostDisks, id):
+		return recreateNode
 	case m.status.IsImpaired(id):
 		return repairNode
 	case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) == nil:
@@ -534,17 +555,11 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 			return isNodeRepair(goal.Fault, action) && intersect(action.Args.Nodes, with(repairNode))
 		})...)
 	}
-	if down := with(startNode); len(down) > 0 {
-		list = append(append(list, startActions(m.status.Evidence(), down...)...), recreateAction(down))
-	}
-	if lost := with(emptyNode); len(lost) > 0 {
-		list = slices.Concat(list, actions.List{actions.StartEmpty.For(message.Nodes(lost...))}, rejoinActions(m, message.Nodes(lost...)))
-	}
-	if renamed := with(recreateNode); len(renamed) > 0 {
-		list = append(list, recreateAction(renamed))
-	}
-	taken, absent := split(with(standIn), m.hasTakenID)
-	return slices.Concat(list, actions.StartStandIn.UnlessEmpty(message.Nodes(absent...)), actions.UseAsStandIn.UnlessEmpty(message.Nodes(taken...)))
+	down := with(startNode)
+	return slices.Concat(list,
+		startActions(m.status, down...),
+		actions.RecreateLostNode.UnlessEmpty(message.Nodes(union(down, with(recreateNode))...)),
+		actions.StartEmpty.UnlessEmpty(message.Nodes(with(emptyNode)...)))
 }
 
 func intersect[T comparable](a, b []T) bool {

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
@@ -17,16 +18,17 @@ import (
 
 // startActions returns the actions that start unresponsive nodes. A node that may be running behind a
 // network partition is probed first, and a hung process is killed. ids must be in ascending order.
-func startActions(e *sim.Evidence, ids ...cluster.NodeID) actions.List {
-	exited, list := prepareStart(e, ids)
+func startActions(status *health.Status, ids ...cluster.NodeID) actions.List {
+	exited, list := prepareStart(status, ids)
 	return append(list, actions.StartNodes.UnlessEmpty(message.Nodes(exited...))...)
 }
 
 // prepareStart returns those of the unresponsive nodes that can simply be started, and the actions
 // of nodes that logged a fatal error, or whose processes may be hung or running behind a network
 // partition.
-func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
-	list, ids = ExitErrorActions(e.Capture, ids)
+func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
+	e := status.Evidence()
+	list, ids = ExitErrorActions(status, ids)
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
 		node := e.Node(id)
 		return node != nil && node.Running == sim.Unknown
@@ -62,9 +64,9 @@ func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.
 	marked := filter(ids, func(id cluster.NodeID) bool {
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
 	})
-	list := slices.Concat(retire, emptyDiskActions(status, ids)).In(actions.DiskLost)
+	list := slices.Concat(retire, emptyDiskActions(status, ids))
 	if intersect(marked, status.NodesWith(health.UnderReplicated)) {
-		list = append(list, actions.Action{Kind: actions.RestoreOldDisk, Args: message.Nodes(marked...), Branch: actions.DiskKept})
+		list = append(list, actions.RestoreOldDisk.For(message.Nodes(marked...)))
 	}
 	return list
 }
@@ -100,11 +102,23 @@ func RenameActions(original, renamed *snapshots.Node) actions.List {
 	if original.Lifecycle() == snapshots.Drained {
 		return actions.List{actions.ContinueRemoval.For(message.Nodes(original.ID))}
 	}
-	args := message.Args{Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID}}
-	return actions.List{
-		{Kind: actions.RestoreNodeName, Args: args, Branch: actions.DiskKept},
-		{Kind: actions.RemoveReplacedNode, Args: message.Nodes(original.ID), Branch: actions.DiskLost},
+	return actions.List{restoreNameAction(original, renamed), actions.RemoveReplacedNode.For(message.Nodes(original.ID))}
+}
+
+func restoreNameAction(original, renamed *snapshots.Node) actions.Action {
+	return actions.RestoreNodeName.For(message.Args{
+		Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID},
+	})
+}
+
+// logsNaming returns, in ascending order, the logs with records in a segment that has one of ids in
+// its nodeset. A server that lost its disk lost it for all of them, whatever rows it has reported.
+func logsNaming(s *evidence.Capture, ids ...cluster.NodeID) (logs []cluster.LogID) {
+	index := noderefs.ForNodes(s.Snapshot, ids...)
+	for _, id := range ids {
+		logs = append(logs, index.Lookup(id).Nodesets.Filter(noderefs.Untrimmed).Logs()...)
 	}
+	return sortedUnique(logs)
 }
 
 // RepositoryActions returns the action to give all workers one snapshot repository, or no action unless
@@ -146,7 +160,7 @@ func ReplicateLogsAction(logServers int) actions.Action {
 // recreateAction returns the action to recreate one of equally suitable nodes, of which there must be
 // at least one. The command names a single node, because each recreation loses copies.
 func recreateAction(candidates []cluster.NodeID) actions.Action {
-	return actions.RecreateLostNode.For(message.Args{Nodes: candidates[:1], OtherNodes: candidates[1:]})
+	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
 func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {

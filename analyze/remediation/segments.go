@@ -17,19 +17,37 @@ import (
 
 // This file has the preconditions for sealing and trimming segments that have lost members.
 
-// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs. Measured with Restate
-// 1.7.12 and 1.8.1: otherwise the segment stays in the chain, and so do all later ones.
+// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs, or else all members that
+// can still return. A segment that lacks only absent members is left to RestartAndTrim.
 var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
 	func(m *model) []health.LogPlacement { return m.status.SegmentsWithoutWriteQuorum() },
-	func(m *model, s *sim.Scenario, segment health.LogPlacement) bool {
-		return s.HasWriteQuorum(segment.Placement) == sim.No && !m.hasNoMembers(segment)
+	func(m *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
+		canReturn := func(id cluster.NodeID) bool {
+			return m.remedyFor(id) != noRemedy && !m.nodes().Member(id).State.HoldsNoData() && !slices.Contains(restored, id)
+		}
+		return s.HasWriteQuorum(segment.Placement) == sim.No && slices.ContainsFunc(segment.Placement.Nodeset, canReturn)
 	})
 
-// hasNoMembers reports whether all members of a sealed segment were removed or disabled, and no step has
-// brought one back. Such a segment reports itself as trimmed, so a trim can drop it: see varyTrim.
-func (m *model) hasNoMembers(segment health.LogPlacement) bool {
-	p := segment.Placement
-	return !segment.IsOpen && p.MemberCounts.Effective() == 0 && !slices.ContainsFunc(p.Nodeset, m.isRestoredLogServer)
+// restartIfTrimFails returns the action that follows the trim of Args.Logs if one of their segments
+// has no write quorum, and otherwise nil.
+func restartIfTrimFails(m *model, args message.Args) actions.List {
+	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
+		hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(segment.Placement) }
+		if includes(args.Logs, []cluster.LogID{segment.Log}) && m.logScenarios().Worst(hasQuorum) == sim.No {
+			return actions.List{actions.RestartAndTrim.For(args)}
+		}
+	}
+	return nil
+}
+
+// waitsForEndOfOutage leaves an action that cannot end an outage to a later report.
+func waitsForEndOfOutage(m *model, _ message.Args) bool { return m.hasOutage() }
+
+// logsSurviveRestarts requires that every open segment can be sealed, because the restart of its
+// sequencer ends it.
+var logsSurviveRestarts = &precondition{
+	holds:    func(m *model, _ message.Args) sim.Tristate { return logsCanBeSealed.holds(m, message.Args{}) },
+	obstacle: says("If the trim keeps failing, do not restart the nodes: a log that cannot be sealed would stop."),
 }
 
 const sealObstacle = "{Log names} must not be reconfigured, because too few members are left to seal the open segment."
@@ -41,8 +59,8 @@ var logsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegmen
 // writableLogsCanBeSealed is logsCanBeSealed for a change of the log configuration, after which Restate
 // seals all logs by itself. That cannot harm a log that has already stopped.
 var writableLogsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments,
-	func(m *model, s *sim.Scenario, segment health.LogPlacement) bool {
-		return m.cannotSeal(s, segment) && s.LogWritable(segment.Log) == sim.Yes
+	func(m *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
+		return m.cannotSeal(s, segment, restored) && s.LogWritable(segment.Log) == sim.Yes
 	})
 
 // membersAreObserved requires that the answer of logsCanBeSealed rests on known nodesets, whose
@@ -63,7 +81,7 @@ var membersAreObserved = &precondition{
 // sealPreconditions are those of every step that runs `logs reconfigure`.
 var sealPreconditions = requires(metadataIsWritable, localLogsAreInPlace, logsAreComplete, logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
 
-func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement) bool {
+func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement, _ []cluster.NodeID) bool {
 	return !has(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
 }
 
@@ -101,7 +119,8 @@ func logsPrecondition(obstacle message.Template, failing func(*model) []cluster.
 // quorumPrecondition returns the precondition that lacksQuorum is false, in every scenario, for those
 // of the candidates that belong to Args.Logs. It is established by bringing back their members.
 func quorumPrecondition(
-	obstacle message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum func(*model, *sim.Scenario, health.LogPlacement) bool,
+	obstacle message.Template, candidates func(*model) []health.LogPlacement,
+	lacksQuorum func(m *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool,
 ) *precondition {
 	blocked := func(m *model, among []cluster.LogID, restored ...cluster.NodeID) (logs []cluster.LogID, members []cluster.NodeID) {
 		segments := candidates(m)
@@ -111,7 +130,7 @@ func quorumPrecondition(
 		scenarios := m.logScenarios(restored...)
 		for _, segment := range segments {
 			if (len(among) == 0 || has(among, segment.Log)) &&
-				slices.ContainsFunc(scenarios, func(s *sim.Scenario) bool { return lacksQuorum(m, s, segment) }) {
+				slices.ContainsFunc(scenarios, func(s *sim.Scenario) bool { return lacksQuorum(m, s, segment, restored) }) {
 				logs, members = append(logs, segment.Log), append(members, segment.Placement.Nodeset...)
 			}
 		}
@@ -123,29 +142,12 @@ func quorumPrecondition(
 	})
 	p.establish = func(m *model, args message.Args) actions.List {
 		_, members := blocked(m, args.Logs)
-		members = filter(sortedUnique(members), func(id cluster.NodeID) bool { return m.remedyFor(id) != standIn || m.isStandInSafe(id) })
-		return m.restoreEnough(members, func(restored []cluster.NodeID) bool {
+		return m.restoreEnough(sortedUnique(members), func(restored []cluster.NodeID) bool {
 			logs, _ := blocked(m, args.Logs, restored...)
 			return len(logs) == 0
 		})
 	}
 	return p
-}
-
-// isStandInSafe reports whether an empty server may take the id. Measured with Restate 1.8.1: a segment
-// whose only member is a stand-in is never trimmed. An open segment that may have lost all copies of a
-// record was sealed before its end, and 21 of 31 acknowledged writes were lost without any error.
-func (m *model) isStandInSafe(id cluster.NodeID) bool {
-	emptied := m.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)
-	mayBeEmpty := func(member cluster.Member) bool {
-		return member.IsLost() || member.State.IsProvisioning() || has(emptied, member.Node)
-	}
-	isDamaged := func(segment health.LogPlacement) bool {
-		p := segment.Placement
-		return slices.Contains(p.Nodeset, id) && (p.MemberCounts.Distinct == 1 || segment.IsOpen && !has(m.movedLogs, segment.Log) &&
-			len(filter(cluster.Distinct(m.nodes().Members(p.Nodeset)), mayBeEmpty)) >= p.Replication.Copies())
-	}
-	return !slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), isDamaged) && !slices.ContainsFunc(m.unsealableSegments(), isDamaged)
 }
 
 // captureIsFull requires a capture of the running cluster, for a step that the metadata cannot justify.
@@ -238,7 +240,7 @@ func OwnDiskActions(status *health.Status) actions.List {
 	for _, p := range e.Durability.Partitions() {
 		members = append(members, soleHolders(e, p)...)
 	}
-	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(removedAmong(e, sortedUnique(members))...)).In(actions.DiskKept)
+	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(removedAmong(e, sortedUnique(members))...))
 	if (len(list) > 0 || status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost)) && !isFullCapture(status) {
 		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
 	}
@@ -251,12 +253,7 @@ func (m *model) formerDisks() []cluster.NodeID {
 	ids := filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
 		return m.nodes().Class(id).MayBeRemoved() || m.hasTakenID(id)
 	})
-	for _, goal := range m.faults() {
-		for _, action := range filter(goal.Actions, usesKeptDisk) {
-			ids = excluding(ids, action.Args.Nodes)
-		}
-	}
-	return ids
+	return excluding(ids, m.disksInQuestion)
 }
 
 // soleHolders returns, with repeats, the removed nodes without which p may be unable to read a record.

@@ -3,18 +3,9 @@ package remediation
 import (
 	"cmp"
 
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
-
-// branchCondition returns the clause for Step.When. disks are the nodes that the choice is about.
-func branchCondition(b actions.Branch, disks []cluster.NodeID) message.Message {
-	if b == actions.DiskKept {
-		return message.Nodes(disks...).Format("If the old {disk|disks} of {nodes} still {exists|exist}")
-	}
-	return message.Nodes(disks...).Format("If the old {disk|disks} of {nodes} {is|are} gone")
-}
 
 // ForbidsRestartOf reports whether the warning of the step forbids restarting the running node id
 // until the step is done.

@@ -45,8 +45,8 @@ func hasSeveralNodes(args *message.Args) bool { return len(args.Nodes) > 1 }
 func hasOtherNodes(args *message.Args) bool   { return len(args.OtherNodes) > 0 }
 func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
 
-// varyStart orders two groups of nodes, and does not forbid the empty disk that an earlier plan may
-// have allowed.
+// varyStart orders two groups of nodes, and does not forbid an empty disk to a log server that
+// has no records.
 func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	if hasOtherNodes(args) {
 		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories. If one exits, read its server log."
@@ -54,7 +54,11 @@ func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	all := union(args.Nodes, args.OtherNodes)
 	mayBeEmpty := filter(all, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
-		return node != nil && node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning() && !node.IsMetadataMember()
+		if !isUnprovisionedLogServer(node) {
+			return false
+		}
+		isVoteNeeded := node.IsMetadataMember() && m.status.Metadata.State == health.Unavailable
+		return !isVoteNeeded && !m.mayHoldRecords(id)
 	})
 	if len(mayBeEmpty) == 0 {
 		return nil
@@ -62,9 +66,7 @@ func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	if a.warning = "Never start any other node with an empty data directory: its records would be lost."; len(mayBeEmpty) == len(all) {
 		a.warning = ""
 	}
-	return message.Nodes(mayBeEmpty...).Expand("If the old {disk|disks} of {nodes} {is|are} gone, use {an empty directory|empty directories}: " +
-		"Restate does not expect {it|them} to have log data.")
-
+	return message.Nodes(mayBeEmpty...).Expand("{nodes} {has|have} no log records, and may also use an empty directory.")
 }
 
 // varyReachability names the broken link, or else the address of the node.
@@ -176,12 +178,6 @@ func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Me
 	return nil
 }
 
-// varyStandIn marks the step as untested for an id that has no tombstone.
-func varyStandIn(a *definition, m *model, args *message.Args) message.Message {
-	a.isUntested = slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return m.nodes().Class(id) != cluster.Removed })
-	return varyNodeNumbers(a, m, args)
-}
-
 // varyNodeNumbers fills in the values for force-node-id.
 func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Message {
 	numbers := make([]uint32, len(args.Nodes))
@@ -220,18 +216,68 @@ func warnOfMissingCopies(a *definition, m *model, args *message.Args) message.Me
 	return nil
 }
 
-// varyTrim names the logs unless all are trimmed, and warns of missing copies.
+// varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
 func varyTrim(a *definition, m *model, args *message.Args) message.Message {
 	if hasLogs(args) && len(args.Logs) < m.snapshot().Logs.Len() {
-		a.do = "Trim the old segments of {log names}. Repeat under traffic until `restatectl logs describe` no longer lists them."
+		a.do = "Create snapshots and trim {log names}."
 	}
+	mayFail := restartIfTrimFails(m, *args) != nil
+	// A report does not show all segments that an emptied server lacks, and a drain has no finding.
+	stores := &m.status.Evidence().Durability.LogStores
+	hasNoFinding := len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 	warnOfMissingCopies(a, m, args)
-	// Measured with Restate 1.8.1: in two of five clusters the trim of such a segment failed. Two minutes
-	// of retries did not help in one, and a rolling restart did in the other.
-	if slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), m.hasNoMembers) {
-		return message.New(`If "trim loglet operation failed" persists, restart the nodes one at a time. ` + surveyHint)
+	switch {
+	case mayFail:
+		return message.New("Try up to three times, with traffic, until the finding is gone from a new report.")
+	case hasNoFinding:
+		return message.New("Repeat, with traffic, until `restatectl logs describe --all` no longer lists the old segments.")
+	}
+	return message.New("Repeat, with traffic, until the finding is gone from a new report.")
+}
+
+// varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.
+func varyCheckAgain(a *definition, m *model, _ *message.Args) message.Message {
+	if !m.hasOutage() {
+		return nil
+	}
+	if !m.status.IsDataIntact() && !m.hasDone(actions.CopyDataDirs) {
+		a.warning = "Keep all disks and snapshots, including the old disks of removed or emptied nodes."
+	}
+	return message.New("If the same steps come back although you have done them, ask Restate's developers.")
+}
+
+// varyStartRemovedNode fills in the ids, and spares the step if a simple start may be enough.
+func varyStartRemovedNode(a *definition, m *model, args *message.Args) message.Message {
+	varyNodeNumbers(a, m, args)
+	if started := excluding(m.repaired, m.restoredDisks); len(started) > 0 {
+		args.OtherNodes = started
+		a.do = "Only if {other nodes} did not come back: start " + fromOldDiskInstruction
 	}
 	return nil
+}
+
+// varyReplaceLostNode drops the condition of the step if that of its branch has settled it.
+func varyReplaceLostNode(a *definition, m *model, args *message.Args) message.Message {
+	if len(m.lostDisks) > 0 && isSubset(args.Nodes, m.lostDisks) {
+		a.do = "Add {a new node|new nodes}, and get the steps to remove {nodes}."
+	} else if hasSeveralNodes(args) {
+		return message.New("List only the lost nodes.")
+	}
+	return nil
+}
+
+// peerVerification returns the sentence that has another node confirm that the nodes ids are alive.
+// Measured with Restate 1.8.1: `nodes list --extra` prints the answer of the node itself, which was
+// Alive in 8 of 8 runs while its peers refused it.
+func (m *model) peerVerification(ids []cluster.NodeID) message.Message {
+	peers := m.nodes().Registered(func(n *snapshots.Node) bool {
+		return n.HasRole(cluster.RoleAdmin) && !slices.Contains(ids, n.ID) && safeAddress(m.nodes(), n.ID) != "" &&
+			!m.status.IsUnresponsive(n.ID) && !m.status.IsImpaired(n.ID)
+	})
+	if len(peers) == 0 { // only admin nodes answer queries
+		return message.Nodes(ids...).Format(verifyNoFault)
+	}
+	return message.Nodes(ids...).Format("A peer shows {nodes} as alive: `"+peerQuery+"`.", safeAddress(m.nodes(), peers[0].ID))
 }
 
 // varyReplicateLogs warns if the capture does not show whether localLogsAreInPlace holds.
@@ -272,13 +318,14 @@ func varyStartEmpty(a *definition, m *model, args *message.Args) message.Message
 
 // varyJoin explains the step where it does not conclude the start of an empty node.
 func varyJoin(a *definition, m *model, _ *message.Args) message.Message {
-	if !m.hasDone(actions.StartEmpty) {
+	if !m.hasDone(actions.StartEmpty, actions.ReplaceRetainedVolume) {
 		a.do = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
 	}
 	return nil
 }
 
-// varyLowerReplication warns if the copies are no longer spread over zones.
+// varyLowerReplication says how to undo the step, and warns if the copies are no longer spread over
+// zones.
 func varyLowerReplication(a *definition, m *model, args *message.Args) message.Message {
 	before := m.snapshot().Logs.ReplicatedProvider().Replication
 	if table := m.snapshot().Partitions; a.kind == actions.LowerPartitionReplication && table != nil {
@@ -287,15 +334,18 @@ func varyLowerReplication(a *definition, m *model, args *message.Args) message.M
 	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
 		a.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
 	}
-	return nil
+	if before.Copies() == 0 {
+		return nil
+	}
+	return message.Args{Replication: before}.Format("Once there are enough nodes, restore it with `" + a.command + "`.")
 }
 
 // varyNoKnownRepair completes the statement of what remains.
 func varyNoKnownRepair(_ *definition, m *model, _ *message.Args) message.Message {
 	if m.hasDone(actions.NoKnownRepair) {
-		return message.New("No tested repair is known for that either.")
+		return message.New("No tested repair is known for that either: keep all disks and snapshots.")
 	}
-	return message.New("No tested repair is known. Send this capture to Restate's developers.")
+	return message.New("No tested repair is known. Keep all disks and snapshots, and send this capture to Restate's developers.")
 }
 
 // maxProbes is the largest number of nodes that one step has a command to query.

@@ -8,17 +8,19 @@ type Step struct {
 	// 0 for advice outside any plan.
 	ID int `json:"id,omitempty"`
 	// Stage is empty in a plan that has no stages, such as that of a removal.
-	Stage        Stage        `json:"stage,omitempty"`
-	Action       string       `json:"action,omitempty"`
-	Args         message.Args `json:"args,omitzero"`
-	Branch       string       `json:"branch,omitempty"`
-	When         string       `json:"when,omitempty"`
-	Do           string       `json:"do,omitempty"`
-	Checks       []string     `json:"checks,omitempty"`
-	Command      string       `json:"command,omitempty"`
-	Warning      string       `json:"warning,omitempty"`
-	Risk         string       `json:"risk,omitempty"`
-	Verification string       `json:"verification,omitempty"`
+	Stage               Stage        `json:"stage,omitempty"`
+	Action              string       `json:"action,omitempty"`
+	Args                message.Args `json:"args,omitzero"`
+	Branch              string       `json:"branch,omitempty"`
+	When                string       `json:"when,omitempty"`
+	Precondition        string       `json:"precondition,omitempty"`
+	PreconditionCommand string       `json:"precondition_command,omitempty"`
+	Do                  string       `json:"do,omitempty"`
+	Checks              []string     `json:"checks,omitempty"`
+	Command             string       `json:"command,omitempty"`
+	Warning             string       `json:"warning,omitempty"`
+	Risk                string       `json:"risk,omitempty"`
+	Verification        string       `json:"verification,omitempty"`
 }
 
 // A Stage says when a step is due.

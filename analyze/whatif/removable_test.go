@@ -244,7 +244,8 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 	if removal.Verdict != whatif.RemovalSafe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
-	want := []string{"# Stop N4. All nodes must be up.",
+	want := []string{
+		"# Check that all nodes are up. If not, stop here and check a full capture.", "restatectl status", "# Then: Stop N4.",
 		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.", "restatectl nodes remove --nodes N4"}
 	if !slices.Equal(stepLines(removal), want) {
 		t.Errorf("got %q", stepLines(removal))
@@ -840,6 +841,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 	for _, node := range []cluster.NodeID{3, 4} {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
+			"restate-lint capture | sh | restate-lint removable " + node.String() + " -",
 			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
 			"restatectl snapshots create 2 --trim-log",
 		}

@@ -47,7 +47,7 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed",
 		Observed: "sealed segments without a write quorum",
 		Expected: "enough log servers to confirm a trim",
-		Why:      "A trim needs a write quorum of the oldest segment. Until then the logs keep growing.",
+		Why:      "A trim usually fails without a write quorum of the oldest segment, and the logs keep growing.",
 		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
 		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
 	}

@@ -16,7 +16,6 @@ import (
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -79,7 +78,7 @@ func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 				"If another node fails now, records can be lost.",
 				wording.Count(len(segments), "log segment"))
-			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, lists.SortedUnion(lists.Map(segments, cluster.LogletID.Log))...)}
+			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
 		}
 		pass.ReportAs(says, f)
 	}

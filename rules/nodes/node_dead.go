@@ -99,7 +99,7 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 			f.Why = "The node's log server lost its data and refuses to start."
 		}
 		if !hasFault(pass, node, health.NodesDown) && !node.StorageState.AwaitsRepair() { // no fault has its actions
-			f.Actions, _ = remediation.ExitErrorActions(pass.Capture, []cluster.NodeID{node.ID})
+			f.Actions, _ = remediation.ExitErrorActions(pass.Health, []cluster.NodeID{node.ID})
 		}
 		inspect.AddLogEvidence(pass, &f, node.ID, nil)
 		pass.ReportAs(says, f)

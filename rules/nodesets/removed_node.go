@@ -54,7 +54,7 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 			idReuseWarning(id)
 	case cluster.Registered:
 		absence, f.Why = wasDisabled, fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
-		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id)).In(actions.DiskKept)
+		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id))
 	}
 	if refs.Nodesets.Count(noderefs.Untrimmed) > 0 && pass.WantsDetails() {
 		f.Actions = append(retire.Node(pass.Snapshot, index, refs), restore...)
@@ -102,6 +102,6 @@ func stillNeeded(pass *lint.Pass, absence lint.Predicate, count int) lint.Predic
 
 // idReuseWarning returns the warning for an absent node that segments reference.
 func idReuseWarning(id cluster.NodeID) string {
-	return fmt.Sprintf("Until the segments are trimmed, give no new server force-node-id = %d, unless a step asks for a stand-in: "+
+	return fmt.Sprintf("Until the segments are trimmed, give no new server force-node-id = %d: "+
 		"it would count as a member without the records.", uint32(id))
 }

@@ -12,8 +12,6 @@ import (
 type Action struct {
 	Kind Kind
 	Args message.Args
-	// Branch restricts the action to one outcome of the choice whether an old disk still exists.
-	Branch Branch
 	// Do, Command, Warning and Verification, where not nil, replace the wording of the catalog. A
 	// general action, such as EditConfiguration, has no wording but this.
 	Do, Command, Warning, Verification message.Message
@@ -43,15 +41,6 @@ func (kind Kind) UnlessEmpty(args message.Args) List {
 // placeholders of instruction.
 func (kind Kind) Described(instruction message.Template, values ...any) Action {
 	return Action{Kind: kind, Do: message.New(instruction, values...)}
-}
-
-// In returns a copy of the actions, restricted to one branch.
-func (list List) In(branch Branch) List {
-	list = slices.Clone(list)
-	for i := range list {
-		list[i].Branch = branch
-	}
-	return list
 }
 
 // Has reports whether one of the actions has the given kind.

@@ -10,6 +10,9 @@ import (
 // A Step is one instruction to the operator. Its parts are messages, which are rendered as text
 // only when they are printed.
 type Step struct {
+	// Precondition says what the operator checks first, and what to do otherwise. PreconditionCommand
+	// is the shell command for that check. Each is nil if the step has none.
+	Precondition, PreconditionCommand message.Message
 	// Do describes what the operator does.
 	Do message.Message
 	// Command is the shell command to run. It is nil if the step has none.
@@ -19,8 +22,8 @@ type Step struct {
 	// Verification describes how to confirm that the step succeeded. It is nil if the next step
 	// confirms it, or if a failure is reported as an error.
 	Verification message.Message
-	// Checks are the preconditions that the capture does not show, and that Do asks the operator to
-	// confirm first.
+	// Checks are the preconditions that the capture does not show, and that Precondition asks the
+	// operator to confirm.
 	Checks []Check
 	// HidesDamage is true if, as Warning states, the metadata no longer shows the missing copies after
 	// the step.
@@ -57,10 +60,10 @@ const (
 )
 
 // A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps
-// of one branch, and skips those of the other.
+// of one branch, and skips those of the other. The two branches are the end of their plan.
 type Branch string
 
-// The branches. They differ in whether the old disk of a node still exists.
+// The branches. They differ in whether any of the old disks in question still exists.
 const (
 	DiskKept Branch = "disk-kept"
 	DiskLost Branch = "disk-lost"
@@ -94,16 +97,13 @@ type Interruption struct {
 	Uncertain bool
 }
 
-// Heading returns the clause that introduces steps[i] if another branch begins with it, or if the
-// branches end before it. Otherwise it returns "".
+// Heading returns the clause that introduces steps[i] if a branch begins with it, and otherwise "".
 func Heading(steps []Step, i int) string {
-	switch {
-	case steps[i].Branch != "" && (i == 0 || steps[i-1].Branch != steps[i].Branch):
-		return steps[i].When.String() + branchRange(steps[i:]) + ":"
-	case steps[i].Branch == "" && i > 0 && steps[i-1].Branch != "":
-		return "Then, in either case:"
+	continuesBranch := i > 0 && steps[i-1].Branch == steps[i].Branch
+	if steps[i].Branch == "" || continuesBranch {
+		return ""
 	}
-	return ""
+	return steps[i].When.String() + branchRange(steps[i:]) + ":"
 }
 
 // branchRange names the numbers of the branch that begins with the first of steps, such as
@@ -142,31 +142,47 @@ func (s Step) Equal(other Step) bool {
 
 // StepText holds the parts of a Step as rendered text.
 type StepText struct {
+	Precondition, PreconditionCommand  string
 	Do, Command, Warning, Verification string
 	Risk                               Risk
 }
 
 // Text renders the messages of the step.
 func (s Step) Text() StepText {
-	return StepText{s.Do.String(), s.Command.String(), s.Warning.String(), s.Verification.String(), s.Risk}
+	return StepText{
+		Precondition: s.Precondition.String(), PreconditionCommand: s.PreconditionCommand.String(),
+		Do: s.Do.String(), Command: s.Command.String(), Warning: s.Warning.String(),
+		Verification: s.Verification.String(), Risk: s.Risk,
+	}
 }
 
 // LabelledLines renders the step as plain lines: the instruction, and then the other parts after
 // their labels "Warning:", "Run:" and "Verify:". Empty parts are omitted.
 func (s Step) LabelledLines() []string {
+	if s.PreconditionCommand != nil {
+		s.PreconditionCommand = message.New("Run: {}", s.PreconditionCommand)
+	}
 	if s.Command != nil {
 		s.Command = message.New("Run: {}", s.Command)
 	}
 	return FormatSteps([]Step{s}, "")
 }
 
-// FormatSteps renders steps as lines of text: the heading of a branch, the instruction, the warning,
-// the command and the verification. Every line except a command begins with commentPrefix.
+// FormatSteps renders steps as lines of text: the heading of a branch, the precondition with its
+// command, the instruction, the warning, the command and the verification. Every line except a
+// command begins with commentPrefix.
 func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
 	for i := range steps {
 		step := steps[i].Text()
 		if heading := Heading(steps, i); heading != "" {
 			lines = append(lines, commentPrefix+heading)
+		}
+		if step.Precondition != "" {
+			lines = append(lines, commentPrefix+step.Precondition)
+			step.Do = "Then: " + step.Do
+		}
+		if step.PreconditionCommand != "" {
+			lines = append(lines, step.PreconditionCommand)
 		}
 		if step.Do != "" {
 			lines = append(lines, commentPrefix+step.Do)

@@ -61,13 +61,12 @@ var actionIDs = remediation.ActionKinds()
 // a model of its own, which knows only conditions that are necessary for a step to succeed, and
 // shares no code with the planner.
 func CheckSteps(st *health.Status, steps []actions.Step) (violations []string) {
-	violations = checkActions(steps)
+	violations = slices.Concat(checkActions(steps), checkFork(steps), checkDisksComeFirst(st, steps))
 	for i, step := range steps {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
 		}
-		// With the old disk, a step of the repair may be needed only later, for a warning.
-		if k := slices.IndexFunc(steps[:i], step.Equal); k >= 0 && (steps[k].Branch != actions.DiskLost || step.Branch != actions.DiskKept) {
+		if k := slices.IndexFunc(steps[:i], step.Equal); k >= 0 && (steps[k].Branch == "" || steps[k].Branch == step.Branch) {
 			violations = append(violations, fmt.Sprintf("step %d (%s) repeats step %d", i+1, step.Action, k+1))
 		}
 	}
@@ -106,6 +105,11 @@ func (r *replay) checked(step *actions.Step, check actions.Check) bool {
 	return hasCheck(*step) || slices.ContainsFunc(r.before, hasCheck)
 }
 
+// trimFallbacks are the actions that say what to do if a trim fails.
+var trimFallbacks = []actions.Kind{
+	actions.RestartAndTrim, actions.CheckFullCapture, actions.CaptureAgain, actions.NoKnownRepair,
+}
+
 // objections returns the reasons why step cannot succeed, or does harm of which it does not warn.
 func (r *replay) objections(step *actions.Step) (reasons []string) {
 	objectIf := func(condition bool, reason string) {
@@ -135,7 +139,14 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 		mayBeShared := e.Durability.Destinations == durability.UnknownDestinations || e.Durability.Destinations == durability.DifferentEndpoints
 		objectIf(!shared && (!mayBeShared || !r.checked(step, actions.RepositoryIsShared)), "trims without a shared snapshot repository")
 		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "trims although a snapshot is newer than its log")
-		objectIf(r.lacksWriteQuorum(step.Args.Logs), "trims a segment without a write quorum")
+		hasFallback := slices.ContainsFunc(r.after, func(next actions.Step) bool {
+			return slices.Contains(trimFallbacks, next.Action) || r.Service == health.Outage
+		})
+		objectIf(r.lacksWriteQuorum(step.Args.Logs) && !hasFallback, "relies on the trim of a segment without a write quorum")
+	case actions.NoKnownRepair:
+		objectIf(!strings.Contains(step.Do.String(), "all disks and snapshots"), "does not say what to keep")
+		objectIf(r.Service == health.Outage && step.Risk == "" && r.did(diskActions...),
+			"gives up although an earlier step may end the outage")
 	case actions.ConfigureSnapshots:
 		objectIf(snapshotsAhead && !r.did(actions.AbandonSnapshots), "lets replicas import snapshots that are newer than their logs")
 	case actions.AwaitPartitionsMoved:
@@ -155,7 +166,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 	case actions.AllowEmptyDisk:
 		objectIf(!warns && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(r.NodesWith(health.UnderReplicated), id) }),
 			"gives up copies without a warning")
-	case actions.LowerLogReplication, actions.LowerPartitionReplication, actions.RecreateLostNode, actions.StartStandIn,
+	case actions.LowerLogReplication, actions.LowerPartitionReplication, actions.RecreateLostNode,
 		actions.RestoreOldDisk, actions.EnableLogServerReads:
 		objectIf(!warns, "makes data less safe without a warning")
 	}
@@ -171,7 +182,7 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 	}
 	isLost := func(m cluster.Member) bool {
 		return (m.Class.MayBeRemoved() || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
-			!r.didFor(m.Node, actions.StartStandIn, actions.StartRemovedNode, actions.StartEmpty, actions.RecreateLostNode,
+			!r.didFor(m.Node, actions.StartRemovedNode, actions.StartEmpty, actions.RecreateLostNode,
 				actions.RestoreOldDisk, actions.EnableLogServerReads)
 	}
 	for log := range s.Logs.All() {

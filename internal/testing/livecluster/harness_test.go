@@ -63,8 +63,7 @@ type node struct {
 	settings             string   // additional TOML
 	fixedSettings        string   // additional TOML that no step replaces
 	advertised           string   // advertised address; empty means the bind address
-	renamed              string   // node-name that replaces the original one, if any
-	isStandIn            bool     // the server has a new name, and the id of a removed node
+	renamed              string   // node-name of a server that runs without force-node-id
 	roles                []string // nil means all roles
 	frozen               bool
 	diskLost             bool          // the data that the cluster expects on this node no longer exists
@@ -219,14 +218,10 @@ func (c *Cluster) configure(id int) {
 	if n.renamed != "" {
 		identity = fmt.Sprintf("node-name = %q", n.renamed)
 	}
-	if n.isStandIn {
-		identity = fmt.Sprintf("node-name = \"stand-in-%d\"\nforce-node-id = %[1]d", id)
-	}
 	if n.roles != nil {
 		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(n.roles, `", "`))
 	}
-	// A server exits at startup if it happens to ask a node that runs no metadata server.
-	metadataServers := slices.DeleteFunc(slices.Clone(c.nodes[:c.metadataServers]), func(n *node) bool { return n.isStandIn })
+	metadataServers := c.nodes[:c.metadataServers]
 	settings := fmt.Sprintf(`cluster-name = "live"
 %[1]s
 base-dir = %[2]q

@@ -187,6 +187,23 @@ func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
 	return view, failed
 }
 
+// longestPause returns the longest time after since for which a partition waited for its next
+// acknowledgement.
+func (l *ledger) longestPause(since time.Time) (longest time.Duration) {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	for _, writes := range l.acknowledged {
+		previous := since
+		for _, w := range writes {
+			if w.acknowledgedAt.After(since) {
+				longest = max(longest, w.acknowledgedAt.Sub(previous))
+				previous = w.acknowledgedAt
+			}
+		}
+	}
+	return longest
+}
+
 // verify asks for the result of every acknowledged write. A missing result is a product fault. It
 // returns an error if a partition did not respond.
 func (l *ledger) verify() error {

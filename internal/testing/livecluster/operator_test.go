@@ -39,8 +39,11 @@ type operator struct {
 	repository string       // TOML for the snapshot repository
 	// hasDocumentsOnly makes the operator export the two documents, until a step asks for a full capture.
 	hasDocumentsOnly bool
-	// mustProgress makes it a product fault if two reports in a row ask for the same changes.
+	// mustProgress makes it a product fault if two reports in a row ask for the same changes, or if a
+	// write is missing after verifyRebuild.
 	mustProgress bool
+	// mayTrimFail is true while the plan has a step for a trim that keeps failing.
+	mayTrimFail bool
 	// captureFlags are passed to restate-lint capture.
 	captureFlags []string
 	// previousServer is the server binary from before a downgrade.
@@ -92,6 +95,7 @@ func (op *operator) ask(question []string, expected recording.Expectation) (*rec
 	entry := &recording.Entry{Question: question, Expected: expected, Situation: recording.Situation{
 		Lost:       slices.Sorted(maps.Keys(op.lost)),
 		IsDiskLost: len(op.lost) > 0 || slices.ContainsFunc(op.nodes, func(n *node) bool { return n.diskLost }),
+		Kept:       slices.DeleteFunc(op.nodeIDs(), func(id int) bool { return !op.hasUnusedDisk(id) }),
 		Note:       op.note,
 	}}
 	began := time.Now()
@@ -157,12 +161,11 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			entry.Expected.Verdict, question = recording.Clear, check
 		}
 		previous = changes
+		op.mayTrimFail = slices.ContainsFunc(plan, func(s recording.Step) bool { return s.Action == actions.RestartAndTrim })
 		for _, step := range plan {
 			op.hasDocumentsOnly = op.hasDocumentsOnly && !strings.HasPrefix(step.Command, "restate-lint capture")
-			before := op.processes()
-			entry.Taken = append(entry.Taken, step)
-			op.take(step)
-			entry.Taken[len(entry.Taken)-1].WasNeedless = step.IsManual() && slices.Equal(before, op.processes())
+			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence
+			entry.Taken[len(entry.Taken)-1] = op.take(step)
 			if next := step.Question(); next != nil {
 				question = next
 			}
@@ -177,14 +180,17 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 	return false
 }
 
-// processes returns the process ids of the servers.
-func (op *operator) processes() (pids []int) {
+// manualState describes what the manual steps change: the processes, their clocks, and the network.
+func (op *operator) manualState() (state string) {
 	for i, n := range op.nodes {
 		if op.hasProcess(i + 1) {
-			pids = append(pids, n.server.Process.Pid)
+			state += fmt.Sprintln(n.server.Process.Pid, n.clockSkew)
 		}
 	}
-	return pids
+	if op.network != nil {
+		state += fmt.Sprint(op.network.filters)
+	}
+	return state
 }
 
 // repair is like follow, for a cluster that is known to be repairable.
@@ -194,13 +200,43 @@ func (op *operator) repair(question []string, expected recording.Expectation) {
 	}
 }
 
-// take carries out a step. After a change, the partitions that respond must have all their writes.
-func (op *operator) take(step recording.Step) {
+// hasUnusedDisk reports whether a node does not run, and its old disk exists.
+func (op *operator) hasUnusedDisk(id int) bool {
+	return !op.hasProcess(id) && !op.lost[id] && !op.node(id).diskLost
+}
+
+// take carries out a step, and returns it with what was observed. After a change, the partitions that
+// respond must have all their writes.
+func (op *operator) take(step recording.Step) recording.Step {
 	op.logf("   %s %v %s", step.Action, step.Nodes(), step.Command)
-	op.execute(step)
+	before := op.manualState()
+	if step.Action == actions.RestartAndTrim {
+		began := time.Now()
+		op.ledger.watch(func() { op.execute(step) })
+		step.PauseSeconds = int(op.ledger.longestPause(began).Round(time.Second).Seconds())
+	} else {
+		op.execute(step)
+	}
+	isManual := step.IsManual() || step.Action == actions.RestartAndTrim
+	step.WasNeedless = isManual && op.manualState() == before
 	if !step.IsCheck() && op.ledger != nil {
 		_, _ = op.ledger.offer(), op.ledger.verify() // the outage may not be over
 	}
+	return step
+}
+
+// verifyRebuild deletes all partition stores. The logs and the snapshots must restore every write.
+func (op *operator) verifyRebuild() {
+	op.restartTogether(func(id int) {
+		stores, _ := filepath.Glob(filepath.Join(op.Dir(id), "*", "db")) // a node without replicas has none
+		for _, store := range stores {
+			if err := os.RemoveAll(store); err != nil {
+				op.t.Fatal(err)
+			}
+		}
+	})
+	op.Eventually("read after a rebuild", op.ledger.verify)
+	op.settle()
 }
 
 // verifyAllClear checks an all-clear against the cluster. Every partition must accept writes through
@@ -217,6 +253,9 @@ func (op *operator) verifyAllClear(answer *recording.Answer) {
 		op.logf("all partitions respond and have all writes %s", when)
 	}
 	verify(2*clientPatience, "after the all-clear")
+	if op.mustProgress {
+		op.verifyRebuild()
+	}
 	if answer.Health.FaultTolerance != health.ToleratesAnyNode {
 		return
 	}

@@ -12,7 +12,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testpath"
 )
@@ -86,6 +88,25 @@ func repairs(rule string) func(*operator) {
 	}
 }
 
+// repairsDirectly is like repairs, but allows no futile round, and ends with a rebuild of all partitions.
+func repairsDirectly(rule string) func(*operator) {
+	return func(op *operator) {
+		op.mustProgress = true
+		repairs(rule)(op)
+	}
+}
+
+// trimsOutEmptiedNode is the run for an emptied N4, none of whose old segments may outlast the all-clear.
+func trimsOutEmptiedNode(op *operator) {
+	old := op.sealedSegmentsOn(4)
+	repairsDirectly("log-server-data-loss")(op)
+	for _, loglet := range op.sealedSegmentsOn(4) {
+		if slices.Contains(old, loglet) {
+			productFault("loglet %d still relies on the empty N4", loglet)
+		}
+	}
+}
+
 // repairsFromDocuments is the run for a removed node that begins with the two documents.
 func repairsFromDocuments(op *operator) {
 	op.hasDocumentsOnly, op.mustProgress = true, true
@@ -97,6 +118,14 @@ func resolves(rule string) func(*operator) {
 	return func(op *operator) {
 		op.note = rule
 		op.repair(check, recording.Expectation{Finding: rule})
+	}
+}
+
+// advises returns a run whose only report must have an action, which the operator does not take.
+func advises(kind actions.Kind) func(*operator) {
+	return func(op *operator) {
+		op.settle()
+		op.ask(check, recording.Expectation{Action: kind})
 	}
 }
 
@@ -148,10 +177,39 @@ var scenarios = []scenario{
 		op.restartWith(func(id int) string { return strings.Replace(op.repository, "/snapshots", fmt.Sprint("/own-", id), 1) })
 		op.removeTooEarly()
 	}},
-	{name: "removed-from-write-quorum", nodes: 3, run: repairs("nodeset-removed-node"), setUp: func(op *operator) {
-		op.setLogReplication(3)
-		op.forceOut(3)
+	{
+		name: "removed-from-write-quorum", nodes: 3,
+		run: repairsDirectly("nodeset-removed-node"), setUp: (*operator).removeFromWriteQuorum,
+	},
+	{
+		name: "removed-from-write-quorum-old-release", nodes: 3, release: "1.7.12",
+		run: repairsDirectly("nodeset-removed-node"), setUp: (*operator).removeFromWriteQuorum,
+	},
+	{
+		name: "removed-two-of-five", nodes: 5,
+		run: repairsDirectly("nodeset-removed-node"), setUp: (*operator).removeTwoOfFive,
+	},
+	{
+		name: "removed-two-of-five-old-release", nodes: 5, release: "1.7.12",
+		run: repairsDirectly("nodeset-removed-node"), setUp: (*operator).removeTwoOfFive,
+	},
+	{name: "removed-disk-kept-other-lost", nodes: 4, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+		op.strandRecords()
+		op.loseNode(3)
 	}},
+	{name: "removed-disk-kept-other-wiped", nodes: 4, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+		op.strandRecords()
+		op.restartWiped(3)
+	}},
+	{name: "retained-volume", nodes: 4, run: repairsDirectly(""), setUp: func(op *operator) {
+		op.writeTo(4)
+		op.scaleDownAndUp(4)
+	}},
+	{name: "retained-volumes", nodes: 5, run: repairsDirectly(""), setUp: func(op *operator) {
+		op.writeToLastThree()
+		op.scaleDownAndUp(5, 4)
+	}},
+	{name: "returned-empty", nodes: 4, run: trimsOutEmptiedNode, setUp: (*operator).returnEmpty},
 	{name: "removed-one-of-two-workers", nodes: 3, run: repairs("nodeset-removed-node"), setUp: (*operator).removeOneOfTwoWorkers},
 	{name: "removed-node-returns", nodes: 4, run: repairs(""), setUp: func(op *operator) {
 		op.Stop(4) // its peers record the shutdown
@@ -201,6 +259,29 @@ var scenarios = []scenario{
 		op.Freeze(2)
 		op.Freeze(3)
 	}},
+	{name: "one-killed", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.Kill(3) }},
+	{name: "first-node-alone", nodes: 3, run: repairs(""), setUp: func(op *operator) {
+		op.Kill(2)
+		op.Kill(3)
+		op.reconfigure(1)
+	}},
+	{name: "only-node-killed", nodes: 1, run: repairs(""), setUp: func(op *operator) { op.Kill(1) }},
+	{name: "only-node-hung", nodes: 1, run: repairs(""), setUp: func(op *operator) { op.Freeze(1) }},
+	{name: "wrong-cluster-name", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.exitWith("--cluster-name", "other")
+	}},
+	{name: "wrong-node-id", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.exitWith("--force-node-id", "7")
+	}},
+	{name: "wrong-clock", nodes: 3, run: repairs(""), setUp: func(op *operator) {
+		op.skewClock(3, 10*time.Second)
+		op.awaitRow("nodes WHERE state = 'dead'")
+	}},
+	{name: "wrong-address", nodes: 3, run: repairs(""), setUp: func(op *operator) {
+		op.node(3).advertised = "http://127.0.0.1:9/"
+		op.reconfigure(3)
+		op.await("the new address", showsCount(":9/", 1), "metadata", "get", "--key", "nodes_config")
+	}},
 	{name: "lost-node", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.loseNode(3) }},
 	{name: "two-members-lost", nodes: 5, run: repairs("node-dead"), setUp: func(op *operator) {
 		op.loseNode(4)
@@ -220,6 +301,7 @@ var scenarios = []scenario{
 		op.WaitExited(3)
 	}},
 	{name: "full-disk", nodes: 3, run: repairs(""), setUp: func(op *operator) { op.exhaustDisk(3) }},
+	{name: "restored-log-store", nodes: 3, run: advises(actions.ReplaceRestoredNode), setUp: (*operator).restoreLogStore},
 	{name: "lost-vote", nodes: 3, run: repairs(""), setUp: (*operator).loseVote},
 	{name: "renamed-node", nodes: 3, run: repairs("duplicate-address"), setUp: (*operator).rename},
 	{name: "replaced-under-new-name", nodes: 3, run: repairs("duplicate-address"), setUp: func(op *operator) {
@@ -255,6 +337,10 @@ var scenarios = []scenario{
 		name: "partition-replication-too-high", nodes: 3, run: repairs("replication-unsatisfiable"),
 		setUp: runs("config set --partition-replication 5"),
 	},
+	{
+		name: "more-replicas-old-release", nodes: 3, release: "1.6.2", run: advises(actions.ReconfigurePartitions),
+		setUp: runs("config set --partition-replication 3"),
+	},
 	{name: "one-replica", nodes: 3, run: resolves("single-point-of-failure"), setUp: runs("config set --partition-replication 1")},
 	{name: "two-read-only", nodes: 3, run: repairs(""), setUp: runs("nodes set-storage-state --nodes N2,N3 --storage-state read-only --force")},
 	{name: "two-drained", nodes: 3, run: repairs(""), setUp: runs("nodes set-worker-state --nodes N2,N3 --worker-state draining --force")},
@@ -280,6 +366,11 @@ var scenarios = []scenario{
 	}},
 	{name: "scheduler-disabled", nodes: 3, run: repairs("scheduler-disabled"), setUp: func(op *operator) {
 		op.restartTogether(func(id int) { op.node(id).settings += "worker.disable-scheduler = true\n" })
+	}},
+	{name: "settings-differ", nodes: 3, run: resolves("settings-differ"), setUp: func(op *operator) {
+		op.node(3).settings += "networking.message-size-limit = \"20MiB\"\n"
+		op.reconfigure(3)
+		op.WaitHealthy()
 	}},
 	{name: "no-partitions", nodes: 1, run: repairs("no-partitions"), setUp: func(op *operator) { op.replaceCluster("--num-partitions", "0") }},
 	{name: "migration-not-ended", nodes: 1, run: repairs(""), setUp: func(op *operator) {

@@ -368,3 +368,150 @@ func (op *operator) skewClock(id int, skew time.Duration) {
 		skipMissing(op.t, "%v", err)
 	}
 }
+
+// strandRecords writes records that only N3 and N4 have, and kills both. It removes N4, whose disk is
+// kept. N1 is the only member of the metadata store.
+func (op *operator) strandRecords() {
+	for _, node := range []string{"N4", "N3", "N2"} {
+		op.mustRun("metadata-server remove-node " + node)
+	}
+	op.mustRun("nodes set-storage-state --nodes N1 --storage-state read-only")
+	op.mustRun("logs reconfigure --log-id 0-3")
+	op.Stop(2)
+	op.settle()
+	for range 10 {
+		op.Eventually("write without N2", op.ledger.offer)
+	}
+	// N2 must have the last records, or Restate seals the segments too early by itself.
+	op.Restart(2)
+	op.awaitAlive(2)
+	op.settle()
+	op.Eventually("write with N2", op.ledger.offer)
+	op.Load(10 * partitions)
+	op.Kill(3)
+	op.Kill(4)
+	op.mustRun("nodes set-storage-state --nodes N1 --storage-state read-write")
+	op.forceRemoval(4)
+}
+
+// scaleDownAndUp removes nodes too early, and starts them on their old volumes without force-node-id.
+// Each registers under a new id, and exits.
+func (op *operator) scaleDownAndUp(ids ...int) {
+	for _, id := range ids {
+		op.mustRun(fmt.Sprint("metadata-server remove-node N", id))
+		op.Stop(id)
+		op.forceRemoval(id)
+	}
+	for _, id := range ids {
+		op.node(id).renamed = fmt.Sprint("n", id)
+		op.reconfigure(id)
+		op.WaitExited(id)
+	}
+}
+
+// returnEmpty removes N4 too early, and starts it under its old id with an empty volume.
+func (op *operator) returnEmpty() {
+	op.writeAsSequencer(4, func() {})
+	op.forceOut(4)
+	op.Wipe(4)
+	op.settle()
+	op.mustRun("logs reconfigure --log-id 0-3")
+	op.Eventually("write to the new segments", op.ledger.offer)
+	delete(op.lost, 4)
+	op.Restart(4)
+	op.restartUntilAlive(4)
+	// A log server has rows only for the loglets that it was asked about. Log 1 gets none.
+	for _, loglet := range op.sealedSegmentsOn(4) {
+		if log := loglet >> 32; log != 1 {
+			op.askLogServers(loglet)
+		}
+	}
+}
+
+// sealedSegmentsOn returns the loglet ids of the sealed segments that have a node in their nodesets.
+func (op *operator) sealedSegmentsOn(id int) (loglets []uint64) {
+	isNode := func(member gjson.Result) bool { return member.Int() == int64(id) }
+	for _, chain := range gjson.Get(op.must("metadata", "get", "--key", "bifrost_config"), "logs.#.1.chain").Array() {
+		segments := chain.Array()
+		for _, segment := range segments[:len(segments)-1] {
+			params := gjson.Parse(segment.Get("1.params").String())
+			if slices.ContainsFunc(params.Get("nodeset").Array(), isNode) {
+				loglets = append(loglets, params.Get("loglet_id").Uint())
+			}
+		}
+	}
+	return loglets
+}
+
+// removeFromWriteQuorum removes N3 from segments that need all three nodes for a write.
+func (op *operator) removeFromWriteQuorum() {
+	op.setLogReplication(3)
+	op.forceOut(3)
+}
+
+// removeTwoOfFive removes N4 and N5, so that some sealed segments have one member left.
+func (op *operator) removeTwoOfFive() {
+	op.writeToLastThree()
+	op.forceOut(5)
+	op.settle()
+	op.forceOut(4)
+}
+
+// exitWith restarts N3 with flags that make it exit, and adds its server log to the captures.
+func (op *operator) exitWith(flags ...string) {
+	op.Stop(3)
+	op.Restart(3, flags...)
+	op.WaitExited(3)
+	op.captureFlags = []string{"--server-log", op.Log(3)}
+}
+
+// writeToLastThree gives each log a sealed segment on N3, N4 and N5, and an open one on N1, N2 and N3.
+func (op *operator) writeToLastThree() {
+	for _, others := range []string{"N1,N2", "N4,N5"} {
+		op.mustRun("nodes set-storage-state --storage-state read-write --nodes N1,N2")
+		op.mustRun("nodes set-storage-state --storage-state read-only --nodes " + others)
+		op.mustRun("logs reconfigure --log-id 0-3")
+		op.Eventually("write to the new segments", op.ledger.offer)
+	}
+}
+
+// writeAsSequencer makes a node the sequencer of log 0, writes to all logs, and calls meanwhile.
+func (op *operator) writeAsSequencer(id int, meanwhile func()) {
+	op.mustRun(fmt.Sprintf("partitions placement set 0 --replicas N%d,N1 --freeze test", id))
+	op.mustRun(fmt.Sprint("partitions leadership pin 0 --node ", id))
+	op.awaitRow(fmt.Sprintf(
+		"partition_state WHERE partition_id = 0 AND plain_node_id = 'N%d' AND lower(effective_mode) = 'leader'", id))
+	op.Eventually("see the new sequencer", func() error {
+		return errors.Join(op.ledger.offer(), op.expect("restatectl logs describe 0", showsNode(id, ":")))
+	})
+	op.Load(20 * partitions)
+	meanwhile()
+	op.mustRun("partitions leadership unpin 0")
+	op.mustRun("partitions placement unfreeze 0")
+}
+
+// restoreLogStore restarts N3 with a copy of its log store that lacks records which N3 sequenced.
+func (op *operator) restoreLogStore() {
+	store, backup := filepath.Join(op.Dir(3), "n3", "log-store"), op.Dir(3)+".backup"
+	op.writeAsSequencer(3, func() {
+		if err := os.CopyFS(backup, os.DirFS(store)); err != nil {
+			op.t.Fatal(err)
+		}
+		op.Load(40 * partitions)
+	})
+	op.deleteStore(3, "log-store")
+	op.settle()
+	if err := os.Rename(backup, store); err != nil {
+		op.t.Fatal(err)
+	}
+	op.Restart(3)
+	op.awaitAlive(3)
+	for _, loglet := range op.sealedSegmentsOn(3) {
+		op.askLogServers(loglet)
+	}
+}
+
+// askLogServers gives the members of a segment a row for it in the table loglet_workers.
+func (op *operator) askLogServers(loglet uint64) {
+	op.mustRun(fmt.Sprintf("replicated-loglet info %d_%d", loglet>>32, uint32(loglet)))
+}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 )
@@ -27,6 +29,14 @@ func (op *operator) execute(step recording.Step) {
 	if !op.passesChecks(step) {
 		op.restartAllGracefully(op.repository)
 	}
+	switch {
+	case step.Action == actions.TrimLogs && op.mayTrimFail:
+		op.tryTrim(step, 3)
+		return
+	case step.Action == actions.RestartAndTrim:
+		op.restartAndTrim(step)
+		return
+	}
 	isKnown := op.workBeforeCommand(step)
 	if step.HasChangingCommand() {
 		op.runChange(step.Command)
@@ -41,22 +51,18 @@ func (op *operator) execute(step recording.Step) {
 // passesChecks reports whether the workers share a snapshot repository, if the step asks for that.
 func (op *operator) passesChecks(step recording.Step) bool {
 	return !slices.Contains(step.Checks, string(actions.RepositoryIsShared)) ||
-		!slices.ContainsFunc(op.running(), func(n *node) bool { return !n.isStandIn && n.settings != op.repository })
+		!slices.ContainsFunc(op.running(), func(n *node) bool { return n.settings != op.repository })
 }
 
 // runChange runs a command that changes the cluster.
 func (op *operator) runChange(command string) {
-	patience, hasRestarted := commandPatience, false
+	patience := commandPatience
 	if strings.Contains(command, "snapshots create") { // its steps say to retry
 		patience = waitTimeout
 	}
 	op.within(patience, "change the cluster", func() error {
 		if _, err := op.runChecked(strings.Replace(command, "COUNT", fmt.Sprint(partitions), 1)); err != nil {
 			op.logf("      %.300q", err)
-			if !hasRestarted && strings.Contains(err.Error(), "trim loglet operation failed") {
-				hasRestarted = true // as the step says for a segment without members
-				op.restartAllGracefully(op.repository)
-			}
 			time.Sleep(2 * time.Second)
 			return fmt.Errorf("%w: %w", errRefused, err)
 		}
@@ -73,15 +79,13 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 	case actions.AbandonSnapshots, actions.CheckSnapshotDestination, actions.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
-	case actions.StartStandIn:
-		for _, id := range step.Nodes() {
-			op.startStandIn(id)
-			op.restartUntilAlive(id)
-		}
 	case actions.StartRemovedNode:
 		for _, id := range step.Nodes() {
-			op.Restart(id)
-			op.restartUntilAlive(id)
+			if op.hasUnusedDisk(id) {
+				op.node(id).renamed = ""
+				op.reconfigure(id)
+				op.restartUntilAlive(id)
+			}
 		}
 	default:
 		return false
@@ -97,10 +101,24 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 	case actions.StartAnyNode:
 		op.startIfDown(nodes[0])
 		op.startIfDown(nodes[len(step.Args.Nodes):]...)
-	case actions.FindOfflineNodes, "start-all-servers", "start-remaining-nodes":
+	case actions.StartAllServers, actions.StartPossiblePeers, actions.StartOtherMembers:
 		op.startIfDown(op.nodeIDs()...)
+	case actions.KillHungServer:
+		for _, id := range op.nodeIDs() {
+			if op.node(id).frozen {
+				op.reconfigure(id)
+			}
+		}
+	case actions.ReplaceRetainedVolume:
+		ids := gjson.Get(op.must("metadata", "get", "--key", "nodes_config"), "name_lookup")
+		for i, n := range op.nodes {
+			if slices.Contains(nodes, int(ids.Get(n.renamed).Int())) {
+				op.Wipe(i + 1)
+				op.Restart(i + 1)
+			}
+		}
 	case actions.StartEmpty, actions.RecreateLostNode:
-		for _, id := range nodes[:len(step.Args.Nodes)] { // the other nodes follow after the next capture
+		for _, id := range nodes {
 			delete(op.lost, id)
 			op.Kill(id)
 			op.Wipe(id)
@@ -139,14 +157,14 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 	case actions.RestoreNodeName:
 		op.restoreNodeNames()
 	case actions.EnableScheduler, actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
-		actions.RestoreMetadataRole, actions.RestartWithChange:
+		actions.RestoreMetadataRole, actions.RestartWithChange, actions.FixLoggedError, actions.FixClusterName:
 		op.restartWithDefaults(nodes)
 	case actions.RestoreNetwork, actions.FixNodeReachability, actions.DiagnoseFlakyNode, actions.ProbeNodes,
-		actions.ConnectLogServers, actions.ConnectMetadataStore, actions.ConnectRemainingNodes, actions.ConnectIngresses:
+		actions.ConnectLogServers, actions.ConnectMetadataStore, actions.ConnectIngresses:
 		op.restoreConnectivity()
 	case actions.FixClock, actions.DiagnoseDeadVerdict:
 		op.synchronizeClocks()
-	case actions.AddMetadataAddresses: // every node has them already
+	case actions.AddMetadataAddresses, actions.ConfigurePeerAddresses, actions.RestoreMemberAddresses: // every node has them already
 	default:
 		return false
 	}
@@ -165,9 +183,9 @@ func (op *operator) awaitEffect(step recording.Step) {
 			op.restartOnFullDisks()
 			return op.showsNoneOffline(output)
 		})
-	case actions.StartEmpty, actions.StartStandIn, actions.RecreateLostNode:
-		for _, id := range nodes[:len(step.Args.Nodes)] {
-			await("restatectl nodes list --extra", showsNode(id, ` .* read-write .* Alive `))
+	case actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume:
+		for _, id := range nodes {
+			await(op.peerQuery(id), showsNode(id, ` +alive`))
 		}
 	case actions.AwaitPartitionsMoved:
 		for _, id := range nodes {
@@ -180,16 +198,56 @@ func (op *operator) awaitEffect(step recording.Step) {
 	case actions.RejoinMetadataStore:
 		await("restatectl status", showsNode(nodes[0], `:.* Member `))
 	case actions.TrimLogs:
-		logs := strings.TrimSuffix(strings.TrimPrefix(step.Command, "restatectl snapshots create"), " --trim-log")
-		await("restatectl logs describe"+logs, func(output string) bool {
-			if strings.Count(output, "\n1/1 segments") == strings.Count(output, " segments shown") {
-				return true
+		op.Eventually("trim the logs", func() error {
+			if op.isTrimmed(step) {
+				return nil
 			}
-			op.Load(10 * partitions)
-			_, _ = op.runChecked(step.Command) // the next round shows whether it worked
-			return false
+			op.trimAgain(step)
+			return errors.New("old segments are left")
 		})
 	}
+}
+
+// isTrimmed reports whether the logs of a step that trims have only one segment each.
+func (op *operator) isTrimmed(step recording.Step) bool {
+	logs := strings.TrimSuffix(strings.TrimPrefix(step.Command, "restatectl snapshots create"), " --trim-log")
+	return nil == op.expect("restatectl logs describe --all"+logs, func(output string) bool {
+		count := strings.Count(output, " segments shown")
+		return count > 0 && strings.Count(output, "\n1/1 segments") == count
+	})
+}
+
+// tryTrim repeats a trim until it has worked, at most the given number of times.
+func (op *operator) tryTrim(step recording.Step, times int) {
+	for ; times > 0 && !op.isTrimmed(step); times-- {
+		op.trimAgain(step)
+	}
+}
+
+// restartAndTrim alternates rolling restarts and trims, until the old segments are gone.
+func (op *operator) restartAndTrim(step recording.Step) {
+	for round := 0; !op.isTrimmed(step); round++ {
+		if round == 3 {
+			productFault("the trim still fails after %d rolling restarts", round)
+		}
+		op.logf("      rolling restart %d", round+1)
+		op.restartAllGracefully(op.repository)
+		op.settle()
+		op.tryTrim(step, 5)
+	}
+}
+
+// trimAgain sends some traffic, and runs the command of a step that trims. isTrimmed shows the result.
+func (op *operator) trimAgain(step recording.Step) {
+	op.Load(10 * partitions)
+	_, _ = op.runChecked(step.Command)
+	time.Sleep(2 * time.Second) // the chain is shortened in the background
+}
+
+// peerQuery returns the command with which a step asks a node other than id which nodes are alive.
+func (op *operator) peerQuery(id int) string {
+	peers := slices.DeleteFunc(op.running(), func(n *node) bool { return op.hasServer(id) && n == op.node(id) })
+	return fmt.Sprintf("restatectl --address %s sql 'SELECT plain_node_id, state FROM nodes'", peers[0].address())
 }
 
 // nodeIDs returns the ids under which the servers were first started.
@@ -250,24 +308,11 @@ func (op *operator) synchronizeClocks() {
 	}
 }
 
-// startStandIn starts an empty log server with a new name and a new address, under the id of a node
-// that is permanently lost.
-func (op *operator) startStandIn(id int) {
-	if !op.lost[id] {
-		productFault("N%d needs no stand-in: it is not lost", id)
-	}
-	delete(op.lost, id)
-	op.Wipe(id)
-	n := op.node(id)
-	n.isStandIn, n.diskLost, n.roles, n.port = true, false, []string{"log-server"}, freePort(op.t)
-	op.reconfigure(id)
-}
-
 // restartUntilAlive restarts a server with a returning id until its peers accept it.
 func (op *operator) restartUntilAlive(id int) {
 	op.Eventually("see the returning id alive", func() error {
-		err := retry(commandPatience, func() error { // in its own view, the peers are dead instead
-			return op.expect(`restatectl sql --json "SELECT state FROM nodes"`, showsCount(`"alive"`, len(op.running())))
+		err := retry(commandPatience, func() error {
+			return op.expect(op.peerQuery(id), showsNode(id, ` +alive`))
 		})
 		if err != nil {
 			op.logf("      restarting N%d", id)

@@ -111,6 +111,13 @@ func (a *Answer) Rules(severities ...string) (rules []string) {
 	return slices.Compact(rules)
 }
 
+// advises reports whether a finding has a step with the action kind.
+func (a *Answer) advises(kind actions.Kind) bool {
+	return slices.ContainsFunc(a.Findings, func(f Finding) bool {
+		return slices.ContainsFunc(f.Steps, func(step Step) bool { return step.Action == kind })
+	})
+}
+
 // String summarizes the answer for a test log.
 func (a *Answer) String() string {
 	return fmt.Sprintf("clear: %t. %s %v", a.IsClear, a.Health.Summary(), a.Rules("error", "warning", "note"))

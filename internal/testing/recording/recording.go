@@ -15,6 +15,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -46,6 +47,8 @@ type Expectation struct {
 	Verdict Verdict `json:"verdict,omitempty"`
 	// Finding is a rule that must have a finding.
 	Finding string `json:"finding,omitempty"`
+	// Action is an action that the steps of a finding must have.
+	Action actions.Kind `json:"action,omitempty"`
 }
 
 // A Verdict is a class of answers.
@@ -80,6 +83,9 @@ func (e *Entry) Judge(a *Answer) error {
 	}
 	if rule := e.Expected.Finding; rule != "" && !slices.Contains(a.Rules("error", "warning", "note"), rule) {
 		errs = append(errs, fmt.Errorf("%w: want a finding of %s", ErrUnexpected, rule))
+	}
+	if kind := e.Expected.Action; kind != "" && !a.advises(kind) {
+		errs = append(errs, fmt.Errorf("%w: want a step of %s", ErrUnexpected, kind))
 	}
 	if got, want := Changes(e.Situation.Plan(a)), Changes(e.Taken); len(e.Taken) > 0 && !slices.Equal(got, want) {
 		errs = append(errs, fmt.Errorf("%w:\n   now: %q\nproved: %q", ErrPlanChanged, got, want))

@@ -2,10 +2,13 @@ package recording
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -71,6 +74,7 @@ func TestReplay_FailsOnlyOnChangesThatMatter(t *testing.T) {
 		}, ErrPlanChanged},
 		"missed outage":  {func(e *Entry) { e.Client = ClientView{Unavailable: []cluster.PartitionID{0, 1, 2, 3}} }, ErrRefuted},
 		"missed finding": {func(e *Entry) { e.Expected.Finding = "no-partitions" }, ErrUnexpected},
+		"missed step":    {func(e *Entry) { e.Expected.Action = actions.FixClock }, ErrUnexpected},
 		"false alarm":    {func(e *Entry) { e.Expected.Verdict = Clear }, ErrUnexpected},
 		"false error":    {func(e *Entry) { e.Expected.Verdict = NoError }, ErrUnexpected},
 		"other checks":   {func(e *Entry) { e.Taken = slices.DeleteFunc(e.Taken, Step.IsCheck) }, nil},
@@ -98,43 +102,29 @@ func TestReplay_FailsOnSwappedCaptures(t *testing.T) {
 	}
 }
 
-// provedUnrecorded are the actions that live runs proved without leaving a recording. Add nothing
-// here: record a scenario instead.
-var provedUnrecorded = strings.Fields(`
-	abandon-snapshots add-log-server-role add-metadata-member add-node add-worker allow-empty-disk
-	await-active-replicas await-partitions-moved change-snapshot-destination check-snapshot-destination
-	compact-storage configure-snapshots create-missing-snapshots
-	drain-former-log-server drain-log-server drain-unlocated-servers drain-worker enable-log-server-reads
-	enable-scheduler end-metadata-migration end-sequencer-backoff fix-address-placeholder free-disk-space
-	join-metadata-store lower-log-replication lower-partition-replication move-log-writes
-	move-to-writable-servers raise-partition-replication raise-replication reactivate-worker recreate-lost-node
-	rejoin-metadata-store remove-metadata-member remove-nodes remove-stand-in renew-generation reopen-logs
-	replicate-logs restart-nodes restart-with-change restore-node-name restore-old-disk
-	restore-writable set-partition-count start-empty start-newer-release start-nodes start-stand-in
-	stop-nodes trim-logs undo-downgrade unfreeze-leadership unfreeze-placement unpin-leader use-all-log-servers`)
-
-// An action with preconditions must have been run on a cluster, or else its steps must say that it is
-// untested. With -v, the test lists all actions without proof, apart from checks.
-func TestActions_AreProvedOrMarkedUntested(t *testing.T) {
-	proved := slices.Clone(provedUnrecorded)
+// The steps of an action say that it is untested, unless proved.txt lists it. With -update, the test
+// writes that file. With -v, it lists the untested actions.
+func TestActions_AreProvedByRecordings(t *testing.T) {
+	isProved := make(map[actions.Kind]bool)
 	for _, name := range recordedScenarios(t) {
 		for _, entry := range read(t, name) {
 			for _, step := range entry.Taken {
-				if !step.WasNeedless {
-					proved = append(proved, string(step.Action))
-				}
+				isProved[step.Action] = isProved[step.Action] || !step.WasNeedless
 			}
 		}
 	}
-	var unproved []actions.Kind
-	for _, kind := range remediation.ActionKinds() {
-		if slices.Contains(proved, string(kind)) || (Step{Action: kind}).IsCheck() {
-			continue
-		}
-		unproved = append(unproved, kind)
-		if remediation.ChangesCluster(kind) && !remediation.IsUntested(kind) {
-			t.Errorf("no recording has %s, and the catalog does not mark it as untested", kind)
+	var proved []byte
+	var untested []actions.Kind
+	for _, kind := range slices.Sorted(slices.Values(remediation.ActionKinds())) {
+		switch {
+		case remediation.IsPassive(kind):
+		case isProved[kind]:
+			proved = fmt.Appendln(proved, kind)
+		default:
+			untested = append(untested, kind)
 		}
 	}
-	t.Logf("%d actions have no proof: %v", len(unproved), unproved)
+	file := goldie.New(t, goldie.WithFixtureDir("../../../analyze/remediation"), goldie.WithNameSuffix(".txt"))
+	file.Assert(t, "proved", proved)
+	t.Logf("%d actions are untested: %v", len(untested), untested)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
@@ -20,6 +21,9 @@ type Step struct {
 	// WasNeedless is true in a recording if the condition of a manual step did not hold, so that the
 	// operator did nothing. Such a step does not prove its action.
 	WasNeedless bool `json:"needless,omitempty"`
+	// PauseSeconds is the longest time for which a partition acknowledged no write during the step. It
+	// is measured only for restart-and-trim.
+	PauseSeconds int `json:"pause_seconds,omitempty"`
 }
 
 // StepArgs are the arguments that the operator needs for the manual part of a step.
@@ -48,17 +52,9 @@ func (s Step) Question() []string {
 	return nil
 }
 
-// checks are the actions in which the operator only looks, waits, or redirects clients. Any other
-// action counts as a change. An id stays here for as long as a recording has it.
-var checks = strings.Fields(`
-	await-active-replicas await-new-leaders await-partitions-moved await-startup await-writable
-	capture-again check-full-capture capture-at-other-address capture-on-node recapture recapture-nodes repeat-request
-	check-nodes-online check-snapshot-repository inspect locate-records probe-nodes read-capture-error
-	diagnose-crash-loop diagnose-dead-verdict diagnose-hanging-node diagnose-partition-start diagnose-unready-replicas
-	verify-logs-trimmed verify-nodes-online verify-partitions-active
-	continue-removal recheck-removable
-	copy-data-dirs preserve-partition-stores preserve-remaining-data no-known-repair
-	expect-timeouts redirect-requests stop-requests use-working-ingresses`)
+// formerChecks are the passive actions that the catalog no longer has. An id stays here for as long as
+// a recording has it.
+var formerChecks = []actions.Kind{"verify-logs-trimmed", "verify-nodes-online"}
 
 // readOnlyPattern matches the commands that change nothing. Any other command counts as a change.
 var readOnlyPattern = regexp.MustCompile(
@@ -71,7 +67,8 @@ func (s Step) HasChangingCommand() bool {
 
 // IsCheck reports whether the step leaves the cluster as it is.
 func (s Step) IsCheck() bool {
-	return !s.HasChangingCommand() && slices.Contains(checks, string(s.Action))
+	isPassive := remediation.IsPassive(s.Action) || slices.Contains(formerChecks, s.Action)
+	return isPassive && !s.HasChangingCommand()
 }
 
 // IsManual reports whether the step changes the cluster only through work that has no command.
@@ -97,6 +94,8 @@ type Situation struct {
 	Lost []int `json:"lost,omitempty"`
 	// IsDiskLost is true if the old disk of some node is gone.
 	IsDiskLost bool `json:"disk_lost,omitempty"`
+	// Kept are the nodes that do not run, and whose old disks exist.
+	Kept []int `json:"kept,omitempty"`
 	// Note is a rule whose findings the operator resolves even if they are only notes.
 	Note string `json:"note,omitempty"`
 }
@@ -108,8 +107,12 @@ func (s Situation) Plan(a *Answer) (plan []Step) {
 	if i := slices.IndexFunc(a.Findings, func(f Finding) bool { return f.Rule == s.Note }); a.IsClear && i >= 0 {
 		steps = a.Findings[i].Steps
 	}
+	skipped := actions.DiskKept
+	if !s.IsDiskLost || slices.ContainsFunc(steps, s.usesKeptDisk) {
+		skipped = actions.DiskLost
+	}
 	for _, step := range steps {
-		if !s.applies(step) {
+		if step.Branch == skipped || !s.applies(step) {
 			continue
 		}
 		if plan = append(plan, step); step.Question() != nil {
@@ -119,18 +122,18 @@ func (s Situation) Plan(a *Answer) (plan []Step) {
 	return plan
 }
 
+func (s Situation) usesKeptDisk(step Step) bool {
+	return step.Branch == actions.DiskKept &&
+		slices.ContainsFunc(step.Nodes(), func(id int) bool { return slices.Contains(s.Kept, id) })
+}
+
 func (s Situation) applies(step Step) bool {
-	if step.Branch != "" && (step.Branch == actions.DiskLost) != s.IsDiskLost {
-		return false
-	}
 	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(s.Lost, int(id)) })
 	switch step.Action {
-	case actions.ReplaceLostNode, actions.RecreateLostNode, actions.AddMetadataAddresses:
+	case actions.ReplaceLostNode, actions.AddMetadataAddresses:
 		return isLost
-	case actions.EnableLogServerReads:
-		return !isLost
-	case actions.ReplaceRestoredNode:
-		return false // no scenario restores a single node from a backup
+	case actions.EnableLogServerReads, actions.RestoreOldDisk, actions.StartRemovedNode:
+		return !s.IsDiskLost || s.usesKeptDisk(step)
 	}
 	return true
 }

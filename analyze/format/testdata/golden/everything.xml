@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="9" failures="1" errors="0" skipped="3">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log. First confirm that all workers have the same worker.snapshots.destination (not null). Setting it takes restarts: `restate-lint whatif --survey` shows the downtime. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl snapshots create --trim-log]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" Then: Create snapshots and trim the logs. Repeat, with traffic, until the finding is gone from a new report. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl snapshots create --trim-log Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -25,10 +25,13 @@ error: N4 was removed, but 6 log segments still need it
   evidence   metadata/bifrost_config.json:22:119: log 2, segment 0: nodeset [N3, N4 (removed), N2]
   evidence   metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   evidence   restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
-  why        The copies of records on N4 are out of reach. Until the segments are trimmed, give no new server force-node-id = 4, unless a step asks for a stand-in: it would count as a member without the records.
-  fix        Trim the old segments. Repeat under traffic until `restatectl logs describe` shows one per log. First confirm that all workers have the same worker.snapshots.destination (not null). Setting it takes restarts: `restate-lint whatif --survey` shows the downtime.
+  why        The copies of records on N4 are out of reach. Until the segments are trimmed, give no new server force-node-id = 4: it would count as a member without the records.
+  fix        Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime.
+  fix        Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
+  fix        Then: Create snapshots and trim the logs. Repeat, with traffic, until the finding is gone from a new report.
   fix        Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server.
   fix        Run: restatectl snapshots create --trim-log
+  fix        Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails.
 ]]></failure>
     </testcase>
     <testcase classname="4-tombstone" name="role-missing"></testcase>
@@ -42,7 +45,7 @@ error: N4 was removed, but 6 log segments still need it
   </testsuite>
   <testsuite name="small" tests="8" failures="1" errors="3" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Give log 0 a new segment. All nodes must be up: a failed seal stops the log. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR.]]></system-out>
+      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Check that all nodes are up, or this step can stop a log. If not, stop here and check a full capture. Run: restatectl status Then: Give log 0 a new segment. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR. It exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="small" name="capture">
       <error type="not checked" message="the rule metadata-corrupt crashed"><![CDATA[the rule metadata-corrupt crashed]]></error>

@@ -193,3 +193,23 @@
   json:
     after.partitions.unavailable: [0, 1, 3, 4]
     after.partitions.unknown: []
+
+# N1 cannot reach etcd. The capture predates the requests through each node, so the edit adds them.
+- run: check network/etcd-cut-off-from-n1.txtar
+  edit:
+    - files: capture.json
+      replace: '"asked":\['
+      with: >-
+        "asked":[
+        {"command":"restatectl metadata get --key nodes_config","through":"N1","exit":0,"seconds":13},
+        {"command":"restatectl metadata get --key nodes_config","through":"N2","exit":0,"seconds":0},
+  exit: [0, 1, 3]
+  json:
+    'captures.0.plan.#(action=="connect-metadata-store").args.nodes': [N1]
+
+# A read through N1 times out for a partition that N1 leads, so no link explains it.
+- run: check progress/healthy.txtar
+  edit: [{files: ingress-reads.json, replace: '(N1","partition_id":0,"ingress_read":")responded', with: '${1}timed-out'}]
+  exit: [0, 1]
+  json:
+    captures.0.plan.0.action: connect-ingresses

@@ -134,7 +134,7 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-  says: ['(?s)If the old disk of N3 still exists \(step 1\): .* set node-name .* If the old disk of N3 is gone']
+  says: ['(?s)If the old disk of N3 still exists \(steps 1-2\): .* set node-name .* If the old disk of N3 is gone']
 
 # Done: That step run.
 # Measured: All partitions are available; the metadata store has no quorum. One process runs at the
@@ -209,6 +209,7 @@
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state read-write'
       - 'restatectl logs reconfigure --log-id 1-3'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state provisioning --force'
+      - 'restatectl snapshots create 0-3 --trim-log'
 
 # Done: A running N3 with all its data forced to data-loss, then to provisioning.
 # Measured: All partitions are available. A restart of N3 made it read-write.

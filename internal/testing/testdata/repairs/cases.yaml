@@ -2,9 +2,9 @@
 - run: check renamed-node-1.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-node-name, remove-replaced-node]
-    'captures.0.plan.#(stage=="repair")#|#.branch': [disk-kept, disk-lost]
-    'captures.0.findings.#(rule=="node-dead").steps': [1, 2]
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-node-name, check-again, remove-replaced-node]
+    'captures.0.plan.#(stage=="repair")#|#.branch': [disk-kept, disk-kept, disk-lost]
+    'captures.0.findings.#(rule=="node-dead").steps': [1, 2, 3]
 
 # N4 was disabled while segments need it. Making it readable comes before the trim.
 - run: check plan-without-first-step-1.tar.gz
@@ -12,7 +12,9 @@
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       - enable-log-server-reads
+      - check-again
       - trim-logs
+      - check-again
     'captures.0.plan.#(stage=="repair")#|#(branch=="disk-kept")#.args.nodes': [[N4]]
 
 # The snapshots are newer than the logs. Restarting one worker at a time lost acknowledged writes.
@@ -43,38 +45,36 @@
 - run: check trim-needs-write-quorum-before.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, start-stand-in, trim-logs, remove-stand-in]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, trim-logs, restart-and-trim, check-again]
     captures.0.plan.0.args.nodes: [N3]
 - run: check trim-needs-write-quorum.tar.gz
   exit: [0]
   json:
     'captures.0.findings.#(rule=="log-trim-blocked").steps.0': 1
-    captures.0.plan.1.action: start-stand-in
+    captures.0.plan.3.action: restart-and-trim
     'captures.0.findings.#(why%"*next trim removes*")': null
 - run: removable N3 trim-needs-write-quorum.tar.gz
   exit: [1]
   json:
     nodes.0.verdict: 'already removed too early'
 
-# The open segment of log 3 has the replication 3 on N1, N2 and its removed sequencer N4. Without a
-# stand-in, `logs reconfigure` could not find its tail.
+# The open segment of log 3 has the replication 3 on N1, N2 and its removed sequencer N4.
+# `logs reconfigure` could not find its tail.
 - run: check sequencer-removed-from-write-quorum.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       - start-removed-node
-      - start-stand-in
-      - move-log-writes
+      - check-again
       - trim-logs
-      - remove-stand-in
+      - no-known-repair
 
 # The previous step has allowed N3 to start with an empty disk. The next report must not forbid
 # that.
 - run: check empty-disk-allowed.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#(do%"*use an empty directory*").action': start-nodes
-    captures.0.plan.0.warning: null
+    'captures.0.plan.#(branch=="disk-lost").action': start-empty
 
 # One worker is left for the partition replication {zone: 2}, so waiting alone never ended.
 - run: check removed-worker-never-leaves.tar.gz
@@ -107,7 +107,8 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#(action=="recreate-lost-node").args.nodes': [N4]
-    captures.0.plan.1.action: recreate-lost-node
+    captures.0.plan.1.action: start-removed-node
+    'captures.0.plan.#(branch=="disk-lost").action': recreate-lost-node
     'captures.0.plan.#(stage=="repair")#|#(action=="restart-nodes")': null
     'captures.0.plan.#(stage=="repair")#|#(action=="no-known-repair")': null
 
@@ -117,14 +118,15 @@
   exit: [1]
   json:
     captures.0.health.logs.unknown: [2, 3]
-    captures.0.plan.1.action: recreate-lost-node
+    captures.0.plan.1.action: start-removed-node
+    'captures.0.plan.#(branch=="disk-lost").action': recreate-lost-node
 
 # N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost
 # records. Restarts did not help.
 - run: check two-members-removed.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, await-partitions-moved, trim-logs, no-known-repair, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, await-partitions-moved, trim-logs, no-known-repair, no-known-repair]
 
 # The upgrade follows only if a new capture shows that the repair has worked.
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
@@ -153,7 +155,7 @@
 - run: check returned-id-same-generation.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [renew-generation]
+    'captures.0.plan.#(stage=="repair")#|#.action': [renew-generation, check-again]
     captures.0.plan.0.args.nodes: [N4]
 
 # The same for a stand-in. Its address and the network were fine.
@@ -167,8 +169,8 @@
 - run: check reconfigure-cannot-seal.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs]
-  says: ['permanently lost unless', 'only a full capture shows']
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, check-again, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs, check-again]
+  says: ['permanently lost unless', 'a report may look healthy']
 
 # A worker took the id of a log server. With the role, the two documents showed no problem.
 - run: check role-before-trim.tar.gz
@@ -177,11 +179,11 @@
     'captures.0.plan.#(stage=="repair")#|#.action': [recapture-nodes, move-log-writes, trim-logs, add-log-server-role]
     captures.0.plan.1.checks: [nodes-up, members-up]
 
-# Two of three members were removed. The two documents cannot justify a stand-in.
+# Two of three members were removed. The two documents do not show which repair is safe.
 - run: check stand-in-stays-dead.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-full-capture]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, check-full-capture]
 
 # N1 is a stand-in. Exporting the nodes configuration again changed nothing.
 - run: check export-again-forever.tar.gz
@@ -194,7 +196,7 @@
 - run: check old-disk-not-offered.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-full-capture]
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, check-full-capture]
     captures.0.plan.0.branch: disk-kept
   says: ['disk of N1', 'force-node-id = 1']
 
@@ -209,7 +211,7 @@
 - run: check outage-role-dropped.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role]
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role, check-again]
 
 # Only every fourth of 128 generated logs has the removed N4.
 - run: check reconfigure-healthy-logs.tar.gz
@@ -266,3 +268,79 @@
   exit: [3]
   json:
     captures.0.plan.0.action: repeat-request
+
+# N4 was removed with its disk kept, and N3 lost its disk. An empty start of N3 lost 23 acknowledged
+# writes. On a twin cluster, starting N4 first lost none.
+- run: check empty-start-before-old-disk.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch=="disk-kept")#.action': [start-nodes, start-removed-node, check-again]
+    'captures.0.plan.#(action=="recreate-lost-node").branch': disk-lost
+  says: ['If the old disk of [^:]*N3[^:]* or [^:]*N4']
+- run: removable N3 empty-start-before-old-disk.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.1.action: start-removed-node
+
+# `nodes list --extra` showed the returning N2 as Alive while its peers refused it. Port 21010 is N1.
+- run: check alive-is-the-nodes-own-word.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(verification%"*--address http://127.0.0.1:21010/ sql*FROM nodes*").action': start-removed-node
+  never: [list --extra]
+
+# N4 returned with an empty volume. It has no row for log 1, of which 44 records had one copy left.
+- run: check emptied-server-one-log-left-out.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.command: restatectl snapshots create --trim-log
+
+# Three nodes were reduced to one. The lower replication ended the outage within 5 s.
+- run: check gives-up-before-its-own-repair.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch=="disk-lost")#.action': [lower-partition-replication, await-partitions-moved, check-again]
+  says: ['restore it with `restatectl config set --partition-replication 2`']
+  never: [NO FULL REPAIR]
+
+# N5 exits on the volume of the removed N3, and the capture has no server log. An empty volume worked.
+- run: check never-started-node-must-keep-data.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
+
+# N2 was starting, and came up once the metadata store had a quorum.
+- run: check stand-in-for-a-starting-node.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role, check-again]
+
+# Two of five nodes were removed. One trim cleared every nodeset, although one had no write quorum.
+- run: check trim-works-without-stand-in.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch=="disk-lost")#.action': [trim-logs, restart-and-trim, check-again]
+
+# The remaining disks have the only copies of what is left.
+- run: check no-repair-keeps-no-disks.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(do%"*Keep all disks and snapshots*").action': no-known-repair
+
+# Only the oldest of 40 segments references N4, and `logs describe` lists the last 25.
+- run: check trim-check-passes-untrimmed.tar.gz
+  exit: [1]
+  says: [until the finding is gone]
+  never: [logs describe]
+
+# Without a destination, the trim printed four errors and exited with 0.
+- run: check trim-step-lost-its-checks.tar.gz
+  exit: [1]
+  says: ['(?s)Check that .* If not, .* restatectl sql [^\n]*destination.* --trim-log .*Snapshot created.* exits with 0']
+
+# The nodes configuration is that of another cluster.
+- run: check trim-works-without-stand-in.tar.gz
+  edit: [{files: nodes_config.json, replace: '127.0.0.1', with: '127.0.0.2'}]
+  exit: [1, 3]
+  json:
+    captures.0.plan.0.action: capture-separately

@@ -1,0 +1,117 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file decides where a plan ends: where the outage ends, or where the next step depends on a
+// result. The next report plans the rest, from facts.
+
+// canWait reports whether an action is left to the next report, because the steps so far may have
+// ended the outage.
+func (r *run) canWait(action *queuedAction) bool {
+	a, m := definitionOf(action.Kind), &r.model
+	switch {
+	case !m.hasOutage() || r.branch == actions.DiskKept || a.isFallback:
+		return false
+	case a.kind == actions.NoKnownRepair:
+		return action.Risk == "" && r.mayHaveEndedOutage()
+	case a.recaptures:
+		return false
+	case a.givesUpDisk && intersect(action.Args.Nodes, m.repaired): // it applies if their start fails
+		return false
+	case m.isOpenEnded && m.lacksQuorum(m.stateAfter(m.progress)): // whether the quorum returns is a result
+		return a.phase >= phaseUseOldDisks && len(a.requires) > 0
+	case a.phase < phasePrepareRemoval && a.phase != phaseUseOldDisks, intersect(r.outageGoals, action.goals):
+		return false
+	case len(m.mayStartEmpty) > 0: // the next report may not see the copies that these nodes lack
+		return false
+	}
+	return m.hasLogServers || m.hasWorkers || m.isOutageOver()
+}
+
+func (m *model) hasOutage() bool { return m.isAssessed() && m.status.Service == health.Outage }
+
+// isOutageOver reports whether the steps so far have repaired something, and nothing is certain to be
+// unavailable any more.
+func (m *model) isOutageOver() bool {
+	hasRepaired := len(m.repaired)+len(m.movedLogs)+len(m.freeLeaders)+len(m.freePlacements) > 0
+	return hasRepaired && m.describeOutage(m.movedLogs) == nil
+}
+
+// mayHaveEndedOutage reports whether a step so far brings nodes back, or changes something that an
+// unavailable log or partition depends on. The model cannot rule out that this is enough: Restate
+// 1.7.12 sealed a log with one member of three as soon as its partition had a leader.
+func (r *run) mayHaveEndedOutage() bool {
+	m := &r.model
+	isTrimmed := func(id cluster.PartitionID) bool { return m.snapshotted.includes(id) }
+	isMoved := func(id cluster.LogID) bool { return has(m.movedLogs, id) }
+	restoresService := func(s doneStep) bool {
+		a := definitionOf(s.action.Kind)
+		return len(a.requires) > 0 && a.phase <= phaseRecoverPartitions && a.phase != phasePreserve &&
+			a.phase != phaseSnapshotBeforeRestart
+	}
+	return len(m.repaired)+len(m.freePlacements) > 0 || m.hasLogServers || m.hasWorkers ||
+		slices.ContainsFunc(r.done, restoresService) ||
+		slices.ContainsFunc(m.status.Partitions.Unavailable, isTrimmed) ||
+		slices.ContainsFunc(union(m.status.Logs.Unavailable, m.status.Logs.Unknown), isMoved)
+}
+
+// admitRemainingOutage adds a step that states what stays unavailable, if no step may change that.
+func (r *run) admitRemainingOutage() {
+	m := &r.model
+	if len(r.outageGoals) == 0 || !m.isAssessed() || m.isOpenEnded || r.hasEnded || r.mayHaveEndedOutage() {
+		return
+	}
+	if remains := m.describeOutage(m.status.Logs.Unavailable); remains != nil {
+		action := actions.Action{Kind: actions.NoKnownRepair, Do: remains}
+		r.apply(queuedAction{Action: action, goals: r.outageGoals, follows: -1}, nil)
+	}
+}
+
+// describeOutage returns a sentence about what is certain to be unavailable in the model, once the
+// logs reopened have a new segment. It returns nil if nothing is. The cluster must have been assessed.
+func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
+	scenarios := m.status.Scenarios.AfterRepair(&lint.Repair{
+		Nodes: m.repaired, Logs: reopened, Unfrozen: union(m.freeLeaders, m.freePlacements),
+		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
+	})
+	scenarios = m.withoutFormerMembers(scenarios, m.progress)
+	logs, partitions := m.status.StoppedIn(scenarios)
+	switch {
+	case scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No:
+		return message.New(noQuorumObstacle)
+	case len(logs) > 0:
+		return message.Args{Logs: logs, Count: len(logs)}.Format("No step makes {log names} writable.")
+	case len(partitions) > 0:
+		return message.Partitions(partitions...).Format("No step makes {partition} available.")
+	}
+	return nil
+}
+
+// end closes the run with a step that asks for a new capture, unless its last step does so already,
+// or states that no repair is known. The last step belongs to goals, and to the goals that wait.
+func (r *run) end(goals []int) {
+	goals = slices.Concat(goals, r.waitingGoals)
+	if !r.isConcluded() {
+		r.apply(queuedAction{Action: actions.Action{Kind: actions.CheckAgain}, follows: -1}, nil)
+	}
+	r.hasEnded = true
+	r.assignments = append(r.assignments, assignment{len(r.done) - 1, goals})
+}
+
+func (r *run) isConcluded() bool {
+	if len(r.done) == 0 {
+		return false
+	}
+	last := r.done[len(r.done)-1].placed
+	isFinal := definitionOf(last.Action).recaptures || last.Action == actions.NoKnownRepair
+	return isFinal && last.Branch == r.branch
+}

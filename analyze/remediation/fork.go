@@ -1,0 +1,200 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file has the only fork of a plan. A capture does not show whether the disk of a dead, emptied
+// or removed node still exists. The first branch brings back those that do, and asks for a new
+// capture. Only the second branch, in which all of them are gone, may give up records.
+
+// mustForkAt reports whether the step for action depends on a disk that the plan has not asked about.
+func (r *run) mustForkAt(action *actions.Action) bool {
+	a, m := definitionOf(action.Kind), &r.model
+	switch {
+	case r.branch != "":
+		return false
+	case a.phase == phaseUseOldDisks:
+		return true
+	case a.kind == actions.ReplaceLostNode: // its own condition suffices if no other disk is in question
+		return len(m.oldDiskActions()) > 0 && m.mayHoldRecords(action.Args.Nodes...)
+	case !a.givesUpDisk:
+		return false
+	}
+	needsLostDisk := a.kind == actions.RecreateLostNode || m.mayHoldRecords(action.Args.Nodes...)
+	mayLoseRecords := needsLostDisk && m.hasUntriedDisks()
+	return mayLoseRecords || r.asksForOldDisk
+}
+
+// planFork plans the queue with a fork. It returns the run of the branch DiskKept, and turns r into
+// that of the branch DiskLost. Both begin with the same steps, and have ended.
+func (r *run) planFork() (kept *run) {
+	r.planBeforeFork()
+	goals := r.queuedGoals()
+	var usingDisks actions.List
+	var rest []queuedAction
+	for _, action := range r.queue {
+		if bringsBackDisk(action.Action) {
+			usingDisks = append(usingDisks, action.Action)
+		} else {
+			rest = append(rest, action)
+		}
+	}
+	unstarted := excluding(r.model.deadLogServers(), diskOwners(usingDisks))
+	usingDisks = slices.Concat(usingDisks, startActions(r.model.status, unstarted...), r.model.oldDiskActions())
+	owners := diskOwners(usingDisks)
+
+	kept = r.clone()
+	kept.enterBranch(actions.DiskKept, owners)
+	kept.queue = filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
+	for _, action := range usingDisks {
+		kept.enqueue(action, goals, -1)
+	}
+	kept.queue = kept.model.expect(kept.queue, diskOwners(r.model.oldDiskActions())...) // they need more than a start
+	kept.planQueue()
+	kept.end(goals)
+
+	r.enterBranch(actions.DiskLost, owners)
+	r.model.lostDisks = owners
+	r.queue = r.model.expect(rest)
+	r.planQueue()
+	r.admitRemainingOutage()
+	r.end(goals)
+	return kept
+}
+
+// planBeforeFork adds the steps that are more urgent than the old disks, and the same whether or not
+// those exist. It leaves all other actions in the queue.
+func (r *run) planBeforeFork() {
+	var rest []queuedAction
+	forkRank := rankOf(&actions.Action{Kind: actions.RestoreNodeName})
+	for len(r.queue) > 0 && r.queue[0].rank < forkRank && len(r.done)-r.stageStart < maxSteps {
+		next := r.pop()
+		attempt := r.clone()
+		isPlaced := attempt.place(next, 0) == nil && !attempt.needsFork && !attempt.hasEnded
+		added := attempt.done[len(r.done):]
+		dependsOnDisk := func(s doneStep) bool { return bringsBackDisk(s.action) || definitionOf(s.action.Kind).isFallback }
+		if isPlaced && !slices.ContainsFunc(added, dependsOnDisk) {
+			*r = *attempt
+		} else {
+			rest = append(rest, next)
+		}
+	}
+	r.queue = slices.Concat(rest, r.queue)
+}
+
+// enterBranch makes the next steps of the run those of a branch about the disks of owners.
+func (r *run) enterBranch(branch actions.Branch, owners []cluster.NodeID) {
+	r.branch = branch
+	r.model.disksInQuestion = owners
+	if branch == actions.DiskKept {
+		r.when = message.Nodes(owners...).Format("If the old disk of {any} still exists")
+	} else {
+		r.when = message.Nodes(owners...).Format("If the old {disk|disks} of {nodes} {is|are} gone")
+	}
+}
+
+// bringsBackDisk reports whether the action starts nodes with the data that they had.
+func bringsBackDisk(action actions.Action) bool {
+	a := definitionOf(action.Kind)
+	return a.startsNodes || a.phase == phaseUseOldDisks
+}
+
+// diskOwners returns, in ascending order, the nodes whose disks the actions bring back.
+func diskOwners(list actions.List) (ids []cluster.NodeID) {
+	for _, action := range filter(list, bringsBackDisk) {
+		ids = append(ids, action.Args.OtherNodes...)
+		if action.Kind != actions.RestoreNodeName { // its Nodes are the new entry
+			ids = append(ids, action.Args.Nodes...)
+		}
+	}
+	return sortedUnique(ids)
+}
+
+// hasUntriedDisks reports whether a disk that may hold records is not in use.
+func (m *model) hasUntriedDisks() bool {
+	return len(m.oldDiskActions()) > 0 || len(diskOwners(startActions(m.status, m.deadLogServers()...))) > 0
+}
+
+// missingMembers returns, in ascending order, the members of segments with records that were down in
+// the capture, or had lost their copies.
+func (m *model) missingMembers() []cluster.NodeID {
+	if m.missing != nil || !m.isAssessed() {
+		return m.missing
+	}
+	index := noderefs.Find(m.snapshot().Snapshot, func(id cluster.NodeID) bool {
+		return m.status.IsUnresponsive(id) || m.nodes().Member(id).IsLost()
+	})
+	m.missing = []cluster.NodeID{}
+	for _, id := range index.ReferencedNodes() {
+		if index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0 {
+			m.missing = append(m.missing, id)
+		}
+	}
+	return m.missing
+}
+
+// mayHoldRecords reports whether one of ids is a member of a segment with records that no step has
+// trimmed.
+func (m *model) mayHoldRecords(ids ...cluster.NodeID) bool {
+	return len(ids) > 0 && m.segmentsOn(ids).Count(noderefs.Untrimmed) > 0
+}
+
+// deadLogServers returns, in ascending order, the log servers that were down in the capture, that the
+// cluster may need, and that Restate would let start.
+func (m *model) deadLogServers() []cluster.NodeID {
+	return filter(union(m.missingMembers(), m.status.NodesWith(health.NodesDown)), func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		return node != nil && m.status.IsUnresponsive(id) && !node.StorageState.IsOutOfService() &&
+			!m.hasTakenID(id) && m.status.RenamedNode(node) == nil && !isOnRetainedVolume(m.status, id)
+	})
+}
+
+// oldDiskActions returns the actions that bring back the disks of the nodeset members that cannot
+// simply be started: those that were removed, disabled or renamed, or that started without their data.
+func (m *model) oldDiskActions() actions.List {
+	var removed, emptied, disabled []cluster.NodeID
+	var renames actions.List
+	for _, id := range m.missingMembers() {
+		switch node := m.nodes().Get(id); {
+		case m.nodes().Class(id).MayBeRemoved():
+			removed = append(removed, id)
+		case node == nil:
+		case node.StorageState.HasLostData():
+			emptied = append(emptied, id)
+		case node.StorageState.HoldsNoData():
+			disabled = append(disabled, id)
+		case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) != nil && renames == nil:
+			renames = actions.List{restoreNameAction(node, m.status.RenamedNode(node))}
+		}
+	}
+	return slices.Concat(renames,
+		actions.RestoreOldDisk.UnlessEmpty(message.Nodes(emptied...)),
+		actions.EnableLogServerReads.UnlessEmpty(message.Nodes(disabled...)),
+		actions.StartRemovedNode.UnlessEmpty(message.Nodes(removed...)))
+}
+
+// oldNamesAreFree requires that no server on the volume of a removed node has registered under a new
+// id. Measured with Restate 1.8.1: that id holds the node-name, so the old id cannot return.
+var oldNamesAreFree = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		return yesIf(len(m.nodesOnRetainedVolumes()) == 0 || m.hasDone(actions.ReleaseNodeName))
+	},
+	establish: func(m *model, _ message.Args) actions.List {
+		return actions.ReleaseNodeName.UnlessEmpty(message.Nodes(m.nodesOnRetainedVolumes()...))
+	},
+	obstacle: says("{nodes} cannot return while a new node id has {its name|their names}."),
+}
+
+// nodesOnRetainedVolumes returns the nodes for which isOnRetainedVolume is true.
+func (m *model) nodesOnRetainedVolumes() []cluster.NodeID {
+	failing := union(m.status.Unresponsive, m.status.NodesWith(health.FaultCrashLoop))
+	return filter(failing, func(id cluster.NodeID) bool { return isOnRetainedVolume(m.status, id) })
+}

@@ -1,0 +1,93 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots/cluster"
+)
+
+// diskActions bring back a disk.
+var diskActions = []actions.Kind{
+	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.StartRemovedNode, actions.RestoreOldDisk,
+	actions.EnableLogServerReads, actions.RestoreNodeName, actions.FixLoggedError, actions.FixClusterName,
+	actions.StartPreviousRelease,
+}
+
+// discardingActions let the cluster go on without the disks of their nodes.
+var discardingActions = []actions.Kind{
+	actions.RecreateLostNode, actions.AllowEmptyDisk, actions.StartEmpty, actions.RemoveNodes,
+	actions.ReleaseNodeName, actions.RemoveDisabledNode, actions.RemoveReplacedNode,
+}
+
+// checkFork requires that a plan has at most one fork, with both branches, and no step after them.
+func checkFork(steps []actions.Step) []string {
+	order := []actions.Branch{""}
+	for _, step := range steps {
+		order = append(order, step.Branch)
+	}
+	order = slices.Compact(order)
+	if len(order) > 1 && !slices.Equal(order, []actions.Branch{"", actions.DiskKept, actions.DiskLost}) {
+		return []string{fmt.Sprintf("the plan has the branches %q", order)}
+	}
+	return nil
+}
+
+// checkDisksComeFirst requires that a step gives up records only where all other disks with records
+// are gone: in the branch for lost disks, after the other branch has offered each of them. No later
+// plan can then find a disk that this one should have tried.
+func checkDisksComeFirst(st *health.Status, steps []actions.Step) (violations []string) {
+	if !st.IsAssessed() {
+		return nil
+	}
+	for i, step := range steps {
+		if !slices.Contains(discardingActions, step.Action) || !hasRecords(st, step.Args.Nodes, steps[:i]) {
+			continue
+		}
+		earlier, later := &replay{before: steps[:i]}, &replay{before: steps[i:]}
+		if later.did(diskActions...) {
+			violations = append(violations, fmt.Sprintf("step %d gives up records before a disk returns", step.Number))
+		}
+		for _, id := range unusedDisks(st) {
+			if step.Branch != actions.DiskLost || !earlier.didFor(id, diskActions...) {
+				violations = append(violations,
+					fmt.Sprintf("step %d (%s) gives up records without trying the disk of %v", step.Number, step.Action, id))
+			}
+		}
+	}
+	return violations
+}
+
+// hasRecords reports whether one of ids is a member of a segment with records, in a log that none of the
+// steps done trims.
+func hasRecords(st *health.Status, ids []cluster.NodeID, done []actions.Step) bool {
+	index := noderefs.ForNodes(st.Evidence().Capture.Snapshot, ids...)
+	for _, id := range ids {
+		for _, log := range index.Lookup(id).Nodesets.Filter(noderefs.Untrimmed).Logs() {
+			trims := func(step actions.Step) bool {
+				hasLog := len(step.Args.Logs) == 0 || slices.Contains(step.Args.Logs, log)
+				return step.Action == actions.TrimLogs && hasLog
+			}
+			if !slices.ContainsFunc(done, trims) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// unusedDisks returns the nodeset members that are down, removed or out of service.
+func unusedDisks(st *health.Status) (ids []cluster.NodeID) {
+	nodes := st.Evidence().EffectiveNodes
+	for node := range nodes.All() {
+		member := nodes.Member(node.ID)
+		isUnused := member.Class == cluster.Removed || member.State.IsOutOfService() || st.IsUnresponsive(node.ID)
+		if isUnused && !member.WasNeverLogServer() && hasRecords(st, []cluster.NodeID{node.ID}, nil) {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids
+}
