@@ -44,7 +44,7 @@ func (r *Result) Decide(criteria Criteria) {
 func (r *Result) InputOutcome() outcome.Outcome {
 	for _, o := range r.Outcomes {
 		if o.State == Crashed {
-			return outcome.Unchecked(outcome.Crashed, "the rule "+o.Rule+" crashed")
+			return outcome.Unchecked(outcome.Crashed, "the rule "+o.Rule+" crashed; please report it: "+o.Crash)
 		}
 	}
 	return r.Coverage.Unchecked.Outcome()

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/outcome"
 )
 
 // A ComparisonState is the outcome of comparing a capture's report with its golden file.
@@ -40,10 +41,26 @@ type Comparison struct {
 	source, acceptedSource string
 }
 
-// UnreadableComparison returns the result for a capture whose report could not be produced. problem
-// is the reason.
-func UnreadableComparison(name, problem string) *Comparison {
-	return &Comparison{Capture: name, Golden: relativePath(name), State: Unreadable, Problem: problem}
+// UncheckedComparison returns the result for a capture whose report could not be produced, with the
+// cause and the reason of why.
+func UncheckedComparison(name string, why outcome.Outcome) *Comparison {
+	c := &Comparison{Capture: name, Golden: relativePath(name)}
+	c.Unchecked = &analyze.Unchecked{Cause: why.Cause, Reason: why.Reason}
+	c.decideState()
+	return c
+}
+
+// Outcome returns the outcome of the capture, which passes only if it was checked and matches.
+func (c *Comparison) Outcome() outcome.Outcome {
+	switch {
+	case c.State == Different:
+		return outcome.Combine(outcome.Fail(c.Summary()), c.Unchecked.Outcome())
+	case c.State == Missing:
+		return outcome.Fail(c.Problem)
+	case c.ReadErr != nil:
+		return outcome.Unchecked(outcome.Unreadable, c.Problem)
+	}
+	return c.Unchecked.Outcome()
 }
 
 // Compare applies the store's redactions r to current, and compares the result with the golden file

@@ -61,11 +61,11 @@ func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	return outcome.Fail(required + "the cluster does not have it now")
 }
 
-// addOutcome adds the outcome of r, unless the verdict already states it.
+// addOutcome adds the outcome of r, unless the verdict or the notice of a crash already states it.
 func addOutcome(p *page.Page, r *Result) {
 	isStated := r.Verdict.Severity == lint.Error && r.Criteria.Fails(lint.Error)
 	if r.Outcome.State == outcome.NotChecked {
-		isStated = r.Verdict.Label == NotCheckedLabel
+		isStated = r.Verdict.Label == NotCheckedLabel || r.Outcome.Cause == outcome.Crashed
 	}
 	shown := r.Outcome
 	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable) {

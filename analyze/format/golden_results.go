@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
@@ -14,11 +15,18 @@ import (
 // A GoldenResult is the outcome of comparing one capture with its golden file.
 type GoldenResult struct {
 	Capture string
-	// Problem describes the mismatch or error. It is empty if the capture matches its golden file.
-	Problem string
+	Outcome outcome.Outcome
 	// Difference holds the changes from the golden file to the capture, or nil if the two could not
 	// be compared.
 	*statediff.Difference
+}
+
+// problem describes the mismatch or error. It is empty if the capture matches its golden file.
+func (r GoldenResult) problem() string {
+	if r.Outcome.State == outcome.NotChecked {
+		return r.Outcome.String()
+	}
+	return r.Outcome.Reason
 }
 
 // GoldenResultFormats maps format names to writers of golden results. Text and JSON are left to the
@@ -34,10 +42,10 @@ var GoldenResultFormats = map[string]func(page.Options, io.Writer, []GoldenResul
 func writeGoldenMarkdown(t page.Options, w io.Writer, verdicts []GoldenResult) error {
 	p := &page.Page{Options: t}
 	for _, v := range *page.SanitizedCopy(&verdicts) {
-		if v.Problem == "" {
+		if v.problem() == "" {
 			continue
 		}
-		p.AddHeading(2, v.Capture, ": ", v.Problem)
+		p.AddHeading(2, v.Capture, ": ", v.problem())
 		if v.Difference != nil {
 			statediff.AddStandaloneDifference(p, v.Difference)
 		}
@@ -50,9 +58,9 @@ func writeGoldenMarkdown(t page.Options, w io.Writer, verdicts []GoldenResult) e
 func writeGoldenGitHub(t page.Options, w io.Writer, verdicts []GoldenResult) error {
 	var lines []string
 	for _, v := range verdicts {
-		if v.Problem != "" {
+		if v.problem() != "" {
 			lines = append(lines, githubCommand("error", "", "golden",
-				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.Problem)+"\n"+plainDifference(t, v))))
+				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.problem())+"\n"+plainDifference(t, v))))
 		}
 	}
 	summary := wording.CountWithVerb(len(verdicts), "capture", "matches its golden file", "match their golden files")
@@ -68,8 +76,11 @@ func writeGoldenJUnit(t page.Options, w io.Writer, verdicts []GoldenResult) erro
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
 		test := junitCase{Class: "golden", Name: escape.Sanitize(v.Capture)}
-		if v.Problem != "" {
-			test.Failure = &junitProblem{Type: "golden", Message: escape.Sanitize(v.Problem), junitText: junitText{plainDifference(t, v)}}
+		message, details := escape.Sanitize(v.Outcome.Reason), junitText{plainDifference(t, v)}
+		if !v.Outcome.IsComplete() {
+			test.Error = &junitProblem{notCheckedNote.title(), message, details}
+		} else if v.Outcome.State == outcome.Failed {
+			test.Failure = &junitProblem{"golden", message, details}
 		}
 		suite.add(test)
 	}

@@ -15,7 +15,6 @@ type Difference struct {
 	// is empty otherwise.
 	IdentityWarning string `json:"identity_warning,omitempty"`
 	// Unchecked is nil unless a state was not checked, so that the absence of changes proves nothing.
-	// Two partial exports are compared as far as they go.
 	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
 	// OlderDocuments lists the documents of the same cluster whose versions fell.
 	OlderDocuments []OlderDocument `json:"older_documents,omitempty"`
@@ -65,8 +64,7 @@ func Compare(before, after *State) *Difference {
 
 // canShowRepair reports whether the later state can be evidence that anything got better.
 func (c *comparer) canShowRepair() bool {
-	isUnchecked := c.Unchecked != nil && c.after.Unchecked != nil
-	return !isUnchecked && !c.IsDiscontinuous()
+	return c.after.Unchecked == nil && !c.IsDiscontinuous()
 }
 
 // isUnprovenImprovement reports whether the event is an improvement of health that the later state

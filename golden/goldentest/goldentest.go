@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
@@ -76,6 +77,7 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	comparisons = append(comparisons, c.store.FailedCaptures(paths, comparisons)...)
 	for _, p := range c.plans {
 		for _, remark := range p.suppressor.Remarks() {
 			t.Log(escape.Sanitize(remark.String()))
@@ -213,7 +215,7 @@ func (c *comparer) compare(store golden.Store, capture load.Capture) (*golden.Co
 	result, err := p.check(capture)
 	if err != nil {
 		p.suppressor.MarkUnreadable(capture.Name)
-		return golden.UnreadableComparison(capture.Name, err.Error()), nil
+		return golden.UncheckedComparison(capture.Name, outcome.Unchecked(outcome.Unreadable, err.Error())), nil
 	}
 	current := golden.FromResult(result)
 	current.Source = golden.SourceOf(capture.Name, capture.Path)

@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
@@ -42,9 +43,9 @@ func runGoldenCheck(run *goldenRun) error {
 	var listed []format.GoldenResult
 	for _, v := range run.comparisons {
 		run.reportComparison(v)
-		entry := format.GoldenResult{Capture: v.Capture, Problem: v.Problem}
+		entry := format.GoldenResult{Capture: v.Capture, Outcome: v.Outcome()}
 		if v.State != golden.Matching && v.Difference != nil {
-			entry.Problem, entry.Difference = v.Summary(), v.Difference.Difference
+			entry.Difference = v.Difference.Difference
 			differing = append(differing, v)
 		}
 		listed = append(listed, entry)
@@ -52,7 +53,7 @@ func runGoldenCheck(run *goldenRun) error {
 	orphaned, _ := run.orphanedGoldens()
 	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	for _, name := range orphaned {
-		listed = append(listed, format.GoldenResult{Capture: name, Problem: orphanProblem})
+		listed = append(listed, format.GoldenResult{Capture: name, Outcome: outcome.Fail(orphanProblem)})
 	}
 	summary := summarizeComparisons(run.comparisons)
 	if len(orphaned) > 0 {
@@ -65,9 +66,9 @@ func runGoldenCheck(run *goldenRun) error {
 		} else if o.format.Name == "json" {
 			run.reportIOError(writeGoldenJSON(o.writer, run.comparisons, orphaned, run.remarks))
 		} else if len(differing) == 0 {
-			o.writer.print(summary + "\n")
+			o.writer.print(formatUnchecked(listed) + summary + "\n")
 		} else {
-			o.writer.print(formatChanges(o.options.Text, differing...) + "\n" + summary + "\n")
+			o.writer.print(formatChanges(o.options.Text, differing...) + "\n" + formatUnchecked(listed) + summary + "\n")
 		}
 	}
 	// no hints if the only output is JSON
@@ -77,6 +78,17 @@ func runGoldenCheck(run *goldenRun) error {
 		run.reportOutdated()
 	}
 	return nil
+}
+
+// formatUnchecked returns a line for each of results that was not checked, or only in part.
+func formatUnchecked(results []format.GoldenResult) string {
+	var lines strings.Builder
+	for _, r := range results {
+		if !r.Outcome.IsComplete() {
+			lines.WriteString(displayName(r.Capture) + ": " + escape.Sanitize(r.Outcome.String()) + "\n")
+		}
+	}
+	return lines.String()
 }
 
 // countComparisons counts comparisons by state. The result has an entry for every state.
@@ -207,11 +219,13 @@ func (run *goldenRun) reportOutdated() {
 func writeGoldenJSON(w io.Writer, comparisons []*golden.Comparison, orphaned []string, remarks []analyze.ConfigNotice) error {
 	type capture struct {
 		*golden.Comparison
+		Outcome  outcome.Outcome `json:"outcome"`
 		Findings []report.Change `json:"findings,omitzero"`
 	}
 	captures := make([]capture, len(comparisons))
 	for i, v := range comparisons {
 		captures[i].Comparison = v
+		captures[i].Outcome = v.Outcome()
 		if v.Difference != nil {
 			captures[i].Findings = statediff.ChangesJSON(v.Findings)
 		}

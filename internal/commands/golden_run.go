@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
@@ -19,7 +20,6 @@ import (
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/text/escape"
 )
 
 // goldenFlags appends the flags shared by all golden subcommands to own. verb begins the usage text
@@ -96,24 +96,19 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	if err != nil {
 		return err
 	}
-	compare := func(capture load.Capture, s *evidence.Capture) (comparedCapture, error) {
+	compare := func(capture load.Capture, s *evidence.Capture) (*golden.Comparison, error) {
 		return run.compareCapture(checker, capture, s)
 	}
 	var errs *multierror.Error
 	for capture, processed := range processCaptures(run.invocation, compare) {
-		comparison, crash := processed.value.comparison, processed.value.crash
-		switch {
-		case processed.err != nil:
-			errs = multierror.Append(errs, processed.err)
-		case processed.failure != nil:
+		comparison := processed.value
+		errs = multierror.Append(errs, processed.err)
+		if processed.failure != nil {
 			checker.planFor(capture.Name).suppressor.MarkUnreadable(capture.Name)
-			comparison = golden.UnreadableComparison(capture.Name, "the capture cannot be read")
-		case crash != nil:
-			comparison = golden.UnreadableComparison(capture.Name, "the rule "+crash.Rule+" crashed")
-			run.raiseExitCode(exitCrashed)
-			run.printError("%s: %s; please report it: %s", capture.Name, comparison.Problem, escape.Sanitize(crash.Crash))
+			comparison = golden.UncheckedComparison(capture.Name, processed.failure.Outcome())
+		} else {
+			run.reportUnchecked(capture.Name, comparison.Unchecked)
 		}
-		run.reportUnchecked(capture.Name, comparison.Unchecked)
 		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
 		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
 			run.anyNeedsConsent = true
@@ -125,6 +120,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
+	run.addUnusableInputs()
 	run.remarks = checker.reportRemarks()
 	if run.writes {
 		paths := lists.Map(run.comparisons, func(c *golden.Comparison) string { return run.store.Path(c.Capture) })
@@ -138,31 +134,35 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.comparisons))
 }
 
-// A comparedCapture has either the comparison of a capture, or the outcome of a rule that crashed.
-type comparedCapture struct {
-	comparison *golden.Comparison
-	crash      *analyze.Outcome
+// addUnusableInputs adds a comparison for each input in which no capture was found.
+func (run *goldenRun) addUnusableInputs() {
+	for _, failure := range run.unusable {
+		run.comparisons = append(run.comparisons, golden.UncheckedComparison(string(failure.Capture), failure.Outcome()))
+	}
+	for _, c := range run.baselines.FailedCaptures(run.Args().Slice(), run.comparisons) {
+		run.reportUnchecked(c.Capture, c.Unchecked)
+		run.raiseExitCode(exitCodeOf(c.Outcome()))
+		run.comparisons = append(run.comparisons, c)
+	}
 }
 
 // compareCapture checks one capture and compares it. It may be called concurrently.
 func (run *goldenRun) compareCapture(
 	checker *captureChecker, capture load.Capture, s *evidence.Capture,
-) (comparedCapture, error) {
+) (*golden.Comparison, error) {
 	result := &checker.check(s).Result
-	for i := range result.Outcomes {
-		if result.Outcomes[i].State == analyze.Crashed {
-			return comparedCapture{crash: &result.Outcomes[i]}, nil
-		}
+	if input := result.InputOutcome(); input.Cause == outcome.Crashed {
+		return golden.UncheckedComparison(capture.Name, input), nil
 	}
 	current := golden.FromResult(result)
 	current.Source = golden.SourceOf(capture.Name, capture.Path)
 	comparison := run.baselines.Compare(current, run.redactions)
 	if comparison.Difference == nil {
-		return comparedCapture{comparison: comparison}, nil
+		return comparison, nil
 	}
 	comparison.Reconfigure(func(f *lint.Finding) { checker.planFor(capture.Name).suppressor.Apply(capture.Name, f) })
 	comparison.Dir = localDir(capture)
-	return comparedCapture{comparison: comparison}, comparison.Locate(result)
+	return comparison, comparison.Locate(result)
 }
 
 // needsConsent reports whether the changes in d must be accepted explicitly: they add an error, or
@@ -195,11 +195,9 @@ func (run *goldenRun) reportOrphans(names []string) {
 // reportComparison raises the exit code if a capture does not match its golden file, and prints an
 // error if that file is missing or unreadable.
 func (run *goldenRun) reportComparison(c *golden.Comparison) {
+	run.raiseExitCode(exitCodeOf(c.Outcome()))
 	switch c.State {
-	case golden.Different:
-		run.raiseExitCode(exitFindings)
 	case golden.Missing:
-		run.raiseExitCode(exitFindings)
 		run.printError("%s: no golden file %s", displayName(c.Capture), displayName(run.store.Path(c.Capture)))
 	case golden.Unreadable:
 		run.reportIOError(c.ReadErr)

@@ -101,7 +101,7 @@ var notCheckedPatterns = map[string]string{
 	"line":       `: error: .*\[not-checked\]`,
 	"sarif":      `"executionSuccessful": false`,
 	"junit":      `<error type="not checked"`,
-	"github":     `(?m)^::error .*title=not checked::`,
+	"github":     `(?m)^::error .*not checked:`,
 	"gitlab":     `"check_name": "not-checked"`,
 	"prometheus": `(?ms)^restate_lint_outcome\S*"not-checked"\} 1$.*^restate_lint_complete\S* 0$`,
 }
@@ -155,6 +155,7 @@ func requireUnchecked(t *testing.T, commandLine string, formats []string) {
 func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 	healthy, _, _ := readExports(t)
 	all, answers := formatNames(format.Formats()), formatNames(format.AnswerFormats())
+	goldens := append(slices.Collect(maps.Keys(format.GoldenResultFormats)), "text", "json")
 	for name, input := range uncheckedInputs(healthy) {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -169,10 +170,17 @@ func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 			if gjson.Get(outputs["json"], "captures.0.health.data").Str == "safe" {
 				t.Error("the data is called safe")
 			}
+			mustExit(t, "golden accept "+input.argument, 3)
+			if pathExists("goldens") {
+				t.Error("the input was accepted")
+			}
+			mustExit(t, "golden accept whole/prod", 0)
 			for commandLine, formats := range map[string][]string{
 				"check --fail-on never %s":            all,
 				"check --fail-on never whole/prod %s": all,
 				"upgrade --from 1.7.12 --to 1.8 %s":   all,
+				"golden check %s":                     goldens,
+				"golden check --only new %s":          goldens,
 				"whatif %s":                           answers,
 				"whatif --without N1 %s":              answers,
 				"whatif --replication 2 %s":           answers,
@@ -234,5 +242,28 @@ func TestRun_ReportDoesNotReplaceUnreadableInput(t *testing.T) {
 	mustExit(t, "whatif prod/c.tar.gz -o prod/c.tar.gz", 2, 3)
 	if content, err := os.ReadFile("prod/c.tar.gz"); string(content) != "\x1f\x8b damaged" {
 		t.Errorf("the input is now %q: %v", content, err)
+	}
+}
+
+func TestGoldenCheck_FolderInSeriesIsAnInput(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	for _, days := range [][2]string{
+		{"prod-2026-12-01", "prod-2026-12-02"},
+		{"eu/prod-2026-12-01", "eu/prod-20261202"},
+		{"2026-12-01/prod", "2026-12-02/prod"},
+		{"2026-12-01/prod", "2026-12-02"},
+	} {
+		for _, content := range []twoDocuments{
+			{}, {"nodes.json": "", "logs.json": ""}, {"out.txt": "timeout"}, {nodesFile: healthy[nodesFile]},
+		} {
+			t.Chdir(t.TempDir())
+			healthy.writeTo(t, "captures/"+days[0])
+			twoDocuments{}.writeTo(t, "captures/notes-2026-12-02")
+			mustExit(t, "golden accept captures/...", 0)
+			mustExit(t, "golden check captures/...", 0)
+			content.writeTo(t, "captures/"+days[1])
+			mustExit(t, "golden accept --prune captures/...", 3)
+			requireUnchecked(t, "golden check captures/...", []string{"text", "json", "junit"})
+		}
 	}
 }

@@ -48,7 +48,7 @@ error: N4 was removed, but 6 log segments still need it
       <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Check that all nodes are up, or this step can stop a log. If not, stop here and check a full capture. Run: restatectl status Then: Give log 0 a new segment. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR. It exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="small" name="capture">
-      <error type="not checked" message="the rule metadata-corrupt crashed"><![CDATA[the rule metadata-corrupt crashed]]></error>
+      <error type="not checked" message="the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3"><![CDATA[the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3]]></error>
     </testcase>
     <testcase classname="small" name="gap/partition_table (metadata/partition_table.json)">
       <error type="unreadable" message="partition_table (metadata/partition_table.json) could not be read: not JSON"><![CDATA[partition_table (metadata/partition_table.json) could not be read: not JSON]]></error>
