@@ -83,7 +83,11 @@ const reasonMissingDocument = "nodesets need both nodes_config and bifrost_confi
 // the log metadata. Pasted tables can stand in for either.
 func whyUncheckedWithoutDocument(s *snapshots.Snapshot) *Unchecked {
 	verified, unverified := verifyPastedMembers(s)
+	hasPlaceholder := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.IsPlaceholder })
 	switch {
+	case !verified && hasPlaceholder:
+		return &Unchecked{outcome.FailedExport, "the export returned no document, but the placeholder of a node " +
+			"that has not loaded it. Ask another node, or restore the metadata quorum"}
 	case !verified && hasFailedExport(s):
 		return &Unchecked{outcome.FailedExport, "the export of nodes_config or bifrost_config returned no document"}
 	case !verified:
@@ -183,7 +187,8 @@ func newCoverage(s *snapshots.Snapshot) Coverage {
 	if name := s.OutputFileName(defaultCaptureFile); name != defaultCaptureFile {
 		c.NextCaptureFile = name
 	}
-	if !isManualExport(s) || s.Nodes != nil && s.Logs != nil {
+	hasBothDocuments := s.Nodes != nil && s.Logs != nil
+	if hasBothDocuments || !isManualExport(s) {
 		return c
 	}
 	verified, _ := verifyPastedMembers(s)
@@ -195,10 +200,17 @@ func newCoverage(s *snapshots.Snapshot) Coverage {
 		c.Missing = append(c.Missing, MissingExport{kind, s.OutputFileName(string(kind) + ".json")})
 	}
 	// If nothing was checked, name only the document for which no table stands in.
-	if s.Logs == nil && (verified || len(s.PastedLoglets()) == 0) {
+	hasNodesTable := s.Partial != nil && s.Partial.HasAllNodes
+	omitsNodes := s.Nodes != nil
+	omitsLogs := s.Logs != nil
+	if !verified {
+		omitsNodes = omitsNodes || hasNodesTable
+		omitsLogs = omitsLogs || len(s.PastedLoglets()) > 0
+	}
+	if !omitsLogs {
 		addMissing(documents.BifrostConfig)
 	}
-	if s.Nodes == nil && (verified || s.Partial == nil || !s.Partial.HasAllNodes) || len(c.Missing) == 0 {
+	if !omitsNodes || omitsLogs {
 		addMissing(documents.NodesConfig)
 	}
 	return c
@@ -214,5 +226,6 @@ func isManualExport(s *snapshots.Snapshot) bool {
 		return true
 	}
 	hasDocument := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.IsStored() })
-	return !s.Origin.HasLiveState && (s.Partial != nil || hasDocument)
+	hasExport := hasDocument || s.Partial != nil
+	return hasExport && !s.Origin.HasLiveState
 }

@@ -52,8 +52,9 @@ func (b *Builder) AddGap(gap documents.Gap) {
 func (b *Builder) Add(d *PendingDocument) {
 	s := b.snapshot
 	if d.isPlaceholder() {
-		gap := documents.Gap{Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: reasonPlaceholder}
-		s.Gaps = append(s.Gaps, gap)
+		s.Gaps = append(s.Gaps, documents.Gap{
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: "an empty placeholder", IsPlaceholder: true,
+		})
 		return
 	}
 	switch d.Kind {

@@ -85,10 +85,6 @@ type logsShape struct {
 	hasSegmentShape  bool // at least one segment has a kind, and a string as its parameters
 }
 
-// reasonPlaceholder is the reason of the gap for a document that isPlaceholder recognizes.
-const reasonPlaceholder = "an empty placeholder from a node that has not loaded the document: " +
-	"export it from another node, or when the metadata store has a quorum"
-
 // isPlaceholder reports whether d has version 0 and no entries. A node that started without a
 // metadata quorum returns such a value in place of a document (seen with Restate 1.8.1).
 func (d *PendingDocument) isPlaceholder() bool {

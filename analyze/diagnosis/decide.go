@@ -48,17 +48,17 @@ func (r *Result) healthOutcome() outcome.Outcome {
 }
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
-	const required = "fault tolerance is required, but "
+	failed := outcome.Fail("the cluster does not meet --require-fault-tolerance")
 	if r.ForbidsRestart(ResponsiveNodes(r.Capture, r.Health)...) {
-		return outcome.Fail(required + "a node must not be restarted")
+		return failed
 	}
 	switch r.Health.ObservedFaultTolerance() {
 	case health.ToleratesAnyNode:
 		return outcome.Pass()
 	case health.ToleranceUnknown:
-		return outcome.Unchecked(outcome.Inconclusive, required+"the capture does not show it")
+		return outcome.Unchecked(outcome.Inconclusive, "the capture does not show the required fault tolerance")
 	}
-	return outcome.Fail(required + "the cluster does not have it now")
+	return failed
 }
 
 // addOutcome adds the outcome of r, unless the verdict or the notice of a crash already states it.

@@ -178,13 +178,12 @@ func (r *Result) conclude() Verdict {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(problems)
 	case status.Service == health.ServiceUnknown && v.Severity == lint.Note && r.IsPartialExport() && !incomplete,
-		v.Severity == lint.Note && isAssumedAvailable(status) && r.Coverage.Unchecked != nil && !incomplete,
-		v.Severity == 0 && r.Coverage.Unchecked != nil && !incomplete:
+		showsNoFault(status) && r.Coverage.Unchecked != nil && !incomplete:
 		v = coverageVerdict(r.Coverage)
-	case v.Severity > 0:
-	case incomplete:
+	case incomplete && showsNoFault(status):
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
 		v.Severity, v.Caveats = lint.Note, joinSentences(conditionSentences(headlineConditions(status)))
+	case v.Severity > 0:
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
@@ -215,7 +214,7 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 	label, sentences := r.problemLabel(problems), r.withFindings(problems, sentences)
 	switch unchecked := r.Coverage.Unchecked; {
 	case unchecked == nil || worst.Severity == lint.Error:
-	case StatusSeverity(status) == 0:
+	case showsNoFault(status):
 		label, sentences = NotCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
 	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == outcome.Unreadable:
 		label = NotCheckedLabel + ", " + countWorst(problems)
@@ -318,6 +317,13 @@ func absenceOf(s *evidence.Capture, f *lint.Finding) string {
 		return member.Label()
 	}
 	return ""
+}
+
+// showsNoFault reports whether the label of status would read as an all-clear.
+func showsNoFault(status *health.Status) bool {
+	isAvailable := status.Service == health.ServiceAvailable && !status.Has(health.OnlyDataDirs)
+	onlyDataIsUnknown := isAvailable && StatusSeverity(status) == lint.Note && len(status.LostEvidence) == 0
+	return StatusSeverity(status) == 0 || onlyDataIsUnknown
 }
 
 // coverageVerdict returns the verdict on a partial export or an unchecked capture that shows no problem. It

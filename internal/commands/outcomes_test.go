@@ -71,7 +71,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 		"empty chain": directory(edited(logsFile, `"chain"`, `"chain": [], "old"`), unreadable, "were not found"),
 
 		"null":        directory(withLogs("null"), failed, "returned no document"),
-		"placeholder": directory(withLogs(`{"version": 0, "logs": []}`), failed, "returned no document"),
+		"placeholder": directory(withLogs(`{"version": 0, "logs": []}`), failed, "placeholder"),
 		"no log":      directory(edited(logsFile, `"logs"`, `"logs": [], "old"`), failed, "lists no log"),
 		"scripted capture without logs": directory(twoDocuments{nodesFile: nodes, "capture.json": record},
 			failed, "returned no document"),
@@ -95,7 +95,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 var notCheckedPatterns = map[string]string{
 	"text":       `(?i)not\s+checked[:,]`,
 	"markdown":   `(?i)not (be )?checked`,
-	"html":       `>NOT CHECKED<|<title>Not checked|">Not checked</span>| could not be checked:<`,
+	"html":       `>NOT CHECKED<|<h1><span[^>]*>Not checked| could not be checked:<`,
 	"json":       `"outcome": \{\s+"state": "not-checked",\s+"cause": "[a-z-]+",\s+"reason": "[^"]`,
 	"ndjson":     `"outcome":"not-checked"`,
 	"line":       `: error: .*\[not-checked\]`,
@@ -224,7 +224,7 @@ func TestRun_EveryFormatShowsUnansweredQuestion(t *testing.T) {
 func TestCheck_FormatsShowFailureWithoutFinding(t *testing.T) {
 	t.Chdir(testpath.Captures("exports"))
 	patterns := map[string]string{
-		"text": "FAILED: fault tolerance", "json": `"state": "failed"`, "junit": "<failure", "github": "::error",
+		"text": "FAILED: the cluster", "json": `"state": "failed"`, "junit": "<failure", "github": "::error",
 		"sarif": `"executionSuccessful": true`,
 	}
 	const commandLine = "check --fail-on never --require-fault-tolerance --rule nodeset-* faults-1.8.1/9-n3-n5-dead"

@@ -30,7 +30,9 @@ var ignoredReportKeys = []string{
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
 // only known phrases.
-var errorTextPaths = []string{"gaps/reason", "coverage/unchecked/reason", "health/lost_evidence/error"}
+var errorTextPaths = []string{
+	"gaps/reason", "outcome/reason", "coverage/unchecked/reason", "health/lost_evidence/error",
+}
 
 // verifySameReport returns an error unless the redacted files produce the same report as original,
 // apart from pseudonyms and positions.

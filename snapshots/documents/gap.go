@@ -20,6 +20,8 @@ type Gap struct {
 	Reason string
 	// KeyNotFound is set if the metadata store is known not to have the key.
 	KeyNotFound bool
+	// IsPlaceholder is set if a node returned an empty value, because it has not loaded the document.
+	IsPlaceholder bool
 	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
 	// schema registry because of the compact encoding of Restate 1.8.
 	Empty, CompactEncoding bool
