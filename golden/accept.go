@@ -48,6 +48,7 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	dropped := lists.Filter(changes, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
 	if len(dropped) >= len(d.disappeared) {
 		next.Documents = d.Current.Documents
+		next.PartialTables = d.Current.PartialTables
 	} else if len(d.Accepted.Documents) > 0 {
 		next.Documents = lists.SortedUnion(d.Accepted.Documents, d.Current.Documents)
 	}

@@ -373,3 +373,31 @@ func TestAccept_KeepsValueOfTransientFact(t *testing.T) {
 		t.Error(unifiedDiff(exampleGolden(), next))
 	}
 }
+
+func TestCompare_TableThatWasPartialBeforeIsNoLoss(t *testing.T) {
+	table := []documents.Kind{documents.LiveConfig}
+	for _, test := range []struct {
+		partialBefore, capturedNow []documents.Kind
+		reportingNow               cluster.NodeID
+		want                       statediff.ChangeKind
+	}{
+		{table, table, 2, statediff.FindingResolved},
+		{table, table, 10, statediff.FindingUndecided},
+		{table, []documents.Kind{documents.NodesConfig}, 2, statediff.FindingUndecided},
+		{nil, table, 2, statediff.FindingUndecided},
+	} {
+		accepted := exampleGolden()
+		accepted.Documents, accepted.PartialTables = table, test.partialBefore
+		accepted.Facts[analyze.WholeCluster].Add("settings", "N2")
+		accepted, err := golden.Decode(accepted.Encode())
+		if err != nil {
+			t.Fatal(err)
+		}
+		current := golden.FromResult(&analyze.Result{Outcomes: []analyze.Outcome{{Rule: "finds", Lacked: table}}})
+		current.Facts, current.Documents = exampleGolden().Facts, test.capturedNow
+		current.Facts[analyze.WholeCluster]["settings"] = analyze.NodeSetValue([]cluster.NodeID{test.reportingNow})
+		if d := golden.Compare(accepted, current); len(d.FindingsOfKind(test.want)) != 2 {
+			t.Errorf("%+v: %s", test, d.Summary())
+		}
+	}
+}

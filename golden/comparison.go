@@ -71,10 +71,10 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 	c := &Comparison{
 		Capture: current.Capture, Golden: relativePath(baseline), Unchecked: current.Unchecked, source: current.Source,
 	}
-	current = r.Apply(current)
+	current = r.apply(current)
 	accepted, err := s.Read(baseline)
 	if err == nil {
-		r.Apply(accepted) // a redaction whose placeholder is in the file counts as used
+		r.apply(accepted) // a redaction whose placeholder is in the file counts as used
 		c.acceptedSource = accepted.Source
 		c.Difference = Compare(accepted, current)
 	}

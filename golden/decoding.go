@@ -45,12 +45,13 @@ type fileJSON struct {
 
 // reportJSON is the accepted report in a golden file.
 type reportJSON struct {
-	Name      string             `json:"name"`
-	Source    string             `json:"source"`
-	Versions  statediff.Versions `json:"min_versions"`
-	Documents []documents.Kind   `json:"documents"`
-	Facts     analyze.FactTable  `json:"facts"`
-	Findings  []findingJSON      `json:"findings"`
+	Name          string             `json:"name"`
+	Source        string             `json:"source"`
+	Versions      statediff.Versions `json:"min_versions"`
+	Documents     []documents.Kind   `json:"documents"`
+	PartialTables []documents.Kind   `json:"partial_tables"`
+	Facts         analyze.FactTable  `json:"facts"`
+	Findings      []findingJSON      `json:"findings"`
 }
 
 // findingJSON is a finding in a golden file. It has either a severity, or the lines of a set.
@@ -121,9 +122,9 @@ func (file fileJSON) toGolden() (*Golden, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(report.Documents)
 	g := &Golden{Capture: report.Name, Source: report.Source, oldVersion: oldVersion, State: &statediff.State{
-		Facts: report.Facts, Findings: findings, Versions: report.Versions, Documents: slices.Compact(report.Documents),
+		Facts: report.Facts, Findings: findings, Versions: report.Versions,
+		Documents: report.Documents, PartialTables: report.PartialTables,
 	}}
 	g.replaceRetiredRules()
 	return g, nil

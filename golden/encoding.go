@@ -25,11 +25,20 @@ func (g *Golden) Encode() []byte {
 	}
 	members = append(members,
 		fmt.Sprintf(`"min_versions": {"nodes_config": %d, "bifrost_config": %d}`, g.Versions.Nodes, g.Versions.Logs),
-		`"documents": [`+strings.Join(lists.Map(g.Documents, quoteJSON[documents.Kind]), ", ")+"]",
+		`"documents": `+encodeKinds(g.Documents),
+	)
+	if len(g.PartialTables) > 0 {
+		members = append(members, `"partial_tables": `+encodeKinds(g.PartialTables))
+	}
+	members = append(members,
 		`"facts": {`+joinLines(encodeFacts(g.Facts), "  ")+"}",
 		`"findings": [`+joinLines(lists.Map(uniteRecords(g.Findings), encodeFinding), "  ")+"]",
 	)
 	return []byte("{" + joinLines(members, "") + "}\n")
+}
+
+func encodeKinds(kinds []documents.Kind) string {
+	return "[" + strings.Join(lists.Map(kinds, quoteJSON[documents.Kind]), ", ") + "]"
 }
 
 // joinLines returns the inside of a JSON object or array, with each item on a line of its own.

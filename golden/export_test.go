@@ -1,5 +1,14 @@
 package golden
 
-var RelativePath = relativePath
+const (
+	FileVersion    = fileVersion
+	RedactionsFile = redactionsFile
+)
 
-const FileVersion = fileVersion
+var (
+	RelativePath     = relativePath
+	DecodeRedactions = decodeRedactions
+)
+
+func (r Redactions) Apply(g *Golden) *Golden { return r.apply(g) }
+func (r Redactions) Unused() Redactions      { return r.unused() }

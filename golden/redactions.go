@@ -20,9 +20,9 @@ import (
 	"restate-lint/internal/safefile"
 )
 
-// RedactionsFile is the name of the file in a store that lists its redactions. Goldens are
+// redactionsFile is the name of the file in a store that lists its redactions. Goldens are
 // comparable only under the redactions that they were written with.
-const RedactionsFile = "redactions.yaml"
+const redactionsFile = "redactions.yaml"
 
 // A Redaction replaces text that must not be committed, such as node names, with a placeholder in
 // goldens.
@@ -42,7 +42,7 @@ type Redaction struct {
 }
 
 // UnmarshalYAML decodes a redaction strictly, keeping values that look like numbers verbatim. It
-// stores an error for DecodeRedactions instead of returning it, so that later entries are decoded.
+// stores an error for decodeRedactions instead of returning it, so that later entries are decoded.
 func (r *Redaction) UnmarshalYAML(node ast.Node) error {
 	type plain Redaction
 	r.decodeErr = yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(r), yaml.Strict())
@@ -57,8 +57,8 @@ type Redactions []*Redaction
 // redacted entity, and the "#n" that distinguishes several findings about one entity.
 var fingerprintSuffixPattern = regexp.MustCompile(`(~[0-9a-f]{4})?(#\d+)?$`)
 
-// Apply returns g with all matches replaced by placeholders. It does not modify g.
-func (r Redactions) Apply(g *Golden) *Golden {
+// apply returns g with all matches replaced by placeholders. It does not modify g.
+func (r Redactions) apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
 	}
@@ -120,8 +120,8 @@ func (r Redactions) replace(text string) string {
 	return text
 }
 
-// Unused returns the redactions that have not matched in any call of Apply so far.
-func (r Redactions) Unused() Redactions {
+// unused returns the redactions that have not matched in any call of apply so far.
+func (r Redactions) unused() Redactions {
 	return lists.Filter(r, func(redaction *Redaction) bool { return !redaction.used.Load() })
 }
 
@@ -131,29 +131,29 @@ func (r Redactions) Unused() Redactions {
 // returns nil if the store has goldens of other captures, which the redactions may be meant for.
 func (s Store) CheckRedactionsUsed(r Redactions, comparisons []*Comparison) error {
 	var errs []error
-	for _, redaction := range r.Unused() {
+	for _, redaction := range r.unused() {
 		errs = append(errs, fmt.Errorf("the pattern %q matches nothing in these reports; correct or remove the redaction",
 			redaction.Match))
 	}
 	if len(errs) == 0 || len(s.unusedNames(comparisons)) > 0 {
 		return nil
 	}
-	return prefixErrors(s.fullPath(RedactionsFile), errs...)
+	return prefixErrors(s.fullPath(redactionsFile), errs...)
 }
 
-// ReadRedactions reads the store's RedactionsFile. It returns nil if the file does not exist.
+// ReadRedactions reads the store's redactions.yaml. It returns nil if the file does not exist.
 // Errors begin with the file's path.
 func (s Store) ReadRedactions() (Redactions, error) {
 	// YAML parsing time is quadratic in the file size
-	text, err := s.readFile(RedactionsFile, 8<<10)
+	text, err := s.readFile(redactionsFile, 8<<10)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	var r Redactions
 	if err == nil {
-		r, err = DecodeRedactions(text)
+		r, err = decodeRedactions(text)
 	}
-	return r, prefixErrors(s.fullPath(RedactionsFile), err)
+	return r, prefixErrors(s.fullPath(redactionsFile), err)
 }
 
 // prefixErrors returns a *multierror.Error with prefix before each error in errs, printed one per
@@ -171,10 +171,10 @@ func newErrorList() *multierror.Error {
 	return &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
 }
 
-// DecodeRedactions parses and validates the content of a RedactionsFile: a YAML mapping with the
+// decodeRedactions parses and validates the content of a redactionsFile: a YAML mapping with the
 // key "redactions" and a list of Redaction entries.
 // The error for invalid entries is a *multierror.Error that lists all of them.
-func DecodeRedactions(text []byte) (r Redactions, err error) {
+func decodeRedactions(text []byte) (r Redactions, err error) {
 	defer func() {
 		if recover() != nil { // the YAML library panics on some malformed input
 			err = errors.New("not valid YAML")

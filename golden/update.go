@@ -24,6 +24,7 @@ func (d *Difference) Update(next *Golden) Update {
 		withOldBounds := next.clone()
 		withOldBounds.Versions = d.Accepted.Versions
 		withOldBounds.Documents = d.Accepted.Documents
+		withOldBounds.PartialTables = d.Accepted.PartialTables
 		u.isNeeded = d.Accepted.oldVersion != 0 || !bytes.Equal(withOldBounds.Encode(), d.Accepted.Encode())
 	}
 	if u.isNeeded || !hasOwnFile {

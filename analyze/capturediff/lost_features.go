@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -33,9 +34,9 @@ func addLostFeatures(d *statediff.Difference, before, after *snapshots.Snapshot)
 // cluster, before being the earlier one.
 func lostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Finding {
 	kept := slices.Sorted(slices.Values(after.Features))
-	lost := slices.DeleteFunc(slices.Clone(before.Features), func(name string) bool {
+	lost := lists.Filter(before.Features, func(name string) bool {
 		_, found := slices.BinarySearch(kept, name)
-		return found
+		return !found
 	})
 	if len(lost) == 0 {
 		return nil
@@ -44,7 +45,8 @@ func lostFeaturesFinding(before, after *snapshots.NodesConfiguration) *lint.Find
 		Rule: "cluster-features-lost", Severity: lint.Error, Subject: lint.DocumentSubject(documents.NodesConfig, "features"),
 		Title:    "The cluster lost " + wording.JoinAnd(lost) + ": requests with an idempotency key can run twice",
 		Observed: wording.Count(len(after.Features), "feature"), Expected: "the features of the earlier capture",
-		Why: "A node with Restate 1.6 or older erases the features when it joins. Deduplication ends when the other nodes restart.",
+		Why: "A node with Restate 1.6 or older erases the features when it joins. " +
+			"Deduplication ends when the other nodes restart.",
 		Pos: after.FeaturesPos,
 		Steps: []actions.Step{{
 			Action: actions.NoKnownRepair,

@@ -11,11 +11,14 @@ import (
 // suppresses reports whether fault, a condition of r.Health, has findings and all are suppressed.
 // Nothing is suppressed during an outage, because any fault may be its cause.
 func (r *Result) suppresses(fault *health.Condition) bool {
-	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing || fault.Kind == health.UnknownMembers
-	isReported, members := false, make(map[cluster.NodeID]bool)
+	isReported := false
+	members := make(map[cluster.NodeID]bool)
 	for i := range r.Findings {
-		switch f := &r.Findings[i]; {
-		case r.FaultOf(f) != fault && (!isAboutMembers || !f.IsAboutMember() || !slices.Contains(fault.Nodes, *f.Subject.Node)):
+		f := &r.Findings[i]
+		if r.FaultOf(f) != fault && !reportsMemberOf(f, fault) {
+			continue
+		}
+		switch {
 		case f.Suppressed == nil:
 			return false
 		case r.FaultOf(f) == fault:
@@ -26,6 +29,15 @@ func (r *Result) suppresses(fault *health.Condition) bool {
 		}
 	}
 	return isReported && r.Health.Service != health.Outage
+}
+
+// reportsMemberOf reports whether fault is about nodeset members that lack their copies, and f says
+// that one of them is absent or has lost its data.
+func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
+	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing ||
+		fault.Kind == health.UnknownMembers
+	lacksCopies := f.IsAboutMember() || f.Rule == "log-server-data-loss"
+	return isAboutMembers && lacksCopies && f.Subject.Node != nil && slices.Contains(fault.Nodes, *f.Subject.Node)
 }
 
 // suppressesDataRisk returns the value of Result.IsDataRiskSuppressed.

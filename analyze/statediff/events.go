@@ -93,7 +93,8 @@ var factSpecs = []factSpec{
 	{"log", "state", SignificanceManual, describeByNewValue(logSealed, "sealed", "reopened")},
 	{"log", "nodes", SignificanceRoutine, describeNodeMove},
 	{"log", "replication", SignificanceManual, describeTransition("replication")},
-	{"log", "segment", SignificanceRoutine, describeCounter("continued in a new segment", "reverted to an earlier segment")},
+	{"log", "segment", SignificanceRoutine,
+		describeCounter("continued in a new segment", "reverted to an earlier segment")},
 	{"log", "nodes of segment", SignificanceManual, func(level int, before, after analyze.FactValue) string {
 		return "segment edited: " + describeNodeMove(level, before, after)
 	}},

@@ -201,10 +201,16 @@ func (c *comparer) evidenceLoss() evidenceLoss {
 		isLessComplete: len(c.NoLongerCaptured) > 0 || slices.ContainsFunc(c.before.Documents, isMissing),
 		affectsRule:    make(map[string]bool),
 	}
+	// A table that was partial before has lost nothing, as long as the same nodes respond.
+	hasSameNodes := slices.Equal(c.before.reportingNodes(), c.after.reportingNodes()) &&
+		!slices.ContainsFunc(c.Events, func(e Event) bool { return e.Fact == "liveness" })
+	hadMoreOf := func(kind documents.Kind) bool {
+		isEquallyPartial := hasSameNodes && slices.Contains(c.before.PartialTables, kind) && !isMissing(kind)
+		return c.before.mayHaveDocument(kind) && !isEquallyPartial
+	}
 	for rule, o := range c.after.outcomes {
 		couldNotRun := o.Incomplete && len(o.Lacked) == 0
-		loss.affectsRule[rule] = couldNotRun || o.State == analyze.Crashed ||
-			slices.ContainsFunc(o.Lacked, c.before.mayHaveDocument)
+		loss.affectsRule[rule] = couldNotRun || o.State == analyze.Crashed || slices.ContainsFunc(o.Lacked, hadMoreOf)
 	}
 	return loss
 }
@@ -228,7 +234,8 @@ func (c *comparer) lacksEvidenceFor(f Record, loss evidenceLoss) bool {
 // Many rules report nothing once a worse fault is present: a node that lost its log data is no
 // longer reported after it was removed too early.
 type regressionIndex struct {
-	// isSevere is true if availability or data safety declined, or a regression is an error.
+	// isSevere is true if availability or data safety declined, a log server was replaced, or a
+	// regression is an error.
 	isSevere bool
 	byEntity map[analyze.Entity]lint.Severity
 	byUnit   map[lint.Unit]lint.Set
@@ -236,8 +243,8 @@ type regressionIndex struct {
 
 func (c *comparer) regressions() regressionIndex {
 	index := regressionIndex{byEntity: make(map[analyze.Entity]lint.Severity), byUnit: make(map[lint.Unit]lint.Set)}
-	index.isSevere = len(c.ReplacedNodes) > 0 ||
-		slices.ContainsFunc(c.Events, func(e Event) bool { return e.healthDecline() > 0 && e.Fact != ToleranceFact })
+	isSevereDecline := func(e Event) bool { return e.healthDecline() > 0 && e.Fact != ToleranceFact }
+	index.isSevere = len(c.ReplacedNodes) > 0 || slices.ContainsFunc(c.Events, isSevereDecline)
 	sets := make(map[lint.Unit][]lint.Set)
 	for _, change := range c.Findings {
 		if !change.IsRegression() && !change.IDRegisteredAgain {

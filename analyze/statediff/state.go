@@ -22,6 +22,8 @@ type State struct {
 	// Documents lists the kinds of the captured documents in sorted order. It is empty if they are
 	// unknown, as in a golden file of an early version.
 	Documents []documents.Kind
+	// PartialTables lists the SQL tables among Documents that lack the rows of some nodes.
+	PartialTables []documents.Kind
 
 	// The remaining fields are nil for a state from a golden file.
 
@@ -72,6 +74,9 @@ func StateOf(r *analyze.Result) *State {
 		state.untrimmed = new(untrimmedSegments(s.Logs))
 	}
 	state.Documents = capturedKinds(s)
+	state.PartialTables = lists.Filter(state.Documents, func(kind documents.Kind) bool {
+		return kind.IsLive() && !s.IsFullyCaptured(kind)
+	})
 	for log := range s.EffectiveMetadata().Logs.All() {
 		state.Chains[log.ID] = log
 	}

@@ -20,7 +20,8 @@ func goldenReviewCommand() commandSpec {
 	flags := goldenFlags("review", boolFlag("force", "write golden files even in CI"), colorFlag())
 	return commandSpec{name: "review", argsUsage: "CAPTURE...", flags: flags, run: func(c *invocation) error {
 		if countStdinArguments(c.Args().Slice()) > 0 {
-			return usageErrorf("golden review reads your answers from standard input, so the capture cannot be -. Use golden accept")
+			return usageErrorf("golden review reads your answers from standard input, " +
+				"so the capture cannot be -. Use golden accept")
 		}
 		return goldenAction(true, runGoldenReview)(c)
 	}}
@@ -115,9 +116,10 @@ func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
 		})
 	}
 	for _, change := range c.Findings {
+		reason := wording.If(change.IDRegisteredAgain, ", the id is registered again")
 		questions = append(questions, reviewQuestion{
 			key:          change.Key(),
-			title:        "finding: " + change.Kind.Label() + wording.If(change.IDRegisteredAgain, ", the id is registered again"),
+			title:        "finding: " + change.Kind.Label() + reason,
 			details:      statediff.PrintableRecord(&change.Record),
 			rule:         change.Rule,
 			needsConsent: isOlder || golden.IsNewError(change),
@@ -161,8 +163,10 @@ func (a *reviewPrompter) reviewCapture(name string, questions []reviewQuestion) 
 		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.title, a.style.Render(q.details)))
 		switch answer := a.readAnswer(q); {
 		case answer != "b":
-			accepted[q.key], asked = answer != "s" && answer != "q", append(asked, i)
-			a.acceptRest, a.skipRest = a.acceptRest || answer == "A", answer == "q"
+			accepted[q.key] = answer != "s" && answer != "q"
+			asked = append(asked, i)
+			a.acceptRest = a.acceptRest || answer == "A"
+			a.skipRest = answer == "q"
 			a.acceptedRules[q.rule] = answer == "ar"
 		case len(asked) > 0:
 			i, asked = asked[len(asked)-1]-1, asked[:len(asked)-1]
@@ -188,8 +192,9 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		if !isTerminal(a.Stdin) { // echo the answer, since no terminal did
 			a.print(escape.Sanitize(answer) + "\n")
 		}
+		needsRule := answer == "ar" || answer == "e"
 		switch rule := rules.Find(q.rule); {
-		case (answer == "ar" || answer == "e") && q.rule == "":
+		case needsRule && q.rule == "":
 			a.print("\nthis difference does not belong to a rule\n")
 		case slices.Contains([]string{"a", "A", "ar", "s", "q", "b"}, answer):
 			return answer
