@@ -11,67 +11,53 @@ import (
 	"testing"
 )
 
-// treeEntry matches a directory in the package tree of architecture.md: its indentation, its name,
-// and the mark of a supported package.
-var treeEntry = regexp.MustCompile(`(?m)^( *)([a-z]+)/ *(\*?)`)
+// quotedPackage matches the name of a package in the tables of architecture.md.
+var quotedPackage = regexp.MustCompile("`((?:analyze|golden|internal|rules|snapshots)(?:/[a-z]+)*)`")
 
-// documentedPackages returns the directories in the package tree of architecture.md, and whether
-// each is part of the supported API.
-func documentedPackages(t *testing.T) map[string]bool {
-	t.Helper()
+// The tables list the packages of the first two levels, each on the right side of the core's border.
+func TestArchitecture_ListsEveryPackage(t *testing.T) {
 	guide, err := os.ReadFile(root + "/docs/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	supported, parent := make(map[string]bool), ""
-	for _, entry := range treeEntry.FindAllStringSubmatch(string(guide), -1) {
-		dir := path.Join(parent, entry[2])
-		if entry[1] == "" {
-			dir, parent = entry[2], entry[2]
-		}
-		supported[dir] = entry[3] != ""
-	}
-	return supported
-}
-
-func TestArchitecture_ListsEveryPackage(t *testing.T) {
-	documented := documentedPackages(t)
-	for dir := range documented {
-		if _, err := os.Stat(path.Join(root, dir)); err != nil {
-			t.Error(err)
+	documented := map[string]bool{".": true}
+	for header, isCore := range map[string]bool{"| core package |": true, "| other package |": false} {
+		_, rest, _ := strings.Cut(string(guide), header)
+		table, _, _ := strings.Cut(rest, "\n\n")
+		for _, match := range quotedPackage.FindAllStringSubmatch(table, -1) {
+			dir := match[1]
+			documented[dir] = true
+			if _, err := os.Stat(path.Join(root, dir)); err != nil {
+				t.Error(err)
+			}
+			if slices.Contains(core, dir) != isCore {
+				t.Errorf("architecture.md lists %s in the wrong table", dir)
+			}
 		}
 	}
 	forEachSourceFile(t, func(name string, _ []byte) {
 		parts := strings.Split(path.Dir(name), "/")
 		dir := path.Join(parts[:min(len(parts), 2)]...)
-		if _, ok := documented[dir]; !ok && dir != "." {
+		if !documented[dir] && path.Base(dir) != "internal" {
 			t.Errorf("architecture.md does not list %s", dir)
-			documented[dir] = false
+			documented[dir] = true
 		}
 	})
 }
 
-func TestSupportedPackages_HaveRunnableExamples(t *testing.T) {
-	tree, checked := os.DirFS(root), 0
-	runnable := regexp.MustCompile(`(?s)\nfunc Example.*\n\t// Output:`)
-	for dir, supported := range documentedPackages(t) {
-		if !supported {
-			continue
+func TestPackages_AreIntroducedInDocFile(t *testing.T) {
+	checked := map[string]bool{".": true}
+	forEachSourceFile(t, func(name string, _ []byte) {
+		dir := path.Dir(name)
+		if checked[dir] {
+			return
 		}
-		checked++
-		names, _ := fs.Glob(tree, dir+"/*_test.go")
-		found := false
-		for _, name := range names {
-			source, err := fs.ReadFile(tree, name)
-			found = found || err == nil && runnable.Match(source)
+		checked[dir] = true
+		source, err := os.ReadFile(path.Join(root, dir, "doc.go"))
+		if err != nil || !strings.Contains(string(source), "// Package "+path.Base(dir)+" ") {
+			t.Errorf("%s has no doc.go with a package comment", dir)
 		}
-		if !found {
-			t.Errorf("%s is a supported package, but has no example with output", dir)
-		}
-	}
-	if checked == 0 {
-		t.Error("architecture.md marks no package as supported")
-	}
+	})
 }
 
 var (

@@ -67,21 +67,32 @@ func forEachSourceFile(t *testing.T, visit func(name string, source []byte)) {
 // Tests are exempt: they may run real rules and import internal/testing.
 func TestImports_RunDownwards(t *testing.T) {
 	forEachSourceFile(t, func(name string, source []byte) {
-		file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ImportsOnly)
-		if err != nil {
-			t.Fatal(err)
-		}
 		own := layerOf(path.Dir(name))
 		if own < 0 {
 			t.Errorf("%s is in none of the top-level folders %v", name, layers)
 		}
-		for _, spec := range file.Imports {
-			imported, _ := strconv.Unquote(spec.Path.Value)
-			if dir, ok := strings.CutPrefix(imported, module+"/"); ok && layerOf(dir) < own {
+		for _, dir := range importedDirs(t, name, source) {
+			if layerOf(dir) < own {
 				t.Errorf("%s imports %s, but imports must run %s", name, dir, strings.Join(layers, " → "))
 			}
 		}
 	})
+}
+
+// importedDirs returns the packages of this module that a Go file imports, relative to its root.
+func importedDirs(t *testing.T, name string, source []byte) (dirs []string) {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ImportsOnly)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, spec := range file.Imports {
+		imported, _ := strconv.Unquote(spec.Path.Value)
+		if dir, ok := strings.CutPrefix(imported, module+"/"); ok {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
 }
 
 func TestProgram_LinksNoTestCode(t *testing.T) {
@@ -100,27 +111,6 @@ func TestProgram_LinksNoTestCode(t *testing.T) {
 	})
 	if linked < 100 {
 		t.Errorf("found only %d packages", linked)
-	}
-}
-
-// A rule states what it needs, and the engine plans. The API for rules therefore depends on the
-// actions, but not on the planner, even indirectly.
-func TestLint_DependsOnActionsButNotOnPlanner(t *testing.T) {
-	config := &packages.Config{Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps, Dir: root}
-	lint, err := packages.Load(config, "./analyze/lint")
-	if err != nil {
-		t.Fatal(err)
-	}
-	const planner = module + "/analyze/remediation"
-	hasActions := false
-	packages.Visit(lint, nil, func(p *packages.Package) {
-		hasActions = hasActions || p.PkgPath == planner+"/actions"
-		if p.Imports[planner] != nil {
-			t.Errorf("%s imports the planner, so package lint depends on it", p.PkgPath)
-		}
-	})
-	if !hasActions {
-		t.Error("package actions is not among the dependencies")
 	}
 }
 

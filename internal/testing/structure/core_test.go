@@ -1,0 +1,88 @@
+package structure
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// core lists the packages of the main job: loading metadata, checking its nodesets, printing the
+// report and comparing it with a golden file.
+var core = []string{
+	"analyze",
+	"analyze/lint",
+	"analyze/message",
+	"analyze/noderefs",
+	"analyze/outcome",
+	"analyze/page",
+	"analyze/remediation/actions",
+	"analyze/remediation/retire",
+	"analyze/report",
+	"analyze/statediff",
+	"golden",
+	"internal/lists",
+	"internal/safefile",
+	"internal/spelling",
+	"internal/wording",
+	"rules/internal/advice",
+	"rules/internal/explains",
+	"rules/internal/phrases",
+	"rules/internal/references",
+	"rules/nodesets",
+	"snapshots",
+	"snapshots/archives",
+	"snapshots/cluster",
+	"snapshots/defaults",
+	"snapshots/documents",
+	"snapshots/internal/sorted",
+	"snapshots/load",
+	"snapshots/text",
+	"snapshots/text/escape",
+}
+
+func TestCore_ImportsOnlyCore(t *testing.T) {
+	exists := make(map[string]bool)
+	forEachSourceFile(t, func(name string, source []byte) {
+		if !slices.Contains(core, path.Dir(name)) {
+			return
+		}
+		exists[path.Dir(name)] = true
+		for _, dir := range importedDirs(t, name, source) {
+			if !slices.Contains(core, dir) {
+				t.Errorf("%s is part of the core, but imports %s", name, dir)
+			}
+		}
+	})
+	for _, dir := range core {
+		if !exists[dir] {
+			t.Errorf("%s is not a package", dir)
+		}
+	}
+}
+
+// The compiler does not notice an exported rule that nothing uses.
+func TestRules_AreAllListed(t *testing.T) {
+	list, err := os.ReadFile(root + "/rules/registry.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	declaration := regexp.MustCompile(`([A-Z]\w*) += (?:&lint\.Rule\{|\w+Rule\()`)
+	checked := 0
+	forEachSourceFile(t, func(name string, source []byte) {
+		if !strings.HasPrefix(name, "rules/") {
+			return
+		}
+		for _, match := range declaration.FindAllStringSubmatch(string(source), -1) {
+			checked++
+			if rule := path.Base(path.Dir(name)) + "." + match[1]; !strings.Contains(string(list), rule+",") {
+				t.Errorf("rules/registry.go does not list %s", rule)
+			}
+		}
+	})
+	if checked == 0 {
+		t.Error("found no rule")
+	}
+}
