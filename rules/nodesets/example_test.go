@@ -1,0 +1,39 @@
+package nodesets_test
+
+import (
+	"fmt"
+	"log"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/golden"
+	"restate-lint/rules/nodesets"
+	"restate-lint/snapshots/load"
+)
+
+// exported has the documents of a real cluster after N4 was removed too early.
+const exported = "../../snapshots/examples/removed-node/after"
+
+// This example is the main job, with the core alone: it loads two files, checks their nodesets, and
+// compares the report with the golden file that was accepted before the removal.
+func Example() {
+	snapshot, err := load.Open(exported+"/nodes_config.json", exported+"/bifrost_config.json")
+	if err != nil {
+		log.Fatal(err)
+	}
+	result := analyze.Check(snapshot, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
+	fmt.Println(result.Outcome.State)
+	for _, finding := range result.Findings {
+		fmt.Printf("%s: %v\n", finding.Fingerprint, finding.Affected)
+	}
+
+	accepted, err := golden.Store{Dir: "testdata"}.Read("before")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(golden.Compare(accepted, golden.FromResult(result)).Summary())
+	// Output:
+	// failed
+	// nodeset-removed-node@node/N4: 6 segments of logs 0-3
+	// the cluster changed; findings: 1 new
+}
