@@ -1,7 +1,3 @@
-// Package analyze is the engine of restate-lint. Check runs lint rules on a capture, and groups their
-// findings into problems. The engine contains no checks: the caller passes them in.
-//
-// Package diagnosis builds on it, and adds the health of the cluster, a plan and a verdict.
 package analyze
 
 import (

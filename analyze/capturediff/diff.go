@@ -1,4 +1,3 @@
-// Package capturediff implements the diff command.
 package capturediff
 
 import (

@@ -1,39 +1,3 @@
-// Package durability determines where the data of each partition exists, and whether a new replica
-// could be built from it. The health assessment, the simulation, the rules and the planners all
-// query this one model.
-//
-// # The model
-//
-// A record of a partition can exist in three places:
-//
-//   - On a log server, until the log is trimmed or the server loses its disk.
-//   - In the newest snapshot, for the workers whose snapshot destination holds that snapshot.
-//   - In a replica: up to its applied LSN while it runs, and up to its durable LSN after a crash.
-//     A worker that leaves a replica set keeps its store, which no table shows.
-//
-// A [Hole] is a range of LSNs that is on no log server. A new replica starts from the newest
-// snapshot and replays the log, so it can be built only if the snapshot covers every hole.
-// Otherwise the data is [AtRisk]. It is [Lost] if no present or former replica can have the records
-// either. The exception is the durability mode replica-set-only, in which Restate trims what all
-// replicas have flushed: see [Partition.TrimmedByDesign].
-//
-// The model describes disks, not processes: it assumes that the disks of unresponsive nodes are
-// intact. Package sim adds which of them can be reached.
-//
-// # What the evidence proves
-//
-// These facts were measured on Restate 1.7.12 and 1.8.1. [Partition.Inferences] names the
-// conclusions that apply to a partition, each with its source.
-//
-//   - The base LSN of the next segment proves how many records a sealed segment had. A log server
-//     that reports no row for a segment may have all of them.
-//   - archived_log_lsn is a cached lower bound for the newest snapshot. It can also outlive its
-//     snapshot, so a captured repository takes precedence.
-//   - durable_log_lsn bounds only the snapshots that the same replica created. Healthy followers
-//     can be at 0, below the trim point.
-//   - A replica that is parked as ahead_of_log proves that its log has lost records.
-//   - A snapshot beyond the tail of its log proves that the cluster was restored from a backup,
-//     unless the snapshot may have been created after the tail was read.
 package durability
 
 import (

@@ -1,8 +1,3 @@
-// Package message is the template language for headlines, findings and remediation steps.
-//
-// A Message keeps a constant Template and its arguments as data until it is printed. Callers can
-// therefore compare and deduplicate messages by meaning, and escape the values that come from a
-// capture.
 package message
 
 import (
@@ -191,7 +186,9 @@ func (t Template) replacePlaceholders(replace func(placeholder string) string) s
 }
 
 func isPlaceholderByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == ' ' || c == '|'
+	isLower := 'a' <= c && c <= 'z'
+	isUpper := 'A' <= c && c <= 'Z'
+	return isLower || isUpper || c == ' ' || c == '|'
 }
 
 // String renders the message, with a space between its statements.
@@ -303,7 +300,8 @@ func (a *Args) describeNetworkPartition() string {
 		}
 		groups = append(groups, "["+names+"]")
 	}
-	return fmt.Sprintf("A network partition splits the cluster into %d groups: %s.", len(groups), strings.Join(groups, ", "))
+	return fmt.Sprintf("A network partition splits the cluster into %d groups: %s.",
+		len(groups), strings.Join(groups, ", "))
 }
 
 // maxGroupNames is the number of nodes that are named for each of three or more components.
@@ -326,7 +324,9 @@ func RangeArgs[ID ~uint32](prefix string, ids []ID) string {
 
 // HasTooManyRanges reports whether RangeArgs omits some of the logs or partitions.
 func (a *Args) HasTooManyRanges() bool {
-	return max(len(wording.FirstRanges(a.Logs, MaxRanges+1)), len(wording.FirstRanges(a.Partitions, MaxRanges+1))) > MaxRanges
+	logs := wording.FirstRanges(a.Logs, MaxRanges+1)
+	partitions := wording.FirstRanges(a.Partitions, MaxRanges+1)
+	return max(len(logs), len(partitions)) > MaxRanges
 }
 
 // IsShellSafeAddress reports whether address is an HTTP or Unix socket address that can be put into

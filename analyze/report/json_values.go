@@ -102,8 +102,16 @@ func NewStep(s actions.Step) Step {
 		checks = append(checks, string(check))
 	}
 	return Step{
-		ID: s.Number, Action: string(s.Action), Args: s.Args, Branch: string(s.Branch), When: s.When.String(), Do: s.Do.String(),
-		Command: s.Command.String(), Warning: s.Warning.String(), Risk: string(s.Risk), Verification: s.Verification.String(),
+		ID:                  s.Number,
+		Action:              string(s.Action),
+		Args:                s.Args,
+		Branch:              string(s.Branch),
+		When:                s.When.String(),
+		Do:                  s.Do.String(),
+		Command:             s.Command.String(),
+		Warning:             s.Warning.String(),
+		Risk:                string(s.Risk),
+		Verification:        s.Verification.String(),
 		Precondition:        s.Precondition.String(),
 		PreconditionCommand: s.PreconditionCommand.String(),
 		Checks:              checks,

@@ -1,14 +1,3 @@
-// Package timeline reconstructs the history of a cluster from its server logs: when nodes were
-// down, when partitions were unavailable, and why.
-//
-// [New] takes the messages that package serverlog parsed. It derives the downtimes of nodes, the
-// gaps in the logs and the leaders of each partition, and from these the outages, the events and a
-// headline. Package format renders the result.
-//
-// Outages are inferred, not measured, and those shorter than about a second are not reported.
-// Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An
-// undetected gap can hide an outage or distort its length, especially before Restate 1.7.4, which
-// was the first release to log its leaders by default.
 package timeline
 
 import (

@@ -1,11 +1,3 @@
-// Package commands implements the command line of restate-lint. It parses flags, loads captures,
-// calls the analysis packages, and writes their results in the requested formats.
-//
-// Each command has its own file, and its help text is in the directory help. A command writes only
-// its result to Stdout; diagnostics go to Stderr. Commands never call os.Exit: they raise the exit
-// code of the invocation, or return an error that carries an exit code.
-//
-// Independent errors are collected in a *multierror.Error, and each is printed as its own message.
 package commands
 
 import (

@@ -1,6 +1,3 @@
-// Package safefile reads and writes files that users edit, commit and merge, such as goldens and
-// configuration files. It provides size-limited reads, atomic writes that stay inside a directory,
-// and detection of merge conflict markers.
 package safefile
 
 import (
@@ -28,7 +25,8 @@ var conflictMarkerPattern = regexp.MustCompile(`(?m)^(<{7}|>{7}|\|{7})([ \r]|$)|
 // text, or 0 if there is none.
 func FindConflictMarker(text []byte) int {
 	// The pattern is slow on a large file.
-	if !slices.ContainsFunc([]byte("<>|="), func(c byte) bool { return bytes.Contains(text, bytes.Repeat([]byte{c}, 7)) }) {
+	hasMarker := func(c byte) bool { return bytes.Contains(text, bytes.Repeat([]byte{c}, 7)) }
+	if !slices.ContainsFunc([]byte("<>|="), hasMarker) {
 		return 0
 	}
 	if at := conflictMarkerPattern.FindIndex(text); at != nil {

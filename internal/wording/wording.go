@@ -1,5 +1,3 @@
-// Package wording formats numbers, lists, durations and shell arguments for English messages. All
-// packages that produce messages share it, so that their output is consistent.
 package wording
 
 import (
@@ -139,7 +137,8 @@ func NounWithIDs[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 // Uncapitalize converts the first letter of text, which must be ASCII, to lower case, unless text
 // begins with a node id or with the name of a product.
 func Uncapitalize(text string) string {
-	if word, _, _ := strings.Cut(text, " "); looksLikeNodeID(strings.TrimRight(word, ",:.")) || word == "Restate" || word == "Kafka" {
+	word, _, _ := strings.Cut(text, " ")
+	if looksLikeNodeID(strings.TrimRight(word, ",:.")) || word == "Restate" || word == "Kafka" {
 		return text
 	}
 	first := min(len(text), 1)

@@ -21,8 +21,11 @@ var AbsentNodeReferenced = &lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 30},
-	Explains: []lint.Explanation{explains.NodeLossCausesOutage, lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node")},
-	Run:      checkAbsentNodeReferenced,
+	Explains: []lint.Explanation{
+		explains.NodeLossCausesOutage,
+		lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node"),
+	},
+	Run: checkAbsentNodeReferenced,
 }
 
 func checkAbsentNodeReferenced(pass *lint.Pass) {
@@ -31,37 +34,49 @@ func checkAbsentNodeReferenced(pass *lint.Pass) {
 	for _, id := range index.ReferencedNodes() {
 		switch refs := index.Lookup(id); {
 		case refs.Nodesets.Count(noderefs.Untrimmed) > 0:
+			continue // RemovedNode or UnknownNode reports it
 		case pass.Snapshot.Nodes.Class(id) == cluster.Unknown:
 			reportUnknownNode(pass, refs)
 		case refs.IsNeeded():
-			uses, at := references.DescribeOtherUses(refs)
-			absence := "was removed too early: "
-			if pass.Snapshot.Nodes.Class(id) == cluster.Unlisted {
-				absence = isUnlisted.One + ": "
-			}
-			pass.ReportAs(lint.Predicate{One: absence + references.FormatDependents(pass, refs, "it")}, lint.Finding{
-				Subject:  lint.Subject{Node: &id},
-				Observed: "still referenced by " + uses,
-				Expected: "no references to a node when it is removed",
-				Why:      "The partitions have fewer replicas than configured, or no leader.",
-				Pos:      at,
-				Evidence: references.RelatedNode(pass, id),
-				Actions:  retire.Node(pass.Snapshot, index, refs),
-			})
+			reportRemovedNode(pass, index, refs)
 		}
 	}
+}
+
+// reportRemovedNode reports a removed node that partitions or an open segment still need.
+func reportRemovedNode(pass *lint.Pass, index *noderefs.Index, refs *noderefs.NodeRefs) {
+	id := refs.ID
+	uses, at := references.DescribeOtherUses(refs)
+	absence := "was removed too early: "
+	if pass.Snapshot.Nodes.Class(id) == cluster.Unlisted {
+		absence = isUnlisted.One + ": "
+	}
+	pass.ReportAs(lint.Predicate{One: absence + references.FormatDependents(pass, refs, "it")}, lint.Finding{
+		Subject:  lint.Subject{Node: &id},
+		Observed: "still referenced by " + uses,
+		Expected: "no references to a node when it is removed",
+		Why:      "The partitions have fewer replicas than configured, or no leader.",
+		Pos:      at,
+		Evidence: references.RelatedNode(pass, id),
+		Actions:  retire.Node(pass.Snapshot, index, refs),
+	})
 }
 
 // reportUnknownNode reports a sequencer, a leader or a replica that is not in the nodes
 // configuration. A leadership pin is harmless, and no node reads a trimmed segment.
 func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
-	segments, partitions := refs.SequencerOf.Filter(noderefs.Untrimmed), lists.SortedUnion(refs.LeaderOf, refs.CurrentReplicaOf, refs.NextReplicaOf)
+	segments := refs.SequencerOf.Filter(noderefs.Untrimmed)
+	partitions := lists.SortedUnion(refs.LeaderOf, refs.CurrentReplicaOf, refs.NextReplicaOf)
 	count := len(segments.Logs()) + len(partitions)
 	if count == 0 {
 		return
 	}
-	users := wording.JoinAnd(phrases.NonEmpty(phrases.Count(segments.Logs(), "log"), wording.NounWithIDs("partition", partitions)))
-	says := lint.Predicate{One: isUnknown.One + ", but " + users + wording.Plural(count, " references it", " reference it")}
+	users := wording.JoinAnd(phrases.NonEmpty(
+		phrases.Count(segments.Logs(), "log"),
+		wording.NounWithIDs("partition", partitions),
+	))
+	verb := wording.Plural(count, " references it", " reference it")
+	says := lint.Predicate{One: isUnknown.One + ", but " + users + verb}
 	pass.ReportAs(says, withUnknownNodeActions(pass, refs, lint.Finding{
 		Subject: lint.Subject{Node: &refs.ID},
 		Observed: wording.Join(phrases.NonEmpty(

@@ -36,7 +36,8 @@ func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 
 // reportPastedMember reports the loglets whose nodesets contain the absent node id.
 func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots.Loglet) {
-	affected := lint.NewSet(lint.SegmentUnit, lists.Map(loglets, func(l *snapshots.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })...)
+	ranges := lists.Map(loglets, func(l *snapshots.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })
+	affected := lint.NewSet(lint.SegmentUnit, ranges...)
 	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], affected.Len()), lint.Finding{
 		Subject:  lint.Subject{Node: &id},
 		Affected: affected,

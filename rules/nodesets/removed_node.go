@@ -1,4 +1,3 @@
-// Package nodesets has the rules that flag nodesets with nodes that are absent from the configuration.
 package nodesets
 
 import (
@@ -26,34 +25,42 @@ var RemovedNode = &lint.Rule{
 	RunPartial: reportPastedMembers(snapshots.Removed, snapshots.Disabled),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
 	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
-	Run: func(pass *lint.Pass) {
-		index := references.Where(pass, func(m cluster.Member) bool { return m.Class.MayBeRemoved() || m.State.HoldsNoData() })
-		for _, id := range index.ReferencedNodes() {
-			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
-				reportRemovedMember(pass, index, refs)
-			}
+	Run:        checkRemovedNode,
+}
+
+func checkRemovedNode(pass *lint.Pass) {
+	index := references.Where(pass, func(m cluster.Member) bool {
+		return m.Class.MayBeRemoved() || m.State.HoldsNoData()
+	})
+	for _, id := range index.ReferencedNodes() {
+		if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
+			reportRemovedMember(pass, index, refs)
 		}
-	},
+	}
 }
 
 // reportRemovedMember reports the segments whose nodesets contain a removed or disabled node. refs
 // is the node's entry in index.
 func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.NodeRefs) {
-	id, placement := refs.ID, references.WorstSegment(refs.Nodesets).Metadata().Placement
+	id := refs.ID
+	placement := references.WorstSegment(refs.Nodesets).Metadata().Placement
+	counts := placement.MemberCounts
 	f := lint.Finding{
 		Observed: fmt.Sprintf("%d of %s left for replication %v",
-			placement.MemberCounts.Effective(), wording.Count(placement.MemberCounts.Distinct, "member"), placement.Replication),
+			counts.Effective(), wording.Count(counts.Distinct, "member"), placement.Replication),
 		Expected: "no removed node in the nodeset of an untrimmed segment",
 		Why:      fmt.Sprintf("The copies of records on %v are out of reach. %s", id, idReuseWarning(id)),
 	}
-	absence, restore := wasRemoved, actions.List{}
+	absence := wasRemoved
+	var restore actions.List
 	switch pass.Snapshot.Nodes.Class(id) {
 	case cluster.Unlisted:
 		absence = isUnlisted
 		f.Why = "The table nodes shows no tombstones: only nodes_config tells a removed node from an unknown one. " +
 			idReuseWarning(id)
 	case cluster.Registered:
-		absence, f.Why = wasDisabled, fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
+		absence = wasDisabled
+		f.Why = fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
 		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id))
 	}
 	if refs.Nodesets.Count(noderefs.Untrimmed) > 0 && pass.WantsDetails() {
@@ -73,7 +80,8 @@ var (
 // reportAbsentMember completes and reports f, which describes the worst segment that has the node of
 // refs in its nodeset. It is the only finding for that node, so it lists the node's other uses too.
 func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.Predicate, f lint.Finding) {
-	f.Subject, f.Pos = lint.Subject{Node: &refs.ID}, references.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
+	f.Pos = references.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
+	f.Subject = lint.Subject{Node: &refs.ID}
 	if node := pass.Snapshot.Nodes.Get(refs.ID); node != nil {
 		f.Subject = lint.NodeSubject(node)
 	}
@@ -81,10 +89,7 @@ func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.P
 	if uses, at := references.DescribeOtherUses(refs); uses != "" {
 		f.AddEvidence(at, "%v is also referenced by %s", refs.ID, uses)
 	}
-	says := lint.Predicate{
-		One:  absence.One + ", but " + wording.CountWithVerb(len(refs.Nodesets), "trimmed log segment", "still lists it", "still list it"),
-		Many: absence.Many + ", but trimmed log segments still list them",
-	}
+	says := stillListed(absence, len(refs.Nodesets))
 	if count := refs.Nodesets.Count(noderefs.Untrimmed); count > 0 {
 		says = stillNeeded(pass, absence, count)
 	}
@@ -97,7 +102,19 @@ func stillNeeded(pass *lint.Pass, absence lint.Predicate, count int) lint.Predic
 	if !pass.IsComplete(documents.BifrostConfig) {
 		segments = "at least " + segments
 	}
-	return lint.Predicate{One: absence.One + ", but " + segments, Many: absence.Many + ", but log segments still need them"}
+	return lint.Predicate{
+		One:  absence.One + ", but " + segments,
+		Many: absence.Many + ", but log segments still need them",
+	}
+}
+
+// stillListed is like stillNeeded, for a node whose segments are all below the trim point.
+func stillListed(absence lint.Predicate, count int) lint.Predicate {
+	segments := wording.CountWithVerb(count, "trimmed log segment", "still lists it", "still list it")
+	return lint.Predicate{
+		One:  absence.One + ", but " + segments,
+		Many: absence.Many + ", but trimmed log segments still list them",
+	}
 }
 
 // idReuseWarning returns the warning for an absent node that segments reference.

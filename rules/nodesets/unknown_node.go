@@ -29,22 +29,28 @@ var UnknownNode = &lint.Rule{
 	RunPartial: reportPastedMembers(snapshots.Unknown, snapshots.RemovedOrUnknown),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 30},
 	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
-	Run: func(pass *lint.Pass) {
-		index := references.Where(pass, func(m cluster.Member) bool { return m.Class == cluster.Unknown || m.WasNeverLogServer() })
-		for _, id := range index.ReferencedNodes() {
-			if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
-				reportUnknownMember(pass, refs)
-			}
-		}
-	},
+	Run:        checkUnknownNode,
 }
 
-// reportUnknownMember reports the segments whose nodesets mean a log server, with the id of refs,
-// that is not in the nodes configuration.
+func checkUnknownNode(pass *lint.Pass) {
+	index := references.Where(pass, func(m cluster.Member) bool {
+		return m.Class == cluster.Unknown || m.WasNeverLogServer()
+	})
+	for _, id := range index.ReferencedNodes() {
+		if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
+			reportUnknownMember(pass, refs)
+		}
+	}
+}
+
+// reportUnknownMember reports the segments whose nodesets contain the id of refs, for which the
+// nodes configuration has no log server.
 func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	segment := references.WorstSegment(refs.Nodesets)
 	placement := segment.Metadata().Placement
-	responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool { return m.CanRespond() && !m.WasNeverLogServer() })
+	responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
+		return m.CanRespond() && !m.WasNeverLogServer()
+	})
 	f := lint.Finding{
 		Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
 			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
@@ -52,7 +58,10 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	}
 	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {
 		f.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."
-		says := lint.Predicate{One: "has a reused id and was never a log server", Many: "have reused ids and were never log servers"}
+		says := lint.Predicate{
+			One:  "has a reused id and was never a log server",
+			Many: "have reused ids and were never log servers",
+		}
 		reportAbsentMember(pass, refs, says, f)
 		return
 	}
@@ -63,9 +72,7 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 // withUnknownNodeActions returns f with the actions of the unknown node of refs.
 func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
 	s := pass.Snapshot
-	inUse := s.Origin.NodesVersionInUse
-	if document := s.Document(documents.NodesConfig); document != nil &&
-		(inUse == 0 || inUse > document.Version) && refs.ID > s.Nodes.MaxID() {
+	if mayHaveJoinedLater(s, refs.ID) {
 		f.Why += " The node may also have joined after the nodes configuration was captured."
 		f.Actions = actions.List{advice.RecaptureNodes}
 	}
@@ -75,4 +82,15 @@ func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Fin
 		f.Actions = append(f.Actions, retire.Segments(s, segments)...)
 	}
 	return f
+}
+
+// mayHaveJoinedLater reports whether the node id may have joined after the nodes configuration was
+// exported. Restate assigns ids in ascending order, and each join raises the document's version.
+func mayHaveJoinedLater(s *snapshots.Snapshot, id cluster.NodeID) bool {
+	document := s.Document(documents.NodesConfig)
+	if document == nil || id <= s.Nodes.MaxID() {
+		return false
+	}
+	inUse := s.Origin.NodesVersionInUse // 0 if unknown
+	return inUse == 0 || inUse > document.Version
 }

@@ -137,7 +137,8 @@ const (
 
 // Equal reports whether two steps have the same action, instruction, command and warning.
 func (s Step) Equal(other Step) bool {
-	return s.Action == other.Action && s.Do.Equal(other.Do) && s.Command.Equal(other.Command) && s.Warning.Equal(other.Warning)
+	return s.Action == other.Action &&
+		s.Do.Equal(other.Do) && s.Command.Equal(other.Command) && s.Warning.Equal(other.Warning)
 }
 
 // StepText holds the parts of a Step as rendered text.

@@ -1,4 +1,3 @@
-// Package retire lists the actions that end the references to a node. It needs only metadata.
 package retire
 
 import (
@@ -7,6 +6,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -26,7 +26,7 @@ func PartitionsOf(s *snapshots.Snapshot, logs []cluster.LogID) (ids []cluster.Pa
 	for _, log := range logs {
 		ids = append(ids, s.Partitions.IDOfLog(log))
 	}
-	return sortedUnique(ids)
+	return lists.SortedUnion(ids)
 }
 
 // Segments returns the actions that take segments out of their chains: the logs whose open
@@ -35,17 +35,17 @@ func Segments(s *snapshots.Snapshot, segments noderefs.Segments) actions.List {
 	if len(segments) == 0 {
 		return nil
 	}
-	return append(actions.MoveLogWrites.UnlessEmpty(message.Logs(segments.Filter(noderefs.Open).Logs()...)), TrimAction(s, segments.Logs()...))
+	return append(moveWrites(segments), TrimAction(s, segments.Logs()...))
 }
 
 // Node returns the actions that remove all references to a node, so that other nodes lead and
 // run its partitions and no log segment depends on it. refs is the node's entry in index.
 func Node(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs) actions.List {
-	replicas := sortedUnique(slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf))
+	replicas := slices.Concat(refs.CurrentReplicaOf, refs.NextReplicaOf)
 	list := slices.Concat(
 		actions.UnpinLeader.UnlessEmpty(message.Partitions(refs.PinnedLeaderOf...)),
 		actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(refs.FrozenLeaderOf...)),
-		actions.MoveLogWrites.UnlessEmpty(message.Logs(slices.Concat(refs.Nodesets, refs.SequencerOf).Filter(noderefs.Open).Logs()...)),
+		moveWrites(slices.Concat(refs.Nodesets, refs.SequencerOf)),
 	)
 	if len(replicas) > 0 {
 		list = append(list, actions.AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
@@ -56,6 +56,8 @@ func Node(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs)
 	return list
 }
 
-func sortedUnique[ID ~uint32](ids []ID) []ID {
-	return slices.Compact(slices.Sorted(slices.Values(ids)))
+// moveWrites returns the action that gives a new segment to each log whose open one is among
+// segments. The list is empty if there is no such log.
+func moveWrites(segments noderefs.Segments) actions.List {
+	return actions.MoveLogWrites.UnlessEmpty(message.Logs(segments.Filter(noderefs.Open).Logs()...))
 }

@@ -1,5 +1,3 @@
-// Package facts renders what the program decided, without any sentence, for golden files that a
-// change of wording must not affect.
 package facts
 
 import (

@@ -27,9 +27,11 @@ func Unrepairable(sentence message.Template) actions.Action {
 
 // ForbidRestarts returns action with a warning against restarting node, or any node if it is nil.
 func ForbidRestarts(action actions.Action, node *snapshots.Node) actions.Action {
-	action.Warning, action.Risk = message.New("Do not restart any node until the metadata is repaired."), actions.RiskRestart
+	action.Warning = message.New("Do not restart any node until the metadata is repaired.")
+	action.Risk = actions.RiskRestart
 	if node != nil {
-		action.Warning, action.Args = message.New("Do not start or restart {} until the metadata is repaired.", node), message.Nodes(node.ID)
+		action.Warning = message.New("Do not start or restart {} until the metadata is repaired.", node)
+		action.Args = message.Nodes(node.ID)
 	}
 	return action
 }

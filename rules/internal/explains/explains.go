@@ -7,7 +7,8 @@ var (
 	// NodeLossCausesOutage and NodeLossAffectsNodesets are declared by every rule about a node that
 	// no longer does its work.
 	NodeLossCausesOutage = lint.Explain(lint.FixedByRepair,
-		"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen", "replica-not-ready")
+		"metadata-quorum", "replication-unsatisfiable", "log-not-writable",
+		"partition-not-working", "policy-frozen", "replica-not-ready")
 	NodeLossAffectsNodesets = lint.Explain(lint.SameNode, "segment-under-replicated", "role-state-mismatch")
 
 	// BlocksReconfiguration is declared by the rules whose findings keep the cluster from opening

@@ -25,20 +25,22 @@ func To(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 	return index
 }
 
-// Where is like ReferencesTo, for the nodes for which want is true, including those that
+// Where is like To, for the nodes for which want is true, including those that
 // are not in the nodes configuration.
 func Where(pass *lint.Pass, want func(cluster.Member) bool) *noderefs.Index {
 	nodes := pass.Snapshot.Nodes
-	var unwanted cluster.IDMap[cluster.NodeID, bool] // asked for each member of each segment
+	// The search asks about each member of each segment, so decide the known nodes in advance.
+	var unwanted cluster.IDMap[cluster.NodeID, bool]
 	for node := range nodes.All() {
 		unwanted.Set(node.ID, !want(nodes.Member(node.ID)))
 	}
-	index := noderefs.Find(pass.Snapshot, func(id cluster.NodeID) bool { return !unwanted.Get(id) && want(nodes.Member(id)) })
+	isWanted := func(id cluster.NodeID) bool { return !unwanted.Get(id) && want(nodes.Member(id)) }
+	index := noderefs.Find(pass.Snapshot, isWanted)
 	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
 	return index
 }
 
-// DescribeOtherUses is like DescribeReferences without the nodesets, and returns the position of one
+// DescribeOtherUses is like Describe without the nodesets, and returns the position of one
 // reference. uses is "" if there is none.
 func DescribeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) {
 	others := *refs
@@ -71,11 +73,17 @@ func Describe(n *noderefs.NodeRefs) (text string, related []lint.Evidence) {
 	var uses []string
 	if open := n.Nodesets.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", ""))
-		related = append(related, lint.Evidence{Message: "an open segment with the node in its nodeset", Pos: open[0].MemberPos(n.ID)})
+		related = append(related, lint.Evidence{
+			Message: "an open segment with the node in its nodeset",
+			Pos:     open[0].MemberPos(n.ID),
+		})
 	}
 	if sealed := n.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
 		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
-		related = append(related, lint.Evidence{Message: "a sealed segment with the node in its nodeset", Pos: sealed[0].MemberPos(n.ID)})
+		related = append(related, lint.Evidence{
+			Message: "a sealed segment with the node in its nodeset",
+			Pos:     sealed[0].MemberPos(n.ID),
+		})
 	}
 	if open := n.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", " as sequencer"))

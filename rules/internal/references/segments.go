@@ -22,7 +22,8 @@ func MembersOf(pass *lint.Pass, segment noderefs.Segment) []cluster.Member {
 
 // RelatedMembers returns the positions in the nodes configuration of the members for which want is
 // true.
-func RelatedMembers(pass *lint.Pass, members []cluster.Member, want func(cluster.Member) bool) (related []lint.Evidence) {
+func RelatedMembers(pass *lint.Pass, members []cluster.Member, want func(cluster.Member) bool) []lint.Evidence {
+	var related []lint.Evidence
 	for _, member := range lists.Filter(members, want) {
 		related = append(related, RelatedNode(pass, member.Node)...)
 	}
@@ -34,7 +35,8 @@ func RelatedMembers(pass *lint.Pass, members []cluster.Member, want func(cluster
 func SegmentSet(segments noderefs.Segments) lint.Set {
 	ranges := make([]lint.Range, len(segments))
 	for i, segment := range segments {
-		if ranges[i] = lint.SegmentRange(segment.ID(), 0); segment.State == noderefs.Trimmed {
+		ranges[i] = lint.SegmentRange(segment.ID(), 0)
+		if segment.State == noderefs.Trimmed {
 			ranges[i].Severity = lint.Note
 		}
 	}
@@ -48,14 +50,20 @@ func SegmentsTitle(segments lint.Set, singular, plural string) string {
 
 // WorstSegment returns the first of segments that is above the trim point, or else the first.
 func WorstSegment(segments noderefs.Segments) noderefs.Segment {
-	return segments[max(0, slices.IndexFunc(segments, func(s noderefs.Segment) bool { return s.State != noderefs.Trimmed }))]
+	for _, segment := range segments {
+		if segment.State != noderefs.Trimmed {
+			return segment
+		}
+	}
+	return segments[0]
 }
 
 // WithSegments completes f, a finding about the durability of segments whose details describe
 // WorstSegment. It adds the affected set, the trim point, and the action to retire the segments.
 func WithSegments(pass *lint.Pass, f lint.Finding, segments noderefs.Segments) lint.Finding {
 	worst := WorstSegment(segments)
-	if f.Affected = SegmentSet(segments); len(segments) > 1 {
+	f.Affected = SegmentSet(segments)
+	if len(segments) > 1 {
 		f.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
 	}
 	if point := worst.Log.TrimPoint; worst.State == noderefs.Trimmed {

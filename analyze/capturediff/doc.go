@@ -1,0 +1,2 @@
+// Package capturediff implements the diff command.
+package capturediff

@@ -1,0 +1,4 @@
+// Package lint is the framework that checks are written against. A Rule declares a check, a Pass
+// gives the rule access to a capture and collects its findings, and a Finding is one diagnostic.
+// Package rules contains the checks, and package analyze runs them.
+package lint

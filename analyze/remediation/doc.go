@@ -1,0 +1,11 @@
+// Package remediation plans the steps that an operator takes to repair a cluster.
+//
+// The conditions of a cluster, the findings of rules and the commands call for actions: entries of a
+// catalog, with the nodes, logs or partitions that they apply to. NewPlan merges and orders
+// them into one Plan, of which each of them gets its part.
+//
+// Each action that can do harm declares its preconditions and its effect. The planner runs the plan
+// on a model of the cluster, and inserts the steps that establish or check a precondition. If there
+// are none, the plan says what remains unrepaired. A step that stops or restarts nodes warns of what
+// becomes unavailable meanwhile.
+package remediation
