@@ -25,6 +25,9 @@ type Verdict struct {
 	Punctuation rune
 	// Explanation has at most two sentences: the state of the cluster, and its cause.
 	Explanation string
+	// Cause is the part of the verdict that says why it is no all-clear, such as "N1 and N2 are
+	// down". It stands alone, and has no final period. It has no meaning if Severity is 0.
+	Cause string
 	// Caveats are the other sentences that a reader must not miss: what would cause harm, what the
 	// capture does not show, and faults that no error or warning reports. It may be empty.
 	Caveats string

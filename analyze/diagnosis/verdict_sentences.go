@@ -70,8 +70,23 @@ func composeVerdict(label string, sentences []sentence) Verdict {
 		}
 	}
 	v := newVerdict(label, joinSentences(explanation))
+	v.Cause = strings.TrimSuffix(causeAmong(sentences), ".")
 	v.Caveats, v.Details = wording.Capitalize(joinSentences(caveats)), wording.Capitalize(joinSentences(details))
 	return v
+}
+
+// causeAmong returns the first of sentences, which are sorted by rank, that names a fault or an
+// error. If none does, it returns the first sentence, or "" if there is none.
+func causeAmong(sentences []sentence) string {
+	for _, s := range sentences {
+		if s.rank != rankState && s.rank != rankConsequence && s.topic <= lint.TopicFault {
+			return s.text
+		}
+	}
+	if len(sentences) == 0 {
+		return ""
+	}
+	return sentences[0].text
 }
 
 // joinSentences joins sentences in the order of their topics. It capitalizes all but the first, and
@@ -92,5 +107,6 @@ func joinSentences(sentences []sentence) string {
 
 // newVerdict returns a verdict whose text is the label, a colon and the explanation, with a period.
 func newVerdict(label, explanation string) Verdict {
-	return Verdict{Label: label, Punctuation: ':', Explanation: strings.TrimSuffix(explanation, ".") + "."}
+	clause := strings.TrimSuffix(explanation, ".")
+	return Verdict{Label: label, Punctuation: ':', Explanation: clause + ".", Cause: clause}
 }

@@ -594,7 +594,7 @@ func assertWellFormedMarkdown(t *testing.T, out []byte, report *checkRun) {
 			}
 		case *tables.Table:
 			width := node.FirstChild().ChildCount()
-			if width != 3 {
+			if width != 3 && width != 5 { // the status of a cluster, or several captures
 				t.Errorf("a table of %d columns", width)
 			}
 		}

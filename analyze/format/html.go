@@ -116,7 +116,7 @@ type htmlPrinter struct {
 type htmlArticle struct {
 	Name, Anchor, Verdict string
 	Colour                page.Style
-	StatusRank            int
+	row                   fleetRow
 	HTML                  template.HTML
 }
 
@@ -171,7 +171,7 @@ func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 		Map:        newHTMLMap(r),
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
-	c.StatusRank = int(r.Verdict.Severity)
+	c.row = newFleetRow(r)
 	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), diagnosis.VerdictStyles[r.Verdict.Severity]
 	c.Headline = page.Join(colourLabel(c.Verdict, c.Colour), wording.JoinNonEmpty(" ", r.Verdict.AfterLabel(), r.Verdict.Caveats))
 	for i := range c.StatusRows {
@@ -258,7 +258,7 @@ func (p *htmlPrinter) finish(total *report.Tally) error {
 		notices.AddLine(page.Red.Span(escape.Sanitize(remark.String())))
 	}
 	p.Blocks = notices.Blocks
-	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.StatusRank - a.StatusRank })
+	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return worstFirst(a.row, b.row) })
 	p.Title = wording.Count(total.Captures, "capture")
 	if len(p.Clusters) == 1 {
 		p.Title = p.Clusters[0].Verdict + " · " + p.Clusters[0].Name

@@ -2,12 +2,13 @@ package format
 
 import (
 	"bytes"
-	"cmp"
 	"io"
 	"slices"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
@@ -36,7 +37,7 @@ var markdownFormat = Format{
 }
 
 // A pagePrinter prints reports as text or Markdown. The terminal report on a single capture is
-// written immediately. Other reports are buffered and sorted with the least healthy cluster first.
+// written immediately. Several captures are printed at the end, as a table with the worst first.
 type pagePrinter struct {
 	page.Options
 	w      io.Writer
@@ -46,7 +47,9 @@ type pagePrinter struct {
 	// limited in size unless ShowAll is set.
 	isComment        bool
 	isStandardOutput bool
-	entries          []captureEntry
+	rows             []fleetRow
+	reports          []captureReport
+	hidesDetails     bool // the report of some capture would add to its row
 }
 
 func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer, Options) Printer {
@@ -57,32 +60,19 @@ func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer,
 }
 
 const (
-	maxCommentBytes    = 50_000 // GitHub limits a comment to 65,536 characters
-	maxCommentCaptures = 100
-	screenLines        = 24 // the height of a standard terminal
+	maxCommentBytes = 50_000 // GitHub limits a comment to 65,536 characters
+	screenLines     = 24     // the height of a standard terminal
 )
 
-// A captureEntry holds the summary line of one capture and its rendered report. report is nil for a
-// healthy capture among several.
-type captureEntry struct {
-	report.Tally
-	name       string
-	verdict    diagnosis.Verdict
-	statusRank int
-	report     []byte
+// A captureReport is the rendered report of one capture, with the row by which it is sorted.
+type captureReport struct {
+	row      fleetRow
+	rendered []byte
 }
 
 func (p *pagePrinter) printResult(r *diagnosis.Result) error {
-	content := &page.Page{Options: p.Options, IsComment: p.isComment}
-	if p.MultipleCaptures || p.isComment {
-		content.AddBlankLine()
-	}
-	if p.MultipleCaptures {
-		content.AddHeading(2, page.Bold.TerminalSpan("== "), page.Bold.Span(r.Name.String()), page.Bold.TerminalSpan(" =="))
-	}
-	diagnosis.AddResult(content, r)
-	report.AddMissingMetadata(content, r.Coverage)
 	if !p.MultipleCaptures && !p.isComment {
+		content := p.resultPage(r)
 		if p.Width > 0 && bytes.Count(p.render(content), []byte("\n")) > screenLines {
 			// the first verdict has scrolled out of view
 			content.AddParagraph(diagnosis.StyledVerdict(r.Verdict))
@@ -90,38 +80,68 @@ func (p *pagePrinter) printResult(r *diagnosis.Result) error {
 		_, err := p.w.Write(p.render(content))
 		return err
 	}
-	e := captureEntry{name: r.Name.String(), verdict: r.Verdict, statusRank: diagnosis.StatusRank(r.Health)}
-	e.Add(&r.Result)
-	if !p.MultipleCaptures || p.ShowAll || e.verdict.Severity > 0 || len(report.VisibleProblems(p.Options, &r.Result)) > 0 || e.Crashed > 0 {
-		e.report = p.render(content)
+	row := newFleetRow(r)
+	hasDetails := row.cause != "" || len(report.VisibleProblems(p.Options, &r.Result)) > 0
+	if p.showsReport(r, hasDetails) {
+		p.reports = append(p.reports, captureReport{row, p.render(p.resultPage(r))})
+	} else if hasDetails {
+		p.hidesDetails = true
 	}
-	p.entries = append(p.entries, e)
+	p.rows = append(p.rows, row)
 	return nil
 }
 
-// finish writes the buffered reports and the totals. Terminal output omits unused
-// configuration entries, which are already on standard error. It does name a configuration that
-// hides problems, so that the reader knows why they are absent.
+// showsReport reports whether the whole report of r is printed, and not only its row.
+// hasDetails is false for an all-clear without visible findings.
+func (p *pagePrinter) showsReport(r *diagnosis.Result, hasDetails bool) bool {
+	if p.ShowAll || !p.MultipleCaptures {
+		return true
+	}
+	isSuppressed := func(f lint.Finding) bool { return f.Suppressed != nil }
+	if p.ShowSuppressed && slices.ContainsFunc(r.Findings, isSuppressed) {
+		return true
+	}
+	// The reader of a comment cannot run the command again. The findings in a configuration file
+	// are lines to edit, for which the table has no column.
+	needsDetails := p.isComment || r.Health.Basis == health.ConfigFilesOnly
+	return needsDetails && hasDetails
+}
+
+func (p *pagePrinter) resultPage(r *diagnosis.Result) *page.Page {
+	content := &page.Page{Options: p.Options, IsComment: p.isComment}
+	if p.MultipleCaptures || p.isComment {
+		content.AddBlankLine()
+	}
+	if p.MultipleCaptures {
+		name := page.Bold.Span(r.Name.String())
+		content.AddHeading(2, page.Bold.TerminalSpan("== "), name, page.Bold.TerminalSpan(" =="))
+	}
+	diagnosis.AddResult(content, r)
+	report.AddMissingMetadata(content, r.Coverage)
+	return content
+}
+
+// finish writes the table, the buffered reports and the totals. Text omits unused configuration
+// entries, which are already on standard error. It does name a configuration that hides problems,
+// so that the reader knows why they are absent.
 func (p *pagePrinter) finish(total *report.Tally) error {
-	slices.SortStableFunc(p.entries, func(a, b captureEntry) int {
-		return -cmp.Or(cmp.Compare(a.verdict.Severity, b.verdict.Severity), cmp.Compare(a.statusRank, b.statusRank),
-			cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
-	})
-	out, foot := p.render(p.headerPage(total)), &page.Page{Options: p.Options}
-	for i, e := range p.entries {
-		if p.isComment && !p.ShowAll && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > maxCommentBytes {
-			foot.AddSection(wording.Count(len(p.entries)-i, "more capture") + " omitted for length")
+	for _, f := range total.Failures {
+		p.rows = append(p.rows, newFailureRow(f))
+	}
+	slices.SortFunc(p.rows, worstFirst)
+	slices.SortFunc(p.reports, func(a, b captureReport) int { return worstFirst(a.row, b.row) })
+	out := p.render(p.headerPage(total))
+	foot := &page.Page{Options: p.Options}
+	for i, next := range p.reports {
+		if p.isComment && !p.ShowAll && i > 0 && len(out)+len(next.rendered) > maxCommentBytes {
+			foot.AddSection(wording.Count(len(p.reports)-i, "more capture") + " omitted for length")
 			break
 		}
-		out = append(out, e.report...)
-	}
-	if p.MultipleCaptures && len(p.entries) > 0 {
-		foot.AddParagraph(wording.Count(total.Captures, "capture"), ": ", total.FormatFindings(p.MinSeverity), " · ",
-			total.FormatOutcomes())
+		out = append(out, next.rendered...)
 	}
 	// Standard error has the failures too, and says it all if nothing else was checked.
 	isRedundant := p.isStandardOutput && total.Captures == 0
-	if !p.isComment && !isRedundant {
+	if !p.isComment && !isRedundant && !p.hasTable() {
 		for _, f := range total.Failures {
 			foot.AddLine(page.Red.Span("NOT CHECKED"), ": ", f.Capture.String(), ": ", f.Reason).NoWrap = true
 		}
@@ -135,14 +155,20 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 		}
 	}
 	foot.AddListSection("Configuration notices", p.TruncateList(remarks, report.MaxGapsShown))
+	if p.hasTable() {
+		hint := wording.If(p.hidesDetails, " Use --all for details.")
+		foot.AddParagraph(fleetSummary(p.rows, total.FormatSuppressed()), hint).NoWrap = p.Width == 0
+	}
 	_, err := p.w.Write(append(out, p.render(foot)...))
 	return err
 }
 
-// headerPage returns the content that precedes the reports: the headline of a comment, and a
-// summary line for each of several captures.
+func (p *pagePrinter) hasTable() bool { return p.MultipleCaptures && len(p.rows) > 0 }
+
+// headerPage returns the content that precedes the reports: the headline of a comment, and the
+// table of several captures.
 func (p *pagePrinter) headerPage(total *report.Tally) *page.Page {
-	head := &page.Page{Options: p.Options}
+	head := &page.Page{Options: p.Options, IsComment: p.isComment}
 	if p.isComment {
 		found := total.FormatFindings(p.MinSeverity)
 		if total.Captures == 0 {
@@ -150,20 +176,9 @@ func (p *pagePrinter) headerPage(total *report.Tally) *page.Page {
 		}
 		head.AddHeading(1, "restate-lint: ", found)
 	}
-	width := 0
-	for _, e := range p.entries {
-		width = max(width, len(e.verdict.Label)+1)
-	}
-	for i, e := range p.entries {
-		if p.isComment && !p.ShowAll && i == maxCommentCaptures {
-			head.AddBullet(0, "… and ", wording.GroupDigits(len(p.entries)-i), " more")
-			break
-		} else if p.MultipleCaptures {
-			summary := e.name + ": " + e.verdict.Explanation
-			head.AddItem(0, width, diagnosis.VerdictStyles[e.verdict.Severity].Span(e.verdict.Label), summary).Truncate = true
-		}
-	}
-	if p.isComment {
+	if p.hasTable() {
+		addFleetTable(head, p.rows)
+	} else if p.isComment {
 		var failures []string
 		for _, f := range total.Failures {
 			failures = append(failures, f.Capture.String()+": "+f.Reason)

@@ -25,8 +25,7 @@ type Options struct {
 	// ShowAllMissingDocuments names every missing document, including the optional ones that are
 	// normally not mentioned for a healthy cluster.
 	ShowAllMissingDocuments bool
-	// MultipleCaptures starts the output with a summary line for each capture, and puts the name of
-	// its capture above each report.
+	// MultipleCaptures prints a table with a row for each capture. ShowAll adds their reports.
 	MultipleCaptures bool
 	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int
@@ -79,9 +78,10 @@ type Block struct {
 	// Indent and LabelWidth are the block's indentation and the width of its label column, in
 	// terminal columns.
 	Indent, LabelWidth int
-	// A body that exceeds the terminal width is wrapped, unless NoWrap keeps it on one line or
-	// Truncate shortens it.
-	NoWrap, Truncate bool
+	// NoWrap keeps a body that exceeds the terminal width on one line.
+	NoWrap bool
+	// WrapsLastColumn is set for a table whose last column has prose, which a terminal may wrap.
+	WrapsLastColumn bool
 	// IsExcerptOfPlan is true if Steps are those of one finding. A step that is not in the numbered
 	// plan of the report then gets a dash instead of a number.
 	IsExcerptOfPlan bool

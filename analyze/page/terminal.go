@@ -33,7 +33,7 @@ func (s *terminalWriter) writeBlock(b *Block) {
 	}
 	switch {
 	case b.Kind == TableBlock:
-		s.writeTable(b.Header, b.Rows)
+		s.writeTable(b.Header, b.Rows, b.WrapsLastColumn)
 	case b.Kind == StatusBlock:
 		s.writeStatusRows(b.StatusRows)
 	case b.Kind == StepsBlock:
@@ -45,8 +45,6 @@ func (s *terminalWriter) writeBlock(b *Block) {
 		}
 	case b.Kind == EventsBlock:
 		s.writeEvents(b.Events.Rows())
-	case b.Truncate:
-		s.writeLine(prefix + TerminalWidths.Truncate(text, max(s.lineWidth()-DisplayWidth(prefix), 40), "…"))
 	case b.NoWrap, b.Kind == HeadingBlock:
 		s.writeLine(strings.TrimRight(prefix+text, " "))
 	default:
@@ -56,16 +54,23 @@ func (s *terminalWriter) writeBlock(b *Block) {
 
 // writeTable writes a table with aligned columns. On a terminal, cells that do not fit are written
 // below their row. Otherwise each row stays on one line, so that tools like grep can filter it.
-func (s *terminalWriter) writeTable(head []string, rows [][]string) {
+func (s *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastColumn bool) {
 	all := append([][]string{head}, rows...)
 	var widths []int // widths of the columns that fit, including the padding after each
 	used := 0
+	lastStart := 0 // the screen column at which the last column begins
 	for k := range head {
 		widest := slices.MaxFunc(all, func(a, b []string) int { return DisplayWidth(a[k]) - DisplayWidth(b[k]) })
+		lastStart = used + 2
 		used += DisplayWidth(widest[k]) + 2
 		if s.Width == 0 || used <= s.Width || k == 0 {
 			widths = append(widths, DisplayWidth(widest[k])+2)
 		}
+	}
+	onlyLastOverflows := len(widths) == len(head)-1
+	if wrapsLastColumn && onlyLastOverflows && s.Width-lastStart >= minWrappedColumnWidth {
+		s.writeWrappedRows(all, widths)
+		return
 	}
 	for i, row := range all {
 		var line, rest []string
@@ -79,6 +84,23 @@ func (s *terminalWriter) writeTable(head []string, rows [][]string) {
 		s.writeLine("  " + strings.TrimRight(strings.Join(line, ""), " "))
 		if len(rest) > 0 {
 			s.writeWrapped("      ", strings.Join(rest, " · "))
+		}
+	}
+}
+
+// minWrappedColumnWidth is the narrowest column of a table in which text is wrapped.
+const minWrappedColumnWidth = 24
+
+// writeWrappedRows writes rows whose last cell is wrapped. widths are those of the other columns.
+func (s *terminalWriter) writeWrappedRows(rows [][]string, widths []int) {
+	for _, row := range rows {
+		prefix := "  "
+		for k, width := range widths {
+			prefix += PadRight(row[k], width)
+		}
+		for _, line := range Wrap(row[len(widths)], s.Width-DisplayWidth(prefix)) {
+			s.writeLine(prefix + line)
+			prefix = blankPrefix(prefix)
 		}
 	}
 }

@@ -62,9 +62,7 @@ func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
 			found = page.Join(found, wording.If(len(found) > 0, ", "), count)
 		}
 	}
-	suppressed := wording.JoinNonEmpty(", ",
-		wording.If(t.Suppressed > 0, wording.Count(t.Suppressed, "suppressed finding")),
-		wording.If(t.partlySuppressed > 0, wording.Count(t.partlySuppressed, "partly suppressed finding")))
+	suppressed := t.FormatSuppressed()
 	switch {
 	case len(found) > 0:
 		notShown := wording.If(hidden > 0, " ("+wording.GroupDigits(hidden)+" not shown)")
@@ -75,6 +73,13 @@ func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
 		return page.Join("nothing found in what could be read")
 	}
 	return page.Join(page.Green.Span("nothing found"))
+}
+
+// FormatSuppressed returns "2 suppressed findings, 1 partly suppressed finding", or "" for none.
+func (t *Tally) FormatSuppressed() string {
+	return wording.JoinNonEmpty(", ",
+		wording.If(t.Suppressed > 0, wording.Count(t.Suppressed, "suppressed finding")),
+		wording.If(t.partlySuppressed > 0, wording.Count(t.partlySuppressed, "partly suppressed finding")))
 }
 
 // FormatGrouping returns "grouped from 9 findings", or "" if each problem is one finding.

@@ -1,0 +1,229 @@
+package format
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+)
+
+const (
+	// maxFleetRows is the number of rows after which the table omits captures that passed without
+	// an error.
+	maxFleetRows = 50
+	// maxCommentRows and maxCommentTableBytes limit the table in a comment, whatever it omits.
+	maxCommentRows       = 100
+	maxCommentTableBytes = 20_000
+	// maxNamesInSummary limits the captures that the last line names.
+	maxNamesInSummary = 5
+)
+
+// A fleetRow is what a report on several captures keeps of each. Its strings are sanitized.
+type fleetRow struct {
+	name    string
+	outcome outcome.Outcome
+	// availability and data are empty if the input describes no cluster.
+	availability health.Service
+	data         health.Data
+	isRead       bool // rules were run on the input
+	// isRiskSuppressed is diagnosis.Result.IsDataRiskSuppressed.
+	isRiskSuppressed bool
+	severity         lint.Severity // of the verdict
+	errors, warnings int           // problems, as the verdict counts them
+	cause            string
+}
+
+func newFleetRow(r *diagnosis.Result) fleetRow {
+	row := fleetRow{
+		name:             r.Name.String(),
+		outcome:          r.Outcome,
+		isRead:           true,
+		isRiskSuppressed: r.IsDataRiskSuppressed,
+		severity:         r.Verdict.Severity,
+		cause:            describeCause(r),
+	}
+	if r.Health.Basis != health.ConfigFilesOnly {
+		row.availability = r.Health.Availability
+		row.data = r.Health.Data
+	}
+	for _, problem := range r.Problems {
+		switch problem.Severity {
+		case lint.Error:
+			row.errors++
+		case lint.Warning:
+			row.warnings++
+		}
+	}
+	return row
+}
+
+// describeCause returns what is wrong with r, or "" for an all-clear. It adds the outcome and its
+// reason unless the other columns imply them.
+func describeCause(r *diagnosis.Result) string {
+	cause := wording.If(r.Verdict.Severity > 0, r.Verdict.Cause)
+	failedOnError := r.Outcome.State == outcome.Failed && r.Verdict.Severity == lint.Error
+	switch {
+	case r.Outcome.State == outcome.Passed, failedOnError && r.Outcome.IsComplete():
+		return cause
+	case r.Verdict.Severity == lint.Note: // the verdict only says that something is unknown
+		return r.Outcome.String()
+	}
+	return wording.JoinNonEmpty("; ", cause, r.Outcome.String())
+}
+
+// newFailureRow returns the row of an input on which no rule was run.
+func newFailureRow(f analyze.CaptureFailure) fleetRow {
+	return fleetRow{name: f.Capture.String(), outcome: f.Outcome(), cause: f.Outcome().String()}
+}
+
+// An urgency is the first criterion by which captures are sorted.
+type urgency int
+
+const (
+	urgencyNone urgency = iota
+	urgencyNotChecked
+	urgencyFailed
+	urgencyDataLoss
+	urgencyOutage
+)
+
+func (row fleetRow) urgency() urgency {
+	switch {
+	case row.availability == health.Outage:
+		return urgencyOutage
+	case row.data == health.Lost:
+		return urgencyDataLoss
+	case row.errors > 0 || row.outcome.State == outcome.Failed:
+		return urgencyFailed
+	case row.outcome.State == outcome.NotChecked:
+		return urgencyNotChecked
+	}
+	return urgencyNone
+}
+
+// harm ranks the state of the cluster. Any danger to data outweighs reduced availability.
+func (row fleetRow) harm() (rank int) {
+	switch {
+	case row.data == health.Lost:
+		rank = 4
+	case row.isAtRisk():
+		rank = 2
+	}
+	if row.availability == health.Degraded {
+		rank++
+	}
+	return rank
+}
+
+func (row fleetRow) isAtRisk() bool { return row.data == health.AtRisk && !row.isRiskSuppressed }
+
+// worstFirst is the order of captures in the text, Markdown and HTML reports.
+func worstFirst(a, b fleetRow) int {
+	return cmp.Or(
+		cmp.Compare(b.urgency(), a.urgency()),
+		cmp.Compare(b.severity, a.severity),
+		cmp.Compare(b.harm(), a.harm()),
+		cmp.Compare(b.errors, a.errors),
+		cmp.Compare(b.warnings, a.warnings),
+		cmp.Compare(a.name, b.name),
+	)
+}
+
+var fleetHeader = []string{"CAPTURE", "AVAILABILITY", "DATA", "ERRORS", "CAUSE"}
+
+// cells returns the values of the columns in fleetHeader.
+func (row fleetRow) cells() []string {
+	data := string(row.data)
+	if row.data == health.AtRisk {
+		data = "at risk" + wording.If(row.isRiskSuppressed, " (suppressed)")
+	}
+	errors := wording.If(row.isRead, wording.GroupDigits(row.errors))
+	cells := []string{row.name, string(row.availability), data, errors, row.cause}
+	for i := range cells {
+		cells[i] = cmp.Or(cells[i], "-")
+	}
+	return cells
+}
+
+// addFleetTable adds the table of rows, which must be sorted by worstFirst.
+func addFleetTable(p *page.Page, rows []fleetRow) {
+	table := p.AddBlock(page.Block{Kind: page.TableBlock, Header: fleetHeader, WrapsLastColumn: true})
+	size := 0
+	for i, row := range rows {
+		size += len(row.name) + len(row.cause)
+		isRestHarmless := row.urgency() == urgencyNone
+		exceedsScreen := isRestHarmless && i >= maxFleetRows
+		isLong := i >= maxCommentRows || size > maxCommentTableBytes
+		exceedsComment := p.IsComment && isLong
+		isOmitted := exceedsScreen || exceedsComment
+		if isOmitted && !p.ShowAll {
+			rest := wording.GroupDigits(len(rows) - i)
+			p.AddIndented(2, "… and ", rest, " more", wording.If(isRestHarmless, " that passed"))
+			return
+		}
+		table.Rows = append(table.Rows, row.cells())
+	}
+}
+
+// fleetSummary returns a sentence such as "50 captures: 4 outages. 9 failed, 40 passed, 1 not
+// checked (c12)." suppressed describes the suppressed findings, and may be empty.
+func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
+	count := func(matches func(fleetRow) bool) (n int) {
+		for _, row := range rows {
+			if matches(row) {
+				n++
+			}
+		}
+		return n
+	}
+	summary := page.Join(wording.Count(len(rows), "capture"), ": ")
+	// "No outage" would be an all-clear, which a capture without live state cannot give.
+	if outages := count(func(row fleetRow) bool { return row.availability == health.Outage }); outages > 0 {
+		summary = page.Join(summary, page.Red.Span(wording.Count(outages, "outage")))
+	} else {
+		summary = page.Join(summary, "no outage found")
+	}
+	add := func(label string, matches func(fleetRow) bool) {
+		if n := count(matches); n > 0 {
+			summary = page.Join(summary, ", ", wording.GroupDigits(n), " ", label)
+		}
+	}
+	add("degraded", func(row fleetRow) bool { return row.availability == health.Degraded })
+	add("of unknown availability", func(row fleetRow) bool { return row.availability == health.ServiceUnknown })
+	add("with data lost", func(row fleetRow) bool { return row.data == health.Lost })
+	add("with data at risk", fleetRow.isAtRisk)
+
+	failed := count(func(row fleetRow) bool { return row.outcome.State == outcome.Failed })
+	passed := count(func(row fleetRow) bool { return row.outcome.State == outcome.Passed })
+	outcomes := wording.JoinNonEmpty(", ",
+		wording.If(failed > 0, wording.GroupDigits(failed)+" failed"),
+		wording.GroupDigits(passed)+" passed",
+		describeUnchecked(rows))
+	return page.Join(summary, ". ", wording.JoinNonEmpty("; ", outcomes, suppressed), ".")
+}
+
+// describeUnchecked returns "2 not checked (a, b)", or "" if there is no such row.
+func describeUnchecked(rows []fleetRow) string {
+	var names []string
+	for _, row := range rows {
+		if row.outcome.State == outcome.NotChecked {
+			names = append(names, row.name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	slices.Sort(names)
+	list := strings.Join(names[:min(len(names), maxNamesInSummary)], ", ")
+	if rest := len(names) - maxNamesInSummary; rest > 0 {
+		list += " and " + wording.GroupDigits(rest) + " more"
+	}
+	return wording.GroupDigits(len(names)) + " not checked (" + list + ")"
+}

@@ -1,0 +1,56 @@
+package format_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/snapshots/text"
+)
+
+func TestFleetTable_OmitsOnlyCapturesThatPassed(t *testing.T) {
+	outcomes := []outcome.Outcome{outcome.Pass(), outcome.Fail("x"), outcome.Unchecked(outcome.Inconclusive, "y")}
+	healthy := smallResult(t)
+	var fleet []*diagnosis.Result
+	for i := range 180 {
+		r := *healthy
+		r.Name = text.Untrusted(fmt.Sprintf("c%03d", i))
+		r.Outcome = outcomes[i%3]
+		fleet = append(fleet, &r)
+	}
+	table := string(renderTextReport(t, page.Options{MultipleCaptures: true}, fleet...))
+	all := string(renderTextReport(t, page.Options{MultipleCaptures: true, ShowAll: true}, fleet...))
+	for _, r := range fleet {
+		row := "\n  " + r.Name.String()
+		if strings.Contains(table, row) == (r.Outcome.State == outcome.Passed) || !strings.Contains(all, row) {
+			t.Errorf("%s (%v) is wrongly shown or omitted", r.Name, r.Outcome)
+		}
+	}
+	for _, want := range []string{
+		"… and 60 more that passed\n",
+		"60 failed, 60 passed, 60 not checked (c002, c005, c008, c011, c014 and 55 more).",
+	} {
+		if !strings.Contains(table, want) {
+			t.Errorf("no %q in\n%s", want, table)
+		}
+	}
+}
+
+func TestFleetTable_WrapsCauseWithoutCuttingIt(t *testing.T) {
+	r := smallResult(t)
+	r.Outcome = outcome.Fail(strings.Repeat("several words ", 15) + "end")
+	for _, width := range []int{40, 80, 160} {
+		table := string(renderTextReport(t, page.Options{MultipleCaptures: true, Width: width}, r))
+		if !strings.Contains(strings.Join(strings.Fields(table), " "), r.Outcome.Reason) {
+			t.Errorf("the cause is not whole in %d columns:\n%s", width, table)
+		}
+		for line := range strings.SplitSeq(table, "\n") {
+			if page.DisplayWidth(line) > width {
+				t.Errorf("%q exceeds %d columns", line, width)
+			}
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package commands_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testpath"
+)
+
+// chdirToFleet changes to a directory with the archives fleet/a.tar.gz to fleet/g.tar.gz. All but
+// the first two are opened only when their turn comes: c is truncated, and e has two captures.
+func chdirToFleet(t *testing.T) {
+	t.Helper()
+	dir := t.TempDir()
+	must := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	healthy := testpath.Module("snapshots/examples/removed-node/before")
+	atRisk := testpath.Module("snapshots/examples/removed-node/after")
+	for name, source := range map[string]string{
+		"a/capture": healthy,
+		"b/capture": atRisk,
+		"d/capture": healthy,
+		"e/capture": healthy,
+		"e/later":   atRisk,
+		"f/capture": testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead"),
+		"g/capture": healthy,
+	} {
+		must(os.CopyFS(filepath.Join(dir, name), os.DirFS(source)))
+	}
+	t.Chdir(dir)
+	must(errors.Join(os.Mkdir("fleet", 0o700), os.MkdirAll("c/capture", 0o700)))
+	must(os.WriteFile("c/capture/notes.txt", make([]byte, 5000), 0o600))
+	for _, name := range strings.Fields("a b c d e f g") {
+		must(packArchive("fleet/"+name+".tar.gz", name+"/."))
+	}
+	info, err := os.Stat("fleet/c.tar.gz")
+	must(err)
+	must(os.Truncate("fleet/c.tar.gz", info.Size()-10))
+}
+
+// firstGroups returns the first group of each match of pattern in text.
+func firstGroups(pattern, text string) (groups []string) {
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		groups = append(groups, match[1])
+	}
+	return groups
+}
+
+func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
+	chdirToFleet(t)
+	want := strings.Fields("f.tar.gz b.tar.gz e.tar.gz/later c.tar.gz a.tar.gz d.tar.gz e.tar.gz/capture g.tar.gz")
+	code, table, stderr := runCLI(t, nil, "check", "fleet/...")
+	if code != 3 || !strings.Contains(stderr, "c.tar.gz: the archive is truncated") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+	if got := firstGroups(`(?m)^  ([a-g]\S+)`, table); !slices.Equal(got, want) {
+		t.Errorf("the rows are %v, want %v", got, want)
+	}
+	for _, pattern := range []string{
+		`\A  CAPTURE .*\n(.+\n){8}\n8 captures: 1 outage, .* 3 failed, 4 passed, 1 not checked \(c.tar.gz\).*\n\z`,
+		`f.tar.gz +outage .*N3.* and .*N5.* are down\n`,
+		`b.tar.gz +unknown +at risk +1 +nodesets reference N4 \(removed\)\n`,
+		`c.tar.gz +- +- +- +not checked: the archive is truncated\n`,
+		`a.tar.gz +unknown +\w+ +0 +-\n`,
+	} {
+		if !regexp.MustCompile(pattern).MatchString(table) {
+			t.Errorf("no match for %s in\n%s", pattern, table)
+		}
+	}
+
+	checked := slices.DeleteFunc(want, func(name string) bool { return name == "c.tar.gz" })
+	for flag, pattern := range map[string]string{
+		"--all":         `(?m)^== (.*) ==$`,
+		"--format=html": `<li><a href="#capture-\d+">([^<]+)`,
+	} {
+		_, report, _ := runCLI(t, nil, "check", flag, "fleet/...")
+		if got := firstGroups(pattern, report); !slices.Equal(got, checked) {
+			t.Errorf("%s has the captures %v, want %v", flag, got, checked)
+		}
+	}
+}
+
+// What an archive holds is known only after the search, but decides which golden files are in use.
+func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
+	chdirToFleet(t)
+	run := func(want int, arguments string) {
+		t.Helper()
+		code, stdout, stderr := runCLI(t, nil, strings.Fields(arguments)...)
+		files, _ := filepath.Glob("goldens/e.tar.gz/*")
+		if code != want || len(files) != 2 {
+			t.Fatalf("%s: exit code %d, golden files %v\n%s%s", arguments, code, files, stdout, stderr)
+		}
+	}
+	if err := errors.Join(os.Rename("fleet/c.tar.gz", "truncated"), os.Remove("fleet/f.tar.gz")); err != nil {
+		t.Fatal(err)
+	}
+	run(0, "golden accept --force --allow-new-errors --prune fleet/...")
+	run(0, "golden check fleet/...")
+	if err := os.Rename("truncated", "fleet/e.tar.gz"); err != nil {
+		t.Fatal(err)
+	}
+	run(3, "golden check fleet/...")
+	run(3, "golden accept --force --prune fleet/...")
+}
