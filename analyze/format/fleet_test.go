@@ -2,10 +2,12 @@ package format_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/format"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/snapshots/text"
@@ -51,6 +53,19 @@ func TestFleetTable_WrapsCauseWithoutCuttingIt(t *testing.T) {
 			if page.DisplayWidth(line) > width {
 				t.Errorf("%q exceeds %d columns", line, width)
 			}
+		}
+	}
+}
+
+func TestPrinter_WritesEachResultAtOnce(t *testing.T) {
+	for _, f := range format.Formats() {
+		if !slices.Contains([]string{"ndjson", "json", "junit"}, f.Name) {
+			continue
+		}
+		var out strings.Builder
+		err := f.NewPrinter(&out, format.Options{}).Result(smallResult(t))
+		if err != nil || !strings.Contains(out.String(), `"small"`) {
+			t.Errorf("%s wrote %q: %v", f.Name, &out, err)
 		}
 	}
 }

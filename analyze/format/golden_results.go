@@ -84,7 +84,11 @@ func writeGoldenJUnit(t page.Options, w io.Writer, verdicts []GoldenResult) erro
 		}
 		suite.add(test)
 	}
-	return writeJUnit(w, Options{}, []junitSuite{suite}, nil)
+	out := &junitWriter{w: w}
+	if err := out.add(suite); err != nil {
+		return err
+	}
+	return out.finish()
 }
 
 // plainDifference renders the difference in v as text without colours, or returns "" if v has none.

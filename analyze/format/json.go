@@ -1,17 +1,14 @@
 package format
 
 import (
-	"bufio"
-	"bytes"
-	"fmt"
 	"io"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -24,40 +21,65 @@ var jsonFormat = Format{
 	WriteAnswer:   func(w io.Writer, _ Options, a page.Answer) error { return a.WriteJSON(w) },
 }
 
-// newJSONPrinter returns a Printer that writes a report.Report. It encodes each result at once,
-// in its final indentation, and keeps only the bytes, so the snapshot can be freed.
-func newJSONPrinter(w io.Writer, options Options) (p Printer) {
-	const listIndent, resultIndent = "  ", "    "
-	var results [][]byte
-	p.Result = func(r *diagnosis.Result) error {
-		text, err := escape.MarshalJSON(diagnosis.NewResultJSON(r), resultIndent, "  ")
-		if err == nil {
-			results = append(results, text)
-		}
+// A jsonPrinter writes a Report. It writes each result at once, and keeps none.
+type jsonPrinter struct {
+	w          io.Writer
+	tool       analyze.Tool
+	hasResults bool
+}
+
+func newJSONPrinter(w io.Writer, options Options) Printer {
+	p := &jsonPrinter{w: w, tool: options.Tool}
+	return Printer{p.printResult, p.finish}
+}
+
+// frame returns the text of the report before and after the elements of Report.Captures. head does
+// not depend on total.
+func (p *jsonPrinter) frame(total *report.Tally) (head, tail string, err error) {
+	empty, err := escape.MarshalJSON(Report{
+		SchemaVersion: analyze.SchemaVersion,
+		Tool:          p.tool,
+		Captures:      []diagnosis.ResultJSON{},
+		Failures:      lists.Map(total.Failures, report.NewFailure),
+		ConfigNotices: total.Remarks,
+		Summary:       report.Summary(total.Summary),
+	}, "", "  ")
+	const listStart = `"captures": [` // no JSON string can contain this, because of the quotes
+	head, tail, _ = strings.Cut(string(empty), listStart)
+	return head + listStart, tail, err
+}
+
+func (p *jsonPrinter) printResult(r *diagnosis.Result) error {
+	const indent = "    "
+	result, err := escape.MarshalJSON(diagnosis.NewResultJSON(r), indent, "  ")
+	if err != nil {
 		return err
 	}
-	p.End = func(total *report.Tally) error {
-		frame, err := escape.MarshalJSON(Report{
-			SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []diagnosis.ResultJSON{},
-			Failures:      lists.Map(total.Failures, report.NewFailure),
-			ConfigNotices: total.Remarks, Summary: report.Summary(total.Summary),
-		}, "", "  ")
+	before := ","
+	if !p.hasResults {
+		before, _, err = p.frame(new(report.Tally))
 		if err != nil {
 			return err
 		}
-		// The results go into the empty list. No string can contain its key, because of the quotes.
-		const listStart = `"captures": [`
-		head, tail, _ := bytes.Cut(frame, []byte(listStart))
-		out := bufio.NewWriter(w) // keeps the first error for Flush
-		_, _ = fmt.Fprintf(out, "%s%s", head, listStart)
-		for i, result := range results {
-			_, _ = fmt.Fprint(out, wording.If(i > 0, ","), "\n", resultIndent)
-			_, _ = out.Write(result)
-		}
-		_, _ = fmt.Fprintf(out, "%s%s\n", wording.If(len(results) > 0, "\n"+listIndent), tail)
-		return out.Flush()
 	}
-	return p
+	p.hasResults = true
+	if _, err := io.WriteString(p.w, before+"\n"+indent); err != nil {
+		return err
+	}
+	_, err = p.w.Write(result)
+	return err
+}
+
+func (p *jsonPrinter) finish(total *report.Tally) error {
+	before, tail, err := p.frame(total)
+	if err != nil {
+		return err
+	}
+	if p.hasResults {
+		before = "\n  "
+	}
+	_, err = io.WriteString(p.w, before+tail+"\n")
+	return err
 }
 
 // A Report holds the results of one run on any number of captures.

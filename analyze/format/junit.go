@@ -18,15 +18,11 @@ import (
 // junitFormat writes a test suite for each capture, with one test for the cluster status and one
 // for each rule. A capture that could not be checked gets a test error, so that it is not mistaken
 // for a pass.
-var junitFormat = Format{Name: "junit", Usage: "JUnit XML, for test reports", makePrinter: collectingPrinter(junitSuites, writeJUnit)}
+var junitFormat = Format{Name: "junit", Usage: "JUnit XML, for test reports", makePrinter: newJUnitPrinter}
 
 type (
-	junitReport struct {
-		XMLName xml.Name     `xml:"testsuites"`
-		Name    string       `xml:"name,attr"`
-		Suites  []junitSuite `xml:"testsuite"`
-	}
 	junitSuite struct {
+		XMLName  xml.Name    `xml:"testsuite"`
 		Name     string      `xml:"name,attr"`
 		Tests    int         `xml:"tests,attr"`
 		Failures int         `xml:"failures,attr"`
@@ -52,7 +48,7 @@ type (
 	}
 )
 
-func junitSuites(_ Options, r *diagnosis.Result, notes []captureNote) []junitSuite {
+func newJUnitSuite(r *diagnosis.Result, notes []captureNote) junitSuite {
 	suite := junitSuite{Name: r.Name.String()}
 	for _, n := range notes {
 		test := junitCase{Class: junitClassEscaper.Replace(suite.Name), Name: n.name}
@@ -76,7 +72,7 @@ func junitSuites(_ Options, r *diagnosis.Result, notes []captureNote) []junitSui
 	for i := range r.Outcomes {
 		suite.add(junitRuleCase(r, &r.Outcomes[i], problems))
 	}
-	return []junitSuite{suite}
+	return suite
 }
 
 // junitClassEscaper turns a capture name into a JUnit class name. It replaces dots, because report
@@ -155,10 +151,41 @@ func junitFindings(findings []*lint.Finding) string {
 	return text.String()
 }
 
-func writeJUnit(w io.Writer, _ Options, suites []junitSuite, _ *report.Tally) error {
-	text, err := xml.MarshalIndent(junitReport{Name: "restate-lint", Suites: suites}, "", "  ")
-	if err == nil {
-		_, err = io.WriteString(w, xml.Header+string(text)+"\n")
+func newJUnitPrinter(w io.Writer, _ Options) Printer {
+	out := &junitWriter{w: w}
+	return Printer{
+		Result: func(r *diagnosis.Result) error { return out.add(newJUnitSuite(r, captureNotes(r))) },
+		End: func(total *report.Tally) error {
+			for _, f := range total.Failures {
+				r := failureResult(f)
+				if err := out.add(newJUnitSuite(r, outcomeNotes(r))); err != nil {
+					return err
+				}
+			}
+			return out.finish()
+		},
 	}
+}
+
+const junitStart = xml.Header + `<testsuites name="restate-lint">`
+
+// A junitWriter writes a JUnit report, one suite at a time.
+type junitWriter struct {
+	w         io.Writer
+	hasSuites bool
+}
+
+func (j *junitWriter) add(suite junitSuite) error {
+	text, err := xml.MarshalIndent(suite, "  ", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(j.w, "%s%s\n", wording.If(!j.hasSuites, junitStart+"\n"), text)
+	j.hasSuites = true
+	return err
+}
+
+func (j *junitWriter) finish() error {
+	_, err := io.WriteString(j.w, wording.If(!j.hasSuites, junitStart)+"</testsuites>\n")
 	return err
 }

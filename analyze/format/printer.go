@@ -79,11 +79,16 @@ func collectingPrinter[T any](
 		}
 		p.End = func(total *report.Tally) error {
 			for _, f := range total.Failures {
-				r := &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path, Outcome: f.Outcome()}}
+				r := failureResult(f)
 				items = append(items, itemsOf(options, r, outcomeNotes(r))...)
 			}
 			return write(w, options, items, total)
 		}
 		return p
 	}
+}
+
+// failureResult returns a result with only the name, the path and the outcome of f.
+func failureResult(f analyze.CaptureFailure) *diagnosis.Result {
+	return &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path, Outcome: f.Outcome()}}
 }
