@@ -3,6 +3,7 @@ package commands_test
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -109,4 +110,37 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 	}
 	run(3, "golden check fleet/...")
 	run(3, "golden accept --force --prune fleet/...")
+}
+
+// Both ways of splitting a fleet in the guide must report each archive exactly once.
+func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
+	requireTool(t, "xargs")
+	guide, err := os.ReadFile(testpath.Module("docs/fleets.md"))
+	scripts := firstGroups("(?s)```bash\n(.*?)```", string(guide))
+	if err != nil || len(scripts) != 2 {
+		t.Fatalf("found %d scripts: %v", len(scripts), err)
+	}
+	chdirToFleet(t)
+	const distribute = "cd fleet; mkdir 0 1; rm e.*; mv [abc].* 0; mv [dfg].* 1"
+	if err := exec.Command("sh", "-ec", distribute).Run(); err != nil {
+		t.Fatal(err)
+	}
+	for _, script := range scripts {
+		var got []string
+		for _, job := range []string{"0", "1"} {
+			command := exec.Command("sh", "-c", script) //nolint:gosec // the script comes from this repository
+			command.Env = append(os.Environ(), "JOBS=2", "JOB="+job, "GROUP="+job)
+			output, _ := command.CombinedOutput() // some captures fail
+			file := "results/" + job + ".ndjson"
+			rows, err := os.ReadFile(file)
+			if err := errors.Join(err, os.Remove(file)); err != nil {
+				t.Fatalf("%v\n%s", err, output)
+			}
+			got = append(got, slices.Compact(firstGroups(`"capture":"(\w)`, string(rows)))...)
+		}
+		slices.Sort(got)
+		if strings.Join(got, "") != "abcdfg" {
+			t.Errorf("got the captures %v from\n%s", got, script)
+		}
+	}
 }
