@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
-	"restate-lint/rules"
+	"restate-lint/analyze/ruledocs"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -51,9 +51,9 @@ func TestRules_ListAndExplanationGoldens(t *testing.T) {
 		golden, format string
 		answer         page.Answer
 	}{
-		{"rules.txt", "text", rules.PrintableList(nil, sampleRules, len(sampleRules))},
-		{"rules.json", "json", rules.PrintableList(nil, sampleRules, len(sampleRules))},
-		{"explain.txt", "text", rules.PrintableDocs(sampleRules[0])}, {"explain.md", "markdown", rules.PrintableDocs(sampleRules[0])},
+		{"rules.txt", "text", ruledocs.PrintableList(nil, sampleRules, len(sampleRules))},
+		{"rules.json", "json", ruledocs.PrintableList(nil, sampleRules, len(sampleRules))},
+		{"explain.txt", "text", ruledocs.Printable(sampleRules[0])}, {"explain.md", "markdown", ruledocs.Printable(sampleRules[0])},
 	} {
 		formats := format.AnswerFormats()
 		var out bytes.Buffer

@@ -14,9 +14,9 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/analyze/ruledocs"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/rules"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -42,7 +42,7 @@ func sarifText(text string) sarifObject { return sarifObject{"text": text} }
 // sarifRule returns the reporting descriptor of a rule. It contains no captured text, so nothing
 // needs escaping.
 func sarifRule(rule *lint.Rule) sarifObject {
-	explained := rules.PrintableDocs(rule).ToPage(page.Options{})
+	explained := ruledocs.Printable(rule).ToPage(page.Options{})
 	return sarifObject{
 		"id":                   rule.ID,
 		"shortDescription":     sarifText(wording.Capitalize(rule.Summary)),

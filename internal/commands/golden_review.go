@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/wording"
@@ -201,7 +202,7 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 		case answer == "e" && rule == nil:
 			a.print("\nthis version of restate-lint has no rule " + displayName(q.rule) + "\n")
 		case answer == "e":
-			a.print("\n" + a.style.Render(rules.PrintableDocs(rule)))
+			a.print("\n" + a.style.Render(ruledocs.Printable(rule)))
 		case answer == "?":
 			a.print("\n" + reviewHelp)
 		default:

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
@@ -29,7 +30,7 @@ func runRules(c *invocation) error {
 	if err != nil {
 		return err
 	}
-	return c.writeAnswer(rules.PrintableList(profile, selected, len(rules.All())))
+	return c.writeAnswer(ruledocs.PrintableList(profile, selected, len(rules.All())))
 }
 
 func explainCommand() commandSpec {
@@ -43,9 +44,9 @@ func runExplain(c *invocation) error {
 	case c.Bool("all") && c.Args().Present():
 		return usageErrorf("explain takes a RULE or --all, not both")
 	case c.Bool("all") && c.hasOutputFormat("markdown"):
-		return c.writeAnswer(rules.PrintableReference(all))
+		return c.writeAnswer(ruledocs.PrintableReference(all))
 	case c.Bool("all"):
-		return c.writeAnswer(rules.PrintableDocs(all...))
+		return c.writeAnswer(ruledocs.Printable(all...))
 	case !c.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
@@ -53,5 +54,5 @@ func runExplain(c *invocation) error {
 	if err != nil {
 		return usageErrors("", err)
 	}
-	return c.writeAnswer(rules.PrintableDocs(matched...))
+	return c.writeAnswer(ruledocs.Printable(matched...))
 }
