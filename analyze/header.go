@@ -116,7 +116,7 @@ func ListNodeNames(s *snapshots.Snapshot) (names []NodeName) {
 }
 
 func countInventory(s *snapshots.Snapshot) Inventory {
-	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1}
+	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1, Release: s.Release()}
 	if s.Nodes != nil {
 		counts.Nodes = s.Nodes.Len()
 		for node := range s.Nodes.All() {

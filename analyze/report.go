@@ -192,6 +192,8 @@ type Inventory struct {
 	Releases []cluster.Release
 	// ReleasesUnknown is true if a registered node does not report its release
 	ReleasesUnknown bool
+	// Release is the result of snapshots.Snapshot.Release.
+	Release cluster.ReleaseRange
 }
 
 // A NodeName is the node-name of a node.

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -209,6 +210,8 @@ func couldChangeVerdict(r *Result, kind documents.Kind) bool {
 		return cachedMetadataNotice(r) == ""
 	case c.Basis != health.Observed:
 		return false
+	case (kind == documents.LiveConfig || kind == documents.LiveLoglets) && !r.Inventory.Release.MayHave(cluster.NodeTables):
+		return false // no capture of this release has the table
 	case kind == documents.SnapshotRepository:
 		return StatusRank(c) > 0 && len(c.SnapshotCoverage.Unknown) > 0 && len(c.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:

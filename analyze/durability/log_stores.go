@@ -2,6 +2,7 @@ package durability
 
 import (
 	"slices"
+	"sync"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -56,6 +57,7 @@ type storeHistory struct {
 	empty []cluster.LogletID
 	// truncated are the segments of which the server lacks records that its own node sequenced.
 	truncated      []cluster.LogletID
+	mayBeNeeded    bool // the other members may have too few copies of a segment in empty
 	sequencedEmpty bool // the node sequenced one of the segments in empty
 	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
 	restored       bool // the server still knows the start of a segment in truncated
@@ -70,7 +72,8 @@ type storeHistory struct {
 // servers. A server that has no record of any sealed segment was therefore emptied or absent, and
 // it cannot have been absent if it sequenced one of them. A single segment proves nothing, since
 // sealing does not wait for the last server, and neither do segments with a replication factor of
-// 1. Newer records do not clear a server, which may have received them after the loss.
+// 1. Newer records do not clear a server, which may have received them after the loss. A server that
+// may have been absent is under suspicion only if the others may lack the copies that are required.
 func inspectLogStores(s *evidence.Capture) LogStores {
 	stores := LogStores{
 		Damaged:         make(map[cluster.NodeID][]cluster.LogletID),
@@ -102,7 +105,7 @@ func inspectLogStores(s *evidence.Capture) LogStores {
 			stores.Damaged[id], stores.Restored[id] = sortedUnion(h.truncated), true
 		case len(h.truncated) > 0, looksEmptied && h.sequencedEmpty:
 			stores.Damaged[id] = sortedUnion(h.truncated, h.empty)
-		case looksEmptied:
+		case looksEmptied && h.mayBeNeeded:
 			stores.PossiblyEmptied[id] = sortedUnion(h.empty)
 		}
 	}
@@ -117,6 +120,7 @@ func inspectLog(
 ) {
 	trimPoint := TrimPoint(s, log)
 	lacksOlder := make(map[cluster.NodeID]bool)
+	sequencers := make(map[cluster.GenerationalNodeID]bool) // of the segments so far
 	for i := range log.Segments {
 		segment := &log.Segments[i]
 		records, isNeeded := sealedRange(log, i, trimPoint)
@@ -131,6 +135,8 @@ func inspectLog(
 				}
 			}
 		}
+		sequencers[segment.Sequencer] = true
+		isReplicated := sync.OnceValue(func() bool { return isFullyReplicated(s, segment, records, sequencers) })
 		for _, row := range rows {
 			id := row.Node.ID
 			h, isMember := histories[id], slices.Contains(segment.Placement.Nodeset, id)
@@ -148,10 +154,30 @@ func inspectLog(
 				h.hasOldRecords = h.hasOldRecords || !lacksOlder[id]
 			case isNeeded && isMember && segment.Placement.Replication.Copies() > 1:
 				h.empty, lacksOlder[id] = append(h.empty, segment.Loglet), true
+				h.mayBeNeeded = h.mayBeNeeded || !isReplicated()
 				h.sequencedEmpty = h.sequencedEmpty || segment.Sequencer.ID == id
 			}
 		}
 	}
+}
+
+// isFullyReplicated reports whether the log servers that hold all records of a sealed segment
+// satisfy its replication. sequencers are the processes that sequenced it or an earlier segment.
+//
+// The tail of a server shows only that it has the last records, which sealing copies: with Restate
+// 1.8.1, one that had been down lacked 63 of 70 records below its tail. Unless the segment has
+// only a few records, a server therefore counts only if it cannot have been stopped meanwhile.
+func isFullyReplicated(
+	s *evidence.Capture, segment *snapshots.Segment, records Range, sequencers map[cluster.GenerationalNodeID]bool,
+) bool {
+	count := uint64(records.Last-segment.BaseLSN) + 1
+	holdsAll := make(map[cluster.NodeID]bool)
+	for _, row := range s.Live.LogletWorkers(segment) {
+		wasUp := row.Node.Generation == 1 || row.Node.ID == segment.Sequencer.ID || sequencers[row.Node]
+		holdsAll[row.Node.ID] = uint64(row.LocalTail) > count && (wasUp || count <= maxSequencerLag)
+	}
+	checker := cluster.NewChecker(s.Nodes.Members(segment.Placement.Nodeset), segment.Placement.Replication)
+	return checker.WriteQuorum(func(member cluster.Member) bool { return holdsAll[member.Node] })
 }
 
 // lacksOwnRecords reports whether the log server of row lacks records of segment that its own node

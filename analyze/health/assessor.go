@@ -156,8 +156,10 @@ func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
 		if loss.IsCertain() {
 			st.critical[id] = true
 		}
+		isQuorumInDoubt := a.evidence.HasStaleMemberStates() && a.evidence.IsVoter(id)
 		for effect := range loss.Effects {
-			if effect.Before == sim.Yes && (effect.After.Worst == sim.No || isKnown(effect.Part)) {
+			isAtRisk := isKnown(effect.Part) && !isQuorumInDoubt
+			if effect.Before == sim.Yes && (effect.After.Worst == sim.No || isAtRisk) {
 				st.critical[id], fragile[effect.Part] = true, true
 			}
 		}

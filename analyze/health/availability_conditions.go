@@ -104,6 +104,9 @@ func (a *assessor) addUnprovenAllClear() {
 		c.Cause = causePartitionsUnobserved
 	case a.status.Basis == Observed && a.hasUnknownPlacement && a.predatesReplicaSets():
 		c.Cause = causeReleaseTooOld
+	case a.status.Basis == Observed && a.evidence.Release().MayHave(cluster.IngressNeedsRole) &&
+		len(a.upNodesWithRole(cluster.RoleHTTPIngress)) == 0:
+		c.Cause = causeNoIngress
 	default:
 		return
 	}

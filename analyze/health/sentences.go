@@ -96,6 +96,9 @@ func sayConfigurationOnly(_ *Status, c *Condition) message.Message {
 	if c.count == 0 {
 		return message.New("No Restate server was recognized in these files.")
 	}
+	if c.Cause == causeReleaseTooOld {
+		return message.New("The names and the defaults of settings were not checked: they are known only for Restate 1.5 and newer.")
+	}
 	return message.New("This is the configuration of {}, which does not show the state of the cluster.",
 		wording.Plural(c.count, "a server", wording.Count(c.count, "server")))
 }
@@ -181,7 +184,9 @@ func sayAvailabilityUnknown(st *Status, c *Condition) message.Message {
 	case c.Cause == causePartitionsUnobserved:
 		template = partitionsUnobservedText
 	case c.Cause == causeReleaseTooOld:
-		template = "The capture does not show where the partitions are placed: Restate 1.3 and older do not record that."
+		template = "The nodesets were checked, but restate-lint judges availability only for Restate 1.4 and newer."
+	case c.Cause == causeNoIngress:
+		template = unknown + "the cluster accepts requests: since Restate 1.5, that takes a node with the http-ingress role."
 	case c.Cause == causeDamagedCapture:
 		template = "Part of the capture is unreadable, and the rest shows no outage."
 	case len(c.Partitions) > 0:

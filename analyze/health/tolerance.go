@@ -135,7 +135,7 @@ func (a *assessor) addSinglePointsOfFailure(service Service) {
 	if len(a.evidence.NodeStates) == 1 || st.MustWait() {
 		return
 	}
-	voters := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
+	voters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) })
 	if len(voters) == 1 && st.IsCritical(voters[0]) {
 		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyMetadataServer, Nodes: voters})
 	}

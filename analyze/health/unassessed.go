@@ -1,9 +1,11 @@
 package health
 
 import (
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
@@ -19,7 +21,11 @@ func (st *Status) addReasonWithoutNodes(s *evidence.Capture) {
 	} else if s.HasOnlyRepository() {
 		st.add(Condition{Kind: NotAssessed, Cause: CauseOnlyRepository})
 	} else if s.HasOnlySettings() {
-		st.add(Condition{Kind: ConfigurationOnly, count: countConfiguredServers(s)})
+		c := Condition{Kind: ConfigurationOnly, count: countConfiguredServers(s)}
+		if !lists.All(s.Configs, (*serverconfig.Server).HasKnownDefaults) {
+			c.Cause = causeReleaseTooOld
+		}
+		st.add(c)
 		st.Basis = ConfigFilesOnly
 	} else {
 		st.add(Condition{Kind: NotAssessed})

@@ -70,6 +70,9 @@ func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, dama
 	restate := "Restate " + wording.JoinAnd(releases)
 	if len(counts.Releases) == 0 {
 		restate = "Restate version unknown"
+		if counts.Release != (cluster.ReleaseRange{}) {
+			restate = "Restate " + counts.Release.String()
+		}
 	}
 	if counts.Nodes <= 0 {
 		name = cmp.Or(name, "cluster of unknown name")

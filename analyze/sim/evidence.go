@@ -52,11 +52,15 @@ type Evidence struct {
 	hasFlakyNode         bool             // some node responds only intermittently
 	hasDisabledScheduler bool             // some node has Node.SchedulerDisabled
 	metadataMembers      []cluster.NodeID // voters of the metadata store
-	release              cluster.ReleaseRange
-	logs                 cluster.IDMap[cluster.LogID, *logState]
-	logCount             int                    // the number of entries in logs
-	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append
-	partitionStates      cluster.IDMap[cluster.PartitionID, *PartitionState]
+	// possibleVoters are the other nodes that may count toward the quorum. At most maxPossibleVoters
+	// of them do. See findVoters.
+	possibleVoters     []cluster.NodeID
+	maxPossibleVoters  int
+	release            cluster.ReleaseRange
+	logs               cluster.IDMap[cluster.LogID, *logState]
+	logCount           int                    // the number of entries in logs
+	sequencerInBackoff map[cluster.LogID]bool // logs whose sequencer waits to retry an append
+	partitionStates    cluster.IDMap[cluster.PartitionID, *PartitionState]
 	// partitionOfBareLog infers the state of a log's partition on demand, because few of them are
 	// needed without a partition table. It is nil if there is a partition table.
 	partitionOfBareLog func(cluster.LogID) *PartitionState
@@ -187,15 +191,23 @@ func (e *Evidence) Node(id cluster.NodeID) *Node {
 	return nil
 }
 
-// IsVoter reports whether a node counts toward the metadata quorum. That follows from its state, and
-// not from its roles: Restate 1.8.1 keeps a member that is restarted without the role.
+// IsVoter reports whether a node is known to count toward the metadata quorum.
 func (e *Evidence) IsVoter(id cluster.NodeID) bool { return slices.Contains(e.metadataMembers, id) }
 
-// IsVoterWithoutRole reports whether node counts toward the metadata quorum, but runs no metadata
-// server. Up to Restate 1.4, which records no release, every node has the state member by default.
+// IsVoterWithoutRole reports whether node is known to count toward the metadata quorum, but runs no
+// metadata server. Restate 1.8.1 keeps a member that is restarted without the role.
 func (e *Evidence) IsVoterWithoutRole(node *snapshots.Node) bool {
-	return e.IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer) && !node.Release.IsZero()
+	return e.IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer)
 }
+
+// PossibleVoters returns, in ascending order, the nodes of which the capture does not show whether
+// they count toward the metadata quorum. None of them runs a metadata server.
+func (e *Evidence) PossibleVoters() []cluster.NodeID { return e.possibleVoters }
+
+// HasStaleMemberStates reports whether some of PossibleVoters cannot be voters. The cluster then
+// began on a release that gave the state member to every node, so that the state is no sign of a
+// fault.
+func (e *Evidence) HasStaleMemberStates() bool { return e.maxPossibleVoters < len(e.possibleVoters) }
 
 // TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not
 // known.
@@ -210,7 +222,7 @@ func (e *Evidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID {
 	return e.logState(id).partitionID
 }
 
-// Release returns the oldest Restate release that a node of the cluster runs.
+// Release returns the release of the cluster. See snapshots.Snapshot.Release.
 func (e *Evidence) Release() cluster.ReleaseRange { return e.release }
 
 // A link holds the observations that one node (the source) made of another (the target).

@@ -194,6 +194,12 @@ var (
 		Name: "voters-unreadable", Source: "A node whose entry is unreadable may be a metadata server.",
 		Doubt: "Unreadable entries of the nodes configuration may be metadata servers.",
 	}
+	ruleVotersNotListed = &Rule{
+		Name: "voters-not-listed", MeasuredOn: []string{"1.3.2", "1.8.1"},
+		Source: "Restate 1.3.2 registers every node as a member, and a voter that loses its role keeps that state too.",
+		Doubt: "Some nodes have the state member, but not the metadata-server role. " +
+			"Only a full capture shows whether they count toward the metadata quorum.",
+	}
 	ruleNextSegment = &Rule{
 		Name: "next-segment", Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
 		Doubt: "The log needs a new segment, and the capture does not show which log servers it would get.",

@@ -11,7 +11,7 @@ import (
 // healthy.
 func (e *Evidence) inferMaintenanceModes() {
 	for _, setting := range e.Capture.Live.SettingsOf(evidence.SettingDisableScheduler) {
-		if node := e.Node(setting.Node); node != nil && setting.Value == "true" {
+		if node := e.Node(setting.Node); node != nil && setting.Value == "true" && !e.lacksWorkerRole(node.ID) {
 			node.SchedulerDisabled, e.hasDisabledScheduler = true, true
 		}
 	}

@@ -29,14 +29,8 @@ func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 	for _, node := range e.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
 		e.indexByID.Set(node.ID, len(e.NodeStates)+1)
 		e.NodeStates = append(e.NodeStates, Node{Node: node, Running: Yes})
-		if node.IsMetadataMember() {
-			e.metadataMembers = append(e.metadataMembers, node.ID)
-		}
 	}
-	// a removed node can still be a Raft member
-	if reported := s.Observations.MetadataMembers(); len(reported) > 0 && !s.MetadataStore.IsExternal {
-		e.metadataMembers = reported
-	}
+	e.findVoters()
 	e.Durability = durability.New(s, func(id cluster.PartitionID, node cluster.NodeID) bool {
 		late, known := IsReplicaStartOverdue(s, id, node)
 		return !late || !known
@@ -70,7 +64,37 @@ func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 		e.partitionStates.Set(partition.ID, e.newPartitionState(partition.ID, log))
 	}
 	e.applyProgress()
+	e.doubtSealedSegments()
 	return e
+}
+
+// findVoters decides which nodes count toward the metadata quorum. The list of the metadata servers
+// is exact, and can include removed nodes. Without it, the state member proves a vote only together
+// with the role: see snapshots.Node.IsMetadataMember.
+func (e *Evidence) findVoters() {
+	s := e.Capture
+	listed := s.Observations.MetadataMembers()
+	if len(listed) > 0 && !s.MetadataStore.IsExternal {
+		e.metadataMembers = listed
+		return
+	}
+	for _, node := range e.EffectiveNodes.Registered((*snapshots.Node).IsMetadataMember) {
+		if node.HasRole(cluster.RoleMetadataServer) {
+			e.metadataMembers = append(e.metadataMembers, node.ID)
+		} else {
+			e.possibleVoters = append(e.possibleVoters, node.ID)
+		}
+	}
+	if len(e.metadataMembers) == 0 { // a replicated store has some members
+		e.metadataMembers, e.possibleVoters = e.possibleVoters, nil
+		return
+	}
+	e.maxPossibleVoters = len(e.possibleVoters)
+	// `restatectl metadata get` needs a quorum, so the members with the role were a majority.
+	isExported := s.Document(documents.NodesConfig) != nil && !s.Origin.HasStore
+	if isExported {
+		e.maxPossibleVoters = min(e.maxPossibleVoters, len(e.metadataMembers)-1)
+	}
 }
 
 func (e *Evidence) newLogState(log *snapshots.Log) *logState {

@@ -44,6 +44,12 @@ var (
 		Source: "In 8 of 9 cases, a leader with a broken or lossy link responded to reads, and opened no segment after a seal.",
 		Doubt:  "The log is sealed, and its leader has a network fault that may keep it from opening a new segment.",
 	}
+	ruleNoSegmentFollows = &Rule{
+		Name: "no-segment-follows", MeasuredOn: on181,
+		Source: "A partition with an active leader and a sealed last segment acknowledged no write for 160 s.",
+		Doubt: "The last segment of the log is sealed, and none follows it. " +
+			"No log server that responded has its last records, so Restate may be unable to open the next.",
+	}
 	ruleStallMayEnd = &Rule{
 		Name: "stall-may-end", MayImprove: true,
 		Source: "The cause of an observed outage may be on the leader, and end with its process.",
@@ -251,6 +257,36 @@ func (e *Evidence) applyProgress() {
 	}
 }
 
+// doubtSealedSegments leaves the availability of a partition unknown if log servers have sealed the
+// open segment of its log, and no segment is known to follow it or to be able to. Its leader stays
+// active meanwhile. The seal alone is no sign: an idle log gets its next segment with the next
+// append, provided that some member still has the last committed record.
+func (e *Evidence) doubtSealedSegments() {
+	if !e.HasLivenessData {
+		return
+	}
+	live := e.Capture.Live
+	for _, partition := range e.EffectivePartitions {
+		state, log := e.PartitionState(partition.ID), e.logState(partition.Log)
+		if len(log.sealedOn) == 0 || state.observed.rule != nil || live.HasLogletAfter(log.tail().Loglet) {
+			continue
+		}
+		var held, committed uint64 // the offsets after the last such record
+		for _, row := range live.LogletWorkers(log.tail()) {
+			held = max(held, uint64(row.LocalTail))
+			committed = max(committed, uint64(row.GlobalTail))
+		}
+		for _, processor := range live.ProcessorsOf(partition.ID) {
+			if processor.AppliedLSN >= log.tail().BaseLSN {
+				committed = max(committed, uint64(processor.AppliedLSN-log.tail().BaseLSN)+2)
+			}
+		}
+		if held < committed {
+			state.observed = verdict{ruleNoSegmentFollows, Unknown}
+		}
+	}
+}
+
 // A readSummary counts the ingresses by the result of their read of one partition.
 type readSummary struct {
 	responded, timedOut, skipped int
@@ -340,11 +376,11 @@ func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
 // doubtAboutLog returns the rule by which the observations of its partition leave log at best
 // unknown, or nil if there is none.
 func (e *Evidence) doubtAboutLog(log *logState) *Rule {
-	if e.Capture.Progress == nil {
+	if e.Capture.Progress == nil && len(log.sealedOn) == 0 {
 		return nil
 	}
 	switch rule := e.PartitionState(log.partitionID).observed.rule; rule {
-	case ruleLeaderStalls, ruleSequencerUnreached, ruleSealOutlastsFault:
+	case ruleLeaderStalls, ruleSequencerUnreached, ruleSealOutlastsFault, ruleNoSegmentFollows:
 		return rule
 	}
 	return nil

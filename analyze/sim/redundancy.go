@@ -49,7 +49,7 @@ func (s *Scenario) toleratedFailures(log *logState) int {
 func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) int {
 	e, tail := s.evidence, log.tail()
 	forSeal, forMetadata := s.toleratedFailuresForSeal(c, tail.Placement), tail.Placement.Replication.Copies()-1
-	if voters := len(e.metadataMembers) + len(e.roster.unreadable); c.metadataQuorum != Yes {
+	if voters := e.maxVoters(); c.metadataQuorum != Yes {
 		forMetadata = -1
 	} else if voters > 0 && !s.repair.MetadataQuorum {
 		forMetadata = c.voters - cluster.Majority(voters)

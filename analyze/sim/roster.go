@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A roster holds the facts about the nodes configuration that every component needs, so that a
@@ -12,8 +13,9 @@ import (
 type roster struct {
 	// logServers are the candidates for a new nodeset, and workers those for a new replica set.
 	logServers, workers candidatePool
-	// hasIngressRole is true if some registered node has the http-ingress role.
-	hasIngressRole bool
+	// needsIngressRole is true if requests are known to need a node with the http-ingress role, and
+	// the capture shows which nodes have it.
+	needsIngressRole bool
 	// unreadable and allListed are the results of NodesConfiguration.UnreadableIDs.
 	unreadable []cluster.NodeID
 	allListed  bool
@@ -21,10 +23,14 @@ type roster struct {
 
 func (e *Evidence) newRoster() *roster {
 	r := &roster{
-		logServers:     e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
-		workers:        e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
-		hasIngressRole: slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleHTTPIngress) }),
+		logServers: e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
+		workers:    e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
 	}
+	hasIngress := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleHTTPIngress) })
+	// a query may omit the column of a role
+	showsAllRoles := e.Capture.Document(documents.NodesConfig) != nil &&
+		!slices.ContainsFunc(e.NodeStates, func(n Node) bool { return len(n.Roles) == 0 })
+	r.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && (hasIngress || showsAllRoles)
 	r.unreadable, r.allListed = e.EffectiveNodes.UnreadableIDs()
 	return r
 }

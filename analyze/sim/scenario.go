@@ -176,8 +176,7 @@ func (s *Scenario) newComponent(nodeMask []bool) component {
 	c := component{members: nodeMask, voters: s.countVoters(nodeMask), probe: s.probe}
 	c.metadataQuorum = s.hasMetadataQuorumIn(&c)
 	c.hasController = s.anyHasRole(nodeMask, cluster.RoleAdmin)
-	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.evidence.roster.hasIngressRole ||
-		!s.evidence.release.Has(cluster.IngressNeedsRole)
+	c.hasIngress = !s.evidence.roster.needsIngressRole || s.anyHasRole(nodeMask, cluster.RoleHTTPIngress)
 	c.canPlaceSegment = s.canSelectNodeset(nodeMask)
 	c.canPlaceReplicas = s.canSelectReplicas(nodeMask)
 	return c
@@ -321,7 +320,8 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 }
 
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
-// configuration entry is unreadable may be voters too; the result is Unknown if that matters.
+// configuration entry is unreadable may be voters too, and so may Evidence.PossibleVoters; the
+// result is Unknown if that matters.
 func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 	entries, listed := s.evidence.roster.unreadable, s.evidence.roster.allListed
 	living := 0
@@ -340,8 +340,15 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		return Unknown
 	case len(s.evidence.metadataMembers) == 0:
 		return tristateOf(s.evidence.Capture.MetadataStore.IsExternal)
+	case quorumOfAll && c.voters < cluster.Majority(s.evidence.maxVoters()):
+		return Unknown
 	}
 	return tristateOf(quorumOfAll)
+}
+
+// maxVoters returns the largest number of members that the metadata store may have.
+func (e *Evidence) maxVoters() int {
+	return len(e.metadataMembers) + len(e.roster.unreadable) + e.maxPossibleVoters
 }
 
 // Evidence returns the evidence that the scenario is based on. After a repair or the removal of

@@ -59,7 +59,7 @@ func (e *Evidence) newScenario(threshold Tristate) *Scenario {
 // where the request may have gone to the minority.
 func (s *Scenario) reconcileWithMetadataStore() {
 	for i := range s.components {
-		if s.evidence.Capture.Record.MetadataStoreUnresponsive() && s.reachable == nil && s.components[i].metadataQuorum == Yes {
+		if s.evidence.Capture.Record.MetadataStoreUnresponsive() && s.reachable == nil && s.components[i].metadataQuorum != No {
 			s.metadataUnresponsive = true
 		}
 	}
@@ -152,6 +152,9 @@ func (s *Scenario) HasMetadataQuorum() Tristate {
 
 // metadataQuorumOf reports whether component c can commit metadata changes.
 func (s *Scenario) metadataQuorumOf(c *component) Tristate {
+	if s.evidence.maxPossibleVoters > 0 {
+		return s.decide(ruleVotersNotListed, c.metadataQuorum)
+	}
 	return s.decide(ruleQuorumNotCaptured, c.metadataQuorum)
 }
 

@@ -11,6 +11,8 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -109,6 +111,7 @@ func newRemovalChecker(s *evidence.Capture, ids []cluster.NodeID) *removalChecke
 	r.data = newPartitionData(r.status)
 	r.recordMissingEvidence()
 	r.recordMissingDataEvidence(ids)
+	r.recordPossibleVoters(ids)
 	return r
 }
 
@@ -176,7 +179,9 @@ func (r *removalChecker) recordMissingEvidence() {
 	} else if unchecked != nil {
 		r.undecided.Add("input", unchecked.Reason)
 	}
-	if !s.IsFullyCaptured(documents.EpochMetadata) {
+	if !canPlanRemoval(s) {
+		r.undecided.Add("release", "restate-lint checks replicas, and plans a removal, only for Restate 1.4 and newer")
+	} else if !s.IsFullyCaptured(documents.EpochMetadata) {
 		r.undecided.Add("replica sets",
 			"the capture does not show which replica sets and leadership policies reference a node", documents.EpochMetadata)
 	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
@@ -190,6 +195,21 @@ func (r *removalChecker) recordMissingEvidence() {
 		r.undecided.Add("metadata store", "the stored metadata is outdated or damaged, so it may not show everything that needs a node")
 	}
 }
+
+// recordPossibleVoters leaves the removal of the nodes ids undecided if one of them may count toward
+// the metadata quorum. It would go on counting after its removal.
+func (r *removalChecker) recordPossibleVoters(ids []cluster.NodeID) {
+	possible := lists.Filter(r.status.Evidence().PossibleVoters(), func(id cluster.NodeID) bool {
+		return slices.Contains(ids, id)
+	})
+	if len(possible) > 0 {
+		r.undecided.Add("metadata store",
+			"only a full capture shows whether "+wording.JoinOr(possible)+" counts toward the metadata quorum")
+	}
+}
+
+// canPlanRemoval reports whether the release of the cluster may have the commands that drain a node.
+func canPlanRemoval(s *evidence.Capture) bool { return s.Release().MayHave(cluster.DrainCommands) }
 
 func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	node, refs := r.snapshot.Nodes.Get(id), r.references.Lookup(id)

@@ -22,6 +22,9 @@ import (
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
 func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []actions.Step {
+	if !canPlanRemoval(r.snapshot) {
+		return nil
+	}
 	var all, leaving diagnosis.NodeList
 	var own []Blocker
 	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Goal, len(removals))

@@ -54,14 +54,15 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 	for i := range nodes.NameLookup {
 		entry := &nodes.NameLookup[i]
 		lookupByName[entry.Name] = entry
-		if len(owners[entry.Name]) > 0 {
+		// Restate treats a name that leads to a tombstone as not found.
+		if len(owners[entry.Name]) > 0 || nodes.Class(entry.Node) == cluster.Removed {
 			continue
 		}
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
 			Title:    fmt.Sprintf("The name %q maps to %v, but no node has this name", entry.Name, entry.Node),
 			Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
-			Expected: "names of registered nodes only",
+			Expected: "the name of a registered or removed node",
 			Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
 			Pos:      entry.Pos,
 			Evidence: references.RelatedNode(pass.Pass, entry.Node),

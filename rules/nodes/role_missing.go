@@ -34,28 +34,18 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 		return
 	}
 	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-	newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
-	for _, duty := range []struct {
-		role   cluster.Role
-		needed bool
-		why    string
-	}{
-		{cluster.RoleAdmin, true, "No cluster controller runs, so failed leaders and replicas are not replaced."},
-		{cluster.RoleHTTPIngress, newest.Has(cluster.IngressNeedsRole), "The cluster cannot accept requests."},
-		{cluster.RoleWorker, true, "No requests are processed."},
-		{cluster.RoleLogServer, inspect.DefaultReplication(pass).Copies() > 0, "No log can get a new segment."},
-	} {
-		if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(duty.role) }) {
+	for _, role := range cluster.NeededRoles(inspect.EffectiveRelease(pass), inspect.DefaultReplication(pass).Copies() > 0) {
+		if slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(role) }) {
 			continue
 		}
 		pass.Report(lint.Finding{
-			Subject:  lint.DocumentSubject(documents.NodesConfig, string(duty.role)),
-			Title:    fmt.Sprintf("No node has the %s role", duty.role),
+			Subject:  lint.DocumentSubject(documents.NodesConfig, string(role)),
+			Title:    fmt.Sprintf("No node has the %s role", role),
 			Observed: wording.Count(len(nodes), "node") + " without the role",
-			Expected: fmt.Sprintf("nodes with the %s role", duty.role),
-			Why:      duty.why,
+			Expected: fmt.Sprintf("nodes with the %s role", role),
+			Why:      inspect.EffectOfMissingRole(role),
 			Pos:      nodes[0].RolesPos,
-			Actions:  advice.NewRestart(nil, "Add {} to the roles of some nodes and restart them.", duty.role),
+			Actions:  advice.NewRestart(nil, "Add {} to the roles of some nodes and restart them.", role),
 		})
 	}
 }

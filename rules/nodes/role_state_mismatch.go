@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
@@ -82,11 +83,29 @@ func checkRoleStateMismatch(pass *diagnosis.Pass) {
 				"The node never votes, so the metadata store tolerates one failure fewer. Removing the node does not change that.",
 				node.MetadataServerStatePos, actions.List{actions.RestoreMetadataRole.For(message.Nodes(node.ID))})
 		}
+		if mayHaveDroppedVote(pass, node) {
+			report("lacks the metadata-server role, but may count toward the metadata quorum", "metadata server state member",
+				"If it was a voter, the metadata store tolerates one failure fewer. "+
+					"The state is harmless if the node joined without the role, on Restate 1.4 or older.",
+				node.MetadataServerStatePos, actions.List{{
+					Kind:    actions.Inspect,
+					Do:      message.New("Check a full capture, which shows the members of the metadata store."),
+					Command: message.New("restate-lint capture | sh | restate-lint check -"),
+				}})
+		}
 		if inspect.IsWorker(node) && node.WorkerState.IsProvisioning() && workers && mayBeUp {
 			report(provisioning, "worker state provisioning",
 				"The node has the worker role, but is assigned no partitions.", node.WorkerStatePos, read)
 		}
 	}
+}
+
+// mayHaveDroppedVote reports whether node has the state member without the role, and nothing suggests
+// that the state dates from an old release.
+func mayHaveDroppedVote(pass *diagnosis.Pass, node *snapshots.Node) bool {
+	inferred := pass.Health.Evidence()
+	_, isPossibleVoter := slices.BinarySearch(inferred.PossibleVoters(), node.ID)
+	return isPossibleVoter && !inferred.HasStaleMemberStates() && pass.Snapshot.ReleaseOf(node).Has(cluster.RecordsRelease)
 }
 
 func reportMissingLogServerRole(pass *diagnosis.Pass, node *snapshots.Node) {

@@ -76,9 +76,8 @@ func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
 // of each record. The default does not count if the cluster is provisioned manually, because the
 // operator then chooses the replication.
 func provisionsSingleCopy(config *serverconfig.Server) bool {
-	if !config.Has("default-replication") {
-		c := config.Container
-		return c != nil && !c.HasExternalSettings && (config.AutoProvisions() || c.OperatorProvisions)
+	if config.UsesDefault("default-replication") {
+		return config.AutoProvisions() || config.Container.OperatorProvisions
 	}
 	return configuredCopies(config) == 1
 }

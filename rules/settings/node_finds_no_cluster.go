@@ -78,7 +78,7 @@ func lacksMetadataSource(config *serverconfig.Server) bool {
 
 func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cluster.Endpoint]int) bool {
 	if !config.Has(evidence.SettingMetadataAddresses) {
-		return config.Container != nil && !config.Container.HasExternalSettings
+		return config.UsesDefault(evidence.SettingMetadataAddresses)
 	}
 	addresses := config.Strings(evidence.SettingMetadataAddresses)
 	return len(addresses) > 0 && lists.All(addresses, func(address string) bool { return isOwnAddress(config, address, shared, owners) })

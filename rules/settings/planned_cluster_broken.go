@@ -3,6 +3,7 @@ package settings
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
@@ -10,6 +11,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -59,17 +61,18 @@ func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 	}
 	maps.DeleteFunc(hosts, func(_ string, known bool) bool { return !known })
 
-	for _, role := range []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin} {
+	releases := lists.Map(all, func(config *serverconfig.Server) cluster.Release { return releaseForConfig(pass, config) })
+	oldest := cluster.Exactly(slices.MinFunc(releases, cluster.Release.Compare))
+	for _, role := range cluster.NeededRoles(oldest, lists.All(all, hasReplicatedLogs)) {
 		without := func(config *serverconfig.Server) bool {
-			return settingMatches(config, "roles", "!none|"+string(role)) &&
-				(role != cluster.RoleLogServer || config.FormatValue("bifrost.default-provider") != "local")
+			return settingMatches(config, "roles", "!none|"+string(role))
 		}
 		if nodes > 0 && len(hosts) <= nodes && lists.All(all, without) {
 			written := all[0].Spelling("roles")
 			reportSetting(pass, all[0], "roles", lint.Finding{
 				Title:    "No node has the " + string(role) + " role",
 				Expected: written + " with " + string(role) + " on some nodes",
-				Why:      "No partition can start.",
+				Why:      inspect.EffectOfMissingRole(role),
 				Actions:  advice.New(actions.EditConfiguration, "Add {} to {}, or remove the setting: nodes have all roles by default.", role, written),
 			})
 		}
@@ -132,6 +135,15 @@ func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 			})
 		}
 	}
+}
+
+// hasReplicatedLogs reports whether a cluster provisioned from config would need log servers.
+func hasReplicatedLogs(config *serverconfig.Server) bool {
+	const provider = "bifrost.default-provider"
+	if !config.Has(provider) {
+		return config.HasKnownDefaults()
+	}
+	return config.FormatValue(provider) != "local"
 }
 
 // reportDuplicateSetting reports servers that have the same value for a setting that must be unique

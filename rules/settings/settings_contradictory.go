@@ -101,6 +101,8 @@ func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
 		value = "true"
 	case config.Has(setting) || config.HasVariable(setting) || config.Container != nil && config.Container.HasExternalSettings:
 		return false // the value comes from a source that was not captured
+	case !config.HasKnownDefaults():
+		return false
 	case config.Container == nil && serverconfig.LookupSetting(setting) == nil:
 		return false // a TOML file does not show environment variables
 	}

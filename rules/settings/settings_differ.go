@@ -89,9 +89,12 @@ func describeValue(group []nodeSettings, key string) string {
 	}
 }
 
-// groupBySettingValue groups the nodes by their value of the setting key, sorted by value. Nodes
+// groupBySettingValue groups the nodes that use the setting key by its value, sorted by value. Nodes
 // that lack the setting form the first group, unless their settings are partial.
 func groupBySettingValue(nodes []nodeSettings, key string) [][]nodeSettings {
+	if strings.HasPrefix(key, "worker.") {
+		nodes = lists.Filter(nodes, func(n nodeSettings) bool { return !n.lacksWorkerRole })
+	}
 	nodes = lists.Filter(nodes, func(n nodeSettings) bool { return n.values[key] != "" || !n.isPartial })
 	groups := lists.GroupBy(nodes, func(n nodeSettings) string { return n.values[key] })
 	slices.SortFunc(groups, func(a, b []nodeSettings) int { return cmp.Compare(a[0].values[key], b[0].values[key]) })
@@ -146,6 +149,8 @@ type nodeSettings struct {
 	position func(key string) text.Position // computed on demand, because the lookup is slow
 	// isPartial is true if the query lost rows of the node, so that an absent setting may be set.
 	isPartial bool
+	// lacksWorkerRole is true if the node is known to ignore the settings of workers.
+	lacksWorkerRole bool
 	// shared is true if several nodes use this configuration.
 	shared bool
 	// autoProvisionName is the spelling of auto-provision in the configuration. It is empty if the
@@ -179,7 +184,8 @@ func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
 			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).Pos() }
 			nodes = append(nodes, nodeSettings{
 				name: setting.Node.String(), values: make(map[string]string), position: at,
-				isPartial: s.LacksRows(documents.LiveConfig, setting.Node),
+				isPartial:       s.LacksRows(documents.LiveConfig, setting.Node),
+				lacksWorkerRole: s.Nodes.Class(setting.Node) == cluster.Registered && !inspect.IsWorker(s.Nodes.Get(setting.Node)),
 			})
 		}
 		if isComparedSetting(setting.Key) {
@@ -193,7 +199,11 @@ func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
 func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings) {
 	for _, config := range configs {
 		name, several := describeServers(config)
-		node := nodeSettings{name, make(map[string]string), config.Pos, false, several, config.Spelling(autoProvisionSetting)}
+		node := nodeSettings{
+			name: name, values: make(map[string]string), position: config.Pos, shared: several,
+			lacksWorkerRole:   settingMatches(config, "roles", "!none|"+string(cluster.RoleWorker)),
+			autoProvisionName: config.Spelling(autoProvisionSetting),
+		}
 		for key := range config.All() {
 			if isComparedSetting(key) {
 				node.values[key] = config.FormatValue(key)

@@ -48,3 +48,14 @@ func HasWorkerStates(pass *diagnosis.Pass) bool {
 		return IsWorker(node) && !node.WorkerState.IsProvisioning()
 	})
 }
+
+// EffectOfMissingRole returns a sentence about a cluster in which no node has role, which is one of
+// cluster.NeededRoles.
+func EffectOfMissingRole(role cluster.Role) string { return effectsOfMissingRoles[role] }
+
+var effectsOfMissingRoles = map[cluster.Role]string{
+	cluster.RoleAdmin:       "No cluster controller runs, so failed leaders and replicas are not replaced.",
+	cluster.RoleHTTPIngress: "Since Restate 1.5, only nodes with this role accept requests.",
+	cluster.RoleWorker:      "No requests are processed.",
+	cluster.RoleLogServer:   "No log can get a new segment.",
+}

@@ -310,3 +310,18 @@ func (s *Server) Release() (release cluster.Release) {
 	}
 	return release
 }
+
+// HasKnownDefaults reports whether an absent setting can be judged. It cannot if the server's image
+// is older than the minor releases of the catalog: those have other defaults, and other names for
+// some settings.
+func (s *Server) HasKnownDefaults() bool {
+	oldest, _ := TestedRange()
+	oldest.Patch = 0
+	return !cluster.Exactly(s.Release()).IsBefore(oldest)
+}
+
+// UsesDefault reports whether the server is known to run with the catalog's default for setting.
+// Only the definition of a container can show that, because a file does not show the environment.
+func (s *Server) UsesDefault(setting string) bool {
+	return !s.Has(setting) && s.Container != nil && !s.Container.HasExternalSettings && s.HasKnownDefaults()
+}

@@ -336,5 +336,5 @@ func (w *workload) checkAdvertisedIP(s *Server) {
 		setting = "advertised-host"
 	}
 	w.AdvertisesPodIP = w.isStatefulSet && !w.usesHostNetwork &&
-		(strings.Contains(w.podValues[VariableForSetting(setting)], podIPPlaceholder) || !s.Has(setting) && !w.HasExternalSettings)
+		(strings.Contains(w.podValues[VariableForSetting(setting)], podIPPlaceholder) || s.UsesDefault(setting))
 }
