@@ -67,6 +67,10 @@ func runRedact(c *invocation) error {
 		text += "; only the metadata documents of " + wording.Count(r.Stores, "database") + " are included"
 	}
 	c.printError("%s", text)
+	if !r.HasSameSteps {
+		c.printError("the findings are unchanged, but steps that rest on the text of server logs differ: " +
+			"follow the report on the original")
+	}
 	return nil
 }
 

@@ -296,14 +296,14 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 		}
 		return reader.Capture()
 	}
-	if err := newPseudonymizer().verifySameReport(read(files), files); err != nil {
+	if _, err := newPseudonymizer().verifySameReport(read(files), files); err != nil {
 		t.Errorf("the same files: %v", err)
 	}
 	fewer := slices.DeleteFunc(slices.Clone(files), func(f gather.File) bool { return strings.Contains(f.Name, "nodes_config") })
-	if newPseudonymizer().verifySameReport(read(files), fewer) == nil {
+	if _, err := newPseudonymizer().verifySameReport(read(files), fewer); err == nil {
 		t.Error("a document is missing, but verification passes")
 	}
-	if newPseudonymizer().verifySameReport(read(append(files, gather.File{Name: "notes.json", Content: []byte("{cut")})), files) == nil {
+	if _, err := newPseudonymizer().verifySameReport(read(append(files, gather.File{Name: "notes.json", Content: []byte("{cut")})), files); err == nil {
 		t.Error("the damage is gone, but verification passes")
 	}
 }

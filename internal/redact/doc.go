@@ -3,5 +3,5 @@
 //
 // An allowlist, places.txt, specifies which values are kept in which fields. Everything else is
 // replaced by a random pseudonym or omitted. New verifies that the redacted capture produces the
-// same report as the original.
+// same findings and the same health as the original.
 package redact

@@ -20,6 +20,8 @@ type Capture struct {
 	// OmittedFields counts the fields that were dropped because the allowlist lacks them. Stores
 	// counts the databases that were replaced by their documents.
 	OmittedFields, Stores int
+	// HasSameSteps is false if the report on the redacted capture advises other actions.
+	HasSameSteps bool
 	// Originals maps each pseudonym to the string that it replaces. It must not be shared.
 	Originals map[string]string
 }
@@ -38,7 +40,7 @@ const noticeFile = "redacted.txt"
 // lists the kinds of names to preserve: KeepNodes, KeepServices or both.
 //
 // It returns an error if the capture is unreadable or too large, or if redaction would change its
-// report. No part of the capture may be shared in that case.
+// findings or its health. No part of the capture may be shared in that case.
 func New(original load.Capture, producer string, keep ...string) (*Capture, error) {
 	s, err := gather.Read(original)
 	if err != nil {
@@ -66,7 +68,8 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 		}
 	}
 	redacted.OmittedFields = r.omittedFields
-	if err := r.verifySameReport(s, redacted.Files); err != nil {
+	redacted.HasSameSteps, err = r.verifySameReport(s, redacted.Files)
+	if err != nil {
 		return nil, err
 	}
 	redacted.Files = append(redacted.Files, gather.File{

@@ -13,6 +13,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -22,35 +24,37 @@ import (
 )
 
 // ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
-// as positions and hashes.
+// as positions, hashes and steps.
 var ignoredReportKeys = []string{
 	"bytes", "column", "documents", "line", "name", "node_name", "node_names",
-	"part", "pointer", "sha256", "source", "stores",
+	"part", "plan", "pointer", "sha256", "source", "steps", "stores",
 }
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
 // only known phrases.
 var errorTextPaths = []string{
+	"findings/evidence/message",
 	"gaps/reason", "outcome/reason", "coverage/unchecked/reason", "health/lost_evidence/error",
 }
 
-// verifySameReport returns an error unless the redacted files produce the same report as original,
-// apart from pseudonyms and positions.
-func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []gather.File) error {
+// verifySameReport returns an error unless the redacted files have the same findings and the same
+// health as original, apart from pseudonyms and positions. The steps may differ, because some rest
+// on the free text of server logs, which redaction drops.
+func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []gather.File) (hasSameSteps bool, err error) {
 	archive, err := MakeTar(files)
 	if err != nil {
-		return err
+		return false, err
 	}
 	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
 	if err == nil && len(found) != 1 {
 		err = errors.New("the redacted files do not form exactly one capture")
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	redacted, err := gather.Read(found[0])
 	if err != nil {
-		return fmt.Errorf("the redacted capture cannot be read: %w", err)
+		return false, fmt.Errorf("the redacted capture cannot be read: %w", err)
 	}
 	if original.Repository != nil && redacted.Repository != nil {
 		// a listing has replaced the data files
@@ -64,32 +68,37 @@ func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []gat
 		}
 		pairs = append(pairs, pseudonym, strings.ToLower(content))
 	}
-	before, after := reportLines(original, strings.NewReplacer(unescapes...)), reportLines(redacted, strings.NewReplacer(pairs...))
+	checked := diagnosis.Check(original, rules.All(), analyze.Options{})
+	rechecked := diagnosis.Check(redacted, rules.All(), analyze.Options{})
+	before := reportLines(checked, strings.NewReplacer(unescapes...))
+	after := reportLines(rechecked, strings.NewReplacer(pairs...))
 	for i := range max(len(before), len(after)) {
 		if i == len(before) || i < len(after) && after[i] < before[i] {
-			return fmt.Errorf("redaction would change the report by adding %s", after[i])
+			return false, fmt.Errorf("redaction would change the report by adding %s", after[i])
 		} else if i == len(after) || after[i] != before[i] {
-			return fmt.Errorf("redaction would change the report by removing %s", before[i])
+			return false, fmt.Errorf("redaction would change the report by removing %s", before[i])
 		}
 	}
-	return nil
+	return slices.Equal(plannedActions(checked), plannedActions(rechecked)), nil
 }
 
-// reportLines checks s and returns its report as sorted, normalized lines. originals maps
+// plannedActions returns the sorted kinds of all steps of r.
+func plannedActions(r *diagnosis.Result) []actions.Kind {
+	steps := slices.Concat(r.Steps, r.LaterSteps)
+	for i := range r.Findings {
+		steps = append(steps, r.Findings[i].Steps...)
+	}
+	kinds := lists.Map(steps, func(step actions.Step) actions.Kind { return step.Action })
+	slices.Sort(kinds)
+	return kinds
+}
+
+// reportLines returns the report, without its steps, as sorted, normalized lines. originals maps
 // pseudonyms back to the original names.
-func reportLines(s *evidence.Capture, originals *strings.Replacer) (lines []string) {
-	report := diagnosis.Check(s, rules.All(), analyze.Options{})
+func reportLines(report *diagnosis.Result, originals *strings.Replacer) (lines []string) {
 	// input that was not read is not copied either
 	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
-	report.FillLayout()
-	capture := diagnosis.NewResultJSON(report)
-	for i := range capture.Findings { // the ids of separate steps depend on the order of the names
-		capture.Findings[i].Steps = slices.DeleteFunc(capture.Findings[i].Steps, func(id int) bool {
-			return id > len(report.Steps)+len(report.LaterSteps)
-		})
-	}
-	// The HTML page also shows the layout and the timeline. All three are always encodable.
-	content, _ := json.Marshal([]any{capture, report.Layout, report.Timeline})
+	content, _ := json.Marshal(diagnosis.NewResultJSON(report)) // always encodable
 	var result any
 	_ = json.Unmarshal(content, &result) // just encoded, so it is valid
 	flattenReport("", result, originals, &lines)
@@ -116,8 +125,6 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 		content := originals.Replace(strings.ReplaceAll(strings.ToLower(value), "_", "-"))
 		// where text is truncated depends on the length of names
 		content, _, _ = strings.Cut(content, "…")
-		// a step quotes an error message, like errorTextPaths
-		content, _, _ = strings.Cut(content, "the error was:")
 		// this suffix joins names to other text
 		content, _, _ = strings.Cut(content, "/part/")
 		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })
