@@ -277,8 +277,8 @@ func (e *Evidence) doubtSealedSegments() {
 			committed = max(committed, uint64(row.GlobalTail))
 		}
 		for _, processor := range live.ProcessorsOf(partition.ID) {
-			if processor.AppliedLSN >= log.tail().BaseLSN {
-				committed = max(committed, uint64(processor.AppliedLSN-log.tail().BaseLSN)+2)
+			if processor.LastAppliedLSN >= log.tail().BaseLSN {
+				committed = max(committed, uint64(processor.LastAppliedLSN-log.tail().BaseLSN)+2)
 			}
 		}
 		if held < committed {
