@@ -57,7 +57,7 @@ func TestUpgrade_SanitizesText(t *testing.T) {
 		}
 		var text bytes.Buffer
 		text.WriteString(page.Options{}.Render(upgrade.Printable(report)))
-		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no-go: ") {
+		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "NO-GO: ") {
 			t.Errorf("%q", text.String())
 		}
 	}
@@ -70,7 +70,7 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	step := []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
 	var text bytes.Buffer
 	text.WriteString(page.Options{}.Render(upgrade.Printable(&upgrade.Report{
-		Verdict: upgrade.VerdictNoGo, To: cluster.Release{Major: 1, Minor: 7},
+		Verdict: upgrade.VerdictGo, To: cluster.Release{Major: 1, Minor: 7},
 		Findings: []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{
 			Rule:  "c",
 			Title: "m",

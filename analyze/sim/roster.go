@@ -28,7 +28,8 @@ func (e *Evidence) newRoster() *roster {
 	}
 	hasIngress := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleHTTPIngress) })
 	// a query may omit the column of a role
-	showsAllRoles := e.Capture.Document(documents.NodesConfig) != nil &&
+	document := e.EffectiveNodes.Document
+	showsAllRoles := document != nil && document.Kind == documents.NodesConfig &&
 		!slices.ContainsFunc(e.NodeStates, func(n Node) bool { return len(n.Roles) == 0 })
 	r.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && (hasIngress || showsAllRoles)
 	r.unreadable, r.allListed = e.EffectiveNodes.UnreadableIDs()

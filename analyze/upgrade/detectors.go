@@ -131,6 +131,7 @@ func settingContains(setting, part string) detector {
 				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
 		}
+		a.missing = missingSettings(s)
 		return a
 	}
 }
@@ -142,6 +143,9 @@ func dataDirContains(entry string) detector {
 			if listing.Has(entry) {
 				a.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
 			}
+		}
+		if len(s.Listings) == 0 {
+			a.missing = "a listing of each data directory"
 		}
 		return a
 	}
@@ -162,6 +166,7 @@ func detectMultiDBLayout(s *evidence.Capture) (a detection) {
 // detectV2SnapshotPointers finds latest.json snapshot pointers in the V2 format of Restate 1.6.
 func detectV2SnapshotPointers(s *evidence.Capture) (a detection) {
 	if s.Repository == nil {
+		a.missing = string(documents.SnapshotRepository)
 		return a
 	}
 	for _, latest := range s.Repository.Latest {
@@ -174,6 +179,9 @@ func detectV2SnapshotPointers(s *evidence.Capture) (a detection) {
 
 // detectPartitionPolicies finds partitions with frozen or pinned leadership, or frozen placement.
 func detectPartitionPolicies(s *evidence.Capture) (a detection) {
+	if !s.IsFullyCaptured(documents.EpochMetadata) {
+		a.missing = string(documents.EpochMetadata)
+	}
 	for _, epoch := range s.Epochs {
 		switch {
 		case epoch.LeadershipFreeze != nil:
@@ -205,11 +213,15 @@ func nodesMissingVqueuesSetting(s *evidence.Capture) map[cluster.NodeID]bool {
 	return missing
 }
 
-// detectUnmigratedPartitions finds the partitions that have not been migrated to vqueues, which
+// detectPendingMigration finds the partitions that may not have been migrated to vqueues, which
 // their first leader on Restate 1.8 does.
-func detectUnmigratedPartitions(s *evidence.Capture) (a detection) {
+func detectPendingMigration(s *evidence.Capture) (a detection) {
 	// the compact schema is written only after all nodes ran 1.8
-	if s.Partitions == nil || s.CompactSchema {
+	if s.CompactSchema {
+		return a
+	}
+	if s.Partitions == nil || !reportsFeatures(s) {
+		a.add(text.Position{}, "the capture does not show whether the partitions have migrated")
 		return a
 	}
 	migrated := make(map[cluster.PartitionID]bool)
@@ -229,14 +241,12 @@ func detectUnmigratedPartitions(s *evidence.Capture) (a detection) {
 	return a
 }
 
-// detectPendingMigration is like detectUnmigratedPartitions, but assumes a pending migration if the
-// capture does not list the partitions.
-func detectPendingMigration(s *evidence.Capture) (a detection) {
-	if s.Partitions == nil && !s.CompactSchema {
-		a.add(text.Position{}, "the capture does not show whether the partitions have migrated")
-		return a
+// detectPossibleServices applies to every cluster that is not known to have no services.
+func detectPossibleServices(s *evidence.Capture) (a detection) {
+	if !s.HasNoSchema() {
+		a.add(text.Position{}, "the capture does not show whether a service depends on that")
 	}
-	return detectUnmigratedPartitions(s)
+	return a
 }
 
 // detectRetentionDefaults finds the default retention times that a restate.toml sets, unless the
@@ -279,6 +289,9 @@ func mayUseProtocol7(s *evidence.Capture) bool {
 // dropped.
 func detectOldProtocols(s *evidence.Capture) (a detection) {
 	if s.Registry == nil {
+		if !s.HasNoSchema() {
+			a.missing = string(documents.SchemaRegistry)
+		}
 		return a
 	}
 	for _, d := range s.Registry.Deployments {
@@ -308,11 +321,8 @@ func detectCustomInvocationLimit(s *evidence.Capture) (a detection) {
 }
 
 func detectCompactSchema(s *evidence.Capture) (a detection) {
-	switch {
-	case s.CompactSchema:
+	if s.CompactSchema {
 		a.add(text.Position{}, "schema_registry uses this encoding")
-	case s.Registry == nil && !s.HasNoSchema():
-		a.missing = string(documents.SchemaRegistry)
 	}
 	return a
 }

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -25,11 +27,6 @@ import (
 
 // newerPatchID is the id of the warning that a target is judged as an older patch.
 const newerPatchID = "newer-patch"
-
-// ErrUnknownRelease is returned by Evaluate if neither the capture nor the request shows which
-// release the cluster runs.
-var ErrUnknownRelease = errors.New("the capture does not show which release the cluster runs. " +
-	"Add nodes_config or a .cluster-marker to the capture, or use --from")
 
 // An evaluator holds the state of one call of Evaluate and fills in its report.
 type evaluator struct {
@@ -47,6 +44,8 @@ type evaluator struct {
 	// oldest and newest are the range of releases that the nodes run now. newestEver also includes
 	// releases that ran earlier, according to the cluster markers.
 	oldest, newest, newestEver cluster.Release
+	// from is the release of the oldest node. If it is a range, oldest is its first patch.
+	from cluster.ReleaseRange
 	// missingVqueues is the result of nodesMissingVqueuesSetting.
 	missingVqueues map[cluster.NodeID]bool
 	// upgradeEndsOutage is set if the cluster is down because its releases cannot read the schema
@@ -72,9 +71,8 @@ func Evaluate(version string, s *evidence.Capture, checks []*lint.Rule, request 
 		}}
 	e.unneeded = e.findUnneededNodes()
 	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })
-	e.determineReleases()
-	if e.oldest.IsZero() {
-		return nil, ErrUnknownRelease
+	if err := e.determineReleases(); err != nil {
+		return nil, err
 	}
 	if err := e.validateRequest(); err != nil {
 		return nil, err
@@ -96,51 +94,13 @@ func Evaluate(version string, s *evidence.Capture, checks []*lint.Rule, request 
 	return report, nil
 }
 
-// determineReleases determines the release of each node. Nodes report it since Restate 1.6. For
-// older nodes it uses the oldest of Request.From and the cluster markers, or infers it from the
-// cluster fingerprint.
-func (e *evaluator) determineReleases() {
-	fallback := e.request.From
-	for _, marker := range e.Markers {
-		if fallback.IsZero() || marker.CurrentRelease.Compare(fallback) < 0 {
-			fallback = marker.CurrentRelease
-		}
-		e.newestEver = maxRelease(e.newestEver, marker.MaxRelease)
-	}
-	assumed := fallback.IsZero()
-	if assumed && len(e.nodes) > 0 {
-		fallback = compat.Release(5, 0) // the first release that creates a cluster fingerprint
-		if e.Nodes.Fingerprint == 0 {
-			fallback = compat.Release(4, 0)
-		}
-	}
-	runs := make(map[cluster.Release]ReleaseGroup)
-	for _, node := range e.nodes {
-		release := node.Release
-		if release.IsZero() {
-			release = fallback
-		}
-		e.members = append(e.members, Node{node.ID, node.Name, release, node})
-		runs[release] = ReleaseGroup{release, append(runs[release].Nodes, node.ID), assumed && node.Release.IsZero()}
-	}
-	slices.SortStableFunc(e.members, func(a, b Node) int { return a.Release.Compare(b.Release) })
-	e.oldest, e.newest = fallback, fallback
-	if len(runs) > 0 {
-		all := slices.SortedFunc(maps.Values(runs), func(a, b ReleaseGroup) int { return a.Release.Compare(b.Release) })
-		e.oldest, e.newest = all[0].Release, all[len(all)-1].Release
-		e.report.Running = all
-	}
-	e.newestEver = maxRelease(e.newestEver, e.newest)
-	e.report.From = e.oldest
-}
-
 // runningReleases returns a detection that lists the running releases and their nodes.
 func (e *evaluator) runningReleases() (a detection) {
 	for _, run := range e.report.Running {
 		a.add(text.Position{}, "%v", run)
 	}
 	if len(a.observed) == 0 {
-		a.add(text.Position{}, "the cluster runs %v", e.oldest)
+		a.add(text.Position{}, "the cluster runs %v", e.from)
 	}
 	return a
 }
@@ -175,6 +135,7 @@ func (e *evaluator) evaluate() {
 	e.report.To, e.report.RollbackTo, e.changes = to, rollbackTo, nil
 	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest)) && e.CanReadSchema(cluster.Exactly(to)) &&
 		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
+	e.checkDeclaredRelease()
 	e.checkNewerPatches()
 	e.checkClusterStatus()
 	e.checkEvidence()
@@ -222,7 +183,11 @@ func (e *evaluator) checkCompleteness() {
 func (g *gate) finding(rule string, a detection) Finding {
 	f := newFinding(rule, g.id, g.message)
 	f.Observed, f.Actions, f.Source = wording.JoinAnd(a.observed), g.plannedActions, g.evidence
-	f.oldestAllowed, f.isFollowUp, f.isInSteps = g.oldestAllowed, g.isFollowUp, g.isInSteps
+	f.oldestAllowed = g.oldestAllowed
+	f.isFollowUp = g.isFollowUp
+	f.isInSteps = g.isInSteps
+	f.precaution = g.precaution
+	f.downtime = g.downtime
 	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
 	for _, at := range files[:min(len(files), maxLocations)] {
 		if f.Pos.File == "" {
@@ -235,7 +200,7 @@ func (g *gate) finding(rule string, a detection) Finding {
 }
 
 // reportGate reports a gate as a blocker or warning if the detection has observations, and as
-// undecided if a blocking gate or a rollback gate lacks evidence.
+// undecided if it lacks evidence and has a question.
 func (e *evaluator) reportGate(g *gate, check string, a detection) {
 	item := g.finding(check, a)
 	switch {
@@ -243,7 +208,8 @@ func (e *evaluator) reportGate(g *gate, check string, a detection) {
 		e.report.add(Blocker, item)
 	case len(a.observed) > 0:
 		e.report.add(Warning, item)
-	case a.missing != "" && (g.isBlocker || check == noRollbackID):
+	case a.missing != "" && g.question != "":
+		item.Title, item.Why = g.question, g.message
 		item.Actions = nil
 		e.report.addUndecided(item, a.missing)
 	}
@@ -270,6 +236,21 @@ func isWeakness(p *analyze.Problem) bool {
 	return !p.Outage && !slices.ContainsFunc(p.Causes, isUnsafe) && !slices.ContainsFunc(p.Findings()[len(p.Causes):], isUnsafeEffect)
 }
 
+// describeDowntime returns what the restarts interrupt because of the problem p, and why. It returns
+// "" if they interrupt nothing.
+func describeDowntime(p *analyze.Problem) string {
+	critical := lists.FindFirst(p.Findings(), func(f *lint.Finding) bool {
+		return f.Rule == "single-point-of-failure" && f.IsRestartSafe && f.Fault.Kind != ""
+	})
+	switch critical {
+	case nil:
+		return ""
+	case p.Causes[0]:
+		return critical.Title + "."
+	}
+	return critical.Title + ". " + p.Causes[0].Title + "."
+}
+
 // checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers,
 // except for weaknesses that the change does not worsen, which become warnings. Other warnings are
 // reported only if the target release introduces or aggravates them.
@@ -288,6 +269,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		stopsReplica := slices.ContainsFunc(p.Findings(), isStuckReplica)
 		worse := p.Severity > before[f.Fingerprint]
 		item := Finding{Finding: *f, goals: goals[i], isOptional: isWeakness(p)}
+		item.downtime = describeDowntime(p)
 		item.Actions = nil // the goals include them
 		if more := len(p.Causes) - 1; more > 0 {
 			item.Title += fmt.Sprintf(" (restate-lint check lists %d more)", more)
@@ -297,6 +279,8 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
 			(e.CanReadSchema(cluster.Exactly(target)) || e.request.To.IsZero()):
 		case p.Outage && e.report.Has(Blocker): // already reported by checkClusterStatus
+			outage := &e.report.Findings[0]
+			outage.goals = append(outage.goals, goals[i]...) // the rule may know the repair
 		case p.Severity == lint.Error && item.isOptional && !worse:
 			e.report.add(Warning, item)
 		case stopsReplica && (e.CanReadSchema(cluster.Exactly(e.oldest)) || e.request.To.IsZero()),
@@ -325,11 +309,12 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	}
 }
 
-// evaluateUpgrade evaluates the next upgrade on the path to the target. If intermediate releases
-// are required, the last step is to capture and evaluate again.
+// evaluateUpgrade evaluates the next upgrade on the path to the target. Unless the verdict is
+// "go", the plan has only the steps that clear the obstacles.
 func (e *evaluator) evaluateUpgrade() {
 	to, next := e.request.To, compat.NextRelease(e.oldest, e.request.To)
 	e.checkKnownRelease(upgradeBlockedID, to)
+	e.checkKnownRelease(upgradeBlockedID, e.oldest)
 	if to.Compare(e.newest) >= 0 && compat.IsKnown(to) {
 		e.checkKnownRelease(upgradeBlockedID, maxRelease(e.newestEver, to))
 	}
@@ -338,7 +323,7 @@ func (e *evaluator) evaluateUpgrade() {
 	case next == to:
 		e.checkMarkers(to)
 	default:
-		e.reportSkippedRelease()
+		e.reportSkippedRelease(next)
 	}
 	e.checkRules(next)
 	e.checkCompatibility(upgradeBlockedID, next, maxRelease(e.newest, next))
@@ -362,12 +347,13 @@ func (e *evaluator) evaluateUpgrade() {
 		e.report.Findings = slices.DeleteFunc(e.report.Findings, func(f Finding) bool {
 			return f.Class == Warning && f.Gate != newerPatchID && f.Gate != unneededNodesID
 		})
-		return
 	case e.upgradeEndsOutage:
 		e.changes = remediation.Goals(e.status)
-	// partitions might not start on that release
-	case !e.CanReadSchema(cluster.Exactly(next)), e.report.Has(Unknown):
-		return
+		for i := range e.changes {
+			e.changes[i].Stage = remediation.Change
+		}
+	case e.report.Has(Blocker), e.report.Has(Unknown):
+	case !e.CanReadSchema(cluster.Exactly(next)): // partitions might not start on that release
 	default:
 		if !compat.IsSameMinor(e.oldest, next) {
 			e.addChange(remediation.Prepare, preparations[next.Minor]...)
@@ -377,23 +363,21 @@ func (e *evaluator) evaluateUpgrade() {
 		e.addRestartStep(next)
 		e.schedule(remediation.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
 	}
-	if next != to {
-		e.addChange(remediation.FollowUp, actions.Action{
-			Kind:    actions.CaptureAgain,
-			Do:      message.New("Capture the cluster again, and check the next upgrade."),
-			Command: message.New("restate-lint upgrade --to {} CAPTURE", to),
-		})
-	}
 }
 
-// reportSkippedRelease blocks an upgrade that needs an intermediate release.
-func (e *evaluator) reportSkippedRelease() {
+// reportSkippedRelease blocks an upgrade that needs the intermediate release next.
+func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 	to := e.request.To
 	required := compat.Lookup(to).MinUpgradeFrom
 	g := gate{
 		id: "skips-release", isBlocker: true,
 		evidence: "Restate documentation, upgrading: one minor release at a time; cluster_marker.rs",
-		message:  fmt.Sprintf("Restate %v cannot start on data from %v. All nodes must run %v or newer first.", to, e.oldest, required),
+		message:  fmt.Sprintf("Restate %v cannot start on data from %v. All nodes must run %v or newer first.", to, e.from, required),
+		plannedActions: actions.List{{
+			Kind:    actions.ChooseRelease,
+			Do:      message.New("Upgrade to Restate {} first. This command checks that upgrade, and names its nodes.", next),
+			Command: message.New("restate-lint upgrade --to {} CAPTURE", next),
+		}},
 	}
 	if compat.IsSameMinor(e.oldest, required) {
 		g.evidence = fmt.Sprintf("Restate release notes %d.%d.0; not measured", to.Major, to.Minor)
@@ -451,17 +435,29 @@ func (e *evaluator) addChange(stage remediation.Stage, list ...actions.Action) {
 // plan has the engine plan the change together with the findings, each in its stage.
 func (e *evaluator) plan() {
 	var list diagnosis.GoalList
+	var stages []remediation.Stage // of each goal in list
 	for _, goal := range e.changes {
 		list.Add(goal)
+		stages = append(stages, goal.Stage)
 	}
 	for i := range e.report.Findings {
 		f := &e.report.Findings[i]
 		for _, goal := range append(slices.Clip(f.goals), remediation.Goal{Actions: f.Actions}) {
 			goal.Stage = f.stage
 			list.Add(goal, &f.Finding)
+			stages = append(stages, goal.Stage)
 		}
 	}
-	e.report.Steps = list.Plan(e.status).Steps
+	plan := list.Plan(e.status)
+	e.report.Steps = plan.Steps
+	e.report.stageOfStep = make(map[int]remediation.Stage)
+	for i, stage := range stages {
+		for _, step := range plan.Part(i) { // which includes the steps of earlier stages that it needs
+			if other, isKnown := e.report.stageOfStep[step.Number]; !isKnown || stage < other {
+				e.report.stageOfStep[step.Number] = stage
+			}
+		}
+	}
 	// the loop does not pause for a check between the stop and the start of a node
 	if slices.ContainsFunc(e.report.Steps, func(step actions.Step) bool { return step.Action == actions.CheckVqueues }) {
 		e.report.RestartLoop = nil
@@ -535,11 +531,34 @@ func (e *evaluator) checkRollback() {
 		}
 		e.reportGate(&g, noRollbackID, e.detectOrDeclared(&g))
 	}
+	e.checkSchemaEncoding(target)
 	if target.Compare(compat.Lookup(newest).MinRollbackTo) >= 0 {
 		e.listEarlierOptions(noRollbackID, target, func(option compat.KnownOption, limit compat.Limit) bool {
 			return e.mayPreventRollback(option, limit, target)
 		})
 	}
+}
+
+// checkSchemaEncoding reports a rollback to target as unknown if the schema registry may be stored
+// in an encoding that target cannot read. The encoding outlasts the option that enabled it, so the
+// present settings prove nothing.
+func (e *evaluator) checkSchemaEncoding(target cluster.Release) {
+	mayBeUnreadable := e.newestEver.Has(cluster.ReadsCompactSchema) && !target.Has(cluster.ReadsCompactSchema)
+	isDeclared := e.declares(NoFeature) || e.declares(compactSchemaID)
+	if !mayBeUnreadable || isDeclared || e.ShowsSchemaEncoding() {
+		return
+	}
+	var found detection
+	found.add(text.Position{}, "if it is in the encoding of 1.8, no partition starts on Restate %v", target)
+	e.reportUnknown(noRollbackID, found, &gate{
+		id:       compactSchemaID,
+		message:  "The capture does not show how the schema registry is stored.",
+		evidence: "restate-lint export prints both encodings as JSON, and by its release notes so does restatectl 1.8",
+		plannedActions: actions.List{actions.Inspect.Described(
+			"Check a full capture that was taken with restatectl 1.7, or a copy of the metadata store. "+
+				"If you know that neither {} nor another experimental option was ever enabled, add --uses none.",
+			compactSchemaOption)},
+	})
 }
 
 // checkKnownRelease reports as unknown that restate-lint does not know the minor release of
@@ -588,7 +607,7 @@ func (e *evaluator) rollbackOutlook() string {
 		return "" // the target may not support the cluster's features either
 	}
 	previous := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
-	target := e.oldest
+	target := cmp.Or(e.from.Exact(), compat.Lookup(e.oldest).LatestPatch)
 	if e.isComplete() {
 		target = previous
 	}

@@ -263,6 +263,7 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 		"feature already runs":     {"1.8.2", "1.8.3", "", files{processors: with("byte_offsets")}, VerdictGo, ""},
 	} {
 		maps.Copy(c.files, singleNodeFiles(c.running))
+		withoutServices(c.files)
 		report, err := Evaluate("test", snapshotOf(t, c.files), nil, Request{
 			To:         mustParseTarget(t, c.to),
 			RollbackTo: mustParseTarget(t, c.back),

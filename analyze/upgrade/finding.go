@@ -48,6 +48,10 @@ type Finding struct {
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
+	// precaution is what the operator must keep in mind while the nodes restart, and downtime is what
+	// the change interrupts. Either replaces the title of a warning in the default text report.
+	precaution, downtime string
+
 	goals         []remediation.Goal // those that check makes for the same fault; Actions adds to them
 	stage         remediation.Stage
 	isOptional    bool            // the steps are advice, and no part of the change

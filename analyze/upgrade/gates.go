@@ -13,11 +13,14 @@ const (
 	protocol7Option     = "experimental-enable-protocol-v7"
 )
 
+// compactSchemaID is the id of the gate for a schema registry in the encoding of Restate 1.8.
+const compactSchemaID = "schema-in-bilrost"
+
 // rollbackConditions has a clause for each minor release 1.x, keyed by x, that is printed after the
 // release to which it can be rolled back.
 var rollbackConditions = map[int]string{
 	7: " unless features of 1.7 are in use",
-	8: " if all nodes set experimental-enable-vqueues = true once a partition has migrated",
+	8: ", but needs a change of settings at that time",
 }
 
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
@@ -53,6 +56,11 @@ type gate struct {
 	isBlocker bool
 	message   string
 	detect    detector
+	// question replaces message if the capture lacks the evidence. It begins with "Whether". It is
+	// empty if the detector always decides, or if listUncapturedUsages names the missing evidence.
+	question string
+	// precaution and downtime are those of the Finding.
+	precaution, downtime string
 	// for a rollback gate, nil means that the only remedy is to stay on the release since
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
@@ -67,7 +75,8 @@ type gate struct {
 var upgradeGates = []gate{
 	{
 		id: "local-metadata-store", since: compat.Release(6, 0), isBlocker: true, detect: dataDirContains("local-metadata-store"),
-		message: "A data directory still contains the old local metadata store. Restate 1.6 does not start with that store.",
+		question: "Whether a data directory has the old local metadata store, with which Restate 1.6 does not start.",
+		message:  "A data directory still contains the old local metadata store. Restate 1.6 does not start with that store.",
 		plannedActions: actions.List{
 			{Kind: actions.ChooseRelease, Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
 				"This migrates the metadata.")},
@@ -77,6 +86,7 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "snapshots-to-files", since: compat.Release(6, 0), isBlocker: true,
+		question:       "Whether snapshots are written to file://, which Restate 1.6 no longer supports.",
 		detect:         settingContains("worker.snapshots.destination", "file://"),
 		message:        "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
 		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
@@ -89,7 +99,8 @@ var upgradeGates = []gate{
 		evidence:       "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
-		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectUnmigratedPartitions, isInSteps: true,
+		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
+		downtime: "Each partition that has not migrated to vqueues yet is unavailable once, while it migrates.",
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
 			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
@@ -97,15 +108,16 @@ var upgradeGates = []gate{
 			"Continue to 1.8 when most completed invocations have expired, at completed_at + completion_retention.",
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
-			Do: message.New("Each partition will be unavailable while it migrates its invocations to vqueues. " +
-				"If one has more than 10 million, upgrade in two stages: see --all."),
+			Do: message.New("Count the stored invocations, which determine how long the migration to vqueues takes. " +
+				"If a partition has more than 10 million, upgrade in two stages, as --all explains."),
 			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
 		}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
-		message: "The migration drops state changes from the admin API that are pending, so make none until the upgrade is complete.",
+		precaution: "Make no state change through the admin API: the migration drops those that are pending.",
+		message:    "The migration drops state changes from the admin API that are pending, so make none until the upgrade is complete.",
 		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
 			"and repeat the state change for each object that is named.")}},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
@@ -117,6 +129,12 @@ var upgradeGates = []gate{
 		evidence:       "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
+		id: "delayed-calls-order", since: compat.Release(8, 0), detect: detectPossibleServices,
+		message: "Unlike 1.7.12, Restate 1.8.1 runs delayed calls that fall due within one second " +
+			"in the order in which they were sent.",
+		evidence: "observed with 1.7.12 and 1.8.1",
+	},
+	{
 		id: "invocations-limit", since: compat.Release(8, 0), detect: detectCustomInvocationLimit,
 		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node instead of each partition.",
 		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Multiply worker.invoker.concurrent-invocations-limit " +
@@ -125,7 +143,8 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "old-protocols", since: compat.Release(8, 0), detect: detectOldProtocols,
-		message: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
+		question: "Whether a deployment uses service protocol 3 or older, whose invocations fail on Restate 1.8.",
+		message:  "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
 		plannedActions: actions.List{{
 			Kind:    actions.ManageServices,
 			Do:      message.New("List the invocations that use service protocol 3 or older. Wait for them to complete, or cancel them."),
@@ -168,16 +187,19 @@ var drainOldInvocations = actions.List{{
 var rollbackGates = []gate{
 	{
 		id: "latest-json-v2", since: compat.Release(6, 0), isBlocker: true, detect: detectV2SnapshotPointers,
+		question: "Whether the snapshot repository uses the V2 format, in which older releases find no snapshots.",
 		message:  "The snapshot repository uses the V2 format of latest.json. Older releases cannot find the latest snapshots.",
 		evidence: "Restate release notes 1.7.0; not measured",
 	},
 	{
 		id: "multi-db-layout", since: compat.Release(7, 0), isBlocker: true, detect: detectMultiDBLayout,
+		question: "Whether each partition has its own database, which older releases would ignore.",
 		message:  "Each partition has its own database. Older releases ignore these databases and start empty.",
 		evidence: "restatedev/restate #4789; not measured",
 	},
 	{
 		id: "kafka-clusters", since: compat.Release(7, 0), detect: detectRegisteredKafkaClusters,
+		question: "Whether Kafka clusters were created through the admin API. Older releases would erase them.",
 		message: "Older releases ignore Kafka clusters that were created through the admin API, so their subscriptions stop. " +
 			"The next change to the schema registry erases these Kafka clusters permanently.",
 		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] " +
@@ -186,7 +208,8 @@ var rollbackGates = []gate{
 	},
 	{
 		id: "partition-policies", since: compat.Release(7, 3), detect: detectPartitionPolicies,
-		message: "Partition leaders or replicas are frozen or pinned. Older releases discard these policies.",
+		question: "Whether leaders or replicas are frozen or pinned. Older releases would discard that.",
+		message:  "Partition leaders or replicas are frozen or pinned. Older releases discard these policies.",
 		plannedActions: actions.List{{
 			Kind:    actions.Inspect,
 			Do:      message.New("Write down the partition policies, and set them again after the next upgrade."),
@@ -195,13 +218,14 @@ var rollbackGates = []gate{
 		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137; not measured",
 	},
 	{
-		id: "schema-in-bilrost", since: compat.Release(8, 0), isBlocker: true, detect: detectCompactSchema,
+		id: compactSchemaID, since: compat.Release(8, 0), isBlocker: true, detect: detectCompactSchema,
 		message:  "The schema registry is stored in the encoding of 1.8. Older releases cannot read it, so no partition would start.",
 		evidence: "Restate 1.8.1 with this encoding, then all nodes on 1.7.12: no partition started until all ran 1.8.1 again",
 	},
 	{
 		id: "schema-in-bilrost-soon", since: compat.Release(8, 0), isBlocker: true, detect: detectPendingCompactSchema,
-		message: "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
+		question: "Whether a node is set to write the schema registry in an encoding that older releases cannot read.",
+		message:  "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
 		plannedActions: actions.List{
 			{Kind: actions.RestartWithChange, Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
 			captureAgain[0],

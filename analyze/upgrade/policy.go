@@ -67,9 +67,11 @@ func (e *evaluator) checkClusterStatus() {
 		item.Actions = captureAgain
 		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
+		item.Title = "Whether all nodes are up, and all partitions are available."
 		e.report.addUndecided(item, "sql/nodes, sql/partition_state")
 	case len(e.nodes) == 1: // a rule reports other single points of failure
 		item.Title = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
+		item.downtime = item.Title
 		e.report.add(Warning, item)
 	case hasOtherFault && (has[health.PredictedOutage] || len(now.CriticalNodes()) > 0):
 		e.report.add(Blocker, item)

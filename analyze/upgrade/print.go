@@ -8,25 +8,24 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
-// Printable formats an upgrade report: the verdict, what prevents a "go", the steps, and the
-// warnings. Call r.Locate first, so that positions have line numbers.
+// Printable formats an upgrade report: the verdict, and then either what to do before, during and
+// after the change, or what prevents it.
+// Call r.Locate first, so that positions have line numbers.
 func Printable(r *Report) page.Answer {
 	return page.NewAnswer(r, addUpgrade).WithJSON(func() any { return upgradeJSON(r) })
 }
 
 func addUpgrade(p *page.Page, r *Report) {
-	p.AddHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "(name unknown)")).IsHeadline = true
-	isGo := r.Verdict == VerdictGo // otherwise the reason comes first
-	p.AddField(8, "rollback", wording.If(isGo, r.RollbackOutlook))
+	p.AddHeading(3, upgradeVerdict(r)).IsHeadline = true
 	addUpgradeDetails(p, r)
 	p.AddBlankLine()
-	p.AddField(8, "rollback", wording.If(!isGo, r.RollbackOutlook))
 	p.AddField(8, "running", wording.Join(r.Running, "; "))
 	addUpgradeProgress(p, r)
 	p.AddField(8, "captured", diagnosis.FormatGateTime(r.CapturedAt))
@@ -66,37 +65,49 @@ func addUpgradeProgress(p *page.Page, r *Report) {
 	}
 }
 
+// upgradeVerdict returns the answer, and the question as a sentence.
 func upgradeVerdict(r *Report) page.RichText {
-	colour, verdict := page.Green, string(r.Verdict)
-	switch {
-	case r.Verdict == VerdictNoGo:
-		colour = page.Red
-	case r.Verdict == VerdictUnknown:
-		colour = page.Amber
-	case r.Has(Undecided):
-		verdict += ", as far as the capture shows"
+	subject := "the cluster"
+	if r.ClusterName != "" {
+		subject = "cluster " + r.ClusterName.String()
 	}
-	request := ": upgrade to " + r.To.String()
+	change := "be upgraded to " + r.To.String()
 	switch {
 	case r.To.IsZero():
-		request = ": rollback to " + r.RollbackTo.String()
+		change = "be rolled back to " + r.RollbackTo.String()
 	case !r.RollbackTo.IsZero():
-		request += " with a possible rollback to " + r.RollbackTo.String()
+		change += " with a possible rollback to " + r.RollbackTo.String()
 	}
-	return page.Join(colour.Span(verdict), request)
+	switch r.Verdict {
+	case VerdictNoGo:
+		return page.Join(page.Red.Span("NO-GO"), ": ", subject, " cannot ", change, ".")
+	case VerdictUnknown:
+		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
+	}
+	scope := wording.If(r.Has(Undecided), ", as far as the capture shows")
+	return page.Join(page.Green.Span("GO"), ": ", subject, " can ", change, scope, ".")
 }
 
 func addUpgradeDetails(p *page.Page, r *Report) {
-	if len(r.Steps) == 0 && r.Verdict == VerdictGo {
-		target := cmp.Or(r.To, r.RollbackTo)
-		beyond := ""
-		if slices.ContainsFunc(r.Done, func(n Node) bool { return !n.Release.IsZero() && n.Release.Minor != target.Minor }) {
-			beyond = cmp.Or(wording.If(r.To.IsZero(), " or older"), " or newer")
-		}
-		p.AddParagraph("All nodes already run ", target.String(), beyond, ".")
+	if r.Verdict == VerdictGo {
+		addProcedure(p, r)
+	} else {
+		addObstacles(p, r)
 	}
+	if r.Verdict == VerdictGo || p.ShowAll {
+		addRollback(p, r)
+	}
+	if r.Verdict != VerdictNoGo || p.ShowAll {
+		addUncheckedGates(p, r.OfClass(Undecided))
+	}
+}
+
+// addObstacles adds what prevents a "go", and the steps that clear it. The warnings are about a
+// change that does not take place, and so need ShowAll.
+func addObstacles(p *page.Page, r *Report) {
+	p.AddBlankLine()
 	for _, item := range r.OfClass(Blocker) {
-		item.Steps = nil // the steps of blockers are listed below
+		item.Steps = nil // they are listed below
 		addUpgradeItem(p, page.Red.Span("blocker"), item)
 	}
 	for _, item := range r.OfClass(Unknown) {
@@ -104,15 +115,89 @@ func addUpgradeDetails(p *page.Page, r *Report) {
 		addUpgradeItem(p, page.Amber.Span("unknown"), item)
 	}
 	p.AddStepsSection("Steps", r.Steps)
-	warnings := slices.DeleteFunc(r.OfClass(Warning), func(f Finding) bool { return !p.ShowAll && f.RepeatsStep() })
-	for i, item := range warnings {
-		if i == 0 {
-			p.AddBlankLine()
+	if p.ShowAll && r.Has(Warning) {
+		p.AddBlankLine()
+		addWarnings(p, r.OfClass(Warning))
+	}
+}
+
+// addProcedure adds the body of a "go": what it costs, and what to do before, during and after the
+// restarts. Each warning precedes the steps that it concerns.
+func addProcedure(p *page.Page, r *Report) {
+	if len(r.Steps) == 0 {
+		target := cmp.Or(r.To, r.RollbackTo)
+		beyond := ""
+		if slices.ContainsFunc(r.Done, func(n Node) bool { return n.Release.Minor != target.Minor }) {
+			beyond = cmp.Or(wording.If(r.To.IsZero(), " or older"), " or newer")
 		}
-		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step actions.Step) bool { return step.Number > 0 })
+		p.AddParagraph("All nodes already run ", target.String(), beyond, ".")
+	}
+	var warnings []Finding
+	var precautions []string
+	for _, item := range r.OfClass(Warning) {
+		if item.downtime != "" {
+			p.AddLabelled(0, "Downtime:", item.downtime)
+		}
+		if item.precaution != "" {
+			precautions = append(precautions, item.precaution)
+		}
+		isSaidElsewhere := item.downtime != "" || item.precaution != "" || item.RepeatsStep()
+		if p.ShowAll || !isSaidElsewhere {
+			warnings = append(warnings, item)
+		}
+	}
+	if r.SaferRelease != "" {
+		p.AddLabelled(0, "Safer:", r.SaferRelease)
+	}
+
+	before := r.stepsIn(remediation.Repair, remediation.Prepare)
+	if len(warnings)+len(before) > 0 {
+		p.AddSection("Before")
+		addWarnings(p, warnings)
+		addSteps(p, before)
+	}
+	during := r.stepsIn(remediation.Change)
+	if len(precautions)+len(during) > 0 {
+		p.AddSection("During")
+		for _, precaution := range precautions {
+			p.AddItem(itemIndent, len("warning "), page.Amber.Span("warning"), precaution)
+		}
+		addSteps(p, during)
+	}
+	p.AddStepsSection("After", r.stepsIn(remediation.FollowUp))
+}
+
+// itemIndent is the indentation of findings and steps, in columns.
+const itemIndent = 2
+
+// stepsIn returns the numbered steps of the given stages.
+func (r *Report) stepsIn(stages ...remediation.Stage) []actions.Step {
+	return lists.Filter(r.Steps, func(step actions.Step) bool { return slices.Contains(stages, r.stageOfStep[step.Number]) })
+}
+
+func addSteps(p *page.Page, steps []actions.Step) {
+	if len(steps) > 0 {
+		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: itemIndent, Steps: steps, Numbered: true})
+	}
+}
+
+// addWarnings adds each warning with those of its steps that are no part of the plan.
+func addWarnings(p *page.Page, warnings []Finding) {
+	for _, item := range warnings {
+		item.Steps = lists.Filter(item.Steps, func(step actions.Step) bool { return step.Number == 0 })
 		addUpgradeItem(p, page.Amber.Span("warning"), item)
 	}
-	addUncheckedGates(p, r.OfClass(Undecided))
+}
+
+// addRollback adds which rollback remains possible after an upgrade.
+func addRollback(p *page.Page, r *Report) {
+	if r.RollbackOutlook == "" {
+		return
+	}
+	p.AddSection("Rollback")
+	p.AddIndented(itemIndent, wording.Capitalize(strings.TrimSuffix(r.RollbackOutlook, ".")), ".")
+	p.AddIndented(itemIndent, "Before any rollback, check a new capture: ",
+		page.Code.Span("restate-lint upgrade --rollback-to RELEASE CAPTURE"))
 }
 
 // addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked input
@@ -138,18 +223,20 @@ func addUncheckedGates(p *page.Page, items []Finding) {
 // addUpgradeItem adds a finding after the word for its class. The evidence and the source of a warning
 // need ShowAll.
 func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
-	indent, isDetailed := len(word.Text)+2, p.ShowAll || item.Class != Warning
+	width := len(word.Text) + 1
+	indent := itemIndent + width + 1
+	isDetailed := p.ShowAll || item.Class != Warning
 	if item.Gate == "" {
-		p.AddItem(0, indent-1, word, item.Title, report.RuleTag(&item.Finding))
+		p.AddItem(itemIndent, width, word, item.Title, report.RuleTag(&item.Finding))
 	} else if item.IsKnownFault() && !isDetailed {
-		p.AddItem(0, indent-1, word, item.Title, wording.If(item.Issue != "", " (Restate issue #"+item.Issue+")"))
+		p.AddItem(itemIndent, width, word, item.Title, wording.If(item.Issue != "", " (Restate issue #"+item.Issue+")"))
 	} else {
-		p.AddItem(0, indent-1, word, item.Title, " ", wording.If(p.ShowAll, item.Why))
+		p.AddItem(itemIndent, width, word, item.Title, " ", wording.If(p.ShowAll, item.Why))
 	}
 	if item.IsWeakness() && !isDetailed {
 		return // its repair is no part of the change
 	}
-	if item.Observed != "" && (isDetailed || !item.IsKnownFault()) {
+	if item.Observed != "" && (isDetailed || item.Gate == "" || item.Pos.File != "") {
 		p.AddIndented(indent, item.Observed)
 	}
 	positions := analyze.FindingPositions(&item.Finding)

@@ -53,6 +53,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	}
 	g := &gate{
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
+		question: fmt.Sprintf("Whether the logs contain concurrency rules, which Restate %v cannot replay.", target),
 		message: fmt.Sprintf("Restate %v cannot replay a log that contains concurrency rules, even deleted ones. "+
 			"Existing replicas keep running, but a new or moved replica does not start.", target),
 		plannedActions: actions.List{{

@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -67,7 +67,7 @@ type Report struct {
 	CapturedAt time.Time `json:"captured_at,omitzero"`
 	// NodeNames lists the nodes whose names differ from their ids.
 	NodeNames []analyze.NodeName `json:"node_names,omitempty"`
-	// From is the oldest release that any node runs. Running groups the nodes by release, oldest
+	// From is the oldest release that any node may run. Running groups the nodes by release, oldest
 	// first.
 	From       cluster.Release `json:"from"`
 	Running    []ReleaseGroup  `json:"running"`
@@ -78,6 +78,9 @@ type Report struct {
 	// Remaining are the others, in the order of their restarts.
 	Done      []Node `json:"done"`
 	Remaining []Node `json:"remaining"`
+	// SaferRelease advises, in whole sentences, a release that fixes a loss of writes to which the
+	// change would expose the cluster. It may be empty.
+	SaferRelease string `json:"safer_release,omitempty"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	RollbackOutlook string `json:"rollback_outlook,omitempty"`
 	// Findings are sorted by class.
@@ -95,7 +98,8 @@ type Report struct {
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
 
-	checked *diagnosis.Result // the result of the lint rules for the running releases
+	stageOfStep map[int]remediation.Stage // by the number of the step
+	checked     *diagnosis.Result         // the result of the lint rules for the running releases
 }
 
 // A Node is a registered node and the release that it runs.
@@ -112,23 +116,15 @@ func (n Node) String() string { return n.ID.String() }
 
 // A ReleaseGroup is a Restate release and the nodes that run it.
 type ReleaseGroup struct {
-	Release cluster.Release
+	// Release is a range if the nodes do not record their release.
+	Release cluster.ReleaseRange
 	Nodes   []cluster.NodeID
-	// Assumed is set if the release was inferred instead of reported. Release is then the first
-	// patch of the inferred minor release.
-	Assumed bool
 }
 
 // String returns a description such as "1.7.12 on N1 and N2".
 func (r ReleaseGroup) String() string {
-	if !r.Assumed {
-		return r.Release.String() + " on " + wording.JoinAnd(r.Nodes)
-	}
-	release := "1.5"
-	if r.Release.Compare(compat.Release(5, 0)) < 0 {
-		release = "1.4 or older"
-	}
-	return release + " (assumed: " + wording.ListWithVerb(r.Nodes, "reports no version)", "report no version)")
+	return r.Release.String() + " on " + wording.JoinAnd(r.Nodes) +
+		wording.If(r.Release.Exact().IsZero(), " (inferred from the metadata)")
 }
 
 // MarshalText encodes the group as its String form.

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // knownFaultID is the rule under which known faults are reported.
@@ -107,16 +108,14 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		if len(item.Actions) == 0 { // without a workaround, only the explanation shows what to watch for
 			item.Title, item.Why = item.Title+" "+item.Why, ""
 		}
+		e.adviseSaferRelease(fault, target)
 		if !reported[fault.ID()] {
 			e.report.add(Warning, item)
 		}
 		reported[fault.ID()] = true
 	}
-	pass := &diagnosis.Pass{
-		Pass:    &lint.Pass{Snapshot: e.Snapshot, Model: e.report.checked.Model},
-		Capture: e.Capture,
-		Health:  e.report.checked.Health,
-	}
+	var missing []documents.Kind
+	var undecided []string
 	for _, fault := range knownfaults.OfReleases() {
 		if !fault.Affects(target) {
 			continue
@@ -125,15 +124,70 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		if compat.IsSameMinor(fault.Fixed, target) {
 			list = append(actions.List{actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, list...)
 		}
-		if observed := fault.Exposure(pass); observed != "" {
+		observed, lacking := e.exposure(fault)
+		if observed != "" {
 			warn(fault, target, Finding{Finding: lint.Finding{Observed: observed, Actions: list}, isOptional: true})
+		} else if len(lacking) > 0 {
+			missing = append(missing, lacking...)
+			undecided = append(undecided, "#"+fault.Issue)
+			e.adviseSaferRelease(fault, target)
 		}
 	}
+	if len(undecided) > 0 {
+		title := fmt.Sprintf("Whether these known faults of Restate %v affect the cluster: %s.", target, wording.JoinAnd(undecided))
+		missing = slices.Compact(slices.Sorted(slices.Values(missing)))
+		e.report.addUndecided(newFinding(upgradeBlockedID, "known-faults", title), wording.Join(missing, ", "))
+	}
 	for _, fault := range knownfaults.OfMixedReleases() {
-		if workers := e.exposedWorkers(fault, target); len(workers) > 0 && (fault.Exposure == nil || fault.Exposure(pass) != "") {
+		workers := e.exposedWorkers(fault, target)
+		if exposure, _ := e.exposure(fault); len(workers) > 0 && exposure != "" {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
-			warn(fault, workers[0].Release, Finding{Finding: lint.Finding{Observed: observed, Actions: fault.Workaround}, isInSteps: true})
+			warn(fault, workers[0].Release, Finding{
+				Finding:    lint.Finding{Observed: observed, Actions: fault.Workaround},
+				precaution: precautionAgainst(fault, workers[0].Release),
+				isOptional: true,
+			})
 		}
+	}
+}
+
+// exposure returns the property of the cluster that makes fault relevant, or "" if the capture shows
+// none. missing are the documents that might show one.
+func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing []documents.Kind) {
+	if fault.Exposure == nil {
+		return "every cluster is exposed", nil
+	}
+	rule := lint.Rule{WithModel: diagnosis.Checks{Run: func(pass *diagnosis.Pass) { observed = fault.Exposure(pass) }}}
+	output := rule.Check(e.Snapshot, e.report.checked.Model, lint.Request{})
+	if output.Crash != "" {
+		e.report.CrashedRules = append(e.report.CrashedRules, knownFaultID+": "+output.Crash)
+	}
+	return observed, output.MissingDocuments
+}
+
+// precautionAgainst returns what to keep in mind about a fault of mixed releases while workers run
+// release.
+func precautionAgainst(fault *knownfaults.Fault, release cluster.Release) string {
+	if len(fault.Workaround) > 0 {
+		return fault.Workaround[0].Do.String()
+	}
+	return fault.Title(release) + wording.If(fault.Issue != "", " (Restate issue #"+fault.Issue+")") + ". " + fault.Why
+}
+
+// adviseSaferRelease sets Report.SaferRelease if the fault loses writes, and another target or an
+// intermediate upgrade avoids it. Once a node runs the next minor release, it is too late for the
+// latter.
+func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.Release) {
+	if !fault.LosesWrites || fault.Fixed.IsZero() {
+		return
+	}
+	latest := compat.Lookup(fault.Fixed).LatestPatch
+	reason := fmt.Sprintf("Restate %v fixed a loss of acknowledged writes (Restate issue #%s).", fault.Fixed, fault.Issue)
+	switch {
+	case fault.Affects(target):
+		e.report.SaferRelease = fmt.Sprintf("Choose %v instead. %s", latest, reason)
+	case compat.IsSameMinor(e.newest, fault.Fixed):
+		e.report.SaferRelease = fmt.Sprintf("Upgrade to %v first. %s", latest, reason)
 	}
 }
 

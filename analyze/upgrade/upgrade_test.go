@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -56,6 +57,18 @@ func capturedFiles(t testing.TB, name string) map[string]string {
 	for _, file := range archive.Files {
 		files[file.Name] = string(file.Data)
 	}
+	return files
+}
+
+// withoutServices adds to files that the cluster has no schema registry, unless they show one. A
+// rollback from Restate 1.8 then does not depend on its encoding.
+func withoutServices(files map[string]string) map[string]string {
+	for name := range files {
+		if strings.Contains(name, "schema_registry") {
+			return files
+		}
+	}
+	files["schema_registry.json"] = "null"
 	return files
 }
 
@@ -127,7 +140,10 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Upgrade all nodes to Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
-		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)
+		files := withoutServices(capturedFiles(t, c.capture))
+		// all were captured with this restatectl, but some archives omit the file
+		files["capture.json"] = cmp.Or(files["capture.json"], `{"captured_at":"","restatectl_version":"1.7.12"}`)
+		report := mustEvaluate(t, files, c.to, c.back)
 		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(findingIDs(report.OfClass(Blocker)), c.blocker) {
 			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)))
 		}
@@ -211,9 +227,10 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		"backing-off-hidden":    table,
 		"kafka-clusters": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[],"subscriptions":[],"kafka_clusters":[{"name":"k"}]}`},
-		"retention-kept":    toml("default-idempotency-retention = \"30d\"\n"),
-		"vqueues-migration": table,
-		"invocations-limit": toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
+		"retention-kept":      toml("default-idempotency-retention = \"30d\"\n"),
+		"vqueues-migration":   table,
+		"delayed-calls-order": {"schema_registry.json", `{"version":2,"deployments_v2":[],"subscriptions":[]}`},
+		"invocations-limit":   toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
 		"old-protocols": {"schema_registry.json",
 			`{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
 		"latest-json-v2": {"0/latest.json",
@@ -255,6 +272,8 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 				}
 			} else if with {
 				files[document[0]] = strings.ReplaceAll(document[1], "1.7.12", running.String())
+			} else {
+				files = withoutServices(files)
 			}
 			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), request)
 			if err == nil {
@@ -321,9 +340,9 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 // previous minor release. A blocked upgrade has no outlook.
 func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	for _, c := range []struct{ running, feature, to, want string }{
-		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12 if "},
+		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12, but"},
 		// a feature that 1.7.3 does not support
-		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12 if "},
+		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12, but"},
 		{"1.8.1", "preflight_signal_recording", "1.8",
 			"not possible to 1.7.14. Restate 1.7.14 does not support the partition feature preflight"},
 		{"1.6.0", "journal_v2", "1.6", "possible to 1.6.0"},
@@ -350,34 +369,33 @@ func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 }
 
 func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
-	const probes = "Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.\n\n" +
-		"Point alerts and queries for backing-off or last_failure at the table sys_vqueues.\n\n"
 	for _, c := range []struct {
 		running, to string
 		want        Readiness
 		step        string
 	}{
-		{"1.7.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14"},
-		{"1.7.3", "1.8", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
-		{"1.6.2", "1.8", VerdictNoGo, "Restart N1 with Restate 1.7.14.\n\nCapture the cluster again, and check the next upgrade."},
+		{"1.7.2", "1.8", VerdictNoGo, "Upgrade to Restate 1.7.14 first"},
+		{"1.7.3", "1.8", VerdictGo, "Restart N1 with Restate 1.8.1"},
+		{"1.6.2", "1.8", VerdictNoGo, "Upgrade to Restate 1.7.14 first"},
 		{"1.6.2", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
 		{"1.7.12", "1.7.13", VerdictGo, "Restart N1 with Restate 1.7.13"},
 		{"1.7.12", "1.7.12", VerdictGo, ""},
 		{"1.5.0", "1.6", VerdictGo, "Restart N1 with Restate 1.6.2"},
 		{"1.6.0", "1.7", VerdictGo, "Restart N1 with Restate 1.7.14"},
+		{"1.4.4", "1.5", VerdictUnknown, ""},
 		{"1.4.0", "1.6", VerdictNoGo, ""},
 		{"1.8.0", "back 1.7.3", VerdictGo, "Set experimental-enable-vqueues = true in restate.toml on all nodes,"},
 		{"1.8.0", "back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
 		{"1.7.12", "back 1.7.3", VerdictGo, "Restart N1 with Restate 1.7.3"},
-		{"1.7.12", "1.8.1 back 1.7.3", VerdictGo, probes + "Restart N1 with Restate 1.8.1"},
+		{"1.7.12", "1.8.1 back 1.7.3", VerdictGo, "Restart N1 with Restate 1.8.1"},
 		{"1.7.12", "1.8.1 back 1.7.2", VerdictNoGo, "Choose 1.7.14 as the rollback target."},
 		{"1.7.0", "back 1.6.0", VerdictGo, "Restart N1 with Restate 1.6.0"},
 		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the rollback target."},
 		{"1.6.0", "back 1.5.0", VerdictGo, "Restart N1 with Restate 1.5.0"},
 	} {
 		to, back, _ := strings.Cut(c.to, "back ")
-		report := mustEvaluate(t, singleNodeFiles(c.running), strings.TrimSpace(to), back)
-		if text := stepsText(report); report.Verdict != c.want || !strings.HasPrefix(text, c.step) {
+		report := mustEvaluate(t, withoutServices(singleNodeFiles(c.running)), strings.TrimSpace(to), back)
+		if text := stepsText(report); report.Verdict != c.want || !strings.Contains(text, c.step) {
 			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)), text)
 		}
 	}
@@ -428,8 +446,8 @@ func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	config := strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
 	for fingerprint, want := range map[string]string{
-		"7": "1.5 (assumed: N1 reports no version)",
-		"0": "1.4 or older (assumed: N1 reports no version)",
+		"7": "1.5.x on N1 (inferred from the metadata)",
+		"0": "1.4.x on N1 (inferred from the metadata)",
 	} {
 		files["nodes_config.json"] = strings.Replace(config, `"cluster_fingerprint": 7`, `"cluster_fingerprint": `+fingerprint, 1)
 		if report := mustEvaluate(t, files, "1.6", ""); wording.Join(report.Running, ";") != want ||
@@ -569,7 +587,8 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 // during each restart.
 func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 	for capture, want := range map[string]string{
-		"faults-1.8.1-3-n2-removed":      "Restarting N1 or N3 causes a partial outage: unavailable without N1: the metadata store; unavailable without N3: the metadata store and partition 2",
+		"faults-1.8.1-3-n2-removed": "Restarting N1 or N3 causes a partial outage. The cluster lacks redundancy: the metadata store has only 2 voters: " +
+			"unavailable without N1: the metadata store; unavailable without N3: the metadata store and partition 2",
 		"single-node-default-1.5.3-idle": "N1 is the only node. The cluster is unavailable while it restarts.: ",
 		"healthy-3node-1.8.1-1-idle":     "",
 	} {
@@ -577,7 +596,7 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 		if strings.Contains(capture, "1.5.3") {
 			to, back = "1.6", ""
 		}
-		report, got := mustEvaluate(t, capturedFiles(t, capture), to, back), ""
+		report, got := mustEvaluate(t, withoutServices(capturedFiles(t, capture)), to, back), ""
 		for _, warning := range report.OfClass(Warning) {
 			if strings.Contains(strings.ToLower(warning.Title), "restart") {
 				got += warning.Title + ": " + warning.Observed

@@ -99,7 +99,7 @@ func addManifestMatch(p *page.Page, m *ManifestMatch) {
 // formatRemovalVerdict returns the verdict on removing a node or, if the removal is blocked, the
 // number of remaining steps.
 func formatRemovalVerdict(n *NodeRemoval) string {
-	if n.Verdict == RemovalBlocked {
+	if n.Verdict == RemovalBlocked && len(n.Steps) > 0 {
 		return "blocked: " + wording.Count(len(n.Steps), "step")
 	}
 	return string(n.Verdict)

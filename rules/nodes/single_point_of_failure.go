@@ -155,9 +155,38 @@ func criticalNodesFinding(pass *diagnosis.Pass, fault *health.Condition) lint.Fi
 	if !pass.Target().IsZero() { // an upgrade restarts every node
 		f.Severity, f.IsRestartSafe = lint.Warning, true
 		f.Title, f.Observed = describeRollingRestart(status, critical)
+		cause = cmp.Or(cause, causeOfDowntime(pass))
 	}
 	f.Title += cause
 	return f
+}
+
+// causeOfDowntime returns the end of a title that says why some nodes cannot restart without an
+// outage, or "" if no reason is known.
+func causeOfDowntime(pass *diagnosis.Pass) string {
+	status := pass.Health
+	var causes []string
+	switch {
+	case status.Metadata.State != health.NoRedundancy:
+	case len(status.Evidence().PossibleVoters()) > 0:
+		causes = append(causes, "nodes without the metadata-server role may count toward the metadata quorum")
+	default:
+		causes = append(causes, "the metadata store has only "+wording.Count(status.Metadata.Alive, "voter"))
+	}
+	if logs := logsWithoutSpareMembers(status); len(logs) > 0 {
+		causes = append(causes, wording.NounWithIDs("log", logs)+" cannot spare a log server")
+	}
+	for _, role := range []cluster.Role{cluster.RoleHTTPIngress, cluster.RoleWorker} {
+		holders := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(role) })
+		if len(holders) == 1 && status.IsCritical(holders[0].ID) {
+			causes = append(causes, fmt.Sprintf("only %v has the %s role", holders[0], role))
+		}
+	}
+	if len(causes) == 0 && len(status.Partitions.NoRedundancy) > 0 {
+		partitions := wording.NounWithIDs("partition", status.Partitions.NoRedundancy)
+		causes = append(causes, "no other node is known to be able to take over "+partitions)
+	}
+	return wording.If(len(causes) > 0, ". The cluster lacks redundancy: "+strings.Join(causes, "; "))
 }
 
 // describeRollingRestart returns a title that states the worst effect of restarting the critical

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
@@ -147,6 +148,9 @@ func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, pr
 		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
 	case len(processors) > 0 && lists.All(processors, isStarting):
 		f.Why += " All its replicas are still starting."
+	case pass.Health.Scenarios.Unanimous((*sim.Scenario).HasIngress) == sim.No && pass.Health.IsUp(state.Leader):
+		says.One, says.Many = "is unavailable: no node accepts requests", "are unavailable: no node accepts requests"
+		f.Why = "No node with the http-ingress role is up."
 	}
 	return says
 }

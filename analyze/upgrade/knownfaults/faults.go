@@ -25,6 +25,8 @@ type Fault struct {
 	BesideRole cluster.Role
 	// Severity is that of the finding for a running release. It is unset if Beside is set.
 	Severity lint.Severity
+	// LosesWrites is set if the fault can undo acknowledged writes.
+	LosesWrites bool
 	// Why explains the consequences, in whole sentences.
 	Why string
 	// Workaround lists the actions that help while an affected release runs.

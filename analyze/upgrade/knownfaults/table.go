@@ -72,6 +72,7 @@ var table = []*Fault{
 	},
 	{
 		Issue: "5416", Since: compat.Release(7, 0), Fixed: compat.Release(7, 13), Severity: lint.Note,
+		LosesWrites: true,
 		titleFormat: "On %s, replicas can miss manual changes to object state: do not edit state",
 		Why:         "A replica that missed the change applies it when it becomes the leader, over later acknowledged writes.",
 		Workaround:  advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
@@ -128,7 +129,7 @@ var table = []*Fault{
 		},
 	},
 
-	// The faults of mixed releases. A workaround states the harm too, because its step replaces the warning.
+	// The faults of mixed releases. A workaround states the harm too, because it replaces the warning.
 	{
 		Name: "sql-filters", Since: compat.Release(6, 0), Fixed: compat.Release(7, 0),
 		Beside: compat.Release(7, 0), BesideRole: cluster.RoleAdmin,
@@ -146,7 +147,8 @@ var table = []*Fault{
 	},
 	{
 		Issue: "5416", Since: compat.Release(7, 0), Fixed: compat.Release(7, 13),
-		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
+		LosesWrites: true,
+		Beside:      cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "Acknowledged writes can be lost if object state is edited while %s follows a leader on 1.8",
 		Why:         "The follower applies the state change when it becomes the leader, over later writes. Restate 1.7.13 has a fix.",
 		Workaround: advice("Do not use restate state edit, patch or clear while a worker runs a release from 1.7.0 to 1.7.12: " +

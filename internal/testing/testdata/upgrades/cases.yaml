@@ -18,7 +18,7 @@
 # 1.8.1 refused the data directory of 1.6.2.
 - run: upgrade --to 1.8 captures.tar.zst/go-from-marker/cluster-marker.json
   exit: [1]
-  says: ['^no-go', 'cannot start on data', '1\.7\.3 or newer']
+  says: ['^NO-GO', 'cannot start on data', '1\.7\.3 or newer']
 
 # restate.toml sets the old default, which then applied to the node instead of each partition.
 - run: upgrade --to 1.8.1 captures.tar.zst/limit-set-to-old-default/before
@@ -45,14 +45,14 @@
   says: ['scoped-state-table']
 - run: upgrade --rollback-to 1.7.6 captures.tar.zst/rollback-after-scoped-tables/one-then-both
   exit: [3]
-  says: ['^unknown', 'scoped']
+  says: ['^UNKNOWN', 'scoped']
 - run: upgrade --rollback-to 1.7.6 captures.tar.zst/rollback-after-scoped-tables/both-at-once
   exit: [3]
   says: ['order of the migrations']
   never: ['Restart N1']
 - run: upgrade --rollback-to 1.7.9 captures.tar.zst/rollback-after-scoped-tables/one-then-both
   exit: [0]
-  says: ['^go', 'Restart N1']
+  says: ['^GO', 'Restart N1']
 
 # 1.6.2 erased the Kafka cluster. In the last capture it was removed from restate.toml instead.
 - run: upgrade --rollback-to 1.6.2 captures.tar.zst/rollback-with-kafka-cluster/before
@@ -78,19 +78,19 @@
   says: ['Restart N1 with Restate 1\.7\.12']
 - run: upgrade --to 1.8.1 captures.tar.zst/skew-advice-skips-a-release/old-node
   exit: [1]
-  says: ['(?s)blocker.*Steps.*Restart N2 with Restate 1\.7\.14']
+  says: ['(?s)blocker.*Steps.*Restate 1\.7\.14 first']
 
 # The migration dropped a state change that waited for a locked object.
 - run: upgrade --to 1.8.1 captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
-  says: ['drops state changes', 'backing-off', '(?s)Restart N1.*Ignoring inboxed state mutation']
+  says: ['Make no state change', 'backing-off', '(?s)Restart N1.*Ignoring inboxed state mutation']
   never: ['concurrent-invocations-limit applies', 'judged as']
 - run: upgrade --to 1.8.2 captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
-  says: ['^go', 'judged as 1\.8\.1']
+  says: ['^GO', 'judged as 1\.8\.1']
 - run: upgrade --to 1.9 captures.tar.zst/upgrade-drops-state-change/before
   exit: [3]
-  says: ['^unknown']
+  says: ['^UNKNOWN']
   never: ['Restart N1']
 - run: check --target-version 1.8 captures.tar.zst/upgrade-drops-state-change/before
   exit: [2]
@@ -111,7 +111,7 @@
   says: ['already run 1\.7\.12 or older']
 - run: upgrade --to 1.7.12 captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
-  says: ['next N3', 'Alternative: unknown', 'Set no concurrency rule']
+  says: ['next N3', 'Alternative: UNKNOWN', 'Set no concurrency rule']
   never: ['failed to respond']
 - run: check captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
@@ -174,8 +174,36 @@
   says: ['Restart N1']
 - run: upgrade --rollback-to 1.7.4 --uses none captures.tar.zst/new-stores/one-replica
   exit: [0]
-  never: ['(?m)^unknown']
+  never: ['(?m)^UNKNOWN']
 - run: upgrade --rollback-to 1.7.4 --uses scoped-state-table-migration,none captures.tar.zst/new-stores/all
   exit: [3]
 - run: upgrade --rollback-to 1.7.6 --uses none captures.tar.zst/rollback-after-scoped-tables/one-then-both
   exit: [3]
+
+# A healthy cluster on 1.7.12. 1.7.13 fixes a loss of writes in mixed clusters, and each partition is
+# unavailable while it migrates.
+- run: upgrade --to 1.8.1 fix-and-pause/capture.tar.gz
+  exit: [0]
+  says: &decision
+    - '(?s)^GO: .*\nDowntime: [^\n]*migrates.*\nSafer: [^\n]*1\.7\.13.*\nBefore\n.*\nDuring\n.*\nAfter\n.*\nRollback\n'
+    - '(?s)\nDuring\n.*Do not use restate state edit.*\d\. .*Restart .*\nAfter\n'
+    - delayed calls that fall due within one second
+- run: upgrade --to 1.8.1 fix-and-pause/documents
+  exit: [0]
+  says: *decision
+  json: {'findings.#(gate=="known-faults").class': undecided}
+  never: [AVAILABLE, tolerates]
+
+# A no-go ends after its blockers and their repair.
+- run: upgrade --to 1.8.1 fix-and-pause/documents
+  edit: [{files: nodes_config.json, replace: '1\.7\.12', with: 1.6.2}]
+  exit: [1]
+  json: {'plan.#(stage!="separate")#|#(action=="restart-with-change")': null}
+  says: [Upgrade to Restate 1.7.14 first]
+  never: [warning, During, Rollback, Not checked]
+
+# The cause of a downtime is named.
+- run: upgrade --to 1.8.1 fix-and-pause/documents
+  edit: [{files: bifrost_config.json, replace: '(node\\":|node: )2', with: '${1}3'}]
+  exit: [0]
+  says: ['Downtime: Restarting [^.]*\. The cluster lacks redundancy: logs 0-3 cannot spare a log server']

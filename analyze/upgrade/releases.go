@@ -1,0 +1,94 @@
+package upgrade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// ErrUnknownRelease is wrapped in the error of Evaluate if the answer depends on a release that
+// neither the capture nor the request shows.
+var ErrUnknownRelease = errors.New("the capture does not show which release the cluster runs")
+
+// determineReleases determines the release of each node, from the capture and Request.From. It
+// returns an error if that leaves a range for which no single answer holds.
+func (e *evaluator) determineReleases() error {
+	for _, marker := range e.Markers {
+		e.newestEver = maxRelease(e.newestEver, marker.MaxRelease)
+	}
+	groups := make(map[cluster.ReleaseRange][]cluster.NodeID)
+	for _, node := range e.nodes {
+		release := e.ReleaseOf(node)
+		if node.Release.IsZero() {
+			release = e.withDeclaredRelease(release)
+		}
+		e.members = append(e.members, Node{node.ID, node.Name, release.Oldest(), node})
+		groups[release] = append(groups[release], node.ID)
+	}
+	slices.SortStableFunc(e.members, func(a, b Node) int { return a.Release.Compare(b.Release) })
+	for release, nodes := range groups {
+		e.report.Running = append(e.report.Running, ReleaseGroup{release, nodes})
+	}
+	running := e.report.Running
+	slices.SortFunc(running, func(a, b ReleaseGroup) int {
+		return cmp.Or(a.Release.Oldest().Compare(b.Release.Oldest()), cmp.Compare(a.Nodes[0], b.Nodes[0]))
+	})
+	if len(running) == 0 {
+		running = []ReleaseGroup{{Release: e.withDeclaredRelease(e.Release())}}
+	}
+	e.from = running[0].Release
+	e.oldest, e.newest = e.from.Oldest(), running[len(running)-1].Release.Oldest()
+	e.newestEver = maxRelease(e.newestEver, e.newest)
+	e.report.From = e.oldest
+	return e.checkRange()
+}
+
+// withDeclaredRelease returns Request.From in place of the release that the capture suggests for
+// nodes that record none, unless it is unset or a cluster marker shows an older release.
+func (e *evaluator) withDeclaredRelease(inferred cluster.ReleaseRange) cluster.ReleaseRange {
+	isMarkedOlder := !inferred.Exact().IsZero() && inferred.IsBefore(e.request.From)
+	if e.request.From.IsZero() || isMarkedOlder {
+		return inferred
+	}
+	return cluster.Exactly(e.request.From)
+}
+
+// checkRange returns an error unless the answer for the first release in e.from holds for all of
+// them. No limit tells the patches of a minor release before 1.6 apart, so that is the case for one
+// minor release, unless the change stays within it.
+func (e *evaluator) checkRange() error {
+	isOneMinor := !e.oldest.IsZero() && e.from.IsBefore(compat.Release(e.oldest.Minor+1, 0))
+	staysInRange := e.from.Contains(e.newest) && e.from.Contains(cmp.Or(e.request.To, e.request.RollbackTo))
+	oldestKnown := compat.Release(compat.KnownReleases()[0].LatestPatch.Minor, 0)
+	switch {
+	case !e.from.Exact().IsZero(), isOneMinor && !staysInRange:
+		return nil
+	case e.from == cluster.ReleaseRange{}:
+		return fmt.Errorf("%w. Add nodes_config or a .cluster-marker to the capture, or use --from", ErrUnknownRelease)
+	case e.from.IsBefore(oldestKnown):
+		return fmt.Errorf("%w, only that it is %v. Upgrades are checked from Restate 1.%d on. "+
+			"Until then, follow the release notes, and skip no minor release", ErrUnknownRelease, e.from, oldestKnown.Minor)
+	}
+	return fmt.Errorf("%w, only that it is %v. Name the release of the oldest node with --from", ErrUnknownRelease, e.from)
+}
+
+// checkDeclaredRelease reports as unknown that Request.From is newer than the capture allows. An
+// upgrade might then skip a release.
+func (e *evaluator) checkDeclaredRelease() {
+	if !e.Release().Exact().IsZero() || !e.Release().IsBefore(e.request.From) {
+		return
+	}
+	var found detection
+	found.add(text.Position{}, "the nodes configuration is that of Restate %v", e.Release())
+	e.reportUnknown(upgradeBlockedID, found, &gate{
+		id:             "from-contradicted",
+		message:        fmt.Sprintf("The capture does not fit --from %v.", e.request.From),
+		plannedActions: actions.List{actions.Inspect.Described("Check which release each node runs, and capture again.")},
+	})
+}

@@ -1,0 +1,122 @@
+# Partition 2 had an active leader, and had acknowledged no write for 160 s. The only registered member
+# of its open segment had sealed it.
+- run: check sealed-open-segment-called-available/capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.service: unknown
+    captures.0.health.partitions.unknown: [2]
+
+# N2 is only a log server, and lacks the snapshot settings. Snapshots, trims and rebuilds worked.
+- run: check worker-setting-on-a-log-server/capture.tar.gz
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="settings-differ")': null}
+
+# Three nodes on 1.3.2. After a start of 1.5.3, 1.3.2 refused the data.
+- run: upgrade --to 1.5 go-skips-a-release
+  exit: [3]
+- run: upgrade --from 1.3.2 --to 1.5 go-skips-a-release
+  exit: [1]
+  json: {'findings.#(gate=="skips-release").class': blocker}
+- run: upgrade --from 1.5.3 --to 1.6 go-skips-a-release
+  exit: [1]
+  json: {'findings.#(gate=="from-contradicted").class': unknown}
+
+# No node has the role http-ingress. With these roles, 1.3.2 served requests, and 1.5.3 did not.
+- run: check upgrade-ends-ingress
+  exit: [0]
+- run: upgrade --from 1.4.4 --to 1.5 upgrade-ends-ingress
+  exit: [1]
+  json:
+    'findings.#(rule=="role-missing").class': blocker
+    'findings.#(gate=="unknown-release").class': unknown
+- run: check no-ingress-on-1.5/capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.service: outage
+    'captures.0.findings.#(rule=="role-missing").subject.part': http-ingress
+- run: upgrade --to 1.6 no-ingress-on-1.5/capture.tar.gz
+  exit: [1]
+  says: [Add http-ingress]
+- run: check compose-without-ingress/compose.yaml
+  exit: [1]
+  says: [No node has the http-ingress role]
+
+# The capture shows 1.5, but not its patch.
+- run: upgrade --to 1.5.3 no-ingress-on-1.5/capture.tar.gz
+  exit: [3]
+
+# A healthy cluster on 1.8.1 that began on 1.3.2. The workers N4 to N6 have the state member, and never
+# voted. With N3 stopped, a metadata write succeeded.
+- run: check --fail-on warning old-workers-are-no-voters
+  exit: [0]
+  json: {captures.0.plan: []}
+- run: whatif --survey old-workers-are-no-voters
+  exit: [0, 3]
+  never: [OUTAGE]
+- run: whatif --without N3 old-workers-are-no-voters
+  exit: [3]
+- run: removable N6 old-workers-are-no-voters
+  exit: [1, 3]
+  json: {'nodes.0.blockers.#(kind=="metadata-member")': null}
+  says: [whether N6 counts toward the metadata quorum]
+
+# Restate 1.3.2 refused `metadata-server remove-node`, and has no tables config and loglet_workers.
+- run: removable N5 removal-on-1.3-never-ends/drained.tar.gz
+  exit: [3]
+  json: {nodes.0.steps: []}
+  says: [only for Restate 1.4 and newer]
+- run: removable N3 removal-on-1.3-never-ends/voter.tar.gz
+  exit: [1]
+  json: {nodes.0.steps: []}
+- run: check removal-on-1.3-never-ends/voter.tar.gz
+  exit: [0, 3]
+  says: [only for Restate 1.4 and newer]
+  never: [restate-lint capture]
+
+# After `ldb repair`, a table refers to a blob file that is gone. `ldb scan` reported corruption.
+- run: check blob-file-forgotten/n1.tar.gz
+  exit: [3]
+  says: ['\d+\.blob']
+
+# After `ldb repair`, the old manifest lies in the folder lost. The node had all writes.
+- run: check repaired-store-lost-folder/n1.tar.gz
+  exit: [0]
+
+# The schema registry is in the compact encoding, and 1.7.12 started no partition.
+- run: upgrade --rollback-to 1.7.12 export-hides-schema-encoding/store.tar.gz
+  exit: [1]
+  json: {'findings.#(gate=="schema-in-bilrost").class': blocker}
+
+# By its release notes, restatectl 1.8 prints both encodings as JSON.
+- run: upgrade --rollback-to 1.7.12 worker-setting-on-a-log-server/capture.tar.gz
+  exit: [0, 1]
+  json: {'findings.#(gate=="schema-in-bilrost")': null}
+- run: upgrade --rollback-to 1.7.12 worker-setting-on-a-log-server/capture.tar.gz
+  edit: [{files: capture.json, replace: 'restatectl 1\.7\.12', with: restatectl 1.8.1}]
+  exit: [1, 3]
+  json: {'findings.#(gate=="schema-in-bilrost").class': unknown}
+
+# The second container runs the CLI from the server's image.
+- run: check --fail-on warning cli-container-is-no-server/compose.yaml
+  exit: [0]
+
+# A removal with 1.2 leaves the name in name_lookup, which was patched in here. 1.8.1 served with it.
+- run: check name-of-removed-node
+  exit: [0]
+  json: {'captures.0.findings.#(rule=="node-name-conflict")': null}
+
+# 1.3.2 provisioned {node: 2} with the older name of the setting.
+- run: check --fail-on warning old-replication-setting/compose.yaml
+  exit: [0]
+  says: [only for Restate 1.5 and newer]
+
+# RESTATE_BASE_DIR lies on an emptyDir, as in restatedev/restate-operator #193.
+- run: check --fail-on warning operator-data-on-emptydir/cluster.yaml
+  exit: [1]
+  json: {'captures.0.findings.#(rule=="data-not-kept").severity': warning}
+
+# N3 of an idle cluster was restarted on its disk. It lacks three segments, which N1 and N2 hold.
+- run: check --require-fault-tolerance idle-restart-looks-like-loss/capture.tar.gz
+  exit: [0]
+  json: {captures.0.health.data: safe}
+  never: [--trim-log]
