@@ -22,7 +22,7 @@ func TestUpgrade_MatchesSchema(t *testing.T) {
 	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
 		for _, request := range []upgrade.Request{
 			{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}, RollbackTo: cluster.Release{Major: 1, Minor: 5}},
-			{RollbackTo: cluster.Release{Major: 1, Minor: 5}},
+			{RollbackTo: cluster.Release{Major: 1, Minor: 5}, From: cluster.Release{Major: 1, Minor: 5, Patch: 3}},
 		} {
 			report, err := upgrade.Evaluate("test", s, rules.All(), request)
 			if err != nil {

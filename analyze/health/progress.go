@@ -146,7 +146,7 @@ func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvide
 	}
 	leader := e.Node(e.LeaderProgress(a.snapshot.EffectiveMetadata().Partitions.Get(id)).Leader)
 	return leader != nil && (len(lost.MissingNodes) > 0 && !slices.Contains(lost.MissingNodes, leader.ID) ||
-		!leader.Release.MayHave(cluster.DisableSchedulerOption))
+		!leader.Releases.MayHave(cluster.DisableSchedulerOption))
 }
 
 // lacksOnlyOwnRows reports whether lost is a part of a result that concerns only the partitions

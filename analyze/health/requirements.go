@@ -249,7 +249,7 @@ func reportsLoglets(n *sim.Node) bool { return n.HasRole(cluster.RoleLogServer) 
 
 // hasNodeTables reports whether the node may have the tables loglet_workers and config. A node
 // whose release is unknown may have them.
-func hasNodeTables(n *sim.Node) bool { return n.Release.MayHave(cluster.NodeTables) }
+func hasNodeTables(n *sim.Node) bool { return n.Releases.MayHave(cluster.NodeTables) }
 
 // isLeaderObserved reports whether the partition's leader reported its status or responded to a
 // read, or a replica shows that the leader makes progress.

@@ -80,6 +80,8 @@ type Evidence struct {
 // A Node is an entry of the nodes configuration together with its inferred runtime state.
 type Node struct {
 	*snapshots.Node
+	// Releases are those that the node may run. See snapshots.Snapshot.ReleaseOf.
+	Releases cluster.ReleaseRange
 	// Running is whether the node's process runs. It is Unknown if the node is unresponsive and
 	// nothing shows that the process exited.
 	Running Tristate

@@ -28,7 +28,7 @@ func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 	}
 	for _, node := range e.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
 		e.indexByID.Set(node.ID, len(e.NodeStates)+1)
-		e.NodeStates = append(e.NodeStates, Node{Node: node, Running: Yes})
+		e.NodeStates = append(e.NodeStates, Node{Node: node, Releases: s.ReleaseOf(node), Running: Yes})
 	}
 	e.findVoters()
 	e.Durability = durability.New(s, func(id cluster.PartitionID, node cluster.NodeID) bool {

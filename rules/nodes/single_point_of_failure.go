@@ -111,10 +111,13 @@ func criticalNodesFinding(pass *diagnosis.Pass, fault *health.Condition) lint.Fi
 	if status.Metadata.State == health.NoRedundancy {
 		stops = append(stops, "the metadata store")
 		f.Pos = critical[0].MetadataServerStatePos
-		if len(pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)) == 2 {
+		if status.Metadata.Members == 2 {
 			f.Title = "The metadata store has only two members, and needs both for a quorum"
 		}
-		if others := pass.Snapshot.Nodes.Registered((*snapshots.Node).CanJoinMetadataStore); len(others) > 0 {
+		if status.Metadata.Alive > status.Metadata.Quorum && len(status.Evidence().PossibleVoters()) > 0 {
+			f.Title = "The metadata store may have no spare voter"
+			f.Actions = advice.New(actions.Inspect, "Check a full capture, which shows the members of the metadata store.")
+		} else if others := pass.Snapshot.Nodes.Registered((*snapshots.Node).CanJoinMetadataStore); len(others) > 0 {
 			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(others[0].ID))}
 		} else if others := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
 			return !n.HasRole(cluster.RoleMetadataServer)

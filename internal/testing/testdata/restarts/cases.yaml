@@ -58,7 +58,7 @@
   says: ['restate-lint whatif --without']
 - run: upgrade --to 1.8.2 gate-node-down/capture.tar.gz
   exit: [1]
-  says: ['restate-lint whatif --without']
+  json: {'plan.#(action=="restart-with-change")': null}
 
 # The name of N1 leads to another id, so it could not start again. A suppression does not change that.
 - run: check --fail-on never --require-fault-tolerance gate-ready/capture.tar.gz
