@@ -710,7 +710,7 @@ var catalog = []definition{
 		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 		verification: verifyAllHaveLeaders,
 
-		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
+		requires: requires(hasDrainCommands, metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
 	},
 	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs. It
 	// stops all workers together, changes their snapshot destination, and snapshots all partitions.
@@ -822,7 +822,7 @@ var catalog = []definition{
 		warning:      "Remove no other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
 
-		requires: requires(metadataIsWritable), effect: restoresNodes, isSingular: true,
+		requires: requires(hasDrainCommands, metadataIsWritable), effect: restoresNodes, isSingular: true,
 	},
 	// RestartWithChange restarts Args.Nodes one at a time, with another configuration or release. An
 	// empty list means any node.
@@ -1026,7 +1026,7 @@ var catalog = []definition{
 			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 
-		requires: requires(metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
+		requires: requires(hasDrainCommands, metadataIsWritable), effect: effects(matchesWorkers, leavesOutcomeOpen),
 	},
 	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
 	{
@@ -1103,7 +1103,8 @@ var catalog = []definition{
 		do:      "Add {nodes} to the metadata store.",
 		command: "restatectl metadata-server add-node {ids}",
 
-		requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
+		requires: requires(hasDrainCommands, metadataIsWritable, nodesAreRunning),
+		effect:   joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
 	// AddMetadataServer applies when the last metadata server is to be removed.
 	{
@@ -1123,7 +1124,8 @@ var catalog = []definition{
 		do:           "Remove {nodes} from the metadata store.",
 		command:      "restatectl metadata-server remove-node {ids}",
 
-		requires: requires(metadataIsWritable, quorumSurvivesRemoval), effect: leavesMetadataStore, isDone: haveLeftMetadataStore,
+		requires: requires(hasDrainCommands, metadataIsWritable, quorumSurvivesRemoval),
+		effect:   leavesMetadataStore, isDone: haveLeftMetadataStore,
 	},
 	// DropMetadataRole applies to Args.Nodes, which have been stopped since the metadata was migrated
 	// to an external store, and are still registered with the metadata-server role.
@@ -1158,7 +1160,7 @@ var catalog = []definition{
 		do:      "Move the partitions off {nodes}.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
-		requires: requires(metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, sparesAreActive, workersSuffice),
+		requires: requires(hasDrainCommands, metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt, sparesAreActive, workersSuffice),
 		effect:   drainsWorkers,
 	},
 	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being
@@ -1282,7 +1284,8 @@ var catalog = []definition{
 		do:      "Add {nodes} to the metadata store again.",
 		command: "restatectl metadata-server add-node {ids}",
 
-		vary: varyJoin, requires: requires(metadataIsWritable, nodesAreRunning), effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
+		vary: varyJoin, requires: requires(hasDrainCommands, metadataIsWritable, nodesAreRunning),
+		effect: joinsMetadataStore, isDone: haveJoinedMetadataStore,
 	},
 	// UseAllLogServers gives Args.Logs new segments that include the log servers that are back.
 	{

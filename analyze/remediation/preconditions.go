@@ -565,3 +565,17 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 func intersect[T comparable](a, b []T) bool {
 	return slices.ContainsFunc(a, func(item T) bool { return slices.Contains(b, item) })
 }
+
+// hasDrainCommands requires a release on which restatectl can set the state of a worker, and change
+// the members of the metadata store.
+var hasDrainCommands = &precondition{
+	holds: func(m *model, _ message.Args) sim.Tristate {
+		if m.snapshot().Release().MayHave(cluster.DrainCommands) {
+			return sim.Yes
+		}
+		return sim.No
+	},
+	obstacle: func(*model, message.Args) message.Message {
+		return message.New("The repair needs commands that work only with Restate 1.4 and newer.")
+	},
+}
