@@ -233,13 +233,9 @@ disable-telemetry = true
 rocksdb-total-memory-size = "256MB"
 shutdown-timeout = "5s"
 log-disable-ansi-codes = true
+admin.bind-address = "%[9]s:%[5]d"
+ingress.bind-address = "%[9]s:%[6]d"
 %[8]s
-
-[admin]
-bind-address = "%[9]s:%[5]d"
-
-[ingress]
-bind-address = "%[9]s:%[6]d"
 
 [metadata-client]
 type = "replicated"
@@ -278,7 +274,7 @@ func (c *Cluster) Restart(id int, flags ...string) {
 		c.t.Fatal(err)
 	}
 	defer log.Close()
-	command := append(c.network.execPrefix(id), c.server, "--no-logo", "--config-file", c.Config(id))
+	command := append(c.network.execPrefix(id), c.server, "--config-file", c.Config(id))
 	command = append(command, flags...)
 	server := guard(command[0], command[1:]...)
 	server.Dir, server.Stdout, server.Stderr = c.dir, log, log

@@ -29,12 +29,13 @@ func installBinary(t testing.TB, name, version string) string {
 	}
 	prefix := filepath.Join(dir, "install-"+rand.Text())
 	defer os.RemoveAll(prefix)
+	// Some releases exist only as the package of each platform.
+	platformPackage := fmt.Sprintf("%s-%s-%s", name, runtime.GOOS, strings.Replace(runtime.GOARCH, "amd64", "x64", 1))
 	npm := exec.Command("npm", "install", "--prefix", prefix, "--ignore-scripts", "--no-save", "--no-audit", "--no-fund",
-		fmt.Sprintf("@restatedev/%s@%s", name, version))
+		fmt.Sprintf("@restatedev/%s@%s", platformPackage, version))
 	if output, err := npm.CombinedOutput(); err != nil {
 		skipMissing(t, "%s %s cannot be installed: %v\n%s", name, version, err, output)
 	}
-	platformPackage := fmt.Sprintf("%s-%s-%s", name, runtime.GOOS, strings.Replace(runtime.GOARCH, "amd64", "x64", 1))
 	if err := os.Rename(filepath.Join(prefix, "node_modules", "@restatedev", platformPackage, "bin", name), file); err != nil {
 		skipMissing(t, "%s %s has no program for this system: %v", name, version, err)
 	}

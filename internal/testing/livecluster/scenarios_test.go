@@ -29,6 +29,8 @@ type scenario struct {
 	nodes    int
 	release  string // empty means 1.8.1
 	settings string // additional TOML of all nodes
+	// start replaces nodes and release, for a cluster whose nodes differ.
+	start func(t testing.TB, settings string) *Cluster
 	// setUp causes the fault, if there is one. It never asks restate-lint.
 	setUp func(*operator)
 	run   func(*operator)
@@ -69,7 +71,13 @@ func TestRecordings_HaveScenarios(t *testing.T) {
 func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 	err = outcomeOf(t, func(t testing.TB) {
 		repository := newBucket(t, "127.0.0.1").settings() + rareSnapshots + s.settings
-		op := newOperator(Start(t, cmp.Or(s.release, "1.8.1"), s.nodes, repository), repository)
+		var cluster *Cluster
+		if s.start != nil {
+			cluster = s.start(t, repository)
+		} else {
+			cluster = Start(t, cmp.Or(s.release, "1.8.1"), s.nodes, repository)
+		}
+		op := newOperator(cluster, repository)
 		if s.setUp != nil {
 			s.setUp(op)
 		}
@@ -411,6 +419,7 @@ var scenarios = []scenario{
 	{name: "only-node-replaced", nodes: 1, run: removes("N1")},
 
 	// Changes of release.
+	{name: "began-on-1.3", start: startOnOldRelease, setUp: (*operator).removeLogServer, run: (*operator).carryForward},
 	{name: "rollback-after-rule", nodes: 3, release: "1.6.2", run: (*operator).rollBackAfterRule, setUp: (*operator).trimLogs},
 	{name: "downgraded-too-far", nodes: 1, release: "1.7.12", run: repairs(""), setUp: func(op *operator) {
 		op.SetRule()
