@@ -35,6 +35,7 @@ admin.query-engine.pgsql-bind-address = "127.0.0.1:0"
 
 // removeLogServer removes N7 while log segments need it, as in restatedev/restate #3081.
 func (op *operator) removeLogServer() {
+	op.mustRun("logs reconfigure --log-id 0-3 --nodeset N1,N2,N3,N7") // N7 may have joined too late for the first
 	op.writeTo(7)
 	op.loseNode(7)
 	op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes N7")
