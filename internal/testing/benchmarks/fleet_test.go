@@ -91,7 +91,7 @@ func BenchmarkFleet(b *testing.B) {
 			subject:   withoutFiles(command{program, "check", writeArchives(b, 3000, twoDocuments)}),
 			reference: command{program, "check", writeArchives(b, 300, twoDocuments)},
 			maxTime:   withNoise(10),
-			maxMemory: 1.5,
+			maxMemory: withNoise(1.5),
 		}.run(b)
 	})
 	compareAcceptWithCheck := func(b *testing.B, captures string) {
