@@ -3,7 +3,6 @@ package analyze
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"restate-lint/snapshots"
@@ -98,9 +97,6 @@ func ListDocuments(s *snapshots.Snapshot) []Document {
 	return documents
 }
 
-// maxNodeNameBytes is the length of the longest name in Result.NodeNames, that of a DNS label.
-const maxNodeNameBytes = 63
-
 // ListNodeNames returns the value of Result.NodeNames.
 func ListNodeNames(s *snapshots.Snapshot) (names []NodeName) {
 	nodes := s.EffectiveMetadata().Nodes
@@ -108,7 +104,7 @@ func ListNodeNames(s *snapshots.Snapshot) (names []NodeName) {
 		return nil
 	}
 	for node := range nodes.All() {
-		if node.Name != "" && len(node.Name) <= maxNodeNameBytes && !strings.EqualFold(string(node.Name), node.ID.String()) {
+		if node.HasDistinctName() {
 			names = append(names, NodeName{node.ID, node.Name})
 		}
 	}

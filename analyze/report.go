@@ -112,7 +112,7 @@ type Result struct {
 
 	// Inventory counts the nodes, logs and partitions of the capture.
 	Inventory Inventory
-	// NodeNames lists the nodes whose names differ from their ids. Messages use only the ids.
+	// NodeNames lists the nodes whose names differ from their ids. Findings use only the ids.
 	NodeNames []NodeName
 	Snapshot  *snapshots.Snapshot
 	// Model is what the rules knew about the cluster.

@@ -69,8 +69,8 @@ func TestReport(t *testing.T) {
 		{"VerdictNamesAbsentNodes", checkVerdictNamesAbsentNodes, 20},
 		{"NodesetRulesFailLikeFullRun", checkNodesetRulesFailLikeFullRun, 20},
 		{"SkippingRulesKeepsTheState", checkSkippingRulesKeepsTheState, 50},
-		{"NodesAreNamedOnce", checkNodesAreNamedOnce, 20},
-		{"VerdictHasTwoSentences", checkVerdictHasTwoSentences, 200},
+		{"StepsNameTheirServers", checkStepsNameTheirServers, 20},
+		{"VerdictExplainsDataRisk", checkVerdictExplainsDataRisk, 50},
 		{"NoFactIsLost", checkNoFactIsLost, 50},
 		{"WarningsOfHarmStay", checkWarningsOfHarmStay, 50},
 		{"CountsAgree", checkCountsAgree, 200},
@@ -272,23 +272,55 @@ func unwrappedReport(t *testing.T, r *diagnosis.Result, showAll bool) string {
 
 func unwrap(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// Only the legend has the name of a node.
-func checkNodesAreNamedOnce(t *testing.T, r *diagnosis.Result) bool {
-	if len(r.NodeNames) == 0 || !hasError(r) {
-		return false
+var (
+	inlineCommand = regexp.MustCompile("`[^`]*`")
+	actsOnServer  = regexp.MustCompile(`(?i)\b(stop|start|restart|empty|upgrade)\b`)
+)
+
+// An instruction to stop, start or empty a server has its name beside its id, and no command has.
+func checkStepsNameTheirServers(t *testing.T, r *diagnosis.Result) (applies bool) {
+	steps := slices.Concat(r.Steps, r.LaterSteps)
+	for f := range r.Unsuppressed {
+		steps = append(steps, f.Steps...)
 	}
-	report := unwrappedReport(t, r, false)
 	for _, n := range r.NodeNames {
-		if !strings.Contains(report, unwrap(fmt.Sprintf("%v=%v", n.Node, n.Name))) || strings.Contains(report, fmt.Sprintf("%v (%v)", n.Node, n.Name)) {
-			t.Errorf("%s does not name %v once: %s", r.Name, n.Node, report)
+		id := regexp.MustCompile(`\b` + n.Node.String() + `\b`)
+		named := fmt.Sprintf("%v (%v)", n.Name, n.Node)
+		for _, step := range steps {
+			if strings.Contains(step.Command.String(), named) {
+				t.Errorf("%s: a command has a name: %s", r.Name, step.Command)
+			}
+			prose := inlineCommand.ReplaceAllString(step.Do.String(), "")
+			if !actsOnServer.MatchString(prose) || !id.MatchString(prose) {
+				continue
+			}
+			applies = true
+			if !strings.Contains(step.Do.String(), named) {
+				t.Errorf("%s: the step lacks %q: %s", r.Name, named, step.Do)
+			}
 		}
 	}
-	return true
+	return applies
 }
 
-func checkVerdictHasTwoSentences(t *testing.T, r *diagnosis.Result) bool {
-	if strings.Count(r.Verdict.Text(), ". ") > 1 {
-		t.Errorf("%s: %s", r.Name, r.Verdict.Text())
+var (
+	deniesLoss = regexp.MustCompile(`No record is known to be lost|still have the data`)
+	admitsLoss = regexp.MustCompile(`(has|[0-9] have) lost records|no copy left|out of reach|whether any data is lost`)
+)
+
+// The verdict names each node that lost its copies, and has one answer to whether data is lost.
+func checkVerdictExplainsDataRisk(t *testing.T, r *diagnosis.Result) bool {
+	if r.Health.Data != health.AtRisk {
+		return false
+	}
+	verdict := r.Verdict.WithCaveats()
+	for _, id := range r.Health.NodesWith(health.NodesLostData, health.UnderReplicated) {
+		if !strings.Contains(verdict, id.String()) {
+			t.Errorf("%s: the verdict omits %v: %s", r.Name, id, verdict)
+		}
+	}
+	if deniesLoss.MatchString(verdict) == admitsLoss.MatchString(verdict) {
+		t.Errorf("%s: the verdict does not say whether data is lost: %s", r.Name, verdict)
 	}
 	return true
 }

@@ -61,11 +61,27 @@ func Capture(version string, s *evidence.Capture, options Options) (*Description
 			d.Loglet = w.findPastedLoglet(*options.Loglet)
 		}
 		if d.Loglet == nil {
-			return d, notFoundError(s, fmt.Sprintf("loglet %v", *options.Loglet))
+			return d, logletNotFoundError(s, *options.Loglet)
 		}
 		w.markAbsentMembers(d.Loglet)
 	}
 	return d, nil
+}
+
+// logletNotFoundError is like notFoundError, and lists the loglets of the same log if there are any.
+func logletNotFoundError(s *evidence.Capture, id cluster.LogletID) error {
+	var loglets []cluster.LogletID
+	if log := s.Logs.Get(id.Log()); log != nil && s.IsFullyCaptured(documents.BifrostConfig) {
+		for i := range log.Segments {
+			if segment := &log.Segments[i]; segment.Placement != nil {
+				loglets = append(loglets, segment.Loglet)
+			}
+		}
+	}
+	if len(loglets) == 0 {
+		return notFoundError(s, fmt.Sprintf("loglet %v", id))
+	}
+	return fmt.Errorf("loglet %v is not in the capture: log %d has %s", id, id.Log(), wording.JoinAnd(loglets))
 }
 
 // notFoundError returns the error for a requested log or loglet that the capture does not contain.

@@ -80,7 +80,8 @@ func ResolveNodeSelectors(s *evidence.Capture, selectors []string) ([]cluster.No
 		if !isDomain {
 			id, err := resolveNode(s.Nodes, selector)
 			if err != nil {
-				problems, knownNodesHint = append(problems, err.Error()), "; known nodes: "+wording.JoinAnd(ConfiguredNodes(s))
+				problems = append(problems, err.Error())
+				knownNodesHint = "; known nodes: " + listRegisteredNodes(s)
 			}
 			ids = append(ids, id)
 			continue
@@ -105,9 +106,25 @@ func ResolveNodeSelectors(s *evidence.Capture, selectors []string) ([]cluster.No
 	ids = slices.Compact(ids)
 	if unknown := unreferencedUnknownNodes(s, ids); len(unknown) > 0 {
 		return nil, fmt.Errorf("%s: not in the nodes configuration or in any nodeset; known nodes: %s",
-			wording.JoinAnd(unknown), wording.JoinAnd(ConfiguredNodes(s)))
+			wording.JoinAnd(unknown), listRegisteredNodes(s))
 	}
 	return ids, nil
+}
+
+// listRegisteredNodes returns the names and ids that select a registered node. Unlike a report, it
+// also has the name "n3" of N3, because the user may have mistyped just that.
+func listRegisteredNodes(s *evidence.Capture) string {
+	var entries []string
+	for node := range s.Nodes.All() {
+		switch {
+		case node.Removed:
+		case node.Name == "":
+			entries = append(entries, node.ID.String())
+		default:
+			entries = append(entries, fmt.Sprintf("%v (%v)", node.Name, node.ID))
+		}
+	}
+	return wording.JoinAnd(entries)
 }
 
 // parseDomainSelector returns the zone or region that selector names, either with a prefix, as in

@@ -113,7 +113,7 @@ func newGoalIndex(r *Result) *goalIndex {
 		}
 	}
 	for i := range index.goals {
-		if r.suppresses(index.goals[i].Fault) {
+		if fault := index.goals[i].Fault; r.suppresses(fault) || r.isSilentAbout(fault) {
 			index.goals[i].Actions = nil
 		}
 	}

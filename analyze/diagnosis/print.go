@@ -26,6 +26,9 @@ func AddResult(p *page.Page, r *Result) {
 	p.AddLine(CaptureSummary(r.ClusterName, r)).NoWrap = p.Width == 0
 	report.AddInputs(p, r.Coverage.Inputs)
 	problems, suppressed := report.VisibleProblems(p.Options, &r.Result), report.VisibleSuppressed(p.Options, r.Findings)
+	if r.Health.Service == health.Outage && !p.ShowAll {
+		problems = slices.DeleteFunc(problems, r.canWait)
+	}
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, StatusRank(r.Health)+len(r.Steps) > 0
 	if needsAttention || hasFindings || p.ShowAll || len(r.Health.CriticalNodes()) > 0 && r.Inventory.Nodes > 1 {
 		report.AddLegend(p, r.NodeNames, report.InvolvedNodes(&r.Result))
@@ -64,6 +67,11 @@ func AddResult(p *page.Page, r *Result) {
 		addUndecidedSummary(p, r)
 	}
 	addOutcome(p, r)
+}
+
+// canWait reports whether a problem is advice that is never urgent, which distracts from an outage.
+func (r *Result) canWait(problem *analyze.Problem) bool {
+	return problem.Severity < lint.Error && r.UrgencyOf(problem.Causes[0]).Priority < 0
 }
 
 // IsUrgent reports whether the plan of r comes before anything else: there is an outage, or a

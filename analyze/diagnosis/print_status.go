@@ -77,7 +77,7 @@ func AddVerdict(p *page.Page, r *Result) {
 // selectStatusRows returns the rows that add to the verdict on c. While the cluster serves requests,
 // those are the partitions of a degraded cluster, and data whose safety is unknown.
 func selectStatusRows(t page.Options, c *health.Status) (rows []page.StatusRow) {
-	all := CurrentStatusRows(c)
+	all := CurrentStatusRows(c, t.ShowAll)
 	if t.ShowAll || c.Service == health.Outage || c.Service == health.ServiceUnknown {
 		return all
 	}
@@ -118,8 +118,9 @@ func AddUnknownReasons(p *page.Page, reasons []health.UnknownReason) {
 }
 
 // CurrentStatusRows returns the status rows for the metadata store, logs, partitions and data. A
-// subsystem that was not observed running shows only its configured size.
-func CurrentStatusRows(c *health.Status) []page.StatusRow {
+// subsystem that was not observed running shows only its configured size. withBasis adds whether
+// each state was observed or inferred.
+func CurrentStatusRows(c *health.Status, withBasis bool) []page.StatusRow {
 	facts := AvailabilityRows(&health.Status{}, c)
 	for i, configured := range []int{c.Metadata.Members, c.Logs.Total, c.Partitions.Total} {
 		unseen := i == 2 && c.PartitionsUnobserved && len(c.Partitions.Unavailable) == 0
@@ -137,7 +138,7 @@ func CurrentStatusRows(c *health.Status) []page.StatusRow {
 	if len(reopening) > 0 {
 		facts[1].Detail = wording.JoinNonEmpty("; ", wording.NounWithIDs("log", reopening)+" will open a new segment at the next write", facts[1].Detail)
 	}
-	if seen := c.Observed; seen != nil {
+	if seen := c.Observed; seen != nil && withBasis {
 		metadata := "observed"
 		if !seen.Metadata {
 			metadata = wording.If(c.Metadata.State != health.Unknown, "inferred")
@@ -181,9 +182,9 @@ func AvailabilityRows(before, c *health.Status) []page.StatusRow {
 func dataSafetyRow(c *health.Status) page.StatusRow {
 	switch {
 	case c.Data == health.AtRisk:
-		return page.StatusRow{Name: "data", State: "at risk", Alert: page.AlertNoRedundancy}
+		return page.StatusRow{Name: "data", State: "at risk", Detail: summarizeDataRisks(c), Alert: page.AlertNoRedundancy}
 	case c.Data == health.Lost:
-		return page.StatusRow{Name: "data", State: "records lost", Alert: page.AlertUnavailable}
+		return page.StatusRow{Name: "data", State: "records lost", Detail: summarizeDataRisks(c), Alert: page.AlertUnavailable}
 	case c.Data == health.DataUnknown:
 		detail := c.DescribeLostEvidence(health.ClaimDataSafe)
 		if unknown := c.SnapshotCoverage.Unknown; detail == "" && len(unknown) > 0 {

@@ -40,6 +40,21 @@ func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
 	return isAboutMembers && lacksCopies && f.Subject.Node != nil && slices.Contains(fault.Nodes, *f.Subject.Node)
 }
 
+// isSilentAbout reports whether the cluster is healthy, and neither the verdict nor an error or a
+// warning states fault, as when its rule is skipped. A step for that fault would have no reason.
+func (r *Result) isSilentAbout(fault *health.Condition) bool {
+	if fault.IsInHeadline() || StatusSeverity(r.Health) > 0 {
+		return false
+	}
+	for f := range r.Unsuppressed {
+		isAboutFault := r.FaultOf(f) == fault || reportsMemberOf(f, fault)
+		if f.Severity >= lint.Warning && isAboutFault {
+			return false
+		}
+	}
+	return true
+}
+
 // suppressesDataRisk returns the value of Result.IsDataRiskSuppressed.
 func (r *Result) suppressesDataRisk() (hasRisk bool) {
 	for i := range r.Health.Conditions {

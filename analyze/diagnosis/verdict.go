@@ -23,13 +23,14 @@ type Verdict struct {
 	Label string
 	// Punctuation follows Label. It is ':' before whole sentences, and otherwise ',' or 0 for none.
 	Punctuation rune
-	// Explanation has at most two sentences: the state of the cluster, and its cause.
+	// Explanation has the state of the cluster, its cause, and every reason why data is at risk.
 	Explanation string
 	// Cause is the part of the verdict that says why it is no all-clear, such as "N1 and N2 are
 	// down". It stands alone, and has no final period. It has no meaning if Severity is 0.
 	Cause string
-	// Caveats are the other sentences that a reader must not miss: what would cause harm, what the
-	// capture does not show, and faults that no error or warning reports. It may be empty.
+	// Caveats are the other sentences that a reader must not miss: whether data is lost, what would
+	// cause harm, what the capture does not show, and faults that no error or warning reports. It may
+	// be empty.
 	Caveats string
 	// Details are the sentences that only repeat a finding, or follow from one. It may be empty.
 	Details string
@@ -57,7 +58,7 @@ func (v Verdict) AfterLabel() string {
 // one.
 func StatusVerdict(status *health.Status) Verdict {
 	conditions := headlineConditions(status)
-	v := composeVerdict(statusLabel(status), conditionSentences(conditions))
+	v := composeVerdict(status, statusLabel(status), conditionSentences(conditions))
 	v.Severity = StatusSeverity(status)
 	switch {
 	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
@@ -192,7 +193,7 @@ func (r *Result) conclude() Verdict {
 		for _, c := range conditionsBesideProblems(status) {
 			v.Explanation += " " + c.Text.String()
 		}
-	case isAssumedAvailable(status):
+	case isAssumedAvailable(status) && len(r.Steps) == 0:
 		v.Label = noProblemsLabel
 	}
 	return v
@@ -205,10 +206,12 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 	sentences := conditionSentences(conditionsBesideProblems(status))
 	for i := range sentences {
 		s := &sentences[i]
-		// The label says that data is at risk, and a finding why. Beside a problem, the critical nodes
-		// are all that matters about redundancy.
-		if s.kind == health.UnderReplicated || s.kind == health.SinglePointOfFailure || worst.Severity == lint.Error && s.kind == health.FaultTolerant {
-			s.rank, s.isDetail = rankConsequence, true
+		switch {
+		case s.kind == health.SinglePointOfFailure: // the reason for the critical nodes
+			s.rank = rankConsequence
+		case s.kind == health.FaultTolerant && worst.Severity == lint.Error:
+			s.rank = rankConsequence
+			s.isDetail = true
 		}
 		for f := range r.Unsuppressed {
 			s.isDetail = s.isDetail || s.topic != lint.TopicRedundancy && health.Kind(f.Fault.Kind) == s.kind && f.Severity >= lint.Warning
@@ -222,7 +225,7 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == outcome.Unreadable:
 		label = NotCheckedLabel + ", " + countWorst(problems)
 	}
-	v := composeVerdict(label, sentences)
+	v := composeVerdict(status, label, sentences)
 	v.Severity = max(StatusSeverity(status), worst.Severity)
 	return v
 }
@@ -284,7 +287,11 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 		}):
 		case p == problems[0], rank == rankCause && p.Severity == lint.Error,
 			r.Capture.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
-			sentences = append(sentences, sentence{topic: topicOf(p.Severity, p.Causes[0]), text: r.TitleOf(p.Causes), rank: rank, isDetail: true})
+			emptied := r.nodesWithoutCopies(p.Causes)
+			sentences = append(sentences, sentence{
+				topic: topicOf(p.Severity, p.Causes[0]), text: r.TitleOf(p.Causes), rank: rank, isDetail: true,
+				isEssential: len(emptied) > 0, nodes: emptied,
+			})
 		}
 		rank = rankOther
 	}
@@ -298,7 +305,22 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 	for i, f := range absent {
 		members[i] = lint.Member{Node: *f.Subject.Node, State: absenceOf(r.Capture, f)}
 	}
-	return append(sentences, sentence{topic: topic, text: "nodesets reference " + wording.JoinAnd(slices.Compact(members)), rank: rankAbsent})
+	return append(sentences, sentence{
+		topic: topic, text: "nodesets reference " + wording.JoinAnd(slices.Compact(members)), rank: rankAbsent,
+		isEssential: true, nodes: r.nodesWithoutCopies(absent),
+	})
+}
+
+// nodesWithoutCopies returns the nodes of which findings say why their copies are missing.
+func (r *Result) nodesWithoutCopies(findings []*lint.Finding) (nodes []cluster.NodeID) {
+	lacking := NodeList(r.Health.NodesWith(health.UnderReplicated))
+	for _, f := range findings {
+		isAboutData := f.IsAboutMember() || r.UrgencyOf(f).Topic == lint.TopicData
+		if id := f.Subject.Node; isAboutData && id != nil && lacking.Has(*id) {
+			nodes = append(nodes, *id)
+		}
+	}
+	return nodes
 }
 
 // absenceOf returns how the nodeset member that f is about is absent, such as "removed". It returns

@@ -7,11 +7,14 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
-// maxVerdictSentences limits Verdict.Explanation.
-const maxVerdictSentences = 2
+// leadingSentences is the number of sentences that Verdict.Explanation takes by their rank: one for
+// the state of the cluster, and one for its cause.
+const leadingSentences = 2
 
 // A sentence is a candidate for a verdict. Its rank decides whether the explanation has room for it,
 // and its topic gives its place there.
@@ -22,6 +25,11 @@ type sentence struct {
 	rank  rank
 	// isDetail is true if a reader of the findings can do without the sentence.
 	isDetail bool
+	// isEssential is true if the sentence is part of the explanation whatever its rank, because it
+	// says why data is at risk.
+	isEssential bool
+	// nodes are the nodes that the sentence is about.
+	nodes []cluster.NodeID
 }
 
 // A rank orders the sentences that compete for the explanation of a verdict.
@@ -39,7 +47,8 @@ const (
 func conditionSentences(conditions []health.Condition) (sentences []sentence) {
 	hasState := false
 	for i, c := range conditions {
-		s := sentence{text: c.Text.String(), kind: c.Kind, topic: c.Kind.Topic(), rank: rankOther}
+		s := sentence{text: c.Text.String(), kind: c.Kind, topic: c.Kind.Topic(), rank: rankOther, nodes: c.Nodes}
+		_, s.isEssential = dataRisks[c.Kind]
 		switch {
 		case s.topic <= lint.TopicUnknown && !hasState:
 			s.rank, hasState = rankState, true
@@ -47,27 +56,36 @@ func conditionSentences(conditions []health.Condition) (sentences []sentence) {
 			s.rank, s.isDetail = rankConsequence, true
 		case c.Kind == health.ReplicasUnready:
 			s.rank = rankConsequence
-		case c.Kind == health.SinglePointOfFailure && i > 0: // CriticalNodes has the warning
-			s.isDetail = true
+		case c.Kind == health.SinglePointOfFailure && i > 0:
+			// CriticalNodes has the warning. A sentence without a cause only restates it.
+			s.isDetail = c.Cause == ""
 		}
 		sentences = append(sentences, s)
 	}
 	return sentences
 }
 
-// composeVerdict divides sentences among the explanation, the caveats and the details of a verdict.
-func composeVerdict(label string, sentences []sentence) Verdict {
+// composeVerdict divides sentences among the explanation, the caveats and the details of the verdict
+// on status.
+func composeVerdict(status *health.Status, label string, sentences []sentence) Verdict {
+	demoteRepeatedRisk(sentences)
 	slices.SortStableFunc(sentences, func(a, b sentence) int { return cmp.Compare(a.rank, b.rank) })
 	var explanation, caveats, details []sentence
 	for i, s := range sentences {
+		// Whether data is lost matters more than the next failure, and is the first of the caveats.
+		followsDataRisk := status.Data == health.AtRisk && s.topic == lint.TopicRedundancy
+		isLeading := i < leadingSentences && s.rank < rankConsequence && !followsDataRisk
 		switch {
-		case i == 0, i < maxVerdictSentences && s.rank < rankConsequence:
+		case i == 0, s.isEssential, isLeading:
 			explanation = append(explanation, s)
 		case s.isDetail:
 			details = append(details, s)
 		default:
 			caveats = append(caveats, s)
 		}
+	}
+	if answer := describeDataLoss(status); answer != "" {
+		caveats = slices.Insert(caveats, 0, sentence{text: answer, topic: lint.TopicData})
 	}
 	v := newVerdict(label, joinSentences(explanation))
 	v.Cause = strings.TrimSuffix(causeAmong(sentences), ".")
@@ -87,6 +105,28 @@ func causeAmong(sentences []sentence) string {
 		return ""
 	}
 	return sentences[0].text
+}
+
+// demoteRepeatedRisk turns the sentence about missing copies into a detail if other essential
+// sentences say what became of each of its nodes.
+func demoteRepeatedRisk(sentences []sentence) {
+	i := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind == health.UnderReplicated })
+	if i < 0 {
+		return
+	}
+	explained := make(map[cluster.NodeID]bool)
+	for k, s := range sentences {
+		if k != i && s.isEssential {
+			for _, id := range s.nodes {
+				explained[id] = true
+			}
+		}
+	}
+	if lists.All(sentences[i].nodes, func(id cluster.NodeID) bool { return explained[id] }) {
+		sentences[i].rank = rankConsequence
+		sentences[i].isEssential = false
+		sentences[i].isDetail = true
+	}
 }
 
 // joinSentences joins sentences in the order of their topics. It capitalizes all but the first, and

@@ -154,7 +154,7 @@ func TestDescribe_RejectsUnknownLogOrLoglet(t *testing.T) {
 	}{
 		{openCapture(t, "removed-node-1.7.12/4-tombstone"), describe.Options{Log: &log},
 			"log 9 is not in the capture, which has 4 logs"},
-		{openCapture(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture, which has 4 logs"},
+		{openCapture(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture: log 0 has 0_0, 0_8 and 0_9"},
 		{openCapture(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1),
 			"loglet 0_1: no bifrost_config was captured"},
 	}

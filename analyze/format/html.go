@@ -167,7 +167,7 @@ func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 		Result:     r,
 		rules:      p.rules,
 		Subtitle:   diagnosis.CaptureSummary(cmp.Or(r.ClusterName, r.Name), r),
-		StatusRows: diagnosis.CurrentStatusRows(r.Health),
+		StatusRows: diagnosis.CurrentStatusRows(r.Health, true),
 		Map:        newHTMLMap(r),
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)

@@ -19,7 +19,10 @@ type Finding struct {
 	// Observed is the value found at Pos, and Expected is what a healthy cluster would have.
 	Observed string
 	Expected string
-	Pos      text.Position
+	// ShowObserved is true if the reader needs Observed to act, as when the title says only that
+	// values differ. Otherwise only the full report prints Observed.
+	ShowObserved bool
+	Pos          text.Position
 	// Why explains the consequences for the cluster and its data.
 	Why string
 	// Evidence lists other values that support the finding, and examples of Affected.

@@ -86,13 +86,23 @@ type statement struct {
 	// args is nil if the template has no named placeholders, so that such statements are equal
 	// regardless of the Args that they were formatted with.
 	args *Args
+	// valueNodes has the nodes that a positional value lists, by its index in Values.
+	valueNodes map[int][]cluster.NodeID
 }
 
 // New returns a message for a template that has only {} placeholders, with one value for each.
-// Values are formatted with fmt.Sprint and are never interpreted as templates.
+// Values are formatted with fmt.Sprint and are never interpreted as templates. A slice of nodes or
+// of their ids is formatted like {nodes}.
 func New(template Template, values ...any) Message {
 	msg := statement{template: template}
-	for _, value := range values {
+	for i, value := range values {
+		if ids := nodesIn(value); len(ids) > 0 {
+			if msg.valueNodes == nil {
+				msg.valueNodes = make(map[int][]cluster.NodeID)
+			}
+			msg.valueNodes[i] = ids
+			value = wording.JoinAnd(ids)
+		}
 		msg.Values = append(msg.Values, fmt.Sprint(value))
 	}
 	return Message{msg}

@@ -469,6 +469,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	a, before := definitionOf(action.Kind), r.model
 	step := a.instantiate(&before, &action.Action)
 	step.Branch, step.When = r.branch, r.when
+	nameServers(&step, before.snapshot().Snapshot)
 	r.model = before.after(&action.Action)
 	r.hasEnded = a.endsPlan
 	r.model.checked = slices.Concat(before.checked, step.Checks)

@@ -63,12 +63,14 @@ func (p *ProblemList) addProblem(problem *analyze.Problem) {
 	} else if part := suppressedPart(first); part != nil {
 		p.AddIndented(ProblemIndent, "suppressed for "+part.Affected.String())
 	}
-	if first.Subject.Deployment != "" && first.Observed != "" {
-		// the title has no room for the other deployments, or the SDK, that the step refers to
+	if first.ShowObserved && first.Observed != "" {
 		p.addDetail("Found:", first.Observed)
 	}
 	hasNodesets := p.addNodesets(ProblemIndent, problem.Causes)
-	if !hasNodesets && first.Pos.File != "" {
+	// A file without a line helps only where the reader has to edit it.
+	isFileToEdit := first.Subject.IsSetting() && !first.ShowObserved
+	isWorthOpening := first.Pos.Line > 1 || isFileToEdit // FormatPos omits line 1
+	if !hasNodesets && first.Pos.File != "" && isWorthOpening {
 		p.AddIndented(ProblemIndent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
 	}
 	for _, effects := range problem.Effects {

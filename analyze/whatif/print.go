@@ -8,11 +8,13 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -51,7 +53,9 @@ func Printable(r *WhatIf) page.Answer {
 		}
 		if p.ShowAll || r.Answer == health.Yes || r.Answer == health.Undecided {
 			addUnreadableSegments(p, r)
-			addRebuildOutlook(p, r.Bootstraps, r.Before)
+			// A restart loses no store, so a mere doubt about rebuilding one is a detail.
+			isShown := func(b health.Bootstrap) bool { return p.ShowAll || b.Source == health.FromNothing }
+			addRebuildOutlook(p, lists.Filter(r.Bootstraps, isShown), r.Before)
 		}
 		diagnosis.AddGateFooter(p, &r.Header, r.Gaps, slices.Concat(r.AssumedDown, r.Before.Unresponsive))
 	}).WithJSON(func() any { return whatIfJSON(r) })
@@ -67,9 +71,14 @@ func addPlanOrPointer(p *page.Page, steps []actions.Step) {
 	}
 }
 
+// nameServers lists nodes with the names by which the operator stops them.
+func nameServers(status *health.Status, ids ...cluster.NodeID) string {
+	return message.NewNamer(status.Evidence().Capture.Snapshot).List(ids...)
+}
+
 // restartAdvice puts the decision of r and its reason into words.
 func restartAdvice(r *WhatIf) string {
-	nodes := wording.JoinAnd(r.AssumedDown)
+	nodes := nameServers(r.Before, r.AssumedDown...)
 	together := nodes + wording.If(len(r.AssumedDown) > 1, " at the same time")
 	switch r.Obstacle {
 	case "":
@@ -111,14 +120,14 @@ func whyUndecided(r *WhatIf) string {
 // addRestartCaveats adds what must hold while the selected nodes are down, and the scope of a yes.
 func addRestartCaveats(p *page.Page, r *WhatIf) {
 	if critical := r.After.CriticalNodes(); len(critical) > 0 {
-		p.AddLine("Meanwhile, keep ", wording.JoinAnd(critical), " running.")
+		p.AddLine("Meanwhile, keep ", nameServers(r.Before, critical...), " running.")
 	}
 	if r.Before.Basis != health.Observed {
 		return // the answer states its scope
 	}
 	if uncovered := r.Before.SnapshotCoverage.Unknown; len(uncovered) > 0 {
 		p.AddLine("Not checked: the snapshots of ", wording.NounWithIDs("partition", uncovered),
-			". Stop ", wording.JoinAnd(r.AssumedDown), " gracefully, and keep all data directories.")
+			". Stop ", nameServers(r.Before, r.AssumedDown...), " gracefully, and keep all data directories.")
 	}
 	if r.Before.IsStoreAccessUnverified() {
 		p.AddLine("Not checked: whether the other nodes can reach the external metadata store. " +

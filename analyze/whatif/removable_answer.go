@@ -29,9 +29,9 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case len(nodes[RemovedTooEarly]) > 0:
 		return health.No, wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are") + " already absent, but still referenced."
 	case len(nodes[RemovalBlocked]) > 0:
-		return health.No, "the cluster still depends on " + wording.JoinAnd(nodes[RemovalBlocked]) + "."
+		return health.No, "the cluster still depends on " + nameServers(r.Status, nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
-		return health.No, "the cluster cannot do without all of " + wording.JoinAnd(r.JointRemoval.Nodes) + "."
+		return health.No, "the cluster cannot do without all of " + nameServers(r.Status, r.JointRemoval.Nodes...) + "."
 	case len(nodes[RemovalUndecided]) > 0:
 		return health.Undecided, "the capture does not show whether the cluster depends on " + wording.JoinOr(nodes[RemovalUndecided]) + "."
 	// a node that no StatefulSet names may belong to one that the change deletes
@@ -42,5 +42,5 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case !removesNodes:
 		return health.Yes, "the change takes no node or role that the cluster depends on."
 	}
-	return health.Yes, "nothing depends on " + wording.JoinOr(nodes[RemovalSafe][:len(r.Nodes)]) + "."
+	return health.Yes, "nothing depends on " + nameServers(r.Status, nodes[RemovalSafe][:len(r.Nodes)]...) + "."
 }

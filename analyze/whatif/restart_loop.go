@@ -14,6 +14,7 @@ const restartLoop = `set -e
 gate() { # asks up to 60 times, unless waiting cannot help
   for _ in $(seq 60); do
     restate-lint capture | sh | restate-lint "$@" --format text --format json=gate.json - && return
+    [ $? -eq 2 ] && return 2 # such as a mistyped name
     grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && return 1
     sleep 5
   done

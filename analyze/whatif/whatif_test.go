@@ -50,11 +50,11 @@ func TestWhatIf_ResolvesSelectors(t *testing.T) {
 		{"region:eu", "N1 N2 N3"},
 		{"zone:eu.b N1", "N1 N3"},
 		{"N7", "N7"}, // not registered, but referenced by a nodeset
-		{"N8 N9", `error: N8 and N9: not in the nodes configuration or in any nodeset; known nodes: N1, N2 and N3`},
+		{"N8 N9", `error: N8 and N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
 		{"zone:a", "error: zone:a: no node is in that zone; known zones: eu.a and eu.b"},
 		{"region:us", "error: region:us: no node is in that region; known regions: eu"},
 		{"n3 n1", "N1 N3"},
-		{"n9 Nx", `error: "n9" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; "Nx" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; known nodes: N1, N2 and N3`},
+		{"n9 Nx", `error: "n9" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; "Nx" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
 	} {
 		w, err := whatif.NewWhatIf("", smallCluster().snapshot(t), rules.All(), strings.Fields(example.words))
 		got := ""

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -48,6 +49,10 @@ func runDescribe(c *invocation) error {
 	}
 	description, err := describe.Capture(Version, s, view)
 	if err != nil {
+		// A small number is a loglet of log 0, but was more likely meant as a log.
+		if log, parseErr := strconv.ParseUint(loglet, 10, 32); parseErr == nil {
+			err = fmt.Errorf("%w. For log %d, use --log %[2]d", err, log)
+		}
 		return analysisError(s, "", err)
 	}
 	if c.hasOutputFormat("json") {

@@ -80,13 +80,14 @@ restate_lint() {
 	for _, test := range []struct {
 		name, nodes, events string
 		captures            []string
-		succeeds            bool
+		refusal             string // empty if the script succeeds
 	}{
 		{"waits", "restate-0 restate-1", "restate-0 wait wait restate-1 wait", []string{
 			readyCapture, state("gate-node-down"), state("gate-catching-up"), readyCapture, state("gate-catching-up"), readyCapture,
-		}, true},
-		{"ends although no region can be lost", "N1 N2", "N1 N2", []string{state("region-loss-not-named")}, true},
-		{"stops if waiting cannot help", "N1,N2", "", []string{readyCapture}, false},
+		}, ""},
+		{"ends although no region can be lost", "N1 N2", "N1 N2", []string{state("region-loss-not-named")}, ""},
+		{"stops if waiting cannot help", "N1,N2", "", []string{readyCapture}, "Waiting cannot help"},
+		{"stops at a mistyped name", "restate0", "", []string{readyCapture}, "known nodes: restate-0 (N1)"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir, queue := t.TempDir(), ""
@@ -104,8 +105,8 @@ restate_lint() {
 			loop.Dir = dir
 			output, err := loop.CombinedOutput()
 			events, _ := os.ReadFile(filepath.Join(dir, "events")) // absent if nothing happened
-			if got := strings.Join(strings.Fields(string(events)), " "); got != test.events || (err == nil) != test.succeeds ||
-				!test.succeeds && !strings.Contains(string(output), "Waiting cannot help") {
+			if got := strings.Join(strings.Fields(string(events)), " "); got != test.events || (err == nil) != (test.refusal == "") ||
+				!strings.Contains(string(output), test.refusal) {
 				t.Errorf("events %q and error %v, want %q:\n%s", got, err, test.events, output)
 			}
 		})

@@ -54,7 +54,7 @@ func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 	assertPrints(t, []string{"check", "--all", healthy}, basis)
 	assertPrints(t, []string{"check", "--format", "html", healthy}, basis)
 	assertPrints(t, []string{"describe", "--documents", healthy}, "progress_sample - 1,164 restatectl/sample-2", "ingress_reads")
-	assertPrints(t, []string{"check", extractProgressCapture(t, "large-packets-short-backlog", bytes.Clone)},
+	assertPrints(t, []string{"check", "--all", extractProgressCapture(t, "large-packets-short-backlog", bytes.Clone)},
 		"observed for partitions 2 and 4, otherwise inferred", "Partitions 2 and 4 have stalled leaders")
 }
 
@@ -100,5 +100,5 @@ func TestProgress_ReportsFailedAndHangingReads(t *testing.T) {
 	}
 	assertPrints(t, []string{"check", "--all", withResult(`N\d`, "failed")}, "--ingress-port")
 	assertPrints(t, []string{"check", withResult("N1", "timed-out")}, "All test requests through the ingress of N1", "[node-hanging]")
-	assertPrints(t, []string{"check", withResult(`N\d`, "skipped")}, "unknown: partitions 0 and 4-5; known states are observed")
+	assertPrints(t, []string{"check", withResult(`N\d`, "skipped")}, "unknown: partitions 0 and 4-5")
 }

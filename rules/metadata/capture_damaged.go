@@ -124,13 +124,14 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 			continue
 		}
 		f := lint.Finding{
-			Subject:  lint.Subject{Document: kept.Key(), Part: "twice"},
-			Title:    fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
-			Observed: fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
-			Expected: "one document per key",
-			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
-			Pos:      lint.DocumentPos(kept),
-			Actions:  advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
+			Subject:      lint.Subject{Document: kept.Key(), Part: "twice"},
+			Title:        fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
+			ShowObserved: true,
+			Observed:     fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
+			Expected:     "one document per key",
+			Why:          fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
+			Pos:          lint.DocumentPos(kept),
+			Actions:      advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
 		}
 		for i, other := range others {
 			if i < phrases.MaxListed {
@@ -151,14 +152,15 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 func reportClusterMismatch(pass *diagnosis.Pass) {
 	if mixed := integrity.ClusterMismatch(pass.Capture); mixed != nil {
 		pass.Report(lint.Finding{
-			Subject:  lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
-			Title:    "nodes_config and the live state come from different clusters",
-			Observed: mixed.Description,
-			Expected: "documents from one cluster",
-			Why:      "Findings that combine the two sources may be wrong.",
-			Pos:      mixed.StoredPos,
-			Evidence: lint.EvidenceAt(mixed.ReportedPos, "the value that a node reported"),
-			Actions:  actions.List{{Kind: actions.CaptureSeparately}},
+			Subject:      lint.DocumentSubject(documents.NodesConfig, "two-clusters"),
+			Title:        "nodes_config and the live state come from different clusters",
+			ShowObserved: true,
+			Observed:     mixed.Description,
+			Expected:     "documents from one cluster",
+			Why:          "Findings that combine the two sources may be wrong.",
+			Pos:          mixed.StoredPos,
+			Evidence:     lint.EvidenceAt(mixed.ReportedPos, "the value that a node reported"),
+			Actions:      actions.List{{Kind: actions.CaptureSeparately}},
 		})
 	}
 }

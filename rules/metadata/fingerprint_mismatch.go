@@ -59,9 +59,10 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 		first := markers[0]
 		sources := lists.Map(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
 		f := lint.Finding{
-			Subject:  lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
-			Title:    wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
-			Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
+			Subject:      lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
+			Title:        wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
+			ShowObserved: true,
+			Observed:     fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 			Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
 				own.Document.Source.Name),
 			Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",

@@ -159,8 +159,9 @@ func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict sto
 	raft := store.Raft
 	used, member := &raft.Members[raft.SourceMember], &raft.Members[conflict.Member]
 	f := lint.Finding{
-		Subject: metadataServerSubject(member, "conflict"),
-		Title:   fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs", memberDisplayName(member), memberDisplayName(used)),
+		Subject:      metadataServerSubject(member, "conflict"),
+		Title:        fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs", memberDisplayName(member), memberDisplayName(used)),
+		ShowObserved: true,
 		Observed: fmt.Sprintf("entry %d has term %d on %s and term %d on %s, which this report uses",
 			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
 		Expected: "the same entries on all members",

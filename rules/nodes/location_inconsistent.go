@@ -47,6 +47,6 @@ func checkLocationInconsistent(pass *diagnosis.Pass) {
 		Evidence: lint.EvidenceAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
 		Actions: actions.List{advice.Restart(
 			message.New("Set `location` in the configuration of {}, and restart each changed node.",
-				wording.JoinAnd(without)), without...)},
+				without), without...)},
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -45,7 +44,7 @@ func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
 		if !bug.Fixed.IsZero() {
 			f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
 			f.Actions = append(slices.Clip(f.Actions),
-				advice.Restart(message.New("Restart {} with Restate {} or newer{}.", wording.JoinAnd(affected),
+				advice.Restart(message.New("Restart {} with Restate {} or newer{}.", affected,
 					bug.Fixed, rollingRestartSuffix(affected)), affected...))
 		}
 		if f.Observed != "" {

@@ -92,7 +92,7 @@ func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
 		caution = fmt.Sprintf(" If Restate 1.7 or newer provisioned the cluster, %v has erased its features: "+
 			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
 	}
-	sentence := message.New("Upgrade {} to {}{}.{}", wording.JoinAnd(behind), next, rollingRestartSuffix(behind), caution)
+	sentence := message.New("Upgrade {} to {}{}.{}", behind, next, rollingRestartSuffix(behind), caution)
 	upgrade := advice.Restart(sentence, behind...)
 	if next == newest {
 		return actions.List{upgrade}

@@ -44,6 +44,7 @@ func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
 		Subject: lint.Subject{Deployment: local[0].ID.String()},
 		Title: fmt.Sprintf("Deployment %s has the local address %s, which is a different machine for each node",
 			local[0].ID, local[0].Endpoint),
+		ShowObserved: true,
 		Observed: fmt.Sprintf("%s a local address: %s",
 			wording.CountWithVerb(len(local), "deployment", "has", "have"), wording.JoinAnd(ids)),
 		Expected: "an address that reaches the same service from every node",

@@ -57,6 +57,7 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 		}
 		f := lint.Finding{
 			Subject:       lint.Subject{Deployment: deployment.ID.String()},
+			ShowObserved:  true,
 			Observed:      fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 			Pos:           deployment.ProtocolPos,
 			IsRestartSafe: true,

@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -60,7 +59,7 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 			Pos:      setting.Pos(),
 			Actions: actions.List{advice.Restart(
 				message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
-					wording.JoinAnd(others), node), node)},
+					others, node), node)},
 		}
 		if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
 			f.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " + only.ID.String() + "."

@@ -3,18 +3,19 @@ package settings
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/text"
 )
 
 // NoSnapshotRepository reports that no snapshot repository is configured, so logs grow until the
@@ -42,8 +43,8 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 			with = append(with, setting)
 		}
 	}
-	related := len(lists.GroupBy(with, func(s *evidence.Setting) uint64 { return s.Hash }))
-	if len(workers) < 2 || len(without) == 0 && related < 2 {
+	byDestination := lists.GroupBy(with, func(s *evidence.Setting) uint64 { return s.Hash })
+	if len(workers) < 2 || len(without) == 0 && len(byDestination) < 2 {
 		return
 	}
 	formatNodes := func(settings []*evidence.Setting) string {
@@ -76,7 +77,13 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 		f.Why = "Logs are never trimmed, and grow until the disks are full."
 	default:
 		f.Title = "The workers use different snapshot repositories"
-		f.Observed = wording.Count(related, "destination")
+		f.Observed = strings.Join(lists.Map(byDestination, func(same []*evidence.Setting) string {
+			if same[0].Value == "" {
+				return "a hidden value on " + formatNodes(same)
+			}
+			return text.Untrusted(same[0].Value).String() + " on " + formatNodes(same)
+		}), "; ")
+		f.ShowObserved = true
 		f.Why = "A worker cannot find the snapshots that another worker created."
 	}
 	pass.Report(f)

@@ -58,11 +58,12 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 			checkAutoProvision(pass, nodes)
 		} else if len(groups) > 1 && len(minors) < 2 {
 			pass.Report(lint.Finding{
-				Subject:  lint.SettingSubject(key),
-				Title:    "The nodes have different values for " + key,
-				Observed: strings.Join(lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
-				Expected: "the same value on all nodes",
-				Why:      "Nodes behave differently where they must agree.",
+				Subject:      lint.SettingSubject(key),
+				Title:        "The nodes have different values for " + key,
+				ShowObserved: true,
+				Observed:     strings.Join(lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
+				Expected:     "the same value on all nodes",
+				Why:          "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
 				Pos: groups[len(groups)-1][0].position(key),
 				Actions: actions.List{advice.Restart(

@@ -109,3 +109,34 @@
   exit: [0]
   says: ['http://a:9000 on ', 'http://b:9000 on ', 'a hidden value on ']
   never: [hunter2]
+
+# Each worker has a snapshot destination of its own. The file that shows this has no lines to point to.
+- run: check ../repairs/trim-before-shared-destination.tar.gz
+  exit: [1]
+  says: ['s3://\S+ on N1; s3://\S+ on N2; s3://\S+ on N3']
+  never: ['at restatectl/sql-config']
+
+# A healthy StatefulSet, in which the number of each pod is one less than that of its node id.
+- run: whatif --without restate-1 ../../../../snapshots/examples/healthy.tar.gz
+  exit: [0]
+  says: ['\AYES: you may stop restate-1 \(N2\)', 'keep restate-0 \(N1\) and restate-2 \(N3\) running']
+  never: [rebuilt]
+- run: removable N2 ../../../../snapshots/examples/healthy.tar.gz
+  exit: [1]
+  says: ['\A[^\n]*restate-1 \(N2\)']
+
+# N2 was killed and started on an empty volume. Then N3, whose name is n2, was killed.
+- run: check outage-hides-lost-disk.tar.gz
+  exit: [1]
+  says: ['N3 is down\. N2 has lost its log data\.', 'at risk +the copies on N2 are missing', 'Start n2 \(N3\)']
+  never: ['(?s)--nodes N3 --storage-state provisioning.*--nodes N2 --storage-state read-write', inferred, no-snapshot-interval]
+- run: check --all outage-hides-lost-disk.tar.gz
+  exit: [1]
+  says: [inferred, no-snapshot-interval]
+
+# The only fault is an unknown member. Without its finding, a step would have no reason.
+- run: check --skip nodeset-unknown-node ../../../../snapshots/examples/removed-node/before
+  edit: [{files: bifrost_config.json, replace: '(nodeset\\":\[)', with: '${1}9,'}]
+  exit: [0]
+  says: [NO PROBLEMS FOUND]
+  never: [Remediation, restatectl]

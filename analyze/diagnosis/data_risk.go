@@ -1,0 +1,90 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// A dataLoss is what a condition shows about the loss of data. Greater values take precedence.
+type dataLoss int
+
+const (
+	lossNotSeen dataLoss = iota // there are fewer copies than there should be
+	lossUnknown                 // the capture cannot show what is left
+	lossStated                  // the sentence of the condition says what is lost, or may be
+)
+
+// dataRisks has the kinds of condition that explain why data is at risk. A verdict omits none.
+var dataRisks = map[health.Kind]struct {
+	loss dataLoss
+	// brief is for the status row. It is empty if UnderReplicated names the same nodes.
+	brief message.Template
+}{
+	health.NodesLostData:     {lossNotSeen, ""},
+	health.UnderReplicated:   {lossNotSeen, "the copies on {nodes} are missing"},
+	health.CannotRebuild:     {lossNotSeen, "no usable snapshot: {partition}"},
+	health.ForeignDisks:      {lossUnknown, "foreign data on {nodes}"},
+	health.PossiblyWiped:     {lossUnknown, "the copies on {nodes} may be missing"},
+	health.SnapshotsAhead:    {lossUnknown, "snapshot newer than the log: {partition}"},
+	health.LocalLogsLeft:     {lossStated, "local log left behind: {partition}"},
+	health.LastCopiesMissing: {lossStated, "some records may have no copy left"},
+	health.RecordsLost:       {lossStated, "log records lost: {partition}"},
+	health.ReplicasAhead:     {lossStated, "replicas ahead of the log: {partition}"},
+}
+
+// summarizeDataRisks returns the reasons why data is at risk or lost, in a few words each.
+func summarizeDataRisks(status *health.Status) string {
+	var reasons []string
+	for _, c := range status.Conditions {
+		if brief := dataRisks[c.Kind].brief; brief != "" {
+			args := message.Args{Nodes: c.Nodes, Partitions: c.Partitions}
+			reasons = append(reasons, args.Expand(brief).String())
+		}
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// assessDataLoss returns what the conditions of status show about the loss of data.
+func assessDataLoss(status *health.Status) dataLoss {
+	loss := lossNotSeen
+	// Without a snapshot, only a working replica shows that the state of a partition still exists.
+	lacksReplica := slices.ContainsFunc(status.DataRisks, func(risk health.DataRisk) bool {
+		state := status.Partitions.State(risk.Partition)
+		return state == health.Unavailable || state == health.Unknown || status.Basis != health.Observed
+	})
+	if lacksReplica || !status.IsAssessed() || status.Inconclusive {
+		loss = lossUnknown
+	}
+	for _, c := range status.Conditions {
+		loss = max(loss, dataRisks[c.Kind].loss)
+	}
+	return loss
+}
+
+// describeDataLoss answers whether data that is at risk has been lost. It returns "" if no data is
+// at risk, or if the sentence of a condition has the answer.
+func describeDataLoss(status *health.Status) string {
+	if status.Data != health.AtRisk {
+		return ""
+	}
+	down := lists.Filter(status.NodesWith(health.NodesDown), func(id cluster.NodeID) bool {
+		return !slices.Contains(status.LostDisks, id)
+	})
+	switch loss := assessDataLoss(status); {
+	case loss == lossStated:
+		return ""
+	case loss == lossUnknown:
+		return "The capture does not show whether any data is lost for good."
+	case status.Has(health.CannotRebuild):
+		return "The running replicas still have the data."
+	case len(down) > 0:
+		return message.Nodes(down...).Expand(
+			"No record is known to be lost, but the last copy of some may be on {any}.").String()
+	}
+	return "No record is known to be lost, but some may have too few copies."
+}

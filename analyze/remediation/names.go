@@ -1,0 +1,16 @@
+package remediation
+
+import (
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots"
+)
+
+// nameServers adds the names of the servers in s to the parts of a step on which the operator acts.
+// Commands keep their ids, and so do checks and verifications, which refer to the output of commands.
+func nameServers(step *actions.Step, s *snapshots.Snapshot) {
+	step.When = message.NewNamer(s).Apply(step.When)
+	namer := message.NewNamer(s)
+	step.Do = namer.Apply(step.Do)
+	step.Warning = namer.Apply(step.Warning)
+}
