@@ -213,6 +213,9 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 			s.rank = rankConsequence
 			s.isDetail = true
 		}
+		if s.kind == health.NodesDown && status.Service == health.Outage {
+			continue // the plan names these nodes, and precedes their findings
+		}
 		for f := range r.Unsuppressed {
 			s.isDetail = s.isDetail || s.topic != lint.TopicRedundancy && health.Kind(f.Fault.Kind) == s.kind && f.Severity >= lint.Warning
 		}

@@ -21,8 +21,8 @@ func TestSayMembersWithoutQuorum_ListsKnownAddresses(t *testing.T) {
 		{ID: 2, Name: "n2", Address: "http://b/"},
 		{ID: 3, IsWaiting: true, Address: "http://c/", ListenAddress: "http://d/", HasMoved: true},
 	}
-	want := "The metadata store has no quorum: N1 and N3 wait for N2 (n2), and " +
-		"the members look for N2 at http://b/ and N3 at http://c/ (it now listens at http://d/)."
+	want := "The metadata store has no quorum: N1 and N3 wait for n2 (N2). " +
+		"The members look for N2 at http://b/ and N3 at http://c/ (it now listens at http://d/)."
 	if got := sayMembersWithoutQuorum(nil, &Condition{members: members}).String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

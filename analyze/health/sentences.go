@@ -59,7 +59,7 @@ func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {
 	for _, m := range c.members {
 		name := m.ID.String()
 		if m.Name != "" {
-			name += " (" + m.Name + ")"
+			name = m.Name + " (" + name + ")"
 		}
 		if m.IsWaiting {
 			waiting = append(waiting, name)
@@ -76,12 +76,12 @@ func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {
 	if len(awaited) == 0 {
 		awaited = []string{"each other"}
 	}
-	sentence := message.New("The metadata store has no quorum: {} for {},",
+	sentence := message.New("The metadata store has no quorum: {} for {}.",
 		wording.ListWithVerb(waiting, "waits", "wait"), wording.JoinAnd(awaited))
 	if len(addresses) == 0 {
-		return sentence.Append(message.New("and the members look for each other at the addresses that they had before the restart."))
+		return sentence.Append(message.New("The members look for each other at the addresses that they had before the restart."))
 	}
-	return sentence.Append(message.New("and the members look for {}.", wording.JoinAnd(addresses)))
+	return sentence.Append(message.New("The members look for {}.", wording.JoinAnd(addresses)))
 }
 
 var sayNotAssessed = sayByCause(map[Cause]message.Template{

@@ -5,7 +5,7 @@ import "restate-lint/analyze/remediation/actions"
 // Warnings that several actions share.
 const (
 	neverEmptyWarning     = "Never use an empty data directory: records would be lost."
-	onlyWithDataWarning   = "Only with the original data directory: otherwise records are lost."
+	onlyWithDataWarning   = "Do this only if you have the original data directory. Otherwise records are lost."
 	keepRunningWarning    = "Keep {nodes} running until then."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
@@ -229,7 +229,8 @@ var catalog = []definition{
 	// the other documents.
 	{
 		kind: actions.RecaptureNodes, phase: phaseInvestigate, isPassive: true,
-		do:      "The nodes configuration may be outdated. If a full capture has other findings, follow its report.",
+		do: "Check a full capture, because the nodes may have changed since nodes_config was exported. " +
+			"Continue here only if it has the same findings.",
 		command: checkCaptureCommand,
 
 		isDone: areNodesCurrent,
@@ -669,7 +670,7 @@ var catalog = []definition{
 	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
 	{
 		kind: actions.RestoreOldDisk, phase: phaseUseOldDisks,
-		do:      "Reattach the {disk|disks} of {nodes}, run this command, and start the {node|nodes}.",
+		do:      "Reattach the {disk|disks} of {nodes}, run the command below, and start the {node|nodes}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    actions.RiskCommand,
@@ -680,7 +681,7 @@ var catalog = []definition{
 	// intact.
 	{
 		kind: actions.EnableLogServerReads, phase: phaseUseOldDisks,
-		do: "Run this command, then start {nodes} with {its|their} existing data {directory|directories}. " +
+		do: "Run the command below, then start {nodes} with {its|their} existing data {directory|directories}. " +
 			"Keep the {node|nodes} until the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
@@ -876,7 +877,7 @@ var catalog = []definition{
 	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
 	{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
-		do:             "Run this command, then start {nodes} with the same node-name and an empty data directory.",
+		do:             "Run the command below, then start {nodes} with the same node-name and an empty data directory.",
 		command:        allowEmptyDiskCommand,
 		warning:        "Only if the old disk is lost for good. A record is then permanently lost unless a running node has a copy.",
 		verifiesAtPeer: true,
@@ -1071,9 +1072,9 @@ var catalog = []definition{
 	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
 	{
 		kind: actions.RaiseReplication, phase: phasePrepareRemoval,
-		do:           "Raise the replication.",
+		do:           "Raise the replication of the logs and the partitions.",
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
-		verification: "`restatectl logs list` soon shows it for each log.",
+		verification: "`restatectl logs list` soon shows the new replication for each log.",
 
 		requires: requires(metadataIsWritable, writableLogsCanBeSealed, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
 		effect:   effects(changesLogReplication, matchesWorkers), isSingular: true,
@@ -1312,7 +1313,8 @@ var catalog = []definition{
 	// ReplaceLostNode applies to Args.Nodes, which are down and can be replaced by new nodes.
 	{
 		kind: actions.ReplaceLostNode, phase: phaseRemove, isFallback: true,
-		do:      "If {any} is permanently lost or corrupt, add a new node, and get the steps to remove the old one.",
+		do: "Only if {any} cannot start because its disk is lost or corrupt: add a new node, " +
+			"and get the steps to remove the old one.",
 		command: removableCommand,
 
 		vary: varyReplaceLostNode, effect: replacesNodes, isDone: areNodesRecreated,

@@ -168,9 +168,12 @@ func isFullCapture(status *health.Status) bool {
 // all its logs, because the others may have lost records too.
 var logsAreComplete = logsPrecondition(
 	"{Log names} must not be trimmed or get a new segment, because replicas have applied records that are missing there.",
-	func(m *model) []cluster.LogID {
-		return m.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
-	}).forAllLogs()
+	incompleteLogs).forAllLogs()
+
+// incompleteLogs returns the logs that lack records which a replica has applied.
+func incompleteLogs(m *model) []cluster.LogID {
+	return m.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
+}
 
 const localLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
 

@@ -173,7 +173,8 @@ func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Me
 	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return has(unprotected, id) }):
 		a.warning = ""
 	case m.hasRestarted:
-		a.warning = "From now until it succeeds, keep the nodes that host {partition} running: they hold the only copies."
+		a.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds: " +
+			"they hold the only copies."
 	}
 	return nil
 }
@@ -236,12 +237,18 @@ func varyTrim(a *definition, m *model, args *message.Args) message.Message {
 }
 
 // varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.
-func varyCheckAgain(a *definition, m *model, _ *message.Args) message.Message {
+func varyCheckAgain(a *definition, m *model, args *message.Args) message.Message {
 	if !m.hasOutage() {
 		return nil
 	}
 	if !m.status.IsDataIntact() && !m.hasDone(actions.CopyDataDirs) {
 		a.warning = "Keep all disks and snapshots, including the old disks of removed or emptied nodes."
+	}
+	// The plan ends before the step that would say this, and both commands are tempting in an outage.
+	if logs := incompleteLogs(m); len(logs) > 0 {
+		args.Logs = logs
+		a.warning = "Keep all disks and snapshots. Do not trim or reconfigure {log names}: " +
+			"replicas have applied records that are missing there."
 	}
 	return message.New("If the same steps come back although you have done them, ask Restate's developers.")
 }
@@ -334,10 +341,12 @@ func varyLowerReplication(a *definition, m *model, args *message.Args) message.M
 	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
 		a.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
 	}
-	if before.Copies() == 0 {
-		return nil
+	// An action with its own instruction has another reason than a lack of nodes, and replaces this.
+	if before.Copies() > 0 {
+		a.do += " Once there are enough nodes, restore it with `{}`."
+		args.Text = message.Args{Replication: before}.Expand(a.command).String()
 	}
-	return message.Args{Replication: before}.Format("Once there are enough nodes, restore it with `" + a.command + "`.")
+	return nil
 }
 
 // varyNoKnownRepair completes the statement of what remains.

@@ -144,7 +144,11 @@ func checkNodesetRejection(pass *diagnosis.Pass) {
 		Expected: "a replication that every selected nodeset satisfies",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
 		Pos:      provider.Pos,
-		Actions:  actions.List{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
+		Actions: actions.List{{
+			Kind: actions.LowerLogReplication,
+			Args: message.Args{Replication: reliable},
+			Do:   message.New("Change the log replication to {}, which every selected nodeset satisfies.", reliable),
+		}},
 	}
 	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
 		f.Severity = lint.Error

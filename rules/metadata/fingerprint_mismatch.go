@@ -59,8 +59,9 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 		first := markers[0]
 		sources := lists.Map(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
 		f := lint.Finding{
-			Subject:      lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
-			Title:        wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
+			Subject: lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
+			Title: wording.Plural(len(sources), "The data directory with ", "The data directories with ") +
+				wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
 			ShowObserved: true,
 			Observed:     fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 			Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,

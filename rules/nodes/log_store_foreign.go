@@ -34,7 +34,8 @@ func checkLogStoreForeign(pass *diagnosis.Pass) {
 func reportForeignDisks(pass *diagnosis.Pass, fault *health.Condition) {
 	for _, id := range fault.Nodes {
 		row := pass.Health.Evidence().Durability.LogStores.Foreign[id]
-		pass.ReportAs(lint.Predicate{One: "has the log store of another cluster, or of another history of this one"}, lint.Finding{
+		const origin = " of another cluster, or of another history of this one"
+		pass.ReportAs(lint.Predicate{One: "has the log store" + origin, Many: "have the log stores" + origin}, lint.Finding{
 			Subject:  lint.Subject{Node: &id},
 			Observed: fmt.Sprintf("its sequencer of segment %v is %v", row.Loglet, row.Sequencer),
 			Expected: "the sequencer that the log metadata names, which never changes",
