@@ -208,7 +208,7 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 	}
 	counts := found[len(found)-1][1]
 	for _, severity := range []string{"error", "warning", "note"} {
-		listed := strings.Count(report, "\n  "+severity+"  ")
+		listed := strings.Count(report, "\n  "+severity+"  ") + strings.Count(report, "Not shown: 1 "+severity)
 		if listed > 0 != strings.Contains(counts, severity) || listed > 0 && !strings.Contains(counts, fmt.Sprint(listed, " ", severity)) {
 			t.Errorf("%s: %d problems are listed as %s, but the counts are %q", r.Name, listed, severity, counts)
 		}

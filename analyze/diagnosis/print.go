@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -26,7 +27,9 @@ func AddResult(p *page.Page, r *Result) {
 	p.AddLine(CaptureSummary(r.ClusterName, r)).NoWrap = p.Width == 0
 	report.AddInputs(p, r.Coverage.Inputs)
 	problems, suppressed := report.VisibleProblems(p.Options, &r.Result), report.VisibleSuppressed(p.Options, r.Findings)
+	var postponed []*analyze.Problem
 	if r.Health.Service == health.Outage && !p.ShowAll {
+		postponed = lists.Filter(problems, r.canWait)
 		problems = slices.DeleteFunc(problems, r.canWait)
 	}
 	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, StatusRank(r.Health)+len(r.Steps) > 0
@@ -44,6 +47,9 @@ func AddResult(p *page.Page, r *Result) {
 	} else {
 		list.AddFindings(problems, suppressed)
 		AddPlan(p, r)
+	}
+	if len(postponed) > 0 {
+		p.AddIndented(2, "Not shown: ", wording.Count(len(postponed), "warning"), " that can wait until the outage is over.")
 	}
 	report.AddRuleCrashes(p, &r.Result)
 	if p.ShowAll {
@@ -71,7 +77,7 @@ func AddResult(p *page.Page, r *Result) {
 
 // canWait reports whether a problem is advice that is never urgent, which distracts from an outage.
 func (r *Result) canWait(problem *analyze.Problem) bool {
-	return problem.Severity < lint.Error && r.UrgencyOf(problem.Causes[0]).Priority < 0
+	return problem.Severity == lint.Warning && r.UrgencyOf(problem.Causes[0]).Priority < 0
 }
 
 // IsUrgent reports whether the plan of r comes before anything else: there is an outage, or a

@@ -152,7 +152,8 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
-	want := "Start N3 or N5 with its existing data directory: one of them is enough to end the outage. Then start the rest."
+	want := "Start N3 or n2 (N5) with its existing data directory: " +
+		"one of them is enough to end the outage. Then start the rest."
 	if len(remediation.Steps(c)) == 0 || remediation.Steps(c)[0].Do.String() != want || remediation.Steps(c)[0].Warning.String() == "" {
 		t.Errorf("got steps %+v", remediation.Steps(c))
 	}

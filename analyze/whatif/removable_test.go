@@ -383,7 +383,7 @@ func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
 		t.Errorf("a tombstone in a replica set: %+v", removal)
 	}
 	if _, err := whatif.NewRemovalReport("", m.snapshot(t), []string{"N9"}); err == nil ||
-		err.Error() != "N9: not in the nodes configuration or in any nodeset; known nodes: N1, N2, N3 and N4" {
+		err.Error() != "N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)" {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
@@ -539,9 +539,10 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 		{strings.Replace(config, `"name":"n4"`, `"name":"N3"`, 1), "N3", "N3"},
 		{strings.Replace(config, `"name":"n4"`, `"name":"1"`, 1), "1", "N1"},
 		{strings.Replace(config, `"name":"n4"`, `"name":"n3"`, 1), "n3",
-			`error: "n3" is the name of N3 and N4: use a node id instead; known nodes: N1, N2, N3 and N4`},
+			`error: "n3" is the name of N3 and N4: use a node id instead; known nodes: n1 (N1), n2 (N2), n3 (N3) and n3 (N4)`},
 		{config, "zone:eu.a", "N1 N2"},
-		{config, "n5", `error: "n5" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; known nodes: N1, N2, N3 and N4`},
+		{config, "n5", `error: "n5" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; ` +
+			`known nodes: n1 (N1), n2 (N2), n3 (N3) and n4 (N4)`},
 	} {
 		answer, err := whatif.NewRemovalReport("", read(example.config), []string{example.word})
 		var names []string

@@ -265,7 +265,7 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 		want    health.Decision
 		advice  string
 	}{
-		{drained, "N1", health.Decision{Answer: health.Yes}, "YES: you may stop N1."},
+		{drained, "N1", health.Decision{Answer: health.Yes}, "YES: you may stop restate-0 (N1)."},
 		{read("network/etcd-cut-off-from-n1"), "N2", health.Decision{Answer: health.Yes},
 			"\nNot checked: whether the other nodes can reach the external metadata store."},
 		{read("gray/gap-and-restart-2-all-restarted"), "N1", health.Decision{Answer: health.Yes},

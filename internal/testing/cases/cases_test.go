@@ -178,7 +178,8 @@ func (c testCase) failures(got answer) (failures []string) {
 		}
 	}
 	matches := func(pattern string) bool {
-		return regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`)).MatchString(got.text)
+		compiled := regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`))
+		return compiled.MatchString(got.text) || compiled.MatchString(namedNode.ReplaceAllString(got.text, "$1"))
 	}
 	for _, pattern := range c.Says {
 		if !matches(pattern) {
@@ -192,6 +193,9 @@ func (c testCase) failures(got answer) (failures []string) {
 	}
 	return failures
 }
+
+// namedNode matches "restate-1 (N2)". A case that forbids "Restart N2" must also forbid that form.
+var namedNode = regexp.MustCompile(`\S+\s+\((N\d+)\)`)
 
 // containerOf returns the path of the array that path searches, or else of the object that has its
 // last key.

@@ -128,7 +128,7 @@
 # N2 was killed and started on an empty volume. Then N3, whose name is n2, was killed.
 - run: check outage-hides-lost-disk.tar.gz
   exit: [1]
-  says: ['N3 is down\. N2 has lost its log data\.', 'at risk +the copies on N2 are missing', 'Start n2 \(N3\)']
+  says: ['N3 is down\. N2 has lost its log data\.', 'at risk the copies on N2 are missing', 'Start n2 \(N3\)']
   never: ['(?s)--nodes N3 --storage-state provisioning.*--nodes N2 --storage-state read-write', inferred, no-snapshot-interval]
 - run: check --all outage-hides-lost-disk.tar.gz
   exit: [1]
@@ -140,3 +140,24 @@
   exit: [0]
   says: [NO PROBLEMS FOUND]
   never: [Remediation, restatectl]
+
+# N3 runs on an older copy of its disk, and N1 is down. The plan ends early, but a trim would hide the loss.
+- run: check ../maintenance/captures.tar.zst/rolled-back/1-one-dead
+  exit: [1]
+  says: ['Do not trim or reconfigure logs']
+
+# The replication itself caused this outage, and more nodes would not make it safe.
+- run: check ../nodesets/zones-below-one-region/after.tar.gz
+  exit: [1]
+  says: ['Change the log replication']
+  never: ['--log-replication ''\{zone: 2, region: 1']
+
+# N1 hangs and N4 is down. The verdict has both, because the plan begins with N1.
+- run: check ../health/gray/one-metadata-address-2-n1-dead-n4-restarted.txtar
+  exit: [1]
+  says: ['N4 is down\. N1 is unresponsive']
+
+# The critical nodes come with their reason.
+- run: check ../health/network/two-nodes-one-copy.txtar
+  exit: [1]
+  says: ['would cause an outage\. The metadata store has only two members']
