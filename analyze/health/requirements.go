@@ -55,7 +55,7 @@ type Requirement struct {
 }
 
 // Requirements lists the evidence that each claim needs. A test compares it with the table
-// in docs/evidence.md.
+// in docs/contributing/evidence.md.
 var Requirements = []Requirement{
 	{
 		Evidence: "the nodes, with their roles and states", NeededBy: Claims,

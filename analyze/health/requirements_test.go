@@ -29,11 +29,11 @@ func TestRequirements_MatchTheGuide(t *testing.T) {
 		}
 		table += "\n"
 	}
-	guide, err := os.ReadFile("../../docs/evidence.md")
+	guide, err := os.ReadFile("../../docs/contributing/evidence.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(guide), "\n"+table+"\n") {
-		t.Errorf("docs/evidence.md lacks this table:\n%s", table)
+		t.Errorf("docs/contributing/evidence.md lacks this table:\n%s", table)
 	}
 }

@@ -23,13 +23,15 @@ var (
 	monitoringDir = "../../docs/monitoring"
 )
 
-// readmeRestartLoop returns the lines of the README's script for a rolling restart.
-func readmeRestartLoop(t *testing.T) []string {
+// guideRestartLoop returns the lines of the guide's script for a rolling restart.
+func guideRestartLoop(t *testing.T) []string {
 	t.Helper()
 	blocks := readmeCodeBlocks(t)
-	i := slices.IndexFunc(blocks, func(b codeBlock) bool { return b.language == "shell" })
+	i := slices.IndexFunc(blocks, func(b codeBlock) bool {
+		return b.language == "shell" && strings.HasPrefix(b.pos, "docs/gates.md")
+	})
 	if i < 0 {
-		t.Fatal("the README shows no script")
+		t.Fatal("the guide shows no script")
 	}
 	return blocks[i].lines
 }
@@ -44,7 +46,7 @@ func requireTool(t *testing.T, name string) string {
 	return path
 }
 
-func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
+func TestUpgrade_PrintsTheLoopOfTheGuide(t *testing.T) {
 	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", "--format", "json", readyCapture)
 	var report struct {
 		Verdict upgrade.Readiness
@@ -54,7 +56,7 @@ func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
 		t.Fatal(err)
 	}
 	// in the order of the node ids
-	want := strings.Replace(strings.Join(readmeRestartLoop(t), "\n"), "restate-1 restate-2", "restate-2 restate-1", 1)
+	want := strings.Replace(strings.Join(guideRestartLoop(t), "\n"), "restate-1 restate-2", "restate-2 restate-1", 1)
 	if got := strings.Join(report.Loop, "\n"); got != want || report.Verdict != upgrade.VerdictGo {
 		t.Errorf("%s with the script\n%s\nwant go with\n%s", report.Verdict, got, want)
 	}
@@ -63,7 +65,7 @@ func TestUpgrade_PrintsTheLoopOfTheReadme(t *testing.T) {
 	}
 }
 
-// The README's loop runs on a sequence of real captures, of which the last one repeats.
+// The guide's loop runs on a sequence of real captures, of which the last one repeats.
 func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
 	shell := requireTool(t, "sh")
 	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
@@ -76,7 +78,7 @@ restate_lint() {
   if [ "$(wc -l <queue)" -gt 1 ]; then tail -n +2 queue >rest; mv rest queue; fi
 }
 `
-	script := prelude + strings.ReplaceAll(strings.Join(readmeRestartLoop(t), "\n"), "restate-lint ", "restate_lint ")
+	script := prelude + strings.ReplaceAll(strings.Join(guideRestartLoop(t), "\n"), "restate-lint ", "restate_lint ")
 	for _, test := range []struct {
 		name, nodes, events string
 		captures            []string

@@ -2,6 +2,7 @@ package commands_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -64,15 +65,15 @@ func TestReadme_IsShort(t *testing.T) {
 // tests. TestReadme_SessionsMatchOutput checks that the output shown is true.
 func TestReadme_OpensWithNodesetCheckAndTests(t *testing.T) {
 	blocks := readmeCodeBlocks(t)
-	first, second := strings.Join(blocks[0].lines, "\n"), strings.Join(blocks[1].lines, "\n")
-	if blocks[0].language != "console" || !strings.HasPrefix(first, "$ go run . check ") || !strings.Contains(first, "N4 (removed)]") {
-		t.Errorf("the first code block shows no nodeset finding:\n%s", first)
+	quickStart, report := blocks[0].lines, strings.Join(blocks[1].lines, "\n")
+	if len(quickStart) != 2 || !strings.HasPrefix(quickStart[0], "go run . check ") || quickStart[1] != "go test ./..." {
+		t.Fatalf("the first code block does not run a check and the tests: %q", quickStart)
 	}
-	if strings.Contains(first, "…") {
-		t.Errorf("the first report is not shown whole:\n%s", first)
+	if blocks[1].language != "console" || blocks[1].lines[0] != "$ "+quickStart[0] {
+		t.Errorf("the second code block is not the session of the first command:\n%s", report)
 	}
-	if second != "$ go test ./..." {
-		t.Errorf("the second code block does not run the tests:\n%s", second)
+	if !strings.Contains(report, "1 ERROR: nodesets reference N4 (removed).") || strings.Contains(report, "\n…") {
+		t.Errorf("the first report is not the whole report on one removed node:\n%s", report)
 	}
 }
 
@@ -97,9 +98,6 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 			for i < len(b.lines) && !strings.HasPrefix(b.lines[i], "$ ") {
 				want = append(want, b.lines[i])
 				i++
-			}
-			if command == "go test ./..." {
-				continue // this would run the tests recursively
 			}
 			sessions++
 			t.Run(command, func(t *testing.T) {
@@ -172,7 +170,19 @@ func runInRepository(t *testing.T, line, scratch string) string {
 	t.Chdir("../..")
 	line, echo := strings.CutSuffix(line, "; echo $?")
 	arguments := strings.Fields(line)
+	inScratch := func(path string) string { return filepath.Join(scratch, strings.TrimPrefix(path, "/tmp/")) }
 	switch {
+	case strings.HasPrefix(line, "mkdir -p /tmp/"):
+		if err := os.MkdirAll(inScratch(arguments[2]), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		return ""
+	case strings.HasPrefix(line, "cp -r "): // each copy in the guides overwrites all files of its target
+		target := inScratch(arguments[3])
+		if err := errors.Join(os.RemoveAll(target), os.CopyFS(target, os.DirFS(arguments[2]))); err != nil {
+			t.Fatal(err)
+		}
+		return ""
 	case strings.HasPrefix(line, "restate-lint "):
 		arguments = arguments[1:]
 	case strings.HasPrefix(line, "go run . "):
@@ -269,7 +279,8 @@ func TestReadme_TestCommandRunsInCI(t *testing.T) {
 	}
 	for _, b := range readmeCodeBlocks(t) {
 		for _, line := range b.lines {
-			if command, ok := strings.CutPrefix(line, "$ go test"); ok && !strings.Contains(string(script), "\n  go test"+command+"\n") {
+			if command, ok := strings.CutPrefix(line, "go test"); ok && b.language == "bash" &&
+				!strings.Contains(string(script), "\n  go test"+command+"\n") {
 				t.Errorf(".ci/run does not run %q", "go test"+command)
 			}
 		}

@@ -35,7 +35,7 @@ func extract(t testing.TB, file, pattern string) string {
 func (op *operator) restartByReadme() {
 	op.withoutFailedWrite(func() {
 		began := time.Now()
-		restarted, err := op.runRestartLoop(extract(op.t, "README.md", "(?s)```shell\n(.*?)```"))
+		restarted, err := op.runRestartLoop(extract(op.t, "docs/gates.md", "(?s)```shell\n(.*?)```"))
 		if err != nil {
 			op.timedOut(began, fmt.Errorf("the loop failed after it restarted %v: %w", restarted, err))
 		}
@@ -46,7 +46,7 @@ func (op *operator) restartByReadme() {
 	staysHealthy(op)
 }
 
-// runRestartLoop runs the README's script on the three nodes, and returns those that it restarted.
+// runRestartLoop runs the guide's script on the three nodes, and returns those that it restarted.
 // The script's restart command asks the test for each restart, and waits for its reply.
 func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 	const restart = `restart() { echo "restart $1"; read -r _; }` + "\n"
