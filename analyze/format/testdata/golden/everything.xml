@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="9" failures="1" errors="0" skipped="3">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" Then: Create snapshots and trim the logs. Repeat, with traffic, until the finding is gone from a new report. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl snapshots create --trim-log Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). No record is known to be lost, but some may have too few copies. Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime. Run: restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" Then: Create snapshots and trim the logs. Repeat, with traffic, until the finding is gone from a new report. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl snapshots create --trim-log Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -45,7 +45,7 @@ error: N4 was removed, but 6 log segments still need it
   </testsuite>
   <testsuite name="small" tests="8" failures="1" errors="3" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. Check that all nodes are up, or this step can stop a log. If not, stop here and check a full capture. Run: restatectl status Then: Give log 0 a new segment. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR. It exits with 0 even if it fails.]]></system-out>
+      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. No record is known to be lost, but some may have too few copies. Check that all nodes are up, or this step can stop a log. If not, stop here and check a full capture. Run: restatectl status Then: Give log 0 a new segment. Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: It prints no ERROR. It exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="small" name="capture">
       <error type="not checked" message="the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3"><![CDATA[the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3]]></error>
