@@ -341,12 +341,24 @@ func varyLowerReplication(a *definition, m *model, args *message.Args) message.M
 	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
 		a.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
 	}
-	// An action with its own instruction has another reason than a lack of nodes, and replaces this.
-	if before.Copies() > 0 {
-		a.do += " Once there are enough nodes, restore it with `{}`."
-		args.Text = message.Args{Replication: before}.Expand(a.command).String()
+	if before.Copies() == 0 {
+		return nil
 	}
-	return nil
+	if a.kind == actions.LowerLogReplication && m.mayRejectNodesets() {
+		// There are enough nodes already, so restoring the replication would restore the fault.
+		a.do = "Change the log replication to one that every selected nodeset satisfies."
+		a.warning = "The new replication may spread the copies over fewer zones."
+		return nil
+	}
+	return message.Args{Replication: before}.Format("Once there are enough nodes, restore it with `" + a.command + "`.")
+}
+
+// mayRejectNodesets reports whether, with the captured log replication, Restate can select a nodeset
+// and then reject it.
+func (m *model) mayRejectNodesets() bool {
+	provider := m.snapshot().Logs.ReplicatedProvider()
+	servers := m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
+	return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected
 }
 
 // varyNoKnownRepair completes the statement of what remains.

@@ -205,7 +205,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	if !hasRedundancy { // the answer may never be yes
 		precaution = "wait until all replicas are active, and check the downtime with"
 	}
-	nodeList := wording.JoinAnd(ids)
+	var nodeList any = ids // the planner adds the names
 	ordering := ", one at a time and in this order. Before each, " + precaution + " `restate-lint whatif --without NODE` on a new capture."
 	switch len(ids) {
 	case 0:

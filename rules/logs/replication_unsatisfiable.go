@@ -118,7 +118,7 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 		if cluster.SelectNodeset(located, replication, 0).Possible() {
 			f.Actions = actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selection.Unlocated...))
 		} else {
-			f.Actions = advice.NewRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", phrases.NodeIDs(selection.Unlocated))
+			f.Actions = advice.NewRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", selection.Unlocated)
 		}
 	}
 	pass.Report(f)
@@ -144,11 +144,7 @@ func checkNodesetRejection(pass *diagnosis.Pass) {
 		Expected: "a replication that every selected nodeset satisfies",
 		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
 		Pos:      provider.Pos,
-		Actions: actions.List{{
-			Kind: actions.LowerLogReplication,
-			Args: message.Args{Replication: reliable},
-			Do:   message.New("Change the log replication to {}, which every selected nodeset satisfies.", reliable),
-		}},
+		Actions:  actions.List{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
 	}
 	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
 		f.Severity = lint.Error
