@@ -793,7 +793,7 @@ var catalog = []definition{
 		requires: append(requires(takenIDsAreUnreferenced), restartPreconditions...), effect: restoresNodes,
 		isDone: haveLogServerRole,
 	},
-	// ReplaceRetainedVolume applies to the new Args.Nodes: see isOnRetainedVolume. Measured with Restate
+	// ReplaceRetainedVolume applies to the new Args.Nodes: see onRetainedVolumes. Measured with Restate
 	// 1.7.12: after a removal, the next id exits in the same way.
 	{
 		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,

@@ -34,16 +34,21 @@ func (r *run) canWait(action *queuedAction) bool {
 	case len(m.mayStartEmpty) > 0: // the next report may not see the copies that these nodes lack
 		return false
 	}
-	return m.hasLogServers || m.hasWorkers || m.isOutageOver()
+	return m.hasLogServers || m.hasWorkers || r.isOutageOver()
 }
 
 func (m *model) hasOutage() bool { return m.isAssessed() && m.status.Service == health.Outage }
 
 // isOutageOver reports whether the steps so far have repaired something, and nothing is certain to be
 // unavailable any more.
-func (m *model) isOutageOver() bool {
-	hasRepaired := len(m.repaired)+len(m.movedLogs)+len(m.freeLeaders)+len(m.freePlacements) > 0
-	return hasRepaired && m.describeOutage(m.movedLogs) == nil
+func (r *run) isOutageOver() bool {
+	if r.outageCheckedAt != len(r.done) {
+		m := &r.model
+		hasRepaired := len(m.repaired)+len(m.movedLogs)+len(m.freeLeaders)+len(m.freePlacements) > 0
+		r.wasOutageOver = hasRepaired && m.describeOutage(m.movedLogs) == nil
+		r.outageCheckedAt = len(r.done)
+	}
+	return r.wasOutageOver
 }
 
 // mayHaveEndedOutage reports whether a step so far brings nodes back, or changes something that an

@@ -189,9 +189,8 @@ func (p *triage) startNodes() actions.List {
 		list = append(list, actions.AddMetadataAddresses.For(startOrder))
 	}
 	// An earlier plan has allowed these nodes to start empty, so that is what remains if their disks are gone.
-	mayStartEmpty := filter(startable, func(id cluster.NodeID) bool {
-		return isUnprovisionedLogServer(p.node(id)) && len(logsNaming(p.snapshot, id)) > 0
-	})
+	unprovisioned := filter(startable, func(id cluster.NodeID) bool { return isUnprovisionedLogServer(p.node(id)) })
+	mayStartEmpty := membersAmong(p.status, unprovisioned)
 	if len(mayStartEmpty) > 0 && !p.awaitsMetadataQuorum() {
 		return slices.Concat(list, actions.StartNodes.UnlessEmpty(startOrder), emptyDiskActions(p.status, mayStartEmpty))
 	}
@@ -282,7 +281,8 @@ func (p *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 			return actions.List{recreateAction(members)}
 		}
 	}
-	if len(p.status.Logs.Unavailable) == 0 {
+	// With writable logs, a partition may still wait for records whose other copies are missing.
+	if len(p.status.Logs.Unavailable) == 0 && !p.status.Has(health.UnderReplicated) {
 		return nil
 	}
 	return actions.List{actions.ReplaceLostNode.For(message.Nodes(p.missing.startable...))}

@@ -119,7 +119,7 @@ type missingNodes struct {
 	dataLost []cluster.NodeID
 	// awaitingEmptyStart were allowed to start with an empty disk, and have not started yet.
 	awaitingEmptyStart []cluster.NodeID
-	// onRetainedVolume exit at every start: see isOnRetainedVolume.
+	// onRetainedVolume exit at every start: see onRetainedVolumes.
 	onRetainedVolume []cluster.NodeID
 	// beingRemoved were drained by the operator, who is not going to start them again.
 	beingRemoved []cluster.NodeID
@@ -141,12 +141,10 @@ func newTriage(status *health.Status) *triage {
 		return p
 	}
 	p.missing.dataLost = status.NodesWith(health.NodesLostData)
-	for _, id := range status.NodesWith(health.NodesDown) {
+	down := status.NodesWith(health.NodesDown)
+	p.missing.onRetainedVolume = onRetainedVolumes(status, down)
+	for _, id := range excluding(down, p.missing.onRetainedVolume) {
 		node, m := p.node(id), &p.missing
-		if isOnRetainedVolume(status, id) {
-			m.onRetainedVolume = append(m.onRetainedVolume, id)
-			continue
-		}
 		if p.awaitsEmptyStart(node) {
 			m.awaitingEmptyStart = append(m.awaitingEmptyStart, id)
 			continue

@@ -150,10 +150,11 @@ func (m *model) mayHoldRecords(ids ...cluster.NodeID) bool {
 // deadLogServers returns, in ascending order, the log servers that were down in the capture, that the
 // cluster may need, and that Restate would let start.
 func (m *model) deadLogServers() []cluster.NodeID {
-	return filter(union(m.missingMembers(), m.status.NodesWith(health.NodesDown)), func(id cluster.NodeID) bool {
+	needed := union(m.missingMembers(), m.status.NodesWith(health.NodesDown))
+	return filter(excluding(needed, m.nodesOnRetainedVolumes()), func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		return node != nil && m.status.IsUnresponsive(id) && !node.StorageState.IsOutOfService() &&
-			!m.hasTakenID(id) && m.status.RenamedNode(node) == nil && !isOnRetainedVolume(m.status, id)
+			!m.hasTakenID(id) && m.status.RenamedNode(node) == nil
 	})
 }
 
@@ -193,8 +194,8 @@ var oldNamesAreFree = &precondition{
 	obstacle: says("{nodes} cannot return while a new node id has {its name|their names}."),
 }
 
-// nodesOnRetainedVolumes returns the nodes for which isOnRetainedVolume is true.
+// nodesOnRetainedVolumes is onRetainedVolumes for all nodes that fail.
 func (m *model) nodesOnRetainedVolumes() []cluster.NodeID {
 	failing := union(m.status.Unresponsive, m.status.NodesWith(health.FaultCrashLoop))
-	return filter(failing, func(id cluster.NodeID) bool { return isOnRetainedVolume(m.status, id) })
+	return onRetainedVolumes(m.status, failing)
 }

@@ -28,39 +28,44 @@ func remediesExit(kind actions.Kind) bool {
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// isOnRetainedVolume reports whether the node id, which must be down or crash-looping, probably exits
-// because it has the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a server
+// onRetainedVolumes returns those of ids, which must be down or crash-looping, that probably exit
+// because they have the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a server
 // registers under a new id, and its log server never leaves the state provisioning.
-func isOnRetainedVolume(status *health.Status, id cluster.NodeID) bool {
+func onRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {
 	e := status.Evidence()
-	node := e.Node(id)
-	if node == nil || !node.StorageState.IsProvisioning() || !node.HasRole(cluster.RoleLogServer) {
-		return false
+	ids = filter(ids, func(id cluster.NodeID) bool { return isUnprovisionedLogServer(e.EffectiveNodes.Get(id)) })
+	if len(ids) == 0 {
+		return nil
 	}
-	if exit := e.Capture.ExitError(id); exit != nil {
-		return exit.Reason == serverlog.ReasonOtherNodesStore
-	}
-	isVoteNeeded := node.IsMetadataMember() && status.Metadata.State == health.Unavailable
-	return !isVoteNeeded && hasRemovedNodeBelow(e.EffectiveNodes, id) && len(logsNaming(e.Capture, id)) == 0
+	members := membersAmong(status, sortedUnique(ids))
+	removed, hasRemoved := firstRemovedNode(e.EffectiveNodes)
+	return filter(ids, func(id cluster.NodeID) bool {
+		if exit := e.Capture.ExitError(id); exit != nil {
+			return exit.Reason == serverlog.ReasonOtherNodesStore
+		}
+		isVoteNeeded := e.EffectiveNodes.Get(id).IsMetadataMember() && status.Metadata.State == health.Unavailable
+		return hasRemoved && removed < id && !has(members, id) && !isVoteNeeded
+	})
 }
 
-// hasRemovedNodeBelow reports whether a node that registered before id has been removed.
-func hasRemovedNodeBelow(nodes *snapshots.NodesConfiguration, id cluster.NodeID) bool {
+// firstRemovedNode returns the lowest id with a tombstone, or false if there is none.
+func firstRemovedNode(nodes *snapshots.NodesConfiguration) (cluster.NodeID, bool) {
 	for node := range nodes.All() {
-		if node.ID < id && nodes.Class(node.ID) == cluster.Removed {
-			return true
+		if nodes.Class(node.ID) == cluster.Removed {
+			return node.ID, true
 		}
 	}
-	return false
+	return 0, false
 }
 
 // ExitErrorActions returns the actions for those of the nodes for which the capture shows why they
 // exit, and the other nodes. The nodes must be down or crash-looping.
 func ExitErrorActions(status *health.Status, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
 	nodesByAction := make(map[actions.Kind][]cluster.NodeID)
+	retained := onRetainedVolumes(status, ids)
 	for _, id := range ids {
 		switch exit := status.Evidence().Capture.ExitError(id); {
-		case isOnRetainedVolume(status, id):
+		case slices.Contains(retained, id):
 			nodesByAction[actions.ReplaceRetainedVolume] = append(nodesByAction[actions.ReplaceRetainedVolume], id)
 		// a preempted process has a twin, for which DiagnoseCrashLoop has the operator search
 		case exit != nil && exit.Reason != serverlog.ReasonPreempted:

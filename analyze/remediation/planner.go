@@ -151,6 +151,9 @@ type run struct {
 	outageGoals, waitingGoals []int
 	// asksForOldDisk is true if the current stage has an action of phaseUseOldDisks.
 	asksForOldDisk bool
+	// wasOutageOver caches the result of isOutageOver for the first outageCheckedAt steps.
+	wasOutageOver   bool
+	outageCheckedAt int
 	// needsFork is true once the run has stopped at an action for which mustForkAt is true.
 	needsFork bool
 	// queue holds the actions of the current stage that have no step yet, in order.
@@ -193,6 +196,7 @@ type assignment struct {
 func (r *run) clone() *run {
 	clone := *r
 	clone.done, clone.assignments = slices.Clip(r.done), slices.Clip(r.assignments)
+	clone.waitingGoals = slices.Clip(r.waitingGoals)
 	return &clone
 }
 
@@ -253,7 +257,7 @@ func (r *run) planQueue() {
 			continue
 		}
 		if r.canWait(&next) {
-			r.waitingGoals = slices.Concat(r.waitingGoals, next.goals)
+			r.waitingGoals = append(r.waitingGoals, next.goals...)
 			continue
 		}
 		if !r.dropBlockedLogs(&next) {
@@ -425,7 +429,8 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 	a, start := definitionOf(action.Kind), len(r.done)
 	var attempts []*precondition
 	for {
-		if a.isDone != nil && r.reuseEarlierStep(action) || r.leaveToNextReport(action) { // a prerequisite may have done it
+		isCovered := a.isDone != nil && r.reuseEarlierStep(action) // a prerequisite may have done it
+		if isCovered || r.leaveToNextReport(action) {
 			return nil
 		}
 		if r.needsFork || r.mustForkAt(&action.Action) {

@@ -185,12 +185,12 @@ func diagnoseSegment(t *testing.T, copies int, states [3]string, assumedDown ...
 	}}), assumedDown...)
 }
 
-// A node that was declared gone takes no writes after a start. It has to rejoin with an empty disk,
-// and get its vote back.
+// A node that was declared gone takes no writes after a start. Without its old disk, it has to rejoin
+// with an empty one, and get its vote back.
 func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 	d := diagnoseSegment(t, 3, [3]string{"read-write", "gone", "read-write"}, 2)
 	planned := actionsOf(stepsFor(d, actions.StartNodes.For(message.Nodes(2)), actions.TrimLogs.For(message.Logs(0))))
-	want := []actions.Kind{actions.StartNodes, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
+	want := []actions.Kind{actions.RestoreOldDisk, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
 		actions.StartEmpty, actions.JoinMetadataStore, actions.TrimLogs}
 	if got := slices.DeleteFunc(slices.Clone(planned), func(kind actions.Kind) bool { return !slices.Contains(want, kind) }); !slices.Equal(got, want) {
 		t.Errorf("the plan is %v", planned)

@@ -305,12 +305,17 @@ var workersAreLeaving = &precondition{
 	obstacle: says("The partitions cannot be moved off {nodes}."),
 }
 
+// faultsOfOtherRoles are the impairments with which a worker keeps its partitions.
+var faultsOfOtherRoles = []health.Kind{
+	health.FaultNoLogServerRole, health.FaultWritesRejected, health.FaultMetadataStandby,
+}
+
 // activeWorkers returns those of ids that run as workers, and have not been drained.
 func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
 	return filter(ids, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		return node != nil && node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !has(m.drainedWorkers, id) &&
-			!m.isDown(id) && !m.status.IsImpaired(id)
+			!m.isDown(id) && isSubset(m.status.ImpairmentsOf(id), faultsOfOtherRoles)
 	})
 }
 

@@ -111,6 +111,15 @@ func restoreNameAction(original, renamed *snapshots.Node) actions.Action {
 	})
 }
 
+// membersAmong returns those of ids that are members of a segment with records.
+func membersAmong(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {
+	if len(ids) == 0 {
+		return nil
+	}
+	index := noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...)
+	return filter(ids, func(id cluster.NodeID) bool { return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0 })
+}
+
 // logsNaming returns, in ascending order, the logs with records in a segment that has one of ids in
 // its nodeset. A server that lost its disk lost it for all of them, whatever rows it has reported.
 func logsNaming(s *evidence.Capture, ids ...cluster.NodeID) (logs []cluster.LogID) {

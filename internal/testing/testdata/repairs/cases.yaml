@@ -344,3 +344,10 @@
   exit: [1, 3]
   json:
     captures.0.plan.0.action: capture-separately
+
+# N4 lacks the log-server role, and some requests failed. Without a drain, its partitions never moved.
+- run: removable N4 wait-without-drain.tar.gz
+  exit: [1, 3]
+  json:
+    nodes.0.steps.2.action: drain-worker
+    nodes.0.steps.3.action: await-partitions-moved
