@@ -229,18 +229,6 @@ func findingsWithFiles(t *testing.T, rule, name string, contents map[string]stri
 	return result.Findings
 }
 
-// Restate 1.7.3 removed `restatectl partitions reconfigure`, and adds missing replicas by itself.
-func TestReplicationDrift_AdvisesReconfigureOnlyBefore173(t *testing.T) {
-	for release, want := range map[string]actions.Kind{
-		"1.7.2": actions.ReconfigurePartitions, "1.7.3": actions.CaptureAgain, "1.8.1": actions.CaptureAgain,
-	} {
-		got := onlyAction(t, variantFindings(t, "replication-drift/fewer-replicas", `"roles"`, `"binary_version":"`+release+`","roles"`))
-		if got.Kind != want || want == actions.ReconfigurePartitions && !slices.Equal(got.Args.Partitions, []cluster.PartitionID{0, 2}) {
-			t.Errorf("Restate %s: got %+v, want %s", release, got, want)
-		}
-	}
-}
-
 // nodesConfig returns a nodes configuration with a worker and read-write log server for each
 // element of nodes. An element is a worker state, optionally followed by a space and a location.
 func nodesConfig(nodes ...string) string {

@@ -1087,16 +1087,6 @@ var catalog = []definition{
 
 		requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
 	},
-	// ReconfigurePartitions gives Args.Partitions, which must not be empty, replica sets with the
-	// configured replication.
-	{
-		kind: actions.ReconfigurePartitions, phase: phasePrepareRemoval,
-		do: "On Restate 1.4 to 1.7.2, run this command for each of {partition}, with the restatectl of that release. " +
-			"Later releases do that automatically.",
-		command: "restatectl partitions reconfigure --id {}",
-
-		vary: varyFirstPartition, requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt), effect: matchesWorkers,
-	},
 	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
 	// removed, or because the store has too few members.
 	{

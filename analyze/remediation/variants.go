@@ -1,7 +1,6 @@
 package remediation
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -158,12 +157,6 @@ func varyProvision(_ *definition, m *model, args *message.Args) message.Message 
 // varyFirstNode puts only the first of the nodes into the command.
 func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message {
 	args.Text = first(args.Nodes).String()
-	return nil
-}
-
-// varyFirstPartition puts only the first of the partitions into the command.
-func varyFirstPartition(_ *definition, _ *model, args *message.Args) message.Message {
-	args.Text = fmt.Sprint(first(args.Partitions))
 	return nil
 }
 

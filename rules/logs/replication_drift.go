@@ -131,10 +131,7 @@ func checkPartitionDrift(pass *diagnosis.Pass) {
 			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
 			Pos:      first.Current.ReplicationPos,
 			Evidence: lint.EvidenceAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
-			Actions:  actions.List{actions.ReconfigurePartitions.For(message.Partitions(ids...))},
-		}
-		if pass.Snapshot.Release().Has(cluster.PlacementCommand) {
-			f.Actions = advice.New(actions.CaptureAgain, "Capture again in a minute: Restate adds the missing replicas automatically.")
+			Actions:  advice.New(actions.CaptureAgain, "Capture again in a minute: Restate usually adds the missing replicas."),
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"

@@ -52,9 +52,6 @@ const (
 	// LeadershipCommand means that the command `restatectl partitions leader` is named `partitions
 	// leadership`.
 	LeadershipCommand
-	// PlacementCommand means that `restatectl partitions placement` has replaced `partitions
-	// reconfigure`, and that the scheduler applies a new partition replication by itself.
-	PlacementCommand
 	// LogsEveryLeader means that the server log has a line for each new partition leader.
 	LogsEveryLeader
 	// DisableSchedulerOption means that the option worker.disable-scheduler exists.
@@ -100,7 +97,6 @@ var featureTable = [...]Release{
 	LastReplicaLeads:         {1, 7, 0, ""},  // server logs of 1.6.2 and 1.7.2
 	SortedReplicasInLog:      {1, 7, 3, ""},  // server logs of 1.7.2 and 1.7.4
 	LeadershipCommand:        {1, 7, 3, ""},  // Restate's sources
-	PlacementCommand:         {1, 7, 3, ""},  // Restate's sources
 	LogsEveryLeader:          {1, 7, 4, ""},  // server logs of 1.7.2 and 1.7.4
 	DisableSchedulerOption:   {1, 7, 6, ""},  // the settings that the servers list
 	ReportsStorageFeatures:   {1, 7, 12, ""}, // captures of 1.7.12

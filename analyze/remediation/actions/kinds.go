@@ -94,7 +94,6 @@ const (
 	Recapture                 Kind = "recapture"
 	RecaptureNodes            Kind = "recapture-nodes"
 	RecheckRemovable          Kind = "recheck-removable"
-	ReconfigurePartitions     Kind = "reconfigure-partitions"
 	ReconnectOriginalStore    Kind = "restore-store-contents"
 	RecreateLostNode          Kind = "recreate-lost-node"
 	RedirectRequests          Kind = "redirect-requests"

@@ -345,10 +345,6 @@ var scenarios = []scenario{
 		name: "partition-replication-too-high", nodes: 3, run: repairs("replication-unsatisfiable"),
 		setUp: runs("config set --partition-replication 5"),
 	},
-	{
-		name: "more-replicas-old-release", nodes: 3, release: "1.6.2", run: advises(actions.ReconfigurePartitions),
-		setUp: runs("config set --partition-replication 3"),
-	},
 	{name: "one-replica", nodes: 3, run: resolves("single-point-of-failure"), setUp: runs("config set --partition-replication 1")},
 	{name: "two-read-only", nodes: 3, run: repairs(""), setUp: runs("nodes set-storage-state --nodes N2,N3 --storage-state read-only --force")},
 	{name: "two-drained", nodes: 3, run: repairs(""), setUp: runs("nodes set-worker-state --nodes N2,N3 --worker-state draining --force")},

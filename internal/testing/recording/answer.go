@@ -111,11 +111,9 @@ func (a *Answer) Rules(severities ...string) (rules []string) {
 	return slices.Compact(rules)
 }
 
-// advises reports whether a finding has a step with the action kind.
+// advises reports whether a numbered step has the action kind.
 func (a *Answer) advises(kind actions.Kind) bool {
-	return slices.ContainsFunc(a.Findings, func(f Finding) bool {
-		return slices.ContainsFunc(f.Steps, func(step Step) bool { return step.Action == kind })
-	})
+	return slices.ContainsFunc(a.Steps, func(step Step) bool { return step.Action == kind })
 }
 
 // String summarizes the answer for a test log.

@@ -44,7 +44,7 @@ type Expectation struct {
 	Verdict Verdict `json:"verdict,omitempty"`
 	// Finding is a rule that must have a finding.
 	Finding string `json:"finding,omitempty"`
-	// Action is an action that the steps of a finding must have.
+	// Action is an action that the plan must have.
 	Action actions.Kind `json:"action,omitempty"`
 }
 
