@@ -41,7 +41,7 @@ func (r *run) planFork() (kept *run) {
 	var usingDisks actions.List
 	var rest []queuedAction
 	for _, action := range r.queue {
-		if bringsBackDisk(action.Action) {
+		if bringsBackDisk(action.Action) || action.Kind == actions.AddMetadataAddresses { // that completes a start
 			usingDisks = append(usingDisks, action.Action)
 		} else {
 			rest = append(rest, action)

@@ -213,3 +213,9 @@
   exit: [0, 1]
   json:
     captures.0.plan.0.action: connect-ingresses
+
+# N4 knows only the address of the dead N1. It needs the others if its own disk is the one that exists.
+- run: check gray/one-metadata-address-2-n1-dead-n4-restarted.txtar
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="add-metadata-addresses").branch': disk-kept
