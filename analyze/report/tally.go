@@ -23,7 +23,7 @@ type Tally struct {
 	problemsBySeverity [lint.Error + 1]int
 	partlySuppressed   int // findings
 	rulesByState       map[analyze.OutcomeState]int
-	hasUnreadable      bool // some captured document could not be read
+	hasUnreadable      bool // some document could not be read, or some nodeset was not checked
 }
 
 // Add adds the findings and rule outcomes of r to the totals.
@@ -45,7 +45,7 @@ func (t *Tally) Add(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		t.rulesByState[o.State]++
 	}
-	t.hasUnreadable = t.hasUnreadable || slices.ContainsFunc(r.Gaps, IsUnreadable)
+	t.hasUnreadable = t.hasUnreadable || r.Coverage.Unchecked != nil || slices.ContainsFunc(r.Gaps, IsUnreadable)
 }
 
 // FormatFindings counts the problems by severity, as the verdict does: "1 error, 2 notes (2 not
@@ -69,7 +69,7 @@ func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
 		return page.Join(found, notShown, wording.If(suppressed != "", " · "+suppressed))
 	case suppressed != "":
 		return page.Join(suppressed)
-	case t.hasUnreadable:
+	case t.hasUnreadable || len(t.Failures) > 0:
 		return page.Join("nothing found in what could be read")
 	}
 	return page.Join(page.Green.Span("nothing found"))
