@@ -55,6 +55,8 @@ func (c *Comparison) Outcome() outcome.Outcome {
 	switch {
 	case c.State == Different:
 		return outcome.Combine(outcome.Fail(c.Summary()), c.Unchecked.Outcome())
+	case c.State == Missing && c.Difference != nil:
+		return outcome.Fail(c.Summary())
 	case c.State == Missing:
 		return outcome.Fail(c.Problem)
 	case c.ReadErr != nil:

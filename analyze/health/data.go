@@ -20,8 +20,10 @@ func (a *assessor) assessData() {
 		!a.snapshot.IsFullyCaptured(documents.BifrostConfig) || copies.hasUndecodable {
 		st.worsenData(DataUnknown)
 	}
-	// A damaged file counts only through the documents that it leaves incomplete.
-	if !a.snapshot.HasDamagedFiles() && analyze.WhyUnchecked(a.snapshot.Snapshot) != nil {
+	// Without live state, the nodesets are all the evidence. A damaged file counts only through the
+	// documents that it leaves incomplete.
+	restsOnNodesets := st.Basis == MetadataOnly && !a.snapshot.HasDamagedFiles()
+	if restsOnNodesets && analyze.WhyUnchecked(a.snapshot.Snapshot) != nil {
 		st.worsenData(DataUnknown)
 	}
 	if len(copies.lost.nodes) > 0 {
