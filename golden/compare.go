@@ -26,11 +26,13 @@ type Difference struct {
 	// facts do not count as changes.
 	AddedFacts []string `json:"added_facts,omitempty"`
 	// Outdated says why a golden file should be accepted again although it may match: it names a
-	// retired rule, or ApplyFilter has removed all changes. While the file lists a finding that was
-	// resolved, that finding can return unnoticed.
+	// retired or corrected rule, or ApplyFilter has removed all changes. While the file lists a finding
+	// that was resolved, that finding can return unnoticed.
 	Outdated string `json:"outdated,omitempty"`
 
 	filter ChangeFilter
+	// needsRewrite is true if the file has findings of retired or corrected rules that Accepted lacks.
+	needsRewrite bool
 	// disappeared lists the findings that only the golden file has, whatever the filter.
 	disappeared []statediff.FindingChange
 }
@@ -44,9 +46,13 @@ func Compare(accepted, current *Golden) *Difference {
 	} else {
 		d.AddedFacts = addedFacts(accepted, current)
 		d.Outdated = wording.Join(accepted.retired, "; ")
+		d.needsRewrite = len(accepted.retired) > 0
 	}
 	d.Difference = statediff.Compare(d.Accepted.State, current.State)
 	d.disappeared = lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
+	if d.isCorrection() {
+		return d.withCorrection()
+	}
 	return d
 }
 

@@ -22,6 +22,8 @@ import (
 const (
 	// fileVersion is the version that Encode writes.
 	fileVersion = 5
+	// firstOwnVersion is the first version with the key golden_version.
+	firstOwnVersion = 5
 	// oldestFileVersion is the first version that Decode reads. It must never be raised.
 	oldestFileVersion = 3
 )
@@ -96,17 +98,15 @@ func Decode(content []byte) (*Golden, error) {
 
 // toGolden validates the file and converts it.
 func (file fileJSON) toGolden() (*Golden, error) {
-	report := file.reportJSON
-	oldVersion := 0
-	if file.Version != fileVersion {
-		if file.SchemaVersion < oldestFileVersion || file.SchemaVersion >= fileVersion {
+	report, version := file.reportJSON, file.Version
+	if version < firstOwnVersion {
+		if file.SchemaVersion < oldestFileVersion || file.SchemaVersion >= firstOwnVersion {
 			return nil, errors.New("it has no valid golden_version")
 		}
 		if len(file.Captures) != 1 {
 			return nil, fmt.Errorf("it covers %d captures instead of one", len(file.Captures))
 		}
-		report = file.Captures[0]
-		oldVersion = file.SchemaVersion
+		report, version = file.Captures[0], file.SchemaVersion
 	}
 	if report.Facts == nil {
 		return nil, errors.New("it has no facts")
@@ -122,10 +122,13 @@ func (file fileJSON) toGolden() (*Golden, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &Golden{Capture: report.Name, Source: report.Source, oldVersion: oldVersion, State: &statediff.State{
+	g := &Golden{Capture: report.Name, Source: report.Source, State: &statediff.State{
 		Facts: report.Facts, Findings: findings, Versions: report.Versions,
 		Documents: report.Documents, PartialTables: report.PartialTables,
 	}}
+	if version < fileVersion {
+		g.oldVersion = version
+	}
 	g.replaceRetiredRules()
 	return g, nil
 }

@@ -18,7 +18,7 @@ func (d *Difference) Update(next *Golden) Update {
 	hasOwnFile := d.Accepted.Capture == next.Capture
 	u := Update{capture: next.Capture}
 	switch {
-	case d.IsNewReport || len(d.Accepted.retired) > 0 || !covers(d.Accepted, next):
+	case d.IsNewReport || d.needsRewrite || !covers(d.Accepted, next):
 		u.isNeeded = true
 	case hasOwnFile:
 		withOldBounds := next.clone()

@@ -95,3 +95,35 @@ func TestRuleIDs_ExistOrAreRetired(t *testing.T) {
 		}
 	}
 }
+
+func TestCompare_FalseFindingOfEarlierVersionIsNoDifference(t *testing.T) {
+	current := removalReport(t, "4-tombstone")
+	for _, test := range []struct {
+		version                  int
+		rule, severity, nameOfN5 string
+		matches                  bool
+	}{
+		{4, "log-server-data-loss", "note", "n5", true},
+		{4, "log-server-data-loss", "note", "other", false},
+		{4, "log-server-data-loss", "error", "n5", false},
+		{4, "node-dead", "note", "n5", false},
+		{5, "log-server-data-loss", "note", "n5", false},
+	} {
+		content := strings.NewReplacer(
+			`"findings": [`, fmt.Sprintf(`"findings": [{"fingerprint": "%s@node/N1", "severity": %q},`, test.rule, test.severity),
+			`"n5"`, `"`+test.nameOfN5+`"`,
+		).Replace(string(readVersion(t, test.version)))
+		store := golden.Store{Dir: t.TempDir()}
+		if err := os.WriteFile(store.Path(current.Capture), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c := store.Compare(current, nil)
+		if c.HasChanges() == test.matches || strings.Contains(c.Outdated, test.rule) != test.matches {
+			t.Errorf("%+v: %s, %q", test, c.Summary(), c.Outdated)
+		}
+		_, err := store.Apply([]golden.Update{c.Update(c.Accept(func(string) bool { return true }))})
+		if got, _ := os.ReadFile(store.Path(current.Capture)); err != nil || !bytes.Equal(got, current.Encode()) {
+			t.Errorf("%+v: %v, the file became:\n%s", test, err, got)
+		}
+	}
+}
