@@ -108,7 +108,7 @@ func (d *Difference) isFromOlderDocument(e Event) bool {
 func replacedNodes(before, after *State) []cluster.NodeID {
 	var replaced []cluster.NodeID
 	for entity, was := range before.Facts {
-		if entity.Kind != "node" || cluster.StorageState(was["storage"].Text) == cluster.StorageProvisioning {
+		if entity.Kind != "node" || cluster.StorageState(was["storage"].Text).IsProvisioning() {
 			continue
 		}
 		now := after.Facts[entity]
