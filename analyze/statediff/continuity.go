@@ -35,7 +35,8 @@ func (d *Difference) warnings() []string {
 		warnings = append(warnings, fmt.Sprintf("%s went back from version %d to %d.", older.Kind, older.Before, older.After))
 	}
 	if len(d.OlderDocuments) > 0 {
-		warnings = append(warnings, "This is an older export, or the metadata store was restored. It resolves nothing.")
+		warnings = append(warnings,
+			"This is an older export, and resolves nothing. Export again, unless the metadata store was restored.")
 	}
 	for _, id := range d.ReplacedNodes {
 		warnings = append(warnings, fmt.Sprintf("%v has another name or a lower generation. "+
