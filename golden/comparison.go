@@ -99,8 +99,10 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 
 // decideState sets the state of a comparison without a ReadErr.
 func (c *Comparison) decideState() {
+	// What is missing from a damaged file is no change of the cluster.
+	isReadable := c.Unchecked.Outcome().Cause != outcome.Unreadable
 	switch {
-	case c.Difference != nil && c.HasChanges():
+	case isReadable && c.Difference != nil && c.HasChanges():
 		c.State = Different
 	case c.Unchecked != nil:
 		c.State, c.Problem = Unreadable, "not checked: "+c.Unchecked.Reason

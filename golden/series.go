@@ -10,9 +10,9 @@ import (
 	"restate-lint/analyze/outcome"
 )
 
-// FailedCaptures returns a comparison for each folder or file whose dated name puts it in the series
-// of a golden file, and in which the search found nothing. A scheduled export that failed leaves such
-// a folder. paths are the arguments of the search, of which only those of the form DIR/... count, and
+// FailedCaptures returns a comparison for each folder or file that has a golden file, or is in the
+// series of one, and in which the search found nothing. An export that failed leaves such a folder.
+// paths are the arguments of the search, of which only those of the form DIR/... count, and
 // found are the comparisons of all its inputs.
 func (s Store) FailedCaptures(paths []string, found []*Comparison) (failed []*Comparison) {
 	series, depth := s.seriesOfFolders()
@@ -25,15 +25,21 @@ func (s Store) FailedCaptures(paths []string, found []*Comparison) (failed []*Co
 			}
 		}
 	}
-	const reason = "belongs to the series of a golden file, but contains no Restate metadata"
+	isExpected := func(root, name string) bool {
+		if dated, ok := parseDatedName(name); ok {
+			return series[dated.series]
+		}
+		g, err := s.Read(name)
+		return err == nil && searchedSources([]string{root + "..."})[g.Source]
+	}
+	const reason = "a golden file expects a capture here, but there is no Restate metadata"
 	var visit func(root, dir string, levels int)
 	visit = func(root, dir string, levels int) {
 		entries, _ := os.ReadDir(filepath.Join(root, dir)) // the search reports an unreadable directory
 		for _, entry := range entries {
 			name := path.Join(dir, entry.Name())
-			dated, _ := parseDatedName(name)
 			isLink := entry.Type()&fs.ModeSymlink != 0 // its target is known under its own name
-			if series[dated.series] && !known[name] && !isLink {
+			if !known[name] && !isLink && isExpected(root, name) {
 				failed = append(failed, UncheckedComparison(name, outcome.Unchecked(outcome.Unreadable, reason)))
 			} else if entry.IsDir() && levels > 1 {
 				visit(root, name, levels-1)
@@ -49,12 +55,15 @@ func (s Store) FailedCaptures(paths []string, found []*Comparison) (failed []*Co
 }
 
 // seriesOfFolders returns the series of the dated golden files and of the dated folders above them,
-// and the highest number of path elements in their names.
+// and the highest number of path elements in the name of any golden file.
 func (s Store) seriesOfFolders() (series map[string]bool, depth int) {
 	series = make(map[string]bool)
+	all, _ := s.List() // an unreadable store is reported when its files are read
+	for _, name := range all {
+		depth = max(depth, strings.Count(name, "/")+1)
+	}
 	for _, names := range s.listSeries() {
 		newest := names[len(names)-1].name
-		depth = max(depth, strings.Count(newest, "/")+1)
 		for name := newest; name != path.Dir(name); name = path.Dir(name) {
 			if dated, ok := parseDatedName(name); ok {
 				series[dated.series] = true

@@ -107,7 +107,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 			checker.planFor(capture.Name).suppressor.MarkUnreadable(capture.Name)
 			comparison = golden.UncheckedComparison(capture.Name, processed.failure.Outcome())
 		} else {
-			run.reportUnchecked(capture.Name, comparison.Unchecked)
+			run.warnIfUnchecked(comparison)
 		}
 		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
 		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
@@ -134,13 +134,22 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.comparisons))
 }
 
+// warnIfUnchecked prints why the capture of c was not checked, unless the text report on standard
+// output will.
+func (run *goldenRun) warnIfUnchecked(c *golden.Comparison) {
+	isPrintedText := func(o *output) bool { return o.path == "" && o.format.Name == "text" }
+	if run.Bool("quiet") || !slices.ContainsFunc(run.outputs, isPrintedText) {
+		run.reportUnchecked(c.Capture, c.Unchecked)
+	}
+}
+
 // addUnusableInputs adds a comparison for each input in which no capture was found.
 func (run *goldenRun) addUnusableInputs() {
 	for _, failure := range run.unusable {
 		run.comparisons = append(run.comparisons, golden.UncheckedComparison(string(failure.Capture), failure.Outcome()))
 	}
 	for _, c := range run.baselines.FailedCaptures(run.Args().Slice(), run.comparisons) {
-		run.reportUnchecked(c.Capture, c.Unchecked)
+		run.warnIfUnchecked(c)
 		run.raiseExitCode(exitCodeOf(c.Outcome()))
 		run.comparisons = append(run.comparisons, c)
 	}

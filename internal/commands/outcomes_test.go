@@ -248,6 +248,7 @@ func TestRun_ReportDoesNotReplaceUnreadableInput(t *testing.T) {
 func TestGoldenCheck_FolderInSeriesIsAnInput(t *testing.T) {
 	healthy, _, _ := readExports(t)
 	for _, days := range [][2]string{
+		{"eu/prod", "eu/prod"},
 		{"prod-2026-12-01", "prod-2026-12-02"},
 		{"eu/prod-2026-12-01", "eu/prod-20261202"},
 		{"2026-12-01/prod", "2026-12-02/prod"},
@@ -258,6 +259,7 @@ func TestGoldenCheck_FolderInSeriesIsAnInput(t *testing.T) {
 		} {
 			t.Chdir(t.TempDir())
 			healthy.writeTo(t, "captures/"+days[0])
+			healthy.writeTo(t, "captures/staging")
 			twoDocuments{}.writeTo(t, "captures/notes-2026-12-02")
 			mustExit(t, "golden accept captures/...", 0)
 			mustExit(t, "golden check captures/...", 0)
@@ -265,5 +267,17 @@ func TestGoldenCheck_FolderInSeriesIsAnInput(t *testing.T) {
 			mustExit(t, "golden accept --prune captures/...", 3)
 			requireUnchecked(t, "golden check captures/...", []string{"text", "json", "junit"})
 		}
+	}
+}
+
+func TestGoldenCheck_DamagedExportIsNoDifference(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "prod")
+	mustExit(t, "golden accept prod", 0)
+	twoDocuments{nodesFile: "", logsFile: healthy[logsFile]}.writeTo(t, "prod")
+	out := mustExit(t, "golden check prod", 3)
+	if strings.Contains(out, "different") || strings.Count(out, "not checked") != 1 {
+		t.Errorf("got:\n%s", out)
 	}
 }
