@@ -198,3 +198,15 @@ func TestNew_ReplacesIPAddressWithIPAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestNew_KeepsQueryWithoutRows(t *testing.T) {
+	redacted := redactedFiles(t, map[string]string{
+		"nodes_config.json":       oneNodeConfig,
+		"sql-loglet_workers.json": "[]",
+		"capture.json": `{"captured_at": "2026-12-22T07:04:22Z",
+			"asked": [{"command": "restatectl sql --json SELECT * FROM loglet_workers", "exit": 0}]}`,
+	})
+	if !slices.ContainsFunc(redacted.Files, func(f gather.File) bool { return f.Name == "sql-loglet_workers.json" }) {
+		t.Error("the result of the query was dropped")
+	}
+}

@@ -78,6 +78,8 @@ func (r *rewriter) redactFile(f gather.File) (*gather.File, error) {
 		len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
+	case string(bytes.TrimSpace(start)) == "[]": // a query without rows, which differs from a lost file
+		out.Content = []byte("[]\n")
 	case len(s.ServerLogs) > 0:
 		out.Content, err = r.redactLog(source, s.ServerLogs)
 	case repository.IsJSONListing(f.Content):
