@@ -72,6 +72,11 @@
   exit: [0, 3]
   says: [only for Restate 1.4 and newer]
   never: [restate-lint capture]
+- run: check removal-on-1.3-never-ends/voter.tar.gz
+  edit: [{files: '*.txt', replace: '(?m)^( N3.*)Member ', with: '${1}Standby'}]
+  exit: [0, 1, 3]
+  says: [commands that work only with Restate 1.4]
+  never: [metadata-server remove-node]
 
 # After `ldb repair`, a table refers to a blob file that is gone. `ldb scan` reported corruption.
 - run: check blob-file-forgotten/n1.tar.gz
@@ -120,3 +125,9 @@
   exit: [0]
   json: {captures.0.health.data: safe}
   never: [--trim-log]
+
+# If N2 lacks the last record of one of them, the copy on N3 may have been needed.
+- run: check --require-fault-tolerance idle-restart-looks-like-loss/capture.tar.gz
+  edit: [{files: sql-loglet_workers.json, replace: '("N2:1","loglet_id":"0_0"[^}]*?"local_tail"):4', with: '$1:3'}]
+  exit: [3]
+  json: {'captures.0.findings.#(rule=="log-server-data-loss").subject.node': N3}
