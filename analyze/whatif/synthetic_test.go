@@ -32,7 +32,7 @@ type syntheticNode struct {
 	unreadable                bool
 	storage, worker, metadata string
 	location                  string
-	roles                     []string
+	roles                     []string // besides http-ingress, which every node has
 }
 
 type syntheticSegment struct {
@@ -56,7 +56,7 @@ func (m *syntheticCluster) files() fstest.MapFS {
 			nodes = append(nodes, fmt.Sprintf(`[%d,"Tombstone"]`, n.id))
 			continue
 		}
-		roles, _ := json.Marshal(n.roles)
+		roles, _ := json.Marshal(append([]string{"http-ingress"}, n.roles...))
 		nodes = append(nodes, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"address":"http://n%[1]d:5122/","roles":%[2]s,"location":%[3]q,"binary_version":"1.7.12",
  "log_server_config":{"storage_state":%[4]q},"worker_config":{"worker_state":%[5]q},"metadata_server_config":{"metadata_server_state":%[6]q}}}]`,
 			n.id, roles, n.location, n.storage, n.worker, n.metadata))
