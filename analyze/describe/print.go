@@ -17,7 +17,7 @@ import (
 )
 
 // Printable formats the description of a capture. Long tables are truncated unless
-// TextOptions.ShowAll is set.
+// Options.ShowAll is set.
 func Printable(d *Description) page.Answer { return page.NewAnswer(d, addDescription) }
 
 func addDescription(p *page.Page, d *Description) {

@@ -52,6 +52,7 @@ func NewResultJSON(r *Result) ResultJSON {
 	}
 }
 
+// NewHealthJSON returns st in the form that JSON reports have.
 func NewHealthJSON(st *health.Status) HealthJSON {
 	impaired := []Impairment{}
 	for _, id := range st.Impaired {

@@ -188,7 +188,7 @@ func lacksLiveState(r *Result) bool {
 // and how to capture it. With ShowAllMissingDocuments it names all missing evidence.
 func addUndecidedSummary(p *page.Page, r *Result) {
 	if r.IsPartialExport() && !p.ShowAllMissingDocuments {
-		return // addMissingMetadata names what matters most
+		return // report.AddMissingMetadata names what matters most
 	}
 	var missing, flags []string
 	for _, absent := range report.MissingDocuments(&r.Result) {

@@ -18,7 +18,7 @@ func StatusLine(r *Result) string {
 	return escape.Sanitize(r.Name.String() + ": " + r.Verdict.Text())
 }
 
-// StatusRank is analyze.StatusSeverity as a number: 0 for a healthy cluster, up to 3.
+// StatusRank is StatusSeverity as a number: 0 for a healthy cluster, up to 3.
 func StatusRank(c *health.Status) int { return int(StatusSeverity(c)) }
 
 // VerdictStyles is indexed by the severity of a verdict.
@@ -91,6 +91,7 @@ func selectStatusRows(t page.Options, c *health.Status) (rows []page.StatusRow) 
 	return rows
 }
 
+// AddStatusRows adds the rows as one block after a blank line, or nothing if list is empty.
 func AddStatusRows(p *page.Page, list []page.StatusRow) {
 	if len(list) > 0 {
 		p.AddBlankLine()

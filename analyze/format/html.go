@@ -89,7 +89,7 @@ func splitCodeSpans(text string) []string {
 	return parts
 }
 
-// An htmlDocument is the template data of a self-contained HTML page: the blocks of a PrintableAnswer, or
+// An htmlDocument is the template data of a self-contained HTML page: the blocks of a page.Answer, or
 // the clusters of a report.
 type htmlDocument struct {
 	Tool     analyze.Tool

@@ -19,7 +19,7 @@ type Printer struct {
 	End    func(*report.Tally) error
 }
 
-// Options configure a Printer or the writing of a PrintableAnswer. Each format uses only some of the
+// Options configure a Printer or the writing of a page.Answer. Each format uses only some of the
 // fields.
 type Options struct {
 	Tool  analyze.Tool

@@ -21,7 +21,7 @@ import (
 	"restate-lint/snapshots/evidence/gather"
 )
 
-// networkSample loads a capture from ../../internal/testing/testdata/health/network, after change has added, edited or removed
+// networkSample loads a capture from health/network, after change has added, edited or removed
 // files.
 func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *evidence.Capture {
 	t.Helper()

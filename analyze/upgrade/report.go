@@ -152,8 +152,8 @@ const (
 	featuresLostID   = "cluster-features-lost"
 )
 
-// GateRules returns the rules that document the upgrade and rollback gates and LostFeaturesFinding,
-// sorted by id. They have no check function of their own.
+// GateRules returns the rules that document the upgrade and rollback gates, and the loss of
+// features that diff reports, sorted by id. They have no check function of their own.
 func GateRules() []*lint.Rule { return slices.Clone(gateRules) }
 
 //go:embed docs

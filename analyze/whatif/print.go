@@ -19,7 +19,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Printable formats whether the selected nodes may stop, and why. With TextOptions.ShowAll it adds the
+// Printable formats whether the selected nodes may stop, and why. With Options.ShowAll it adds the
 // plan for the current state, and the status without the nodes.
 func Printable(r *WhatIf) page.Answer {
 	return page.NewAnswer(r, func(p *page.Page, r *WhatIf) {

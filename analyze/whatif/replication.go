@@ -80,7 +80,7 @@ func (r *ReplicationReport) IsPossible() bool {
 }
 
 // NewReplicationReport evaluates replication as the cluster's default, assuming that the selected
-// nodes are down. The other parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes
+// nodes are down. The other parameters are those of NewWhatIf. It also returns diagnosis.ErrNoNodes
 // if an entry of the nodes configuration is unreadable.
 func NewReplicationReport(
 	version string, s *evidence.Capture, replication cluster.Replication, selectors []string,

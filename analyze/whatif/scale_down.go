@@ -60,7 +60,7 @@ var blockersByRole = map[cluster.Role][]BlockerKind{
 // NewScaleDownReport evaluates the removal of the registered nodes of s that a compose file or a
 // Kubernetes manifest no longer starts, and the loss of the roles that the other nodes
 // no longer get. manifest is that file, read as a capture. The report has no nodes if none is
-// dropped, or if that is unknown. It returns analyze.ErrNoNodes if the nodes configuration is missing
+// dropped, or if that is unknown. It returns diagnosis.ErrNoNodes if the nodes configuration is missing
 // or incomplete.
 func NewScaleDownReport(version string, s, manifest *evidence.Capture) (*RemovalReport, error) {
 	if _, err := diagnosis.ResolveNodeSelectors(s, nil); err != nil {

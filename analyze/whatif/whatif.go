@@ -43,7 +43,7 @@ type WhatIf struct {
 // name, "zone:eu.a" or "region:eu". checks are the rules that are run to find obstacles to a
 // restart. version is the version of restate-lint, for the report header.
 //
-// It returns analyze.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
+// It returns diagnosis.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
 // that lists the selectors that match no node.
 func NewWhatIf(version string, s *evidence.Capture, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
 	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
@@ -113,7 +113,7 @@ type FailureCase struct {
 }
 
 // NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
-// nodes. The parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes if an entry of
+// nodes. The parameters are those of NewWhatIf. It also returns diagnosis.ErrNoNodes if an entry of
 // the nodes configuration is unreadable.
 func NewFailureSurvey(version string, s *evidence.Capture, checks []*lint.Rule, selectors []string) (*FailureSurvey, error) {
 	base, err := NewWhatIf(version, s, checks, selectors)

@@ -44,11 +44,11 @@ func formatFlags(formats []format.Format, own ...cli.Flag) []cli.Flag {
 	return append(own, newFormatFlag(formats), output, quietFlag(), colorFlag())
 }
 
-// answerFlags is formatFlags for a command that supports every format of a format.PrintableAnswer, such as
+// answerFlags is formatFlags for a command that supports every format of a page.Answer, such as
 // whatif or diff.
 func answerFlags(own ...cli.Flag) []cli.Flag { return formatFlags(format.AnswerFormats(), own...) }
 
-// textAnd returns the text format and the named format of a format.PrintableAnswer.
+// textAnd returns the text format and the named format of a page.Answer.
 func textAnd(name string) []format.Format {
 	return slices.DeleteFunc(format.AnswerFormats(), func(f format.Format) bool { return f.Name != "text" && f.Name != name })
 }

@@ -195,7 +195,7 @@ func TestCheck_TablesSurviveEveryTransport(t *testing.T) {
 }
 
 // arbitraryValue generates JSON values from the field names of documents and manifests.
-// The only manifest that these names can form is a compose file; see isComposeOverride.
+// The only manifest that these names can form is a compose file.
 func arbitraryValue(depth int) *rapid.Generator[any] {
 	names := rapid.SampledFrom([]string{
 		"version", "nodes", "logs", "config", "cluster_name", "partitions", "num_partitions", "services", "kind", "volumes", "current",

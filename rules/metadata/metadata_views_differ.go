@@ -236,8 +236,8 @@ func formatVoters(voters []uint64) string {
 	return wording.JoinAnd(lists.Map(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
 }
 
-// keysChangedAfter describes up to maxListed keys that were written or deleted by Raft log entries
-// after index.
+// keysChangedAfter describes up to phrases.MaxListed keys that were written or deleted by Raft log
+// entries after index.
 func keysChangedAfter(store *stores.Store, index uint64) (keys []string) {
 	for _, v := range store.Values {
 		if v.Revision > index {

@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// forEachPartition is like forEachNode, for the faults about the data of partitions.
+// forEachPartition is like inspect.ForEachNode, for the faults about the data of partitions.
 func forEachPartition(report func(*diagnosis.Pass, *durability.Partition)) func(*diagnosis.Pass, *health.Condition) {
 	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		for _, id := range fault.Partitions {

@@ -142,7 +142,7 @@ func (t *FS) Err(name string) error {
 	return nil
 }
 
-// findReadError returns the error of the first of read errors that has the path name, or nil.
+// findReadError returns the error of the first of readErrors that has the path name, or nil.
 func findReadError(readErrors []ReadError, name string) error {
 	for _, readErr := range readErrors {
 		if readErr.Path == name {

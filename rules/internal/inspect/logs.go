@@ -16,6 +16,7 @@ func FilterLogs(logs *snapshots.Logs, want func(*snapshots.Log) bool) (wanted []
 	return wanted
 }
 
+// LogIDs returns the ids of logs, in the same order.
 func LogIDs(logs []*snapshots.Log) []cluster.LogID {
 	return lists.Map(logs, func(log *snapshots.Log) cluster.LogID { return log.ID })
 }

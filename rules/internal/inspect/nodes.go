@@ -13,6 +13,7 @@ func RegisteredNodes(p *diagnosis.Pass) []*snapshots.Node {
 	return p.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
+// IsWorker reports whether node has the worker role, whatever its worker state.
 func IsWorker(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }
 
 // DefaultReplication returns the replication property for new segments. It is zero if the default

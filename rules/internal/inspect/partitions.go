@@ -17,6 +17,7 @@ func NodesAppliedUpTo(pass *diagnosis.Pass, id cluster.PartitionID, lsn cluster.
 	})), len(all) > 0
 }
 
+// ProcessorNodeIDs returns the node of each processor, in the same order and with repeats.
 func ProcessorNodeIDs(processors []evidence.ProcessorStatus) []cluster.NodeID {
 	return lists.Map(processors, func(p evidence.ProcessorStatus) cluster.NodeID { return p.Node.ID })
 }

@@ -54,7 +54,7 @@ func AddLogEvidence(p *diagnosis.Pass, f *lint.Finding, node cluster.NodeID, par
 	}
 }
 
-// loggedErrorOf returns the error that addLogEvidence looks for, or nil. A fatal error does not
+// loggedErrorOf returns the error that AddLogEvidence looks for, or nil. A fatal error does not
 // count for a node that is running again.
 func loggedErrorOf(p *diagnosis.Pass, node cluster.NodeID, partition *cluster.PartitionID) *serverlog.Message {
 	if partition != nil {

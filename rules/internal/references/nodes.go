@@ -25,6 +25,7 @@ func RelatedNode(pass *lint.Pass, id cluster.NodeID) []lint.Evidence {
 	return lint.EvidenceAt(node.StorageStatePos, "%v has storage state %s", id, node.StorageState)
 }
 
+// NodeIDs returns the ids of nodes, in the same order.
 func NodeIDs(nodes []*snapshots.Node) []cluster.NodeID {
 	return lists.Map(nodes, func(node *snapshots.Node) cluster.NodeID { return node.ID })
 }
