@@ -227,7 +227,7 @@ func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.R
 	return result, lines
 }
 
-// updateWant replaces the want file in the test case's archive with the lines in found.
+// updateWant sets the want file in the test case's archive to the lines in found.
 func (c testCase) updateWant(t *testing.T, found []string) {
 	t.Helper()
 	path := filepath.Join("testdata", c.rule, c.name+".txtar")
@@ -235,10 +235,11 @@ func (c testCase) updateWant(t *testing.T, found []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range archive.Files {
-		if archive.Files[i].Name == "want" {
-			archive.Files[i].Data = []byte(strings.Join(found, "\n") + "\n")
-		}
+	want := txtar.File{Name: "want", Data: []byte(strings.Join(found, "\n") + "\n")}
+	if i := slices.IndexFunc(archive.Files, func(f txtar.File) bool { return f.Name == want.Name }); i >= 0 {
+		archive.Files[i] = want
+	} else {
+		archive.Files = append(archive.Files, want)
 	}
 	if err := os.WriteFile(path, txtar.Format(archive), 0o600); err != nil {
 		t.Fatal(err)
