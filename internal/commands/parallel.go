@@ -8,11 +8,21 @@ import (
 
 // mapInOrder calls compute for each of inputs, on GOMAXPROCS goroutines, and yields each input with
 // its result in the order of inputs. It computes at most GOMAXPROCS results ahead of the one that
-// it yields, which bounds the memory.
+// it yields, which bounds the memory. A panic of compute is raised again in place of its result, on
+// the goroutine of the caller, who can recover from it.
 func mapInOrder[In, Out any](inputs iter.Seq[In], compute func(In) Out) iter.Seq2[In, Out] {
 	type job struct {
-		input  In
-		result chan Out
+		input    In
+		result   chan Out
+		panicked chan any
+	}
+	run := func(j job) {
+		defer func() {
+			if problem := recover(); problem != nil {
+				j.panicked <- problem
+			}
+		}()
+		j.result <- compute(j.input)
 	}
 	return func(yield func(In, Out) bool) {
 		workers := runtime.GOMAXPROCS(0)
@@ -21,7 +31,7 @@ func mapInOrder[In, Out any](inputs iter.Seq[In], compute func(In) Out) iter.Seq
 		for range workers {
 			go func() {
 				for j := range jobs {
-					j.result <- compute(j.input)
+					run(j)
 				}
 			}()
 		}
@@ -29,10 +39,15 @@ func mapInOrder[In, Out any](inputs iter.Seq[In], compute func(In) Out) iter.Seq
 		yieldOldest := func() bool {
 			oldest := pending[0]
 			pending = slices.Delete(pending, 0, 1)
-			return yield(oldest.input, <-oldest.result)
+			select {
+			case result := <-oldest.result:
+				return yield(oldest.input, result)
+			case problem := <-oldest.panicked:
+				panic(problem)
+			}
 		}
 		for input := range inputs {
-			next := job{input, make(chan Out, 1)}
+			next := job{input, make(chan Out, 1), make(chan any, 1)}
 			jobs <- next
 			pending = append(pending, next)
 			if len(pending) > workers && !yieldOldest() {

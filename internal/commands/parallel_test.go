@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
@@ -77,5 +78,17 @@ func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d goroutines became %d", before, runtime.NumGoroutine())
 		}
+	}
+}
+
+func TestMapInOrder_PassesPanicToCaller(t *testing.T) {
+	var got []int
+	defer func() {
+		if problem := recover(); problem == nil || !slices.Equal(got, []int{6, 3}) {
+			t.Errorf("got %v and the panic %v, want the results before the division by zero", got, problem)
+		}
+	}()
+	for _, quotient := range mapInOrder(slices.Values([]int{1, 2, 0, 3}), func(n int) int { return 6 / n }) {
+		got = append(got, quotient)
 	}
 }
