@@ -17,7 +17,7 @@ const ClusterKey = "cluster"
 
 // Accept returns the accepted report with those changes applied for whose key isAccepted returns
 // true. The result has the name of the current capture. The facts of a new report are always
-// accepted.
+// accepted. If d is discontinuous, findings go or become less severe only together with ClusterKey.
 func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	acceptsCluster := d.filter == ""
 	if d.HasClusterChanges() {
@@ -41,6 +41,11 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 		// A new history begins. The old findings go, or a later capture would resolve them.
 		next.Versions = d.Current.Versions
 		changes = append(changes, d.disappeared...)
+	} else if d.IsDiscontinuous() {
+		// The file goes on describing the old history, in which this capture proves no repair.
+		changes = slices.DeleteFunc(changes, func(c statediff.FindingChange) bool {
+			return c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
+		})
 	}
 	next.Findings = slices.Concat(d.acceptSingleFindings(changes), d.acceptSets(changes))
 

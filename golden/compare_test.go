@@ -282,6 +282,10 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 			if d.IsDiscontinuous() && slices.Contains(taken, golden.ClusterKey) && c.Kind.IsDisappearance() {
 				taken = append(taken, c.Key()) // goes with the old cluster
 			}
+			isImprovement := c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
+			if d.IsDiscontinuous() && !slices.Contains(taken, golden.ClusterKey) && isImprovement {
+				taken = slices.DeleteFunc(taken, func(key string) bool { return key == c.Key() }) // stays with it
+			}
 		}
 		want, left := changedElements(golden.Compare(accepted, current), taken...), changedElements(golden.Compare(read, current))
 		if !slices.Equal(left, want) {

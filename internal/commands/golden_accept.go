@@ -142,7 +142,8 @@ func (a *accepter) plan(c *golden.Comparison) plannedAcceptance {
 	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
 	a.restNeedsConsent = a.restNeedsConsent || hasNewError || len(rest.OlderDocuments) > 0
 	if len(a.keys) > 0 {
-		p.restFails = hasNewError && a.filter != golden.OnlyGone
+		skipsNewError := hasNewError && a.filter != golden.OnlyGone
+		p.restFails = skipsNewError || len(rest.OlderDocuments) > 0
 	} else {
 		p.restFails = rest.IsDiscontinuous()
 	}

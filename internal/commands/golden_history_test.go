@@ -174,6 +174,15 @@ func TestGolden_OlderExportResolvesNothing(t *testing.T) {
 	}
 }
 
+func TestGolden_KeyDropsNoFindingForOlderExport(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	removed.writeTo(t, "prod")
+	mustExit(t, "golden accept prod", 0)
+	healthy.writeTo(t, "prod")
+	mustNotWrite(t, "golden accept --key nodeset-removed-node prod", 1)
+}
+
 func TestGolden_TrimResolvesFindingOfReturnedNode(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	t.Chdir(t.TempDir())
