@@ -172,8 +172,8 @@ func (m *model) oldDiskActions() actions.List {
 			emptied = append(emptied, id)
 		case node.StorageState.HoldsNoData():
 			disabled = append(disabled, id)
-		case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) != nil && renames == nil:
-			renames = actions.List{restoreNameAction(node, m.status.RenamedNode(node))}
+		case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) != nil && len(renames) < maxSteps:
+			renames = append(renames, restoreNameAction(node, m.status.RenamedNode(node)))
 		}
 	}
 	return slices.Concat(renames,
