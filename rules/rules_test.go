@@ -315,7 +315,9 @@ var restartInstruction = regexp.MustCompile(`(^|\. )(Restart|Stop) |(,|and|[Tt]h
 func checkRestartsDeclared(t *testing.T, f lint.Finding) {
 	t.Helper()
 	for _, step := range f.Steps {
-		if step.Action == "" && step.Downtime.IsZero() && !step.Downtime.Together && restartInstruction.MatchString(step.Do.String()) {
+		isOwnAdvice := step.Action == actions.Inspect || step.Action == actions.EditConfiguration
+		hasDowntime := !step.Downtime.IsZero() || step.Downtime.Together
+		if isOwnAdvice && !hasDowntime && restartInstruction.MatchString(step.Do.String()) {
 			t.Errorf("the step %q declares no downtime", step.Do)
 		}
 	}
