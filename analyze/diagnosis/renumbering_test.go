@@ -101,7 +101,7 @@ func conclusions(r *diagnosis.Result, rename func(cluster.NodeID) cluster.NodeID
 		args := step.Args
 		// the command takes one of several equal nodes
 		if step.Action == actions.RecreateLostNode {
-			args.Nodes, args.OtherNodes = slices.Concat(args.Nodes, args.OtherNodes), nil
+			args.Nodes = nil
 		}
 		lines = append(lines, fmt.Sprint("step ", step.Action, " ", nodes(args.Nodes...), nodes(args.OtherNodes...),
 			args.Logs, args.Partitions))
@@ -110,10 +110,12 @@ func conclusions(r *diagnosis.Result, rename func(cluster.NodeID) cluster.NodeID
 }
 
 // usesOrderAsAge reports whether a result rests on the fact that Restate assigns ids in ascending
-// order: of two nodes at one address the newer one is the renamed server.
+// order: of two nodes at one address the newer one is the renamed server, and only a node that
+// joined after a removed one can have its volume.
 func usesOrderAsAge(r *diagnosis.Result) bool {
 	return slices.ContainsFunc(slices.Concat(r.Steps, r.LaterSteps), func(step actions.Step) bool {
-		return step.Action == actions.RestoreNodeName || step.Action == actions.RemoveLeftoverNode
+		return step.Action == actions.RestoreNodeName || step.Action == actions.RemoveLeftoverNode ||
+			step.Action == actions.ReplaceRetainedVolume
 	})
 }
 
