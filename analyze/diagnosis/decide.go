@@ -42,7 +42,7 @@ func (r *Result) healthOutcome() outcome.Outcome {
 	case r.HasFailingOutage():
 		return outcome.Fail("the cluster has an outage")
 	case status.Inconclusive, isRequired && isUnknown:
-		return outcome.Unchecked(outcome.Inconclusive, "the capture does not show whether the cluster is healthy")
+		return outcome.Unchecked(outcome.Inconclusive, "the capture leaves a part of the cluster's health unknown")
 	}
 	return outcome.Pass()
 }
