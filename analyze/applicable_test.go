@@ -17,7 +17,7 @@ func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		files fstest.MapFS
-		want  analyze.OutcomeState
+		want  analyze.RuleState
 	}{
 		{"null", fstest.MapFS{"nodes_config.json": nodes, "schema_registry.json": {Data: []byte("null\n")}}, analyze.NotApplicable},
 		{"not captured", fstest.MapFS{"nodes_config.json": nodes}, analyze.Undecided},
@@ -31,7 +31,7 @@ func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			outcome := invariant.Check(t, snapshot, []*lint.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).Outcomes[0]
+			outcome := invariant.Check(t, snapshot, []*lint.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).RuleResults[0]
 			if outcome.State != test.want {
 				t.Errorf("got %s, want %s", outcome.State, test.want)
 			}

@@ -42,7 +42,7 @@ func (r *Result) Decide(criteria Criteria) {
 // InputOutcome returns the part of the outcome that holds for every command, whatever it makes of
 // the findings: whether the nodesets were checked, and no rule crashed.
 func (r *Result) InputOutcome() outcome.Outcome {
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		if o.State == Crashed {
 			return outcome.Unchecked(outcome.Crashed, "the rule "+o.Rule+" crashed; please report it: "+o.Crash)
 		}

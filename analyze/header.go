@@ -65,10 +65,10 @@ func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind)
 }
 
 // ListGaps returns the missing and unreadable documents of the capture, sorted by kind and source.
-func ListGaps(s *snapshots.Snapshot) []Gap {
-	gaps := make([]Gap, len(s.Gaps))
+func ListGaps(s *snapshots.Snapshot) []ListedGap {
+	gaps := make([]ListedGap, len(s.Gaps))
 	for i, gap := range s.Gaps {
-		gaps[i] = Gap{
+		gaps[i] = ListedGap{
 			Kind:    gap.Key,
 			Source:  gap.Source,
 			Reason:  gap.Reason,
@@ -77,17 +77,17 @@ func ListGaps(s *snapshots.Snapshot) []Gap {
 			Cause:   gap.Cause,
 		}
 	}
-	slices.SortStableFunc(gaps, func(a, b Gap) int {
+	slices.SortStableFunc(gaps, func(a, b ListedGap) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source))
 	})
 	return gaps
 }
 
 // ListDocuments returns the documents of s as reports list them, without hashes.
-func ListDocuments(s *snapshots.Snapshot) []Document {
-	documents := make([]Document, len(s.Documents))
+func ListDocuments(s *snapshots.Snapshot) []ListedDocument {
+	documents := make([]ListedDocument, len(s.Documents))
 	for i, d := range s.Documents {
-		documents[i] = Document{
+		documents[i] = ListedDocument{
 			Kind:    d.Key(),
 			Source:  d.Source.Name,
 			Bytes:   d.Source.Original().Size,

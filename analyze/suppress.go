@@ -30,8 +30,8 @@ func (r *Result) suppress(match func(*lint.Finding) *lint.Suppression) {
 			f.Actions = activeActions(r.Snapshot, f, r.grouper.origins[f.Fingerprint])
 		}
 	}
-	for i := range r.Outcomes {
-		o := &r.Outcomes[i]
+	for i := range r.RuleResults {
+		o := &r.RuleResults[i]
 		o.Findings = found[o.Rule]
 		o.Suppressed = suppressed[o.Rule]
 		if o.State == Found && o.Suppressed == o.Findings {

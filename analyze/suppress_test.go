@@ -37,13 +37,13 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 	if left := slices.Collect(result.Unsuppressed); len(result.Findings) != 5 || len(left) != 1 || len(result.Problems) != 1 {
 		t.Errorf("the findings are %+v", result.Findings)
 	}
-	for i, want := range []analyze.Outcome{
+	for i, want := range []analyze.RuleResult{
 		{State: analyze.Suppressed, Findings: 2, Suppressed: 2},
 		{State: analyze.Crashed, Findings: 1, Suppressed: 1},
 		{State: analyze.Passed},
 		{State: analyze.Found, Findings: 2, Suppressed: 1},
 	} {
-		if o := result.Outcomes[i]; o.State != want.State || o.Findings != want.Findings || o.Suppressed != want.Suppressed {
+		if o := result.RuleResults[i]; o.State != want.State || o.Findings != want.Findings || o.Suppressed != want.Suppressed {
 			t.Errorf("got %+v", o)
 		}
 	}

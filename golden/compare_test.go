@@ -140,19 +140,19 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 	had, neverHad := []documents.Kind{documents.NodesConfig}, []documents.Kind{documents.PartitionTable}
 	for _, test := range []struct {
-		outcome  analyze.Outcome
+		outcome  analyze.RuleResult
 		hasFacts bool
 		want     string
 	}{
-		{analyze.Outcome{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Undecided, Lacked: had}, true, "findings changed: 2 undecided"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 resolved"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Crashed}, true, "findings changed: 2 undecided"},
-		{analyze.Outcome{Rule: "finds", State: analyze.Found, Lacked: had}, true, "findings changed: 2 undecided"},
-		{analyze.Outcome{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, true, "findings changed: 2 undecided"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 resolved"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Crashed}, true, "findings changed: 2 undecided"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, true, "findings changed: 2 undecided"},
+		{analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
 	} {
-		current := golden.FromResult(&analyze.Result{Name: "dump", Outcomes: []analyze.Outcome{test.outcome}})
+		current := golden.FromResult(&analyze.Result{Name: "dump", RuleResults: []analyze.RuleResult{test.outcome}})
 		if test.hasFacts {
 			current.Facts = exampleGolden().Facts
 		}
@@ -164,11 +164,11 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 
 // A rule that is added to the program must not change a golden unless it has findings.
 func TestFromResult_IgnoresRulesWithoutFindings(t *testing.T) {
-	result := analyze.Result{Name: "dump", Outcomes: []analyze.Outcome{{Rule: "old", State: analyze.Passed}}}
+	result := analyze.Result{Name: "dump", RuleResults: []analyze.RuleResult{{Rule: "old", State: analyze.Passed}}}
 	more := result
-	more.Outcomes = append(slices.Clone(result.Outcomes), analyze.Outcome{Rule: "young", State: analyze.Passed},
-		analyze.Outcome{Rule: "younger", State: analyze.Undecided, Missing: []documents.Kind{"sql/nodes"}},
-		analyze.Outcome{Rule: "youngest", State: analyze.NotApplicable})
+	more.RuleResults = append(slices.Clone(result.RuleResults), analyze.RuleResult{Rule: "young", State: analyze.Passed},
+		analyze.RuleResult{Rule: "younger", State: analyze.Undecided, Missing: []documents.Kind{"sql/nodes"}},
+		analyze.RuleResult{Rule: "youngest", State: analyze.NotApplicable})
 	if !bytes.Equal(golden.FromResult(&result).Encode(), golden.FromResult(&more).Encode()) {
 		t.Error(unifiedDiff(golden.FromResult(&result), golden.FromResult(&more)))
 	}
@@ -397,7 +397,7 @@ func TestCompare_TableThatWasPartialBeforeIsNoLoss(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		current := golden.FromResult(&analyze.Result{Outcomes: []analyze.Outcome{{Rule: "finds", Lacked: table}}})
+		current := golden.FromResult(&analyze.Result{RuleResults: []analyze.RuleResult{{Rule: "finds", Lacked: table}}})
 		current.Facts, current.Documents = exampleGolden().Facts, test.capturedNow
 		current.Facts[analyze.WholeCluster]["settings"] = analyze.NodeSetValue([]cluster.NodeID{test.reportingNow})
 		if d := golden.Compare(accepted, current); len(d.FindingsOfKind(test.want)) != 2 {

@@ -46,7 +46,7 @@ func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 		t.Fatal(err)
 	}
 	result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})
-	for _, o := range result.Outcomes {
+	for _, o := range result.RuleResults {
 		if o.State == analyze.Crashed {
 			t.Errorf("%s: rule %s crashed: %s", capture.Name, o.Rule, o.Crash)
 		}
@@ -153,18 +153,18 @@ func reverseEntries(value any) {
 
 func TestFromResult_OmitsSourcePositions(t *testing.T) {
 	base := analyze.Result{
-		Name:      "dump",
-		Documents: []analyze.Document{{Kind: "bifrost_config", Version: 3}},
-		Gaps:      []analyze.Gap{{Kind: "bifrost_config", Source: "a.json", Reason: "log entry 3 (byte 120): not a pair"}},
-		Outcomes:  []analyze.Outcome{{Rule: "r", State: analyze.Found, Findings: 1}},
+		Name:        "dump",
+		Documents:   []analyze.ListedDocument{{Kind: "bifrost_config", Version: 3}},
+		Gaps:        []analyze.ListedGap{{Kind: "bifrost_config", Source: "a.json", Reason: "log entry 3 (byte 120): not a pair"}},
+		RuleResults: []analyze.RuleResult{{Rule: "r", State: analyze.Found, Findings: 1}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Error, Fingerprint: "r@log/1", Title: "log 1: bad",
 			Pos: text.Position{File: "a.json", Line: 3, Column: 4, Pointer: "/logs/0"},
 		}},
 	}
 	moved := base
-	moved.Documents = []analyze.Document{{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99}}
-	moved.Gaps = []analyze.Gap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
+	moved.Documents = []analyze.ListedDocument{{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99}}
+	moved.Gaps = []analyze.ListedGap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
 	moved.Findings = []lint.Finding{base.Findings[0]}
 	moved.Findings[0].Pos = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
 	if d := golden.Compare(golden.FromResult(&base), golden.FromResult(&moved)); d.HasChanges() {
@@ -177,8 +177,8 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 	result := &analyze.Result{
 		Name:        hostile,
 		ClusterName: hostile,
-		Gaps:        []analyze.Gap{{Kind: hostile, Reason: hostile}},
-		Outcomes:    []analyze.Outcome{{Rule: "r", State: analyze.Found}},
+		Gaps:        []analyze.ListedGap{{Kind: hostile, Reason: hostile}},
+		RuleResults: []analyze.RuleResult{{Rule: "r", State: analyze.Found}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
 			Observed: hostile, Steps: []actions.Step{{

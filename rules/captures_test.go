@@ -33,7 +33,7 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 			for _, f := range result.Findings {
 				checkFindingComplete(t, f)
 			}
-			for _, outcome := range result.Outcomes {
+			for _, outcome := range result.RuleResults {
 				if outcome.State == analyze.Crashed {
 					t.Errorf("%s crashed: %s", outcome.Rule, outcome.Crash)
 				}

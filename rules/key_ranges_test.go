@@ -84,7 +84,7 @@ func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, o := range invariant.Check(t, s, selected, analyze.Options{}).Outcomes {
+		for _, o := range invariant.Check(t, s, selected, analyze.Options{}).RuleResults {
 			if o.State != analyze.Passed {
 				t.Errorf("%d partitions: %s %s", n, o.Rule, o.State)
 			}

@@ -81,8 +81,8 @@ func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
 				Target:   c.target,
 				Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.options}},
 			})
-			if result.Outcomes[0].Severity != severity {
-				t.Errorf("%s/%s: the outcome says %v, want %v", c.rule, c.name, result.Outcomes[0].Severity, severity)
+			if result.RuleResults[0].Severity != severity {
+				t.Errorf("%s/%s: the outcome says %v, want %v", c.rule, c.name, result.RuleResults[0].Severity, severity)
 			}
 			byFingerprint := make(map[string]lint.Finding)
 			for i, f := range result.Findings {

@@ -277,7 +277,7 @@ func runRules(t rapid.TB, files fstest.MapFS, selected []*lint.Rule) *diagnosis.
 	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
-	for _, outcome := range result.Outcomes {
+	for _, outcome := range result.RuleResults {
 		if outcome.State == analyze.Crashed {
 			t.Fatal(outcome.Rule + " crashed: " + outcome.Crash)
 		}

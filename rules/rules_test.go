@@ -221,7 +221,7 @@ func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.R
 		}
 	}
 	if len(lines) == 0 {
-		outcome := result.Outcomes[0]
+		outcome := result.RuleResults[0]
 		lines = append(lines, strings.TrimSpace(string(outcome.State)+" "+wording.Join(outcome.Missing, " ")))
 	}
 	return result, lines
@@ -410,7 +410,7 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 					}
 				}
 				result, _ := runRule(t, rule, without, c.target, c.options)
-				outcome := result.Outcomes[0]
+				outcome := result.RuleResults[0]
 				if checks, _ := rule.ChecksFor(result.Model); checks.ReportFaults != nil && len(result.Findings) > 0 {
 					return // other evidence shows the fault
 				}

@@ -29,7 +29,7 @@ func Capture(version string, s *evidence.Capture, options Options) (*Description
 	d := &Description{Header: analyze.NewHeader(version, s.Snapshot), Documents: analyze.ListDocuments(s.Snapshot), Gaps: analyze.ListGaps(s.Snapshot), snapshot: s}
 	w := &describer{snapshot: s, evidence: sim.NewEvidence(s), nodesetCache: make(map[*snapshots.Placement][]Member)}
 	if options.Logs && s.Logs != nil {
-		d.Provider, d.Logs = DefaultProvider(s.Logs.DefaultProvider), []Log{}
+		d.Provider, d.Logs = describeProvider(s.Logs.DefaultProvider), []Log{}
 		for log := range s.Logs.All() {
 			d.Logs = append(d.Logs, w.describeLog(log))
 		}
@@ -98,8 +98,8 @@ func notFoundError(s *evidence.Capture, missing string) error {
 	return fmt.Errorf("%s is not in the capture, which has %s", missing, wording.Count(s.Logs.Len(), "log"))
 }
 
-// DefaultProvider describes the default loglet provider p. It returns nil if p is nil.
-func DefaultProvider(p *snapshots.Provider) *Provider {
+// describeProvider describes the default loglet provider p. It returns nil if p is nil.
+func describeProvider(p *snapshots.Provider) *Provider {
 	if p == nil {
 		return nil
 	}

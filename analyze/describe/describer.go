@@ -16,7 +16,7 @@ import (
 // against the nodes configuration.
 type describer struct {
 	snapshot *evidence.Capture
-	evidence *sim.Evidence
+	evidence *sim.ClusterEvidence
 	// nodesetCache holds the described nodeset of each placement, since many segments share one.
 	nodesetCache map[*snapshots.Placement][]Member
 }

@@ -24,8 +24,8 @@ type Options struct {
 // empty list means that the cluster has no such items.
 type Description struct {
 	analyze.Header
-	Documents []analyze.Document `json:"documents"`
-	Gaps      []analyze.Gap      `json:"gaps"`
+	Documents []analyze.ListedDocument `json:"documents"`
+	Gaps      []analyze.ListedGap      `json:"gaps"`
 
 	// Sources are the inputs that were read, sorted by name. Stores are the stores that some of
 	// these inputs came from.

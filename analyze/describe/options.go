@@ -56,7 +56,7 @@ func classifyOption(name string) OptionKind {
 
 // describeOptions returns the experimental and maintenance options that running nodes report or
 // configuration files set, sorted by name.
-func describeOptions(e *sim.Evidence) (described []ServerOption) {
+func describeOptions(e *sim.ClusterEvidence) (described []ServerOption) {
 	byName := make(map[string]*ServerOption)
 	option := func(name string) *ServerOption {
 		if byName[name] == nil {

@@ -49,7 +49,7 @@ func addDescription(p *page.Page, d *Description) {
 	gaps := d.Gaps
 	// the view of one log or loglet depends only on the nodes and logs configurations
 	if d.Sources == nil && d.Nodes == nil && d.Logs == nil && d.Partitions == nil && d.Services == nil {
-		gaps = slices.DeleteFunc(gaps, func(gap analyze.Gap) bool {
+		gaps = slices.DeleteFunc(gaps, func(gap analyze.ListedGap) bool {
 			return gap.Source == "" && gap.Kind != string(documents.NodesConfig) && gap.Kind != string(documents.BifrostConfig)
 		})
 	}
@@ -93,7 +93,7 @@ func metadataServerRow(m *MetadataServer) []string {
 
 // addDocumentTitle starts a section. The title includes the version of the captured document of the
 // given kind.
-func addDocumentTitle(p *page.Page, title string, kind documents.Kind, documents []analyze.Document) {
+func addDocumentTitle(p *page.Page, title string, kind documents.Kind, documents []analyze.ListedDocument) {
 	for _, d := range documents {
 		if d.Kind == string(kind) && d.Version > 0 {
 			title += fmt.Sprintf(" (%s v%d)", d.Kind, d.Version)

@@ -49,7 +49,7 @@ type causeMap map[*lint.Finding][]*lint.Finding
 
 // linkCauses returns the causes of findings, from the explanations that rules declare. Each finding
 // must come from one of the rules.
-func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []*lint.Finding) causeMap {
+func linkCauses(e *sim.ClusterEvidence, rules []*lint.Rule, findings []*lint.Finding) causeMap {
 	linked := make(causeMap)
 	if e.Capture.Nodes == nil || len(findings) < 2 {
 		return linked

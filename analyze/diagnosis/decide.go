@@ -49,7 +49,7 @@ func (r *Result) healthOutcome() outcome.Outcome {
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	failed := outcome.Fail("the cluster does not meet --require-fault-tolerance")
-	if r.ForbidsRestart(ResponsiveNodes(r.Capture, r.Health)...) {
+	if r.forbidsRestart(ResponsiveNodes(r.Capture, r.Health)...) {
 		return failed
 	}
 	switch r.Health.ObservedFaultTolerance() {
@@ -65,10 +65,10 @@ func (r *Result) faultToleranceOutcome() outcome.Outcome {
 func addOutcome(p *page.Page, r *Result) {
 	isStated := r.Verdict.Severity == lint.Error && r.Criteria.Fails(lint.Error)
 	if r.Outcome.State == outcome.NotChecked {
-		isStated = r.Verdict.Label == NotCheckedLabel || r.Outcome.Cause == outcome.Crashed
+		isStated = r.Verdict.Label == notCheckedLabel || r.Outcome.Cause == outcome.Crashed
 	}
 	shown := r.Outcome
-	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable) {
+	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable) {
 		shown.Reason = "a part of the input is unreadable" // the report has listed the files
 	}
 	if !isStated {

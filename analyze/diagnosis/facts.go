@@ -113,7 +113,7 @@ func (m model) addNodeFacts(table analyze.FactTable, nodes *snapshots.NodesConfi
 	s := m.Evidence().Capture
 	hasRecentRestart := false
 	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Unreadable }) {
-		liveness := NodeLiveness(s, m.Status, node.ID)
+		liveness := nodeLiveness(s, m.Status, node.ID)
 		table.Of(analyze.NumberedEntity("node", node.ID)).AddIfNotEmpty("liveness", string(liveness))
 		if uptime := s.Observations.Uptime(node.ID); uptime > 0 && uptime < restartSettleTime {
 			hasRecentRestart = true

@@ -16,12 +16,12 @@ import (
 func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decision {
 	isUnchecked := r.Coverage.Unchecked != nil || r.IsPartialExport()
 	return r.Health.Decide(r.Health.LossWithout(budget, ids...),
-		health.Objections{IsForbidden: r.ForbidsRestart(ids...), IsUnchecked: isUnchecked})
+		health.Objections{IsForbidden: r.forbidsRestart(ids...), IsUnchecked: isUnchecked})
 }
 
-// ForbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of the
+// forbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of the
 // nodes ids. Suppressing a finding does not make the restart safe.
-func (r *Result) ForbidsRestart(ids ...cluster.NodeID) bool {
+func (r *Result) forbidsRestart(ids ...cluster.NodeID) bool {
 	byFinding := func(f lint.Finding) bool {
 		return (f.Subject.Node == nil || slices.Contains(ids, *f.Subject.Node)) && slices.ContainsFunc(f.Actions, remediation.ForbidsRestarts)
 	}

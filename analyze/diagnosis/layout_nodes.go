@@ -26,7 +26,7 @@ func LayoutNodes(s *evidence.Capture, status *health.Status) []NodeDescription {
 	for node := range s.Nodes.All() {
 		described := describeNode(node, s.Nodes.Class(node.ID))
 		if !node.Removed {
-			described.Liveness = NodeLiveness(s, status, node.ID)
+			described.Liveness = nodeLiveness(s, status, node.ID)
 		}
 		add(described, node.ID)
 	}
@@ -89,9 +89,9 @@ func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
 	return usages
 }
 
-// NodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""
+// nodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""
 // if the capture has no liveness data for the node.
-func NodeLiveness(s *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
+func nodeLiveness(s *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
 	switch {
 	case status.Basis == health.MetadataOnly || s.Live.Node(id) == nil:
 		return ""

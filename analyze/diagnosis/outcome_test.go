@@ -23,7 +23,7 @@ func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 	for _, observations := range []evidence.Observations{nil, {{Reason: evidence.ConnectionRefused}}} {
 		s := evidence.FromMetadata(&snapshots.Snapshot{Origin: snapshots.Origin{NoNodeResponded: observations != nil}})
 		s.Observations = observations
-		if got := invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; got.Incomplete != (observations != nil) {
+		if got := invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).RuleResults[0]; got.Incomplete != (observations != nil) {
 			t.Errorf("with %v: %+v", observations, got)
 		}
 	}
@@ -60,7 +60,7 @@ func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
 			pass.Require(isCaptured, documents.PartitionTable)
 			pass.Report(lint.Finding{Title: "Found"})
 		}}
-		if got := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}).Outcomes[0]; got.State != analyze.Found || got.Incomplete == isCaptured {
+		if got := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}).RuleResults[0]; got.State != analyze.Found || got.Incomplete == isCaptured {
 			t.Errorf("captured: %t, outcome: %+v", isCaptured, got)
 		}
 	}

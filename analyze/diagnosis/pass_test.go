@@ -31,7 +31,7 @@ func TestChecks_ReportFaultWithoutRequiredDocument(t *testing.T) {
 
 func TestChecks_AreUndecidedWithoutDiagnosis(t *testing.T) {
 	r := analyze.Check(testcapture.FindAll(t, twoNodesDown)[0].Snapshot, rules.All(), analyze.Options{})
-	for _, outcome := range r.Outcomes {
+	for _, outcome := range r.RuleResults {
 		if outcome.State == analyze.Crashed {
 			t.Errorf("%s crashed: %s", outcome.Rule, outcome.Crash)
 		}

@@ -111,10 +111,10 @@ func addFindingCounts(p *page.Page, r *Result) {
 	tally.Add(&r.Result)
 	switch found := tally.FormatFindings(lint.Note); {
 	case p.ShowAll:
-		p.AddLine(tally.FormatFindings(p.MinSeverity), " · ", wording.JoinWithDots(tally.FormatGrouping(), tally.FormatOutcomes()))
+		p.AddLine(tally.FormatFindings(p.MinSeverity), " · ", wording.JoinWithDots(tally.FormatGrouping(), tally.FormatRuleStates()))
 	case tally.Error+tally.Warning+tally.Note > 0:
 		p.AddLine(found, " · details: ", page.Code.Span("--all"), ", ", page.Code.Span("restate-lint explain RULE"))
-	case len(r.Findings) > 0 || r.Verdict.Label != NotCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
+	case len(r.Findings) > 0 || r.Verdict.Label != notCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
 		p.AddLine(found)
 	}
 }
@@ -217,8 +217,8 @@ func addUndecidedSummary(p *page.Page, r *Result) {
 func couldChangeVerdict(r *Result, kind documents.Kind) bool {
 	c := r.Health
 	switch {
-	case slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(kind) && gap.Source != "" }),
-		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(kind) }):
+	case slices.ContainsFunc(r.Gaps, func(gap analyze.ListedGap) bool { return gap.Kind == string(kind) && gap.Source != "" }),
+		slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == string(kind) }):
 		return false // it was requested, and the report already shows what is wrong with it
 	case kind == documents.NodesConfig, kind == documents.BifrostConfig:
 		return cachedMetadataNotice(r) == ""
@@ -237,7 +237,7 @@ func couldChangeVerdict(r *Result, kind documents.Kind) bool {
 // cachedMetadataNotice returns a notice that the report rests on the nodes' cached metadata instead
 // of the metadata store, or "" if it does not.
 func cachedMetadataNotice(r *Result) string {
-	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(documents.NodesConfig) })
+	stored := slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == string(documents.NodesConfig) })
 	if stored || r.Health.Basis != health.Observed {
 		return ""
 	}
@@ -281,7 +281,7 @@ func CaveatBlocks(r *Result) []*page.Block {
 	report.AddRuleCrashes(p, &r.Result)
 	addUnreadableSummary(p, r)
 	addUndecidedSummary(p, r)
-	report.AddGaps(p, slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.Gap) bool { return !report.IsUnreadable(gap) }))
+	report.AddGaps(p, slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.ListedGap) bool { return !report.IsUnreadable(gap) }))
 	return p.Blocks
 }
 
@@ -301,7 +301,7 @@ func CaptureSummary(name text.Untrusted, r *Result) string {
 	if len(r.Documents) == 0 {
 		text = "no metadata captured"
 	}
-	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }) {
+	if slices.ContainsFunc(r.Gaps, func(gap analyze.ListedGap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }) {
 		text += ", no services" // a node that started on an empty volume has no schema registry
 	}
 	if !r.CapturedAt.IsZero() {
@@ -312,9 +312,9 @@ func CaptureSummary(name text.Untrusted, r *Result) string {
 
 // isPartialResponse reports whether gap affects only some nodes of a live table, because another
 // file has the rows of the nodes that responded.
-func isPartialResponse(r *analyze.Result, gap analyze.Gap) bool {
+func isPartialResponse(r *analyze.Result, gap analyze.ListedGap) bool {
 	return documents.Kind(gap.Kind).IsLive() &&
-		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
+		slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
 }
 
 // optionalDocumentNames holds the names in prose of the documents that a capture includes only on

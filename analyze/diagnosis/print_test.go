@@ -21,7 +21,7 @@ func TestCouldChangeVerdict(t *testing.T) {
 		return func(r *result) { r.Health.Conditions = []health.Condition{{Kind: fault}} }
 	}
 	gap := func(kind documents.Kind, source text.Untrusted) func(*result) {
-		return func(r *result) { uncovered(r); r.Gaps = []analyze.Gap{{Kind: string(kind), Source: source}} }
+		return func(r *result) { uncovered(r); r.Gaps = []analyze.ListedGap{{Kind: string(kind), Source: source}} }
 	}
 	for name, test := range map[string]struct {
 		kind   documents.Kind

@@ -166,16 +166,16 @@ func isAssumedAvailable(status *health.Status) bool {
 // noProblemsLabel is the all-clear on a capture without liveness data.
 const noProblemsLabel = "NO PROBLEMS FOUND"
 
-// NotCheckedLabel is the label for exported documents that show no problem, but lack one of the two
+// notCheckedLabel is the label for exported documents that show no problem, but lack one of the two
 // documents that the nodeset check compares.
-const NotCheckedLabel = "NOT CHECKED"
+const notCheckedLabel = "NOT CHECKED"
 
 // conclude returns the verdict on the status and the problems of r.
 func (r *Result) conclude() Verdict {
 	status := r.Health
 	problems := slices.DeleteFunc(slices.Clone(r.Problems), func(p *analyze.Problem) bool { return p.Severity < lint.Warning })
-	incomplete := slices.ContainsFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }) ||
-		slices.ContainsFunc(r.Gaps, analyze.Gap.IsUnreadable)
+	incomplete := slices.ContainsFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.State == analyze.Crashed }) ||
+		slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable)
 	v := StatusVerdict(status)
 	v.Label = r.statusLabel()
 	switch {
@@ -224,9 +224,9 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 	switch unchecked := r.Coverage.Unchecked; {
 	case unchecked == nil || worst.Severity == lint.Error:
 	case showsNoFault(status):
-		label, sentences = NotCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
+		label, sentences = notCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
 	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == outcome.Unreadable:
-		label = NotCheckedLabel + ", " + countWorst(problems)
+		label = notCheckedLabel + ", " + countWorst(problems)
 	}
 	v := composeVerdict(status, label, sentences)
 	v.Severity = max(StatusSeverity(status), worst.Severity)
@@ -359,7 +359,7 @@ func showsNoFault(status *health.Status) bool {
 func coverageVerdict(c analyze.Coverage) Verdict {
 	v := newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
 	if c.Unchecked != nil {
-		v = newVerdict(NotCheckedLabel, c.Unchecked.Reason)
+		v = newVerdict(notCheckedLabel, c.Unchecked.Reason)
 	}
 	v.Severity = lint.Note
 	return v

@@ -62,22 +62,22 @@ func comprehensiveReport(t testing.TB) *checkRun {
 	note.Evidence = note.Evidence[1:]
 	note.Fingerprint = "role-missing@cluster"
 	addFindings(small, smallFinding(small, 0, 0), note)
-	small.Outcomes = append(small.Outcomes,
-		analyze.Outcome{
+	small.RuleResults = append(small.RuleResults,
+		analyze.RuleResult{
 			Rule:     "metadata-corrupt",
 			Severity: lint.Error,
 			State:    analyze.Crashed,
 			Crash:    "index out of range [3] with length 3",
 		},
-		analyze.Outcome{
+		analyze.RuleResult{
 			Rule:     "deployment-address-local",
 			Severity: lint.Note,
 			State:    analyze.Undecided,
 			Missing:  []documents.Kind{"schema_registry"},
 		},
-		analyze.Outcome{Rule: "node-dead", Severity: lint.Warning, State: analyze.NotApplicable},
+		analyze.RuleResult{Rule: "node-dead", Severity: lint.Warning, State: analyze.NotApplicable},
 	)
-	small.Gaps = append(small.Gaps, analyze.Gap{
+	small.Gaps = append(small.Gaps, analyze.ListedGap{
 		Kind:    "partition_table",
 		Source:  "metadata/partition_table.json",
 		Reason:  "not JSON",
@@ -87,9 +87,9 @@ func comprehensiveReport(t testing.TB) *checkRun {
 		if err := errors.Join(r.ResolvePositions(), r.HashSources()); err != nil {
 			t.Fatal(err)
 		}
-		for i := range r.Outcomes {
-			if r.Outcomes[i].Missing == nil {
-				r.Outcomes[i].Missing = []documents.Kind{}
+		for i := range r.RuleResults {
+			if r.RuleResults[i].Missing == nil {
+				r.RuleResults[i].Missing = []documents.Kind{}
 			}
 		}
 	}
@@ -181,8 +181,8 @@ func hostileReport(t testing.TB, content string) *checkRun {
 	r := smallResult(t)
 	named := cmp.Or(content, "x")
 	r.Name, r.ClusterName = text.Untrusted(named), text.Untrusted(content)
-	r.Documents = append(r.Documents, analyze.Document{Kind: content, Source: text.Untrusted(named), Version: 1})
-	r.Gaps = append(r.Gaps, analyze.Gap{Kind: content, Source: text.Untrusted(content), Reason: content, Damaged: true}, analyze.Gap{
+	r.Documents = append(r.Documents, analyze.ListedDocument{Kind: content, Source: text.Untrusted(named), Version: 1})
+	r.Gaps = append(r.Gaps, analyze.ListedGap{Kind: content, Source: text.Untrusted(content), Reason: content, Damaged: true}, analyze.ListedGap{
 		Kind:   content,
 		Reason: content,
 	})
@@ -205,21 +205,21 @@ func hostileReport(t testing.TB, content string) *checkRun {
 		}
 		addFindings(r, f)
 	}
-	r.Outcomes = append(r.Outcomes,
-		analyze.Outcome{
+	r.RuleResults = append(r.RuleResults,
+		analyze.RuleResult{
 			Rule:     "metadata-corrupt",
 			Severity: lint.Error,
 			State:    analyze.Crashed,
 			Missing:  []documents.Kind{},
 			Crash:    content,
 		},
-		analyze.Outcome{
+		analyze.RuleResult{
 			Rule:     "node-dead",
 			Severity: lint.Error,
 			State:    analyze.Undecided,
 			Missing:  []documents.Kind{documents.Kind(content), "nodes_config"},
 		})
-	r.Outcomes[0].Missing = []documents.Kind{}
+	r.RuleResults[0].Missing = []documents.Kind{}
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = text.Untrusted(named+"2"), content, r.Findings[:1]
 	report := newReport("1", r, &rooted)
@@ -418,7 +418,7 @@ func assertWellFormedJUnit(t *testing.T, out []byte, report *checkRun) {
 		if !r.Outcome.IsComplete() {
 			want++
 		}
-		want += 1 + len(r.Outcomes) // one extra test case for the cluster status
+		want += 1 + len(r.RuleResults) // one extra test case for the cluster status
 		for _, gap := range r.Gaps {
 			if gap.Source != "" && !gap.Null {
 				want++
@@ -503,7 +503,7 @@ func assertWellFormedGitHub(t *testing.T, out []byte, report *checkRun) {
 	}
 	most := len(report.Failures) + 1
 	for _, r := range report.Captures {
-		most += 1 + len(r.Findings) + len(r.Outcomes) + len(r.Gaps)
+		most += 1 + len(r.Findings) + len(r.RuleResults) + len(r.Gaps)
 	}
 	if annotations == 0 || annotations > most {
 		t.Errorf("%d annotations", annotations)

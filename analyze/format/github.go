@@ -110,7 +110,7 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report
 	}
 	if total.Captures > 0 {
 		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),
-			total.FormatFindings(options.Text.MinSeverity), total.FormatOutcomes())
+			total.FormatFindings(options.Text.MinSeverity), total.FormatRuleStates())
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

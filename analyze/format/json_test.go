@@ -169,10 +169,10 @@ func TestJSON_EveryRuleOutcome(t *testing.T) {
 	r := smallResult(t)
 	addFindings(r, smallFinding(r, 0, 0), smallFinding(r, 1, 0))
 	suppressFrom(r, 1)
-	r.Outcomes = append(r.Outcomes, sampleOutcomes()...)
-	for i := range r.Outcomes {
-		if r.Outcomes[i].Missing == nil {
-			r.Outcomes[i].Missing = []documents.Kind{}
+	r.RuleResults = append(r.RuleResults, sampleOutcomes()...)
+	for i := range r.RuleResults {
+		if r.RuleResults[i].Missing == nil {
+			r.RuleResults[i].Missing = []documents.Kind{}
 		}
 	}
 	if err := r.ResolvePositions(); err != nil {
@@ -183,7 +183,7 @@ func TestJSON_EveryRuleOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
-	r.Outcomes = r.Outcomes[:1]
+	r.RuleResults = r.RuleResults[:1]
 	out.Reset()
 	if err := writeJSON(&out, newReport("1.2.3", r)); err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
 				}
 			}
 		}
-		for _, o := range r.Outcomes {
+		for _, o := range r.RuleResults {
 			isListed := slices.ContainsFunc(c.Unchecked, func(u report.UncheckedRule) bool { return u.Rule == o.Rule })
 			if o.State == analyze.Passed && isListed || o.State == analyze.Undecided && !isListed {
 				t.Errorf("%s is %s, and listed as unchecked: %t", o.Rule, o.State, isListed)

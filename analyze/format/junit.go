@@ -69,8 +69,8 @@ func newJUnitSuite(r *diagnosis.Result, notes []captureNote) junitSuite {
 		suite.add(test)
 	}
 	problems := r.Problems
-	for i := range r.Outcomes {
-		suite.add(junitRuleCase(r, &r.Outcomes[i], problems))
+	for i := range r.RuleResults {
+		suite.add(junitRuleCase(r, &r.RuleResults[i], problems))
 	}
 	return suite
 }
@@ -94,7 +94,7 @@ func (s *junitSuite) add(test junitCase) {
 
 // junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
 // problem that fails the capture. The rule's other findings go to system-out.
-func junitRuleCase(r *diagnosis.Result, o *analyze.Outcome, problems []*analyze.Problem) junitCase {
+func junitRuleCase(r *diagnosis.Result, o *analyze.RuleResult, problems []*analyze.Problem) junitCase {
 	test := junitCase{Class: junitClassEscaper.Replace(r.Name.String()), Name: o.Rule}
 	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == o.Rule })
 	failing := i >= 0 && r.Criteria.Fails(problems[i].Severity)

@@ -23,8 +23,8 @@ func TestJUnitFindings_CountsThoseBeyondLimit(t *testing.T) {
 }
 
 func TestJUnitRuleCase_SkipsSuppressedRule(t *testing.T) {
-	for state, skipped := range map[analyze.OutcomeState]bool{analyze.Passed: false, analyze.Suppressed: true} {
-		got := junitRuleCase(new(diagnosis.Result), &analyze.Outcome{Rule: "r", State: state}, nil)
+	for state, skipped := range map[analyze.RuleState]bool{analyze.Passed: false, analyze.Suppressed: true} {
+		got := junitRuleCase(new(diagnosis.Result), &analyze.RuleResult{Rule: "r", State: state}, nil)
 		if (got.Skipped != nil) != skipped || got.Failure != nil {
 			t.Errorf("%s: %+v", state, got)
 		}

@@ -69,7 +69,7 @@ func resultRows(r *diagnosis.Result) []NDJSONRow {
 			rows = append(rows, NDJSONRow{Kind: string(n.kind), Severity: wording.NonZero(n.severity), Title: n.text, File: string(n.file)})
 		}
 	}
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		if o.State == analyze.Undecided {
 			rows = append(rows, NDJSONRow{
 				Kind:     string(undecidedNote),

@@ -59,7 +59,7 @@ func captureNotes(r *diagnosis.Result) []captureNote {
 	verdict := appendStep(r.Verdict.WithCaveats(), wording.If(r.Verdict.Severity > 0, report.Legend(page.Options{}, r.NodeNames, report.InvolvedNodes(&r.Result))))
 	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
 	notes = append(notes, outcomeNotes(r)...)
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",
 				"the rule " + o.Rule + " crashed, so its findings may be incomplete: " + o.Crash})

@@ -29,7 +29,7 @@ func renderAs(t *testing.T, name string, report *checkRun) string {
 
 func TestText_NamesOnlyFirstErrorOfEachDamagedFile(t *testing.T) {
 	r := smallResult(t)
-	r.Gaps = []analyze.Gap{
+	r.Gaps = []analyze.ListedGap{
 		{Kind: "nodes_config", Source: "a.json", Reason: "error A1", Damaged: true},
 		{Kind: "nodes_config", Source: "a.json", Reason: "error A2", Damaged: true},
 		{Kind: "nodes_config", Source: "b.json", Reason: "error B1", Damaged: true},
@@ -56,7 +56,7 @@ func TestPrometheus_CaptureIsIncompleteIfRuleCrashed(t *testing.T) {
 	for _, crashed := range []bool{false, true} {
 		r, want := smallResult(t), "1"
 		if crashed {
-			r.Outcomes, want = []analyze.Outcome{{Rule: "a", State: analyze.Crashed}}, "0"
+			r.RuleResults, want = []analyze.RuleResult{{Rule: "a", State: analyze.Crashed}}, "0"
 			r.Decide(diagnosis.Criteria{})
 		}
 		got := renderAs(t, "prometheus", &checkRun{Captures: []*diagnosis.Result{r}})

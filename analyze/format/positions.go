@@ -63,7 +63,7 @@ func findingPos(r *diagnosis.Result, f *lint.Finding) text.Position {
 	if f.Pos.File != "" || len(r.Documents) == 0 {
 		return f.Pos
 	}
-	i := slices.IndexFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == f.Subject.Document })
+	i := slices.IndexFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == f.Subject.Document })
 	return text.Position{File: r.Documents[max(i, 0)].Source}
 }
 

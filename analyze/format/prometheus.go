@@ -127,7 +127,7 @@ func findingSamples(r *diagnosis.Result) (samples []sample) {
 		byLevel[f.Severity]++
 		counts[f.Rule] = byLevel
 	}
-	for _, rule := range r.Outcomes {
+	for _, rule := range r.RuleResults {
 		isComplete := (rule.State == analyze.Passed || rule.State == analyze.Found || rule.State == analyze.Suppressed) &&
 			len(rule.Missing) == 0
 		for level := lint.Error; level >= lint.Note; level-- {

@@ -22,7 +22,7 @@ func Assess(s *evidence.Capture, assumedDown ...cluster.NodeID) *Status {
 }
 
 // AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
-func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
+func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Status {
 	st := &Status{
 		FaultTolerance:   ToleranceUnknown,
 		Data:             DataUnknown,

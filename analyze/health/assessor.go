@@ -20,7 +20,7 @@ func anyNode(*snapshots.Node) bool { return true }
 // state of every node and link.
 type assessor struct {
 	snapshot   *evidence.Capture
-	evidence   *sim.Evidence
+	evidence   *sim.ClusterEvidence
 	status     *Status
 	budget     sim.Budget // for all simulated failures
 	copies     *logCopies

@@ -98,7 +98,7 @@ func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.
 }
 
 // rebuildObstacle explains why no correct replica of a partition can be built.
-func rebuildObstacle(e *sim.Evidence, p *durability.Partition) message.Message {
+func rebuildObstacle(e *sim.ClusterEvidence, p *durability.Partition) message.Message {
 	switch destinations := e.Durability.Destinations; {
 	case p.SnapshotAheadOfLog:
 		return message.New("the newest snapshot is newer than the log")

@@ -46,7 +46,7 @@ func (m *absentMembers) condition(kind Kind) Condition {
 	return Condition{Kind: kind, Nodes: sortedIDs(m.nodes), DamagedLogs: m.logs, OpenLogs: m.openLogs}
 }
 
-func findLogCopies(e *sim.Evidence) *logCopies {
+func findLogCopies(e *sim.ClusterEvidence) *logCopies {
 	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unknown: absentMembers{nodes: nodeSet{}}}
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
@@ -64,7 +64,7 @@ func findLogCopies(e *sim.Evidence) *logCopies {
 }
 
 // addLog checks the untrimmed segments of a log for missing copies.
-func (c *logCopies) addLog(e *sim.Evidence, log *snapshots.Log) {
+func (c *logCopies) addLog(e *sim.ClusterEvidence, log *snapshots.Log) {
 	c.logs = append(c.logs, log)
 	model, trimmed := e.Durability, e.TrimPoint(log.ID)
 	archived := model.Partition(e.PartitionOfLog(log.ID)).SnapshotLSN

@@ -169,7 +169,7 @@ var queryNames = map[documents.Kind]string{
 
 // newLostEvidence describes a failed request. The command is built from constants and checked
 // values, because the commands in a capture record are untrusted.
-func newLostEvidence(e *sim.Evidence, failed *evidence.FailedRequest) LostEvidence {
+func newLostEvidence(e *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
 	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost}
 	for _, id := range failed.MissingNodes {
 		if node := e.Node(id); node != nil && node.Running == sim.Yes {
@@ -224,7 +224,7 @@ func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
 // isExplainedByFault reports whether a result lacks only rows that a fault of the cluster withheld:
 // the link to their node is broken, or the nodes consider each other dead because of clock skew.
 // Such a result is an observation, from which the scenarios derive the availability.
-func isExplainedByFault(e *sim.Evidence, table documents.Kind, missing []cluster.NodeID) bool {
+func isExplainedByFault(e *sim.ClusterEvidence, table documents.Kind, missing []cluster.NodeID) bool {
 	hasProgress := e.Capture.Progress != nil
 	if len(missing) == 0 {
 		// Only admin nodes serve SQL. Without one, the ingress reads take the place of these

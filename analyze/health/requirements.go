@@ -212,7 +212,7 @@ func lacksDocument(kind documents.Kind) func(*Status, *evidence.FailedRequest) b
 
 // lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
 // node that is starting or crash-looping does not count, because the scenarios do not rely on it.
-func lacksRows(e *sim.Evidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
+func lacksRows(e *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
 	return slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
 		return n.Running == sim.Yes && !n.CrashLooping && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
 	})
@@ -223,7 +223,7 @@ func lacksRows(e *sim.Evidence, failed *evidence.FailedRequest, hasRows func(*si
 // rows of a node that writes or stores the open segment. Rows that a failed connection withheld
 // always count, because the network fault may affect other nodes too. missing are nodes whose rows
 // are absent although the capture record may not say so.
-func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID) bool {
+func mayHideStoppedLog(e *sim.ClusterEvidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID) bool {
 	if e.HasRecentProgress(partition) {
 		return false
 	}
@@ -239,7 +239,7 @@ func mayHideStoppedLog(e *sim.Evidence, partition cluster.PartitionID, log clust
 	})
 }
 
-func hasTrimmedLog(e *sim.Evidence) bool {
+func hasTrimmedLog(e *sim.ClusterEvidence) bool {
 	return slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool { return e.TrimPoint(p.Log) > 0 })
 }
 
@@ -253,13 +253,13 @@ func hasNodeTables(n *sim.Node) bool { return n.Releases.MayHave(cluster.NodeTab
 
 // isLeaderObserved reports whether the partition's leader reported its status or responded to a
 // read, or a replica shows that the leader makes progress.
-func isLeaderObserved(e *sim.Evidence, id cluster.PartitionID) bool {
+func isLeaderObserved(e *sim.ClusterEvidence, id cluster.PartitionID) bool {
 	return e.LeaderStatus(id) != nil || e.HasRecentProgress(id) || e.RespondedToRead(id)
 }
 
 // isSporadic reports whether failed is the only probe that the node did not answer. A node that
 // answers no probe is down, unreachable or without the admin role, which is an observation.
-func isSporadic(e *sim.Evidence, failed *evidence.FailedRequest) bool {
+func isSporadic(e *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
 	node := e.Node(failed.Through)
 	return node != nil && node.Running == sim.Yes && node.HasRole(cluster.RoleAdmin) &&
 		!slices.ContainsFunc(e.Capture.FailedRequests(), func(other evidence.FailedRequest) bool {

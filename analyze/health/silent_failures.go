@@ -11,7 +11,7 @@ import (
 
 // silentFailures returns the queries whose results lack rows that a running node must have,
 // although no warning says so. A capture without a record of its requests has no warnings at all.
-func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
+func silentFailures(e *sim.ClusterEvidence) (failures []evidence.FailedRequest) {
 	s := e.Capture
 	if !e.HasLivenessData || s.Live == nil {
 		return nil
@@ -73,7 +73,7 @@ func silentFailures(e *sim.Evidence) (failures []evidence.FailedRequest) {
 // shouldRespond reports whether n is running, and no observed fault explains why a query would lack
 // its rows of table. A failed connection does not explain missing loglets if a capture record would have
 // recorded its warning.
-func shouldRespond(e *sim.Evidence, n *sim.Node, table documents.Kind) bool {
+func shouldRespond(e *sim.ClusterEvidence, n *sim.Node, table documents.Kind) bool {
 	wouldWarn := table == documents.LiveLoglets && e.Capture.Record != nil && len(e.Capture.Record.Requests) > 0
 	connects := n.FailureReason == "" && len(e.UnreachablePeers(n.ID)) == 0
 	row := e.Capture.Live.Node(n.ID)
@@ -81,7 +81,7 @@ func shouldRespond(e *sim.Evidence, n *sim.Node, table documents.Kind) bool {
 		(row == nil || row.State == evidence.Alive) && (connects || wouldWarn)
 }
 
-func hasLeaderOnReplicatedLog(e *sim.Evidence) bool {
+func hasLeaderOnReplicatedLog(e *sim.ClusterEvidence) bool {
 	return slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
 		return e.LeaderStatus(p.ID) != nil && e.TailSegment(p.Log).Kind == snapshots.Replicated
 	})
@@ -90,7 +90,7 @@ func hasLeaderOnReplicatedLog(e *sim.Evidence) bool {
 // logServersWithoutRows returns the log servers that reported no loglet at all, although they are
 // in the nodeset of an open segment that other members reported. A sequencer sends its records to
 // every member, and a server lists each loglet that it has used since its start.
-func logServersWithoutRows(e *sim.Evidence) nodeSet {
+func logServersWithoutRows(e *sim.ClusterEvidence) nodeSet {
 	unreported := make(nodeSet)
 	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		if tail := e.TailSegment(log.ID); tail.Placement != nil && len(e.Capture.Live.LogletWorkers(tail)) > 0 {
@@ -104,7 +104,7 @@ func logServersWithoutRows(e *sim.Evidence) nodeSet {
 
 // nodesWithSilentReplicas returns the nodes that are in the replica set of a partition and reported
 // no processor for it, although the processor has had time to start.
-func nodesWithSilentReplicas(e *sim.Evidence) nodeSet {
+func nodesWithSilentReplicas(e *sim.ClusterEvidence) nodeSet {
 	silent := make(nodeSet)
 	for _, partition := range e.EffectivePartitions {
 		reported := make(nodeSet)

@@ -90,7 +90,7 @@ func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 
 // decideLog returns the state of a log. reason explains an unknown state for which neither the
 // model nor Status.LostEvidence gives the reason.
-func (a *assessor) decideLog(id cluster.LogID, proof sim.Scenarios) (state State, reason *sim.Rule) {
+func (a *assessor) decideLog(id cluster.LogID, proof sim.Scenarios) (state State, reason *sim.ModelRule) {
 	partition := a.evidence.PartitionOfLog(id)
 	switch state = a.predicted.logs.State(id); {
 	case state != Unavailable && slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool { return a.hidesLog(&lost, partition) }):
@@ -108,7 +108,7 @@ func (a *assessor) decideLog(id cluster.LogID, proof sim.Scenarios) (state State
 }
 
 // decidePartition is like decideLog for a partition.
-func (a *assessor) decidePartition(partition *snapshots.Partition, proof sim.Scenarios) (state State, reason *sim.Rule) {
+func (a *assessor) decidePartition(partition *snapshots.Partition, proof sim.Scenarios) (state State, reason *sim.ModelRule) {
 	id := partition.ID
 	state, observed := a.predicted.partitions.State(id), a.evidence.ObservedAvailability(id)
 	if state == Unavailable {
@@ -179,13 +179,13 @@ func (a *assessor) hidesPartition(lost *LostEvidence, id cluster.PartitionID) bo
 
 // The reasons for an unknown state that follow from observations.
 var (
-	ruleProgressContradictsLog = &sim.Rule{
+	ruleProgressContradictsLog = &sim.ModelRule{
 		Name:   "progress-contradicts-log",
 		Source: "A partition applies only records that its log has accepted.",
 		Doubt: "The evidence is contradictory. Too few log servers seem reachable, so writes should be failing. " +
 			"But new records were still being applied.",
 	}
-	ruleSchedulerNotCaptured = &sim.Rule{
+	ruleSchedulerNotCaptured = &sim.ModelRule{
 		Name:   "scheduler-not-captured",
 		Source: "A leader with a disabled scheduler applies records too.",
 		Doubt: "The leader applies records, but the query of its settings failed. With " + evidence.SettingDisableScheduler +
@@ -195,7 +195,7 @@ var (
 
 // unknownReason returns the entry of UnknownReasons for rule, after adding it if there is none.
 // nodes are those that the rule's sentence names.
-func (st *Status) unknownReason(rule *sim.Rule, nodes []cluster.NodeID) *UnknownReason {
+func (st *Status) unknownReason(rule *sim.ModelRule, nodes []cluster.NodeID) *UnknownReason {
 	i := slices.IndexFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == rule.Name })
 	if i < 0 {
 		i = len(st.UnknownReasons)

@@ -87,7 +87,7 @@ type Status struct {
 	// Components are the nodes that are up, grouped by network connectivity, the largest first.
 	Components [][]cluster.NodeID
 
-	evidence           *sim.Evidence
+	evidence           *sim.ClusterEvidence
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	simulator          *sim.Simulator        // nil unless assessed
@@ -146,7 +146,7 @@ const (
 func (st *Status) IsAssessed() bool { return st.Scenarios != nil }
 
 // Evidence returns the evidence that the status was derived from.
-func (st *Status) Evidence() *sim.Evidence { return st.evidence }
+func (st *Status) Evidence() *sim.ClusterEvidence { return st.evidence }
 
 // IsDataIntact reports whether nothing indicates that records are lost or at risk. Unknown snapshot
 // coverage counts as intact, because few captures include the snapshot repository.

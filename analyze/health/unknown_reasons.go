@@ -11,7 +11,7 @@ import (
 // An UnknownReason explains why the state of the metadata store, or of some logs or partitions, is
 // unknown.
 type UnknownReason struct {
-	// Rule is the name of the rule of the model that gave no answer. See sim.Rule.
+	// Rule is the name of the rule of the model that gave no answer. See sim.ModelRule.
 	Rule string `json:"rule"`
 	// Reason is a sentence for the operator.
 	Reason message.Message `json:"reason"`
@@ -28,13 +28,13 @@ type UnknownReason struct {
 
 // ruleIsolatedReplica and ruleReleaseTooOld are the reasons for an unknown availability that the
 // assessment adds to those of the simulation.
-var ruleIsolatedReplica = &sim.Rule{
+var ruleIsolatedReplica = &sim.ModelRule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
 	Doubt:  "The partition may be working now, but it will stop if {nodes} becomes its leader, which can happen at any time.",
 }
 
-var ruleReleaseTooOld = &sim.Rule{
+var ruleReleaseTooOld = &sim.ModelRule{
 	Name:   "release-too-old",
 	Source: "The epoch metadata of Restate 1.3 and older has no replica sets.",
 	Doubt: "The metadata has no replica sets, as in Restate 1.3 and older, which is too old to predict a failover. " +
@@ -74,7 +74,7 @@ func (a *assessor) explainUnknownPredictions() {
 
 // ruleCorruptFiles is the only reason for unknown data safety that the assessment adds to those of
 // package durability.
-var ruleCorruptFiles = &sim.Rule{
+var ruleCorruptFiles = &sim.ModelRule{
 	Name: "corrupt-files", MeasuredOn: []string{"1.8.1"},
 	Source: "A node with a damaged RocksDB database exited at every start, so its copies of records could not be read.",
 	Doubt:  "The data on {nodes} is damaged, and the capture does not show whether other nodes have all of it.",

@@ -24,7 +24,7 @@ func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 //
 // A running replica that has the records can create a snapshot. So can a drained worker after it has
 // been recalled. Records that are only in a parked or another former replica can merely be preserved.
-func ProtectDataActions(e *sim.Evidence, ids ...cluster.PartitionID) actions.List {
+func ProtectDataActions(e *sim.ClusterEvidence, ids ...cluster.PartitionID) actions.List {
 	var needSnapshot, abandoned, stranded []cluster.PartitionID
 	var preserve message.Args
 	var drained []cluster.NodeID

@@ -107,7 +107,7 @@ func Goals(status *health.Status) []Goal {
 // A triage holds what the remedies of one status share. It is not modified after newTriage.
 type triage struct {
 	status   *health.Status
-	evidence *sim.Evidence
+	evidence *sim.ClusterEvidence
 	snapshot *evidence.Capture
 	missing  missingNodes
 }

@@ -261,7 +261,7 @@ func (m *model) formerDisks() []cluster.NodeID {
 
 // soleHolders returns, with repeats, the removed nodes without which p may be unable to read a record.
 // An active replica has all records of the sealed segments.
-func soleHolders(e *sim.Evidence, p *durability.Partition) (ids []cluster.NodeID) {
+func soleHolders(e *sim.ClusterEvidence, p *durability.Partition) (ids []cluster.NodeID) {
 	if len(e.Capture.Live.ProcessorsOf(p.ID)) > 0 && e.PartitionState(p.ID).IsStranded() {
 		if absent := e.PartitionState(p.ID).Stranded[0].Absent; len(removedAmong(e, absent)) == len(absent) {
 			ids = slices.Clone(absent)
@@ -285,15 +285,15 @@ func soleHolders(e *sim.Evidence, p *durability.Partition) (ids []cluster.NodeID
 
 // waitsForRemovedNodes reports whether p has replicas, none of which has caught up with a log whose
 // records may be only on removed nodes.
-func waitsForRemovedNodes(e *sim.Evidence, p *durability.Partition) bool {
+func waitsForRemovedNodes(e *sim.ClusterEvidence, p *durability.Partition) bool {
 	return len(e.Capture.Live.ProcessorsOf(p.ID)) > 0 && !hasActiveReplica(e, p) && len(soleHolders(e, p)) > 0
 }
 
-func hasActiveReplica(e *sim.Evidence, p *durability.Partition) bool {
+func hasActiveReplica(e *sim.ClusterEvidence, p *durability.Partition) bool {
 	return slices.ContainsFunc(e.Capture.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool { return p.IsActiveOn(r.Node.ID) })
 }
 
-func removedAmong(e *sim.Evidence, ids []cluster.NodeID) []cluster.NodeID {
+func removedAmong(e *sim.ClusterEvidence, ids []cluster.NodeID) []cluster.NodeID {
 	return filter(ids, func(id cluster.NodeID) bool { return e.EffectiveNodes.Class(id).MayBeRemoved() })
 }
 

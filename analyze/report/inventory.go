@@ -104,7 +104,7 @@ const MaxGapsShown = 12
 
 // AddGaps lists missing and unreadable documents. Documents that the capture never requested share
 // one line.
-func AddGaps(p *page.Page, gaps []analyze.Gap) {
+func AddGaps(p *page.Page, gaps []analyze.ListedGap) {
 	var notCaptured, lines []string
 	for _, gap := range gaps {
 		switch {
@@ -123,7 +123,7 @@ func AddGaps(p *page.Page, gaps []analyze.Gap) {
 
 // FormatGapSource returns "nodes_config (metadata/nodes.json)", or only the file if the kind of
 // document is unknown.
-func FormatGapSource(gap analyze.Gap) string {
+func FormatGapSource(gap analyze.ListedGap) string {
 	if gap.Kind == "" {
 		return gap.Source.String()
 	}
@@ -132,7 +132,7 @@ func FormatGapSource(gap analyze.Gap) string {
 
 // IsExpectedGap reports whether a healthy capture may have this gap: a null schema registry (no
 // deployments), or the rule book, which is absent up to Restate 1.7.
-func IsExpectedGap(gap analyze.Gap) bool {
+func IsExpectedGap(gap analyze.ListedGap) bool {
 	hasNoDeployments := gap.Kind == string(documents.SchemaRegistry) && gap.Null
 	return hasNoDeployments || gap.Kind == "rule_book"
 }
@@ -142,7 +142,7 @@ var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostCon
 
 // IsUnreadable reports whether gap is a document that could not be read, or a required document
 // that is null.
-func IsUnreadable(gap analyze.Gap) bool {
+func IsUnreadable(gap analyze.ListedGap) bool {
 	switch {
 	case gap.IsUnreadable():
 		return true
@@ -174,7 +174,7 @@ type MissingDocument struct {
 // rules. A rule that needs several documents is listed under each.
 func MissingDocuments(r *analyze.Result) (list []MissingDocument) {
 	absent := make(map[string][]string)
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		if o.State == analyze.Undecided {
 			for _, kind := range o.Missing {
 				absent[string(kind)] = append(absent[string(kind)], o.Rule)

@@ -40,7 +40,7 @@ func NewContent(r *analyze.Result, steps []Step) Content {
 	for _, export := range r.Coverage.Missing {
 		c.Coverage.Missing = append(c.Coverage.Missing, export.Kind)
 	}
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		mayHaveMoreFindings := o.Incomplete && o.Findings > 0
 		if o.State == analyze.Undecided || o.State == analyze.Crashed || mayHaveMoreFindings {
 			c.Unchecked = append(c.Unchecked, UncheckedRule{Rule: o.Rule, Missing: o.Missing, Crash: o.Crash})

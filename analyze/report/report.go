@@ -49,10 +49,10 @@ type Content struct {
 	// Plan has every step once, in the order of their ids.
 	Plan []Step `json:"plan"`
 	// Findings is sorted by descending severity, then by rule and subject.
-	Findings  []Finding          `json:"findings"`
-	Documents []analyze.Document `json:"documents"`
-	Gaps      []analyze.Gap      `json:"gaps"`
-	Coverage  Coverage           `json:"coverage,omitzero"`
+	Findings  []Finding                `json:"findings"`
+	Documents []analyze.ListedDocument `json:"documents"`
+	Gaps      []analyze.ListedGap      `json:"gaps"`
+	Coverage  Coverage                 `json:"coverage,omitzero"`
 	// Unchecked is sorted by rule id.
 	Unchecked []UncheckedRule `json:"unchecked"`
 }

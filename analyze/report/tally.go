@@ -22,7 +22,7 @@ type Tally struct {
 
 	problemsBySeverity [lint.Error + 1]int
 	partlySuppressed   int // findings
-	rulesByState       map[analyze.OutcomeState]int
+	rulesByState       map[analyze.RuleState]int
 	hasUnreadable      bool // some document could not be read, or some nodeset was not checked
 }
 
@@ -38,11 +38,11 @@ func (t *Tally) Add(r *analyze.Result) {
 		}
 	}
 	t.Captures++
-	t.Rules += len(r.Outcomes)
+	t.Rules += len(r.RuleResults)
 	if t.rulesByState == nil {
-		t.rulesByState = make(map[analyze.OutcomeState]int)
+		t.rulesByState = make(map[analyze.RuleState]int)
 	}
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		t.rulesByState[o.State]++
 	}
 	t.hasUnreadable = t.hasUnreadable || r.Coverage.Unchecked != nil || slices.ContainsFunc(r.Gaps, IsUnreadable)
@@ -90,14 +90,14 @@ func (t *Tally) FormatGrouping() string {
 	return wording.If(findings > problems, "grouped from "+wording.Count(findings, "finding"))
 }
 
-var outcomeLabels = map[analyze.OutcomeState]string{analyze.Found: "with findings", analyze.Crashed: "CRASHED"}
+var ruleStateLabels = map[analyze.RuleState]string{analyze.Found: "with findings", analyze.Crashed: "CRASHED"}
 
-// FormatOutcomes returns counts such as "64 rules: 53 passed, 8 with findings, 3 undecided".
-func (t *Tally) FormatOutcomes() string {
+// FormatRuleStates returns counts such as "64 rules: 53 passed, 8 with findings, 3 undecided".
+func (t *Tally) FormatRuleStates() string {
 	var list []string
-	for _, state := range analyze.OutcomeStates {
+	for _, state := range analyze.RuleStates {
 		if n := t.rulesByState[state]; n > 0 {
-			list = append(list, wording.GroupDigits(n)+" "+cmp.Or(outcomeLabels[state], string(state)))
+			list = append(list, wording.GroupDigits(n)+" "+cmp.Or(ruleStateLabels[state], string(state)))
 		}
 	}
 	noun := "rule"

@@ -37,7 +37,7 @@ func addResult(p *page.Page, r *analyze.Result) {
 	}
 	var tally Tally
 	tally.Add(r)
-	p.AddParagraph(tally.FormatFindings(p.MinSeverity), " · ", tally.FormatOutcomes())
+	p.AddParagraph(tally.FormatFindings(p.MinSeverity), " · ", tally.FormatRuleStates())
 }
 
 // VisibleProblems returns the problems of r of at least MinSeverity, without their effects below
@@ -106,7 +106,7 @@ func (p *ProblemList) AddFindings(problems []*analyze.Problem, suppressed []*lin
 
 // AddRuleCrashes adds a paragraph for each rule that panicked.
 func AddRuleCrashes(p *page.Page, r *analyze.Result) {
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		if o.State == analyze.Crashed {
 			p.AddParagraph(page.Red.Span("CRASHED["+o.Rule+"]"),
 				": the rule crashed on this capture, so its findings may be incomplete: ", o.Crash)

@@ -31,7 +31,7 @@ func readCapture(t *testing.T, name string) *evidence.Capture {
 
 // forEachCapture calls check with the evidence of every capture that has a nodes configuration, or
 // of a sample of them.
-func forEachCapture(t *testing.T, check func(name string, e *Evidence)) {
+func forEachCapture(t *testing.T, check func(name string, e *ClusterEvidence)) {
 	t.Helper()
 	paths, err := filepath.Glob(captureDir + "*/*.txtar")
 	if err != nil || len(paths) == 0 {
@@ -53,7 +53,7 @@ type question struct {
 
 // questionsAbout returns the queries for the metadata quorum, and for the first eight partitions
 // and their logs.
-func questionsAbout(e *Evidence) []question {
+func questionsAbout(e *ClusterEvidence) []question {
 	questions := []question{{"metadata", (*Scenario).HasMetadataQuorum}}
 	for _, p := range e.EffectivePartitions[:min(len(e.EffectivePartitions), 8)] {
 		questions = append(questions,
@@ -65,7 +65,7 @@ func questionsAbout(e *Evidence) []question {
 
 // failureSets returns every set of the nodes of e. Bit i of a set's index is whether it contains
 // node i.
-func failureSets(e *Evidence) [][]cluster.NodeID {
+func failureSets(e *ClusterEvidence) [][]cluster.NodeID {
 	sets := [][]cluster.NodeID{nil}
 	for i := range e.NodeStates {
 		for _, set := range sets {

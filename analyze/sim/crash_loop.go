@@ -17,7 +17,7 @@ const (
 )
 
 // markCrashLoops sets Node.CrashLooping.
-func (e *Evidence) markCrashLoops() {
+func (e *ClusterEvidence) markCrashLoops() {
 	crashLooping := e.crashLoopingNodes()
 	for i := range e.NodeStates {
 		e.NodeStates[i].CrashLooping = crashLooping[e.NodeStates[i].ID]
@@ -26,7 +26,7 @@ func (e *Evidence) markCrashLoops() {
 
 // crashLoopingNodes returns the nodes that exit soon after each start. A single restart during the
 // capture is not enough, because the previous process may have run for days.
-func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
+func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
 	crashLooping, uptime := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]time.Duration)
 	first, last := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]uint32)
 	for i := range e.Capture.Observations {
@@ -71,7 +71,7 @@ func (e *Evidence) crashLoopingNodes() map[cluster.NodeID]bool {
 
 // generationsAlone returns, for each node, the highest generation at which it opened a segment with
 // only itself in the nodeset. Restarts up to that generation may predate all other nodes.
-func (e *Evidence) generationsAlone() map[cluster.NodeID]uint32 {
+func (e *ClusterEvidence) generationsAlone() map[cluster.NodeID]uint32 {
 	generations := make(map[cluster.NodeID]uint32)
 	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		for i := range log.Segments {

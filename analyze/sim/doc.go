@@ -4,7 +4,7 @@
 //
 // # The model
 //
-// [Evidence] is what a capture shows: which nodes run, which can connect to which, where each
+// [ClusterEvidence] is what a capture shows: which nodes run, which can connect to which, where each
 // partition runs, and the state of each log. A capture is rarely conclusive. An unresponsive node,
 // for example, may have crashed or may be running behind a network partition. Such facts are
 // [Unknown].
@@ -14,7 +14,7 @@
 // such as [Scenario.PartitionAvailable] is evaluated for each component, and the best result
 // counts, because leaders and sequencers move to where they can work.
 //
-// [Evidence.Scenarios] builds the pessimistic scenario (uncertain nodes are down, uncertain links
+// [ClusterEvidence.Scenarios] builds the pessimistic scenario (uncertain nodes are down, uncertain links
 // broken) and the optimistic one. [Scenarios.Unanimous] returns their common result, or Unknown if
 // they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and [Scenarios.AfterRepair] derive
 // hypothetical clusters without changing the original.
@@ -23,13 +23,13 @@
 //
 // # Rules
 //
-// Each inference and each case of the failover model is a [Rule], with a name, a source and the
+// Each inference and each case of the failover model is a [ModelRule], with a name, a source and the
 // releases that it was measured on. The tables are inferences and failoverCases. Inferences never
 // modify the observations that they start from. [Scenarios.WhyUnknown] returns the rules that made
 // a result unknown.
 //
 // In a fully connected cluster, a further node failure never improves a result, except by a rule
-// with [Rule.MayImprove].
+// with [ModelRule.MayImprove].
 //
 // # When a partition is available
 //

@@ -15,9 +15,9 @@ import (
 // NoNode is the sentinel id for "no node".
 const NoNode cluster.NodeID = math.MaxUint32
 
-// Evidence holds the facts that a capture shows about the nodes, links, logs and partitions of a
+// ClusterEvidence holds the facts that a capture shows about the nodes, links, logs and partitions of a
 // cluster. It contains no conclusions about availability; a [Scenario] draws those.
-type Evidence struct {
+type ClusterEvidence struct {
 	// Capture is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
 	// documents of the metadata store.
 	Capture *evidence.Capture
@@ -156,7 +156,7 @@ func (l *logState) tail() *snapshots.Segment {
 }
 
 // logState returns the state of a log, or an empty state if the log is not in the metadata.
-func (e *Evidence) logState(id cluster.LogID) *logState {
+func (e *ClusterEvidence) logState(id cluster.LogID) *logState {
 	if state := e.logs.Get(id); state != nil {
 		return state
 	}
@@ -164,7 +164,7 @@ func (e *Evidence) logState(id cluster.LogID) *logState {
 }
 
 // partition returns the entry of EffectivePartitions with the given id, or nil if there is none.
-func (e *Evidence) partition(id cluster.PartitionID) *snapshots.Partition {
+func (e *ClusterEvidence) partition(id cluster.PartitionID) *snapshots.Partition {
 	// fast path: ids are usually dense, from 0
 	if uint64(id) < uint64(len(e.EffectivePartitions)) && e.EffectivePartitions[id].ID == id {
 		return &e.EffectivePartitions[id]
@@ -178,15 +178,15 @@ func (e *Evidence) partition(id cluster.PartitionID) *snapshots.Partition {
 }
 
 // TrimPoint returns the highest LSN of a log that is known to be trimmed, or 0 if there is none.
-func (e *Evidence) TrimPoint(id cluster.LogID) cluster.LSN {
+func (e *ClusterEvidence) TrimPoint(id cluster.LogID) cluster.LSN {
 	return e.logState(id).trimPoint
 }
 
 // nodeIndex returns the index of a node in NodeStates, or -1 if the node is not registered.
-func (e *Evidence) nodeIndex(id cluster.NodeID) int { return e.indexByID.Get(id) - 1 }
+func (e *ClusterEvidence) nodeIndex(id cluster.NodeID) int { return e.indexByID.Get(id) - 1 }
 
 // Node returns the inferred state of a node, or nil if the node is not registered.
-func (e *Evidence) Node(id cluster.NodeID) *Node {
+func (e *ClusterEvidence) Node(id cluster.NodeID) *Node {
 	if i := e.nodeIndex(id); i >= 0 {
 		return &e.NodeStates[i]
 	}
@@ -194,38 +194,46 @@ func (e *Evidence) Node(id cluster.NodeID) *Node {
 }
 
 // IsVoter reports whether a node is known to count toward the metadata quorum.
-func (e *Evidence) IsVoter(id cluster.NodeID) bool { return slices.Contains(e.metadataMembers, id) }
+func (e *ClusterEvidence) IsVoter(id cluster.NodeID) bool {
+	return slices.Contains(e.metadataMembers, id)
+}
 
 // IsVoterWithoutRole reports whether node is known to count toward the metadata quorum, but runs no
 // metadata server. Restate 1.8.1 keeps a member that is restarted without the role.
-func (e *Evidence) IsVoterWithoutRole(node *snapshots.Node) bool {
+func (e *ClusterEvidence) IsVoterWithoutRole(node *snapshots.Node) bool {
 	return e.IsVoter(node.ID) && !node.HasRole(cluster.RoleMetadataServer)
 }
 
 // PossibleVoters returns, in ascending order, the nodes of which the capture does not show whether
 // they count toward the metadata quorum. None of them runs a metadata server.
-func (e *Evidence) PossibleVoters() []cluster.NodeID { return e.possibleVoters }
+func (e *ClusterEvidence) PossibleVoters() []cluster.NodeID { return e.possibleVoters }
 
 // HasStaleMemberStates reports whether some of PossibleVoters cannot be voters. The cluster then
 // began on a release that gave the state member to every node, so that the state is no sign of a
 // fault.
-func (e *Evidence) HasStaleMemberStates() bool { return e.maxPossibleVoters < len(e.possibleVoters) }
+func (e *ClusterEvidence) HasStaleMemberStates() bool {
+	return e.maxPossibleVoters < len(e.possibleVoters)
+}
 
 // TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not
 // known.
-func (e *Evidence) TailSegment(id cluster.LogID) *snapshots.Segment { return e.logState(id).tail() }
+func (e *ClusterEvidence) TailSegment(id cluster.LogID) *snapshots.Segment {
+	return e.logState(id).tail()
+}
 
 // IsSequencerInBackoff reports whether the sequencer of a log is waiting to retry a failed append.
-func (e *Evidence) IsSequencerInBackoff(id cluster.LogID) bool { return e.sequencerInBackoff[id] }
+func (e *ClusterEvidence) IsSequencerInBackoff(id cluster.LogID) bool {
+	return e.sequencerInBackoff[id]
+}
 
 // PartitionOfLog returns the partition that reads a log. Without a partition table, it assumes that
 // the partition has the same id as the log.
-func (e *Evidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID {
+func (e *ClusterEvidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID {
 	return e.logState(id).partitionID
 }
 
 // Release returns the release of the cluster. See snapshots.Snapshot.Release.
-func (e *Evidence) Release() cluster.ReleaseRange { return e.release }
+func (e *ClusterEvidence) Release() cluster.ReleaseRange { return e.release }
 
 // A link holds the observations that one node (the source) made of another (the target).
 type link struct {
@@ -235,7 +243,7 @@ type link struct {
 
 // A linkDoubt is the reason why the state of a link is unknown.
 type linkDoubt struct {
-	rule *Rule
+	rule *ModelRule
 	node int // index of the end of the link that is in doubt
 }
 
@@ -292,7 +300,7 @@ type PartitionState struct {
 
 // PartitionState returns the state of a partition, or a state without leader and replicas if the
 // partition is not known. Without a partition table, id is the id of the partition's log.
-func (e *Evidence) PartitionState(id cluster.PartitionID) *PartitionState {
+func (e *ClusterEvidence) PartitionState(id cluster.PartitionID) *PartitionState {
 	if state := e.partitionStates.Get(id); state != nil {
 		return state
 	}
@@ -318,7 +326,7 @@ func hasKnownQuorums(placement *snapshots.Placement) bool {
 }
 
 // quorumOf returns the cached quorum checker for placement, or nil if its quorums are not known.
-func (e *Evidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
+func (e *ClusterEvidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
 	if !hasKnownQuorums(placement) {
 		return nil
 	}

@@ -34,7 +34,7 @@ func (f failoverFacts) replicasStay() bool {
 
 // A failoverCase is one way in which a failover ends.
 type failoverCase struct {
-	rule    *Rule
+	rule    *ModelRule
 	applies func(failoverFacts) bool
 	// limit is the best availability that the case allows. The log must be writable in any case.
 	limit Tristate
@@ -48,12 +48,12 @@ const trialsSource = "52 trials that killed 1 to 4 nodes of clusters of 3 to 6 n
 var failoverCases = []failoverCase{
 	{
 		// The log can be neither written nor extended with a new segment.
-		rule:    &Rule{Name: "sequencer-lost", MeasuredOn: on181, Source: trialsSource},
+		rule:    &ModelRule{Name: "sequencer-lost", MeasuredOn: on181, Source: trialsSource},
 		applies: func(f failoverFacts) bool { return !f.canSeal && f.sequencerUnreachable },
 		limit:   No,
 	},
 	{
-		rule: &Rule{
+		rule: &ModelRule{
 			Name: "failover-race", MeasuredOn: on181, MayImprove: true,
 			Source: "Two runs of the same simultaneous failure left different partitions unavailable.",
 			Doubt:  "The outcome depends on which of the failures the cluster controller detects first.",
@@ -65,26 +65,26 @@ var failoverCases = []failoverCase{
 		limit: Unknown,
 	},
 	{
-		rule:    &Rule{Name: "leader-stays", MeasuredOn: on181, Source: trialsSource},
+		rule:    &ModelRule{Name: "leader-stays", MeasuredOn: on181, Source: trialsSource},
 		applies: func(f failoverFacts) bool { return f.leaderAlive == Yes && (f.canSeal || f.dead == 0) },
 		limit:   Yes,
 	},
 	{
 		// Replacing the dead replica would seal the log, but the controller cannot replace it.
-		rule:    &Rule{Name: "dead-replica-stays", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
+		rule:    &ModelRule{Name: "dead-replica-stays", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
 		applies: func(f failoverFacts) bool { return f.leaderAlive == Yes && f.replicasStay() },
 		limit:   Yes,
 	},
 	{
 		// Another replica takes over without reconfiguring the log.
-		rule: &Rule{Name: "takeover-without-seal", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
+		rule: &ModelRule{Name: "takeover-without-seal", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
 		applies: func(f failoverFacts) bool {
 			return f.leaderAlive == No && f.ready > 0 && f.hasController && !f.leadershipFrozen && !f.canPlaceReplicas
 		},
 		limit: Yes,
 	},
 	{
-		rule: &Rule{
+		rule: &ModelRule{
 			Name: "leader-may-stay", MeasuredOn: on181,
 			Source: "A new replica did not take over behind a broken link, with one copy of each record, or with replicas placed by zone.",
 			Doubt:  "The log cannot be sealed, so the partition is available only until a new replica takes over.",
@@ -94,12 +94,12 @@ var failoverCases = []failoverCase{
 	},
 	{
 		// The new leader has to seal the log, and never finishes.
-		rule:    &Rule{Name: "seal-blocks-failover", MeasuredOn: on181, Source: trialsSource},
+		rule:    &ModelRule{Name: "seal-blocks-failover", MeasuredOn: on181, Source: trialsSource},
 		applies: func(f failoverFacts) bool { return !f.canSeal && f.leaderAlive != Unknown },
 		limit:   No,
 	},
 	{
-		rule:    &Rule{Name: "no-election", MeasuredOn: on181, Source: "4 partition results of trials that left no admin node."},
+		rule:    &ModelRule{Name: "no-election", MeasuredOn: on181, Source: "4 partition results of trials that left no admin node."},
 		applies: func(f failoverFacts) bool { return (!f.hasController || f.leadershipFrozen) && f.leaderAlive == No },
 		limit:   No,
 	},
@@ -109,12 +109,12 @@ var failoverCases = []failoverCase{
 		limit:   Unknown,
 	},
 	{
-		rule:    &Rule{Name: "ready-replica-leads", MeasuredOn: on181, Source: trialsSource},
+		rule:    &ModelRule{Name: "ready-replica-leads", MeasuredOn: on181, Source: trialsSource},
 		applies: func(f failoverFacts) bool { return f.ready > 0 },
 		limit:   Yes,
 	},
 	{
-		rule: &Rule{
+		rule: &ModelRule{
 			Name: "replicas-without-metadata", MeasuredOn: on181, MayImprove: true,
 			Source: "Replicas that could not reach etcd did not take over, and were not replaced because they were alive.",
 		},
@@ -122,7 +122,7 @@ var failoverCases = []failoverCase{
 		limit:   No,
 	},
 	{
-		rule: &Rule{
+		rule: &ModelRule{
 			Name: "replicas-not-captured", Source: "The epoch metadata is optional in a capture.",
 			Doubt: "The capture does not show which nodes run or lead the partition.",
 		},
@@ -130,12 +130,12 @@ var failoverCases = []failoverCase{
 		limit:   Unknown,
 	},
 	{
-		rule:    &Rule{Name: "snapshot-unusable", MeasuredOn: on181, Source: "5 partition results of trials with an unusable snapshot."},
+		rule:    &ModelRule{Name: "snapshot-unusable", MeasuredOn: on181, Source: "5 partition results of trials with an unusable snapshot."},
 		applies: func(f failoverFacts) bool { return f.snapshotUnusable },
 		limit:   No,
 	},
 	{
-		rule:    &Rule{Name: "no-replacement", MeasuredOn: on181, Source: trialsSource},
+		rule:    &ModelRule{Name: "no-replacement", MeasuredOn: on181, Source: trialsSource},
 		applies: func(f failoverFacts) bool { return f.starting == 0 && (f.placementFrozen || !f.canPlaceReplicas) },
 		limit:   No,
 	},
@@ -149,76 +149,76 @@ func matchFailoverCase(f failoverFacts) *failoverCase {
 
 // The rules by which queries decide, apart from those that only failoverCases uses.
 var (
-	ruleNewReplica = &Rule{
+	ruleNewReplica = &ModelRule{
 		Name: "new-replica", MeasuredOn: on181, Source: trialsSource,
 		Doubt: "The partition needs a new replica, and the capture does not show whether one can start.",
 	}
-	ruleLeaderNotCaptured = &Rule{
+	ruleLeaderNotCaptured = &ModelRule{
 		Name: "leader-not-captured", Source: "A replica that did not report its status may be the leader.",
 		Doubt: "No new leader can be elected, and the capture does not show which node leads the partition.",
 	}
-	ruleNoQuorumNoFailover = &Rule{
+	ruleNoQuorumNoFailover = &ModelRule{
 		Name: "no-quorum-no-failover", MeasuredOn: on181, Source: trialsSource, MayImprove: true,
 	}
-	ruleContestedLeadership = &Rule{
+	ruleContestedLeadership = &ModelRule{
 		Name: "contested-leadership", MeasuredOn: on181,
 		Source: "An admin node with clock skew elected other leaders than its peers, so that leaders changed every second.",
 		Doubt:  "An admin node with clock skew keeps changing the leader of the partition.",
 	}
-	ruleDualLeaders = &Rule{
+	ruleDualLeaders = &ModelRule{
 		Name: "dual-leaders", MeasuredOn: on181,
 		Source: "Two leaders, of which one considered the other dead, kept taking the log from each other.",
 		Doubt:  "Two nodes claim to lead the partition.",
 	}
-	ruleAwaitsLeader = &Rule{
+	ruleAwaitsLeader = &ModelRule{
 		Name: "awaits-leader", Source: "A partition whose running replicas all reported, and none as leader, may be between two leaders.",
 		Doubt: "The partition has no leader, and the capture does not show whether a replica is about to take over.",
 	}
-	ruleLeaderCatchingUp = &Rule{
+	ruleLeaderCatchingUp = &ModelRule{
 		Name: "leader-catching-up", Source: "A leader responds to a request only after it has applied all earlier records of its log.",
 		Doubt: "The leader of the partition is behind its log, and has not applied a record recently.",
 	}
-	ruleReportersFailed = &Rule{
+	ruleReportersFailed = &ModelRule{
 		Name: "reporters-failed", MayImprove: true,
 		Source: "The state that a replica reported ends with its process, and a new replica may not share its fault.",
 	}
-	ruleLeaderPlacement = &Rule{
+	ruleLeaderPlacement = &ModelRule{
 		Name: "leader-placement", Source: "The model does not predict where leaders and sequencers move.",
 		Doubt: "A link is broken, so the outcome depends on which nodes take over.",
 	}
-	rulePartitionNotCaptured = &Rule{
+	rulePartitionNotCaptured = &ModelRule{
 		Name: "partition-not-captured", Source: "The partition table is optional in a capture.",
 		Doubt: "The partition is not in the captured partition table.",
 	}
-	ruleQuorumNotCaptured = &Rule{
+	ruleQuorumNotCaptured = &ModelRule{
 		Name: "voters-unreadable", Source: "A node whose entry is unreadable may be a metadata server.",
 		Doubt: "Unreadable entries of the nodes configuration may be metadata servers.",
 	}
-	ruleVotersNotListed = &Rule{
+	ruleVotersNotListed = &ModelRule{
 		Name: "voters-not-listed", MeasuredOn: []string{"1.3.2", "1.8.1"},
 		Source: "Restate 1.3.2 registers every node as a member, and a voter that loses its role keeps that state too.",
 		Doubt: "Some nodes have the state member, but not the metadata-server role. " +
 			"Only a full capture shows whether they count toward the metadata quorum.",
 	}
-	ruleNextSegment = &Rule{
+	ruleNextSegment = &ModelRule{
 		Name: "next-segment", Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
 		Doubt: "The log needs a new segment, and the capture does not show which log servers it would get.",
 	}
-	ruleTailRepair = &Rule{
+	ruleTailRepair = &ModelRule{
 		Name: "tail-repair", MeasuredOn: on181,
 		Source: "With one member left of an open segment that needs two copies, some logs got a new segment, " +
 			`and others failed with "cannot find the tail of the loglet".`,
 		Doubt: "The log needs a new segment, and too few members of the open segment may be left to complete its last records.",
 	}
-	ruleLocalLoglet = &Rule{
+	ruleLocalLoglet = &ModelRule{
 		Name: "local-loglet", Source: "The metadata does not name the node that stores a local or in-memory segment.",
 		Doubt: "The log is stored on a single node, which may be one that is down.",
 	}
-	ruleNodesetNotCaptured = &Rule{
+	ruleNodesetNotCaptured = &ModelRule{
 		Name: "nodeset-not-captured", Source: "The log metadata may be missing or damaged in a capture.",
 		Doubt: "The nodeset of the log is missing from the capture or unreadable.",
 	}
-	ruleUnreliableBackoff = &Rule{
+	ruleUnreliableBackoff = &ModelRule{
 		Name: "unreliable-backoff", Source: "Log servers that respond at different times report different tails.",
 		Doubt: "The sequencer seems to be waiting, but a node that responds intermittently can give that impression.",
 	}

@@ -74,7 +74,7 @@ func TestFailoverCases(t *testing.T) {
 func TestQueryRules(t *testing.T) {
 	// A subject is partition 0 with its log. The others are the nodes that do not lead it.
 	type subject struct {
-		*Evidence
+		*ClusterEvidence
 		state  *PartitionState
 		log    *logState
 		others []cluster.NodeID
@@ -84,7 +84,7 @@ func TestQueryRules(t *testing.T) {
 	}
 	type nodes = []cluster.NodeID
 	for _, row := range []struct {
-		rule *Rule
+		rule *ModelRule
 		want Tristate
 		// prepare returns the nodes that fail.
 		prepare func(s subject) nodes
@@ -185,7 +185,7 @@ func TestQueryRules(t *testing.T) {
 		t.Run(row.rule.Name, func(t *testing.T) {
 			e := NewEvidence(testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar"))
 			e.Capture.Record = nil // its responses would prove a metadata quorum
-			s := subject{Evidence: e, state: e.PartitionState(0), log: e.logState(0)}
+			s := subject{ClusterEvidence: e, state: e.PartitionState(0), log: e.logState(0)}
 			s.state.recentlyApplied = false
 			s.others = slices.DeleteFunc(nodes{1, 2, 3}, func(id cluster.NodeID) bool { return id == s.state.Leader })
 			failing := row.prepare(s)

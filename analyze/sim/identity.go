@@ -15,7 +15,7 @@ import (
 // markUnjoinedServers finds the dead nodes that share an address at which a server responds that it
 // is not ready. One process cannot be several nodes, so its responses prove none of them running.
 // Seen with Restate 1.8.1, after a server was restarted under a name without a data directory.
-func (e *Evidence) markUnjoinedServers() {
+func (e *ClusterEvidence) markUnjoinedServers() {
 	deadByAddress := make(map[text.Untrusted][]*Node)
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
@@ -32,7 +32,7 @@ func (e *Evidence) markUnjoinedServers() {
 
 // respondedNotReady reports whether the server at the address of a node responded that it does not
 // serve requests yet.
-func (e *Evidence) respondedNotReady(id cluster.NodeID) bool {
+func (e *ClusterEvidence) respondedNotReady(id cluster.NodeID) bool {
 	return slices.ContainsFunc(e.Capture.Observations.ForTarget(id), func(o evidence.Observation) bool {
 		return o.Reason == evidence.NotReady
 	})
@@ -40,14 +40,14 @@ func (e *Evidence) respondedNotReady(id cluster.NodeID) bool {
 
 // concernsPreviousProcess reports whether a request failed only because the observer remembers the
 // shutdown of a node whose next process is starting. Such a failure says nothing about the link.
-func (e *Evidence) concernsPreviousProcess(observation *evidence.Observation) bool {
+func (e *ClusterEvidence) concernsPreviousProcess(observation *evidence.Observation) bool {
 	return observation.Reason == evidence.ShutDown && e.respondedNotReady(observation.Target.ID)
 }
 
 // markJustStartedNodes marks as starting the nodes that consider themselves dead. Seen with Restate
 // 1.7.12, one second after a start; a node with clock skew considers itself alive. It skips the
 // replaced nodes and those that a peer cannot connect to, whose addresses may lead elsewhere.
-func (e *Evidence) markJustStartedNodes() {
+func (e *ClusterEvidence) markJustStartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		observations := e.Capture.Observations.ForTarget(node.ID)
@@ -65,7 +65,7 @@ func (e *Evidence) markJustStartedNodes() {
 // generation 1, and stays dead for its peers until it restarts. A node that shut down during the
 // capture differs in that it still considered a peer alive. Only an admin node reports its own view, so
 // for any other it is enough that it responded to restatectl.
-func (e *Evidence) markReusedGenerations() {
+func (e *ClusterEvidence) markReusedGenerations() {
 	for i, outgoing := range e.links {
 		node := &e.NodeStates[i]
 		isRunning, deadForPeer, shutDown := false, false, false
@@ -83,7 +83,7 @@ func (e *Evidence) markReusedGenerations() {
 
 // hasLoggedClockOffset reports whether a captured server log shows that the clock of a node is
 // ahead of a peer's, or behind it.
-func (e *Evidence) hasLoggedClockOffset(id cluster.NodeID) bool {
+func (e *ClusterEvidence) hasLoggedClockOffset(id cluster.NodeID) bool {
 	return slices.ContainsFunc(e.Capture.ServerLogs, func(log *serverlog.Log) bool {
 		return slices.ContainsFunc(log.Messages, func(m serverlog.Message) bool {
 			return m.Kind == serverlog.PeerClockAhead && (m.Peer.ID == id || m.Process.Node.ID == id)

@@ -14,7 +14,7 @@ import (
 
 // inferredFacts lists what e concludes about nodes and links, such as "N3 Running=no", "N3 Flaky"
 // and "N1>N2 connects=unknown".
-func inferredFacts(e *Evidence) (facts []string) {
+func inferredFacts(e *ClusterEvidence) (facts []string) {
 	for i, node := range e.NodeStates {
 		for field, value := range reflect.ValueOf(node).Fields() {
 			switch {
@@ -33,7 +33,7 @@ func inferredFacts(e *Evidence) (facts []string) {
 
 // evidenceWithout returns the evidence that all inferences but one derive from s. Without
 // ruleDirectObservation, the other inferences run on a capture without observations.
-func evidenceWithout(s *evidence.Capture, rule *Rule) *Evidence {
+func evidenceWithout(s *evidence.Capture, rule *ModelRule) *ClusterEvidence {
 	if rule == ruleDirectObservation {
 		unobserved := *s
 		unobserved.Observations = nil
@@ -62,9 +62,9 @@ func TestInferences(t *testing.T) {
 	suspended := healthy()
 	suspended.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingDisableScheduler, Value: "true"}}
 
-	tested := make(map[*Rule]bool)
+	tested := make(map[*ModelRule]bool)
 	for _, row := range []struct {
-		rule    *Rule
+		rule    *ModelRule
 		capture *evidence.Capture
 		fact    string
 	}{

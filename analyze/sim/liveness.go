@@ -17,7 +17,7 @@ const gossipSettleTime = 15 * time.Second
 // a server is renamed, or to an unjoined server. Responses from that address describe the new
 // server. The table of nodes may be missing or may lag, so a node also counts as live if it returned
 // rows of its own, and as dead if it did not and some peer considers it dead.
-func (e *Evidence) markReplacedNodes() {
+func (e *ClusterEvidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
 	for i := range e.Capture.Observations {
 		if observation := &e.Capture.Observations[i]; observation.State == evidence.Dead {
@@ -48,7 +48,7 @@ func (e *Evidence) markReplacedNodes() {
 }
 
 // inferRunningNodes decides for each node whether it is running.
-func (e *Evidence) inferRunningNodes() {
+func (e *ClusterEvidence) inferRunningNodes() {
 	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !n.HasLoopbackAddress() })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
@@ -63,7 +63,7 @@ func (e *Evidence) inferRunningNodes() {
 // network partition. It counts as down only after a refused connection, a graceful shutdown, a
 // request that timed out on an open connection, or the loss of its storage, or if singleHost rules
 // out a network partition.
-func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost bool) {
+func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost bool) {
 	unreached := e.isUnreachedByPeer(e.nodeIndex(node.ID))
 	// If a peer cannot reach the node, restatectl queried that peer or ran next to it.
 	clientFailed := signals.clientConnectFailed && !(unreached && signals.responded)
@@ -100,7 +100,7 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals nodeSignals, singleHost
 // before the response. Measured with Restate 1.8.1: this is the only symptom of a node whose
 // network drops large packets, and such a node adds no redundancy. If one observer lost
 // its connections to several peers, that observer is flaky instead.
-func (e *Evidence) markLossyNodes() {
+func (e *ClusterEvidence) markLossyNodes() {
 	signals, maxDropped := e.observed.nodes, 1
 	for i := range e.NodeStates {
 		if e.NodeStates[i].Running == Yes && !e.NodeStates[i].recentlyStarted {
@@ -118,7 +118,7 @@ func (e *Evidence) markLossyNodes() {
 // commonSourceOfDrops returns the index of the node whose connections to several peers closed, if
 // no connection between two other nodes did. Otherwise it returns -1. Blaming that node clears its
 // peers, so it also returns -1 if no samples or reads would reveal a fault of those peers.
-func (e *Evidence) commonSourceOfDrops() int {
+func (e *ClusterEvidence) commonSourceOfDrops() int {
 	if e.Capture.Progress == nil {
 		return -1
 	}
@@ -140,7 +140,7 @@ func (e *Evidence) commonSourceOfDrops() int {
 }
 
 // inferUnobservedLinks fills in the links for which the capture has no current, direct observation.
-func (e *Evidence) inferUnobservedLinks() {
+func (e *ClusterEvidence) inferUnobservedLinks() {
 	signals, failedDuringCapture := e.observed.nodes, e.observed.failedLinks
 	// a failure that a known peer reported explains that of an unidentified one
 	unknownPeerFailed := make([]bool, len(e.links))
@@ -177,7 +177,7 @@ func (e *Evidence) inferUnobservedLinks() {
 //   - the observer considered the peer alive at the other end of the capture, or
 //   - the observer considered all its peers dead, and the last view has both nodes as alive. Clock
 //     skew looks different: the skewed node considers all its peers alive.
-func (e *Evidence) dropTransientVerdicts() {
+func (e *ClusterEvidence) dropTransientVerdicts() {
 	servedRead := e.nodesThatServedReads()
 	isAliveAtEnd := func(i int) bool {
 		last := e.Capture.Live.Node(e.NodeStates[i].ID)
@@ -207,7 +207,7 @@ func (e *Evidence) dropTransientVerdicts() {
 // propagateGossip copies "dead" verdicts to nodes that were not queried, because nodes that
 // consider each other alive share their verdicts through gossip. If two nodes both see no live
 // peer, their verdicts on each other are discarded: both may merely be slow.
-func (e *Evidence) propagateGossip() {
+func (e *ClusterEvidence) propagateGossip() {
 	seesNoPeer := make([]bool, len(e.links))
 	for observer, outgoing := range e.links {
 		seesNoPeer[observer] = !slices.ContainsFunc(slices.Delete(slices.Clone(outgoing), observer, observer+1),
@@ -245,7 +245,7 @@ const (
 // detectClockSkew marks the nodes that peers can connect to but consider dead. Their links count as
 // working if the clock lead is harmless, and as Unknown if the lead is borderline or cannot be
 // estimated.
-func (e *Evidence) detectClockSkew() {
+func (e *ClusterEvidence) detectClockSkew() {
 	for i := range e.links {
 		e.NodeStates[i].ClockSkewed = e.showsClockSkew(i)
 	}
@@ -281,7 +281,7 @@ func (e *Evidence) detectClockSkew() {
 // discountIsolatedViews handles a node that gossip shows as isolated from every running peer,
 // although connections succeed in both directions and there is no sign of clock skew. A short
 // process pause looks the same, so its links are marked Unknown instead of broken.
-func (e *Evidence) discountIsolatedViews() {
+func (e *ClusterEvidence) discountIsolatedViews() {
 	for i := range e.links {
 		var connected []int
 		isolated := !e.NodeStates[i].ClockSkewed
@@ -307,7 +307,7 @@ func (e *Evidence) discountIsolatedViews() {
 // showsClockSkew reports whether all peers that can connect to node i consider it dead, while node
 // i considers one of them alive or can connect to it. The second condition is waived for a node
 // without the admin role, which does not report on its peers.
-func (e *Evidence) showsClockSkew(i int) bool {
+func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	dead, cannotReportPeers := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].HasRole(cluster.RoleAdmin)
 	for j := range e.links {
 		forward, reverse := e.links[j][i], e.links[i][j]
@@ -322,7 +322,7 @@ func (e *Evidence) showsClockSkew(i int) bool {
 
 // showsClockOffset reports whether timestamps or a server log show that the clock of a node differs
 // from those of its peers.
-func (e *Evidence) showsClockOffset(id cluster.NodeID) bool {
+func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	lead, known := e.estimateClockLead(id)
 	return known && lead.Abs() >= time.Second || e.hasLoggedClockOffset(id)
 }
@@ -330,7 +330,7 @@ func (e *Evidence) showsClockOffset(id cluster.NodeID) bool {
 // estimateClockLead returns how far the clock of a node is ahead of its peers. It compares the
 // timestamps of processor statuses or, failing that, of the last loglet requests. known is false if
 // either side has no timestamp.
-func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, known bool) {
+func (e *ClusterEvidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, known bool) {
 	if e.Capture.Live == nil {
 		return 0, false
 	}
@@ -359,7 +359,7 @@ func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, kno
 }
 
 // buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.
-func (e *Evidence) buildConnectivity() {
+func (e *ClusterEvidence) buildConnectivity() {
 	e.connectivity, e.aliveByGossipOnly = make([][]Tristate, len(e.links)), make([]bool, len(e.links))
 	hasBrokenLink := false
 	for to := range e.links {
@@ -387,7 +387,7 @@ func (e *Evidence) buildConnectivity() {
 // inferConnectivity reports whether node from can connect to node to. A link without observations
 // is assumed to be broken if the reverse link is, since most network faults are symmetric. doubt is
 // the reason if connects is Unknown.
-func (e *Evidence) inferConnectivity(from, to int) (connects Tristate, doubt linkDoubt) {
+func (e *ClusterEvidence) inferConnectivity(from, to int) (connects Tristate, doubt linkDoubt) {
 	forward, reverse := e.links[from][to], e.links[to][from]
 	switch {
 	case from == to:
@@ -414,7 +414,7 @@ func (e *Evidence) inferConnectivity(from, to int) (connects Tristate, doubt lin
 }
 
 // considersDead reports whether the failure detector of observer considers target dead.
-func (e *Evidence) considersDead(observer, target cluster.NodeID) bool {
+func (e *ClusterEvidence) considersDead(observer, target cluster.NodeID) bool {
 	i, j := e.nodeIndex(observer), e.nodeIndex(target)
 	return e.links != nil && i >= 0 && j >= 0 && e.links[i][j].considersAlive == No
 }

@@ -16,10 +16,10 @@ import (
 // spare log servers.
 func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 5, Logs: 1, Segments: 1}
-	for name, disturb := range map[string]func(*Evidence){
-		"":        func(*Evidence) {},
-		"sealed":  func(e *Evidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
-		"backoff": func(e *Evidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
+	for name, disturb := range map[string]func(*ClusterEvidence){
+		"":        func(*ClusterEvidence) {},
+		"sealed":  func(e *ClusterEvidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
+		"backoff": func(e *ClusterEvidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
 	} {
 		s, err := gather.ReadFS("generated", c.FS(), c.MetadataFiles()...)
 		if err != nil {
@@ -60,7 +60,7 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 		m.Process.Node.ID, m.Peer.ID = writer, peer
 		return m
 	}
-	e := &Evidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
+	e := &ClusterEvidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
 	e.Capture.ServerLogs = []*serverlog.Log{{Messages: []serverlog.Message{
 		logged(serverlog.PeerClockAhead, 1, 2), logged(serverlog.PeerDead, 1, 3),
 	}}}
@@ -72,7 +72,7 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 }
 
 func TestEstimateClockLead_UnknownWithoutLiveState(t *testing.T) {
-	e := &Evidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
+	e := &ClusterEvidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
 	if lead, known := e.estimateClockLead(1); known || lead != 0 {
 		t.Errorf("got %v, %t", lead, known)
 	}

@@ -101,7 +101,7 @@ func (s *Scenario) sealDependsOnUnlisted(c *component, from int, placement *snap
 // sequencerRuns returns the value of logState.sequencerRuns for the open segment tail. A sequencer
 // is one process: it does not return when its node restarts. A node or a generation that the nodes
 // configuration does not know yet may have started after the export.
-func (e *Evidence) sequencerRuns(tail *snapshots.Segment) Tristate {
+func (e *ClusterEvidence) sequencerRuns(tail *snapshots.Segment) Tristate {
 	node, generation := e.Node(tail.Sequencer.ID), tail.Sequencer.Generation
 	switch {
 	case e.EffectiveNodes.Member(tail.Sequencer.ID).Class.MayBeRemoved():
@@ -117,7 +117,9 @@ func (e *Evidence) sequencerRuns(tail *snapshots.Segment) Tristate {
 }
 
 // IsSequencerGone reports whether the process that sequenced the open segment of a log has exited.
-func (e *Evidence) IsSequencerGone(id cluster.LogID) bool { return e.logState(id).sequencerRuns == No }
+func (e *ClusterEvidence) IsSequencerGone(id cluster.LogID) bool {
+	return e.logState(id).sequencerRuns == No
+}
 
 // sequencerIn reports whether the sequencer of log runs in component c, and returns the index of its
 // node. The index is -1 if another node would take over, or if the node is not registered.

@@ -26,7 +26,7 @@ type Loss struct {
 	// Incomplete is true if nothing was simulated, because the Budget was spent.
 	Incomplete bool `json:"incomplete,omitempty"`
 
-	evidence *Evidence
+	evidence *ClusterEvidence
 	effects  iter.Seq[Effect]
 }
 

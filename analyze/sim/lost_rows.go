@@ -7,13 +7,13 @@ import (
 
 // HasRecentProgress reports whether a replica of the partition applied a record just before or
 // during the capture, which shows that the partition had a leader and a writable log.
-func (e *Evidence) HasRecentProgress(id cluster.PartitionID) bool {
+func (e *ClusterEvidence) HasRecentProgress(id cluster.PartitionID) bool {
 	return e.PartitionState(id).recentlyApplied || e.ObservedAvailability(id) == Yes
 }
 
 // MayHideCrashLoop reports whether a running node has restarted so much more often than its peers
 // that only its uptime, which the capture lacks, could rule out a crash loop.
-func (e *Evidence) MayHideCrashLoop() bool {
+func (e *ClusterEvidence) MayHideCrashLoop() bool {
 	var highest *Node
 	secondHighest := uint32(0)
 	for i := range e.NodeStates {
@@ -34,7 +34,7 @@ func (e *Evidence) MayHideCrashLoop() bool {
 // mayLackRows reports whether node id is running, and the query of table failed to return its rows,
 // or returned none of them without a warning. The absence of a row then proves nothing about the
 // node. table is LiveProcessors or LiveLoglets.
-func (e *Evidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
+func (e *ClusterEvidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
 	reported := e.reportedProcessors
 	if table == documents.LiveLoglets {
 		reported = e.reportedLoglets
@@ -44,4 +44,4 @@ func (e *Evidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
 }
 
 // ReportedLoglets reports whether the table loglet_workers has any row of node id.
-func (e *Evidence) ReportedLoglets(id cluster.NodeID) bool { return e.reportedLoglets[id] }
+func (e *ClusterEvidence) ReportedLoglets(id cluster.NodeID) bool { return e.reportedLoglets[id] }

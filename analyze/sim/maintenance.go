@@ -9,7 +9,7 @@ import (
 
 // inferMaintenanceModes finds the options in force that stop all work although every node is
 // healthy.
-func (e *Evidence) inferMaintenanceModes() {
+func (e *ClusterEvidence) inferMaintenanceModes() {
 	for _, setting := range e.Capture.Live.SettingsOf(evidence.SettingDisableScheduler) {
 		if node := e.Node(setting.Node); node != nil && setting.Value == "true" && !e.lacksWorkerRole(node.ID) {
 			node.SchedulerDisabled, e.hasDisabledScheduler = true, true
@@ -66,7 +66,7 @@ func (s *Scenario) possibleLeaders(c *component, state *PartitionState) (nodes [
 
 // usesScheduler reports whether a partition is known to be like those on which the effect of
 // worker.disable-scheduler was measured: it runs on Restate 1.8 or has the feature vqueues.
-func (e *Evidence) usesScheduler(id cluster.PartitionID) bool {
+func (e *ClusterEvidence) usesScheduler(id cluster.PartitionID) bool {
 	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), func(p evidence.ProcessorStatus) bool {
 		return slices.Contains(p.Features, "vqueues")
 	})

@@ -8,7 +8,7 @@ import (
 
 // isLinkBroken reports whether nodes i and j are both running and not flaky, and one cannot connect
 // to the other. With includeUnknown, a link in an unknown state counts as broken.
-func (e *Evidence) isLinkBroken(i, j int, includeUnknown bool) bool {
+func (e *ClusterEvidence) isLinkBroken(i, j int, includeUnknown bool) bool {
 	if i == j || e.NodeStates[i].Running != Yes || e.NodeStates[j].Running != Yes || e.NodeStates[i].Flaky || e.NodeStates[j].Flaky {
 		return false
 	}
@@ -19,14 +19,14 @@ func (e *Evidence) isLinkBroken(i, j int, includeUnknown bool) bool {
 // ConnectedGroups returns the running nodes, grouped by the network partitions between them,
 // largest group first. Without a network partition there is one group. Callers must not modify
 // the result.
-func (e *Evidence) ConnectedGroups() [][]cluster.NodeID {
+func (e *ClusterEvidence) ConnectedGroups() [][]cluster.NodeID {
 	if e.connectedGroups == nil {
 		e.connectedGroups = e.findConnectedGroups()
 	}
 	return e.connectedGroups
 }
 
-func (e *Evidence) findConnectedGroups() (groups [][]cluster.NodeID) {
+func (e *ClusterEvidence) findConnectedGroups() (groups [][]cluster.NodeID) {
 	runs := make([]bool, len(e.links))
 	for i := range runs {
 		runs[i] = e.NodeStates[i].Running == Yes
@@ -48,7 +48,7 @@ func (e *Evidence) findConnectedGroups() (groups [][]cluster.NodeID) {
 // then by their metadata servers, then by the nodes that restatectl could reach, then by the nodes
 // to which no peer failed to connect, each in descending order. It returns 0 if neither group has
 // the better claim.
-func (e *Evidence) CompareGroups(a, b []cluster.NodeID) int {
+func (e *ClusterEvidence) CompareGroups(a, b []cluster.NodeID) int {
 	claim := func(group []cluster.NodeID) []int {
 		voters, reached, reachedByPeers := 0, 0, 0
 		for _, id := range group {
@@ -68,21 +68,21 @@ func (e *Evidence) CompareGroups(a, b []cluster.NodeID) int {
 }
 
 // isUnreachedByPeer reports whether some peer failed to connect to the node at index i.
-func (e *Evidence) isUnreachedByPeer(i int) bool {
+func (e *ClusterEvidence) isUnreachedByPeer(i int) bool {
 	return slices.ContainsFunc(e.links, func(outgoing []link) bool { return outgoing[i].canConnect == No })
 }
 
 // UnreachablePeers returns the running nodes that have a broken link to or from the running node
 // id. Peers with more broken links than id are omitted, because the fault is attributed to them.
 // Callers must not modify the result.
-func (e *Evidence) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
+func (e *ClusterEvidence) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 	if e.unreachablePeers == nil {
 		e.unreachablePeers = e.findUnreachablePeers()
 	}
 	return e.unreachablePeers[id]
 }
 
-func (e *Evidence) findUnreachablePeers() map[cluster.NodeID][]cluster.NodeID {
+func (e *ClusterEvidence) findUnreachablePeers() map[cluster.NodeID][]cluster.NodeID {
 	brokenLinks := make([]int, len(e.links)) // by node index
 	for i := range e.links {
 		for j := range e.links {

@@ -12,12 +12,12 @@ import (
 
 // NewEvidence infers the state of the nodes, links, logs and partitions from the capture s. If s
 // has no nodes configuration, the evidence has no nodes.
-func NewEvidence(s *evidence.Capture) *Evidence { return inferEvidence(s, inferences) }
+func NewEvidence(s *evidence.Capture) *ClusterEvidence { return inferEvidence(s, inferences) }
 
 // inferEvidence returns the evidence that the given inferences derive from the capture s.
-func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
+func inferEvidence(s *evidence.Capture, steps []inference) *ClusterEvidence {
 	effective := s.EffectiveMetadata()
-	e := &Evidence{
+	e := &ClusterEvidence{
 		Capture: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),
 		quorums: make(map[*snapshots.Placement]*nodesetQuorum), reportedProcessors: make(map[cluster.NodeID]bool),
 		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
@@ -71,7 +71,7 @@ func inferEvidence(s *evidence.Capture, steps []inference) *Evidence {
 // findVoters decides which nodes count toward the metadata quorum. The list of the metadata servers
 // is exact, and can include removed nodes. Without it, the state member proves a vote only together
 // with the role: see snapshots.Node.IsMetadataMember.
-func (e *Evidence) findVoters() {
+func (e *ClusterEvidence) findVoters() {
 	s := e.Capture
 	listed := s.Observations.MetadataMembers()
 	if len(listed) > 0 && !s.MetadataStore.IsExternal {
@@ -97,7 +97,7 @@ func (e *Evidence) findVoters() {
 	}
 }
 
-func (e *Evidence) newLogState(log *snapshots.Log) *logState {
+func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
 	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Capture.Live.NodesWithSealedTail(log)}
 	state.trimPoint, state.sequencerRuns = durability.TrimPoint(e.Capture, log), e.sequencerRuns(state.tail())
 	sequencer := e.Node(state.tail().Sequencer.ID)
@@ -114,7 +114,7 @@ func (e *Evidence) newLogState(log *snapshots.Log) *logState {
 
 // mayHoldUnreportedRecords reports whether a node is running but could not be queried. The
 // sequencer may still reach such a node, so it may hold records that the capture does not show.
-func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
+func (e *ClusterEvidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 	if e.mayLackRows(documents.LiveLoglets, id) {
 		return true
 	}
@@ -124,7 +124,7 @@ func (e *Evidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 
 // inferRoleStates determines for each node whether it votes in the metadata
 // store, reaches an external metadata store, and accepts records.
-func (e *Evidence) inferRoleStates() {
+func (e *ClusterEvidence) inferRoleStates() {
 	reportedMembers := e.Capture.Observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
 	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })

@@ -8,8 +8,8 @@ import (
 )
 
 // observed holds the observations of a capture by node and by link, indexed like
-// Evidence.NodeStates. It is never modified after collectObservations has returned it: inferences
-// write to Evidence.NodeStates and Evidence.links instead.
+// ClusterEvidence.NodeStates. It is never modified after collectObservations has returned it: inferences
+// write to ClusterEvidence.NodeStates and ClusterEvidence.links instead.
 type observed struct {
 	nodes []nodeSignals
 	links linkMatrix
@@ -39,7 +39,7 @@ type nodeSignals struct {
 
 // collectObservations sorts the observations of the capture by node and by link. It skips the
 // responses from the address of a replaced node, which describe another server.
-func (e *Evidence) collectObservations() *observed {
+func (e *ClusterEvidence) collectObservations() *observed {
 	o := &observed{
 		nodes:       make([]nodeSignals, len(e.NodeStates)),
 		failedLinks: make(map[[2]int]bool), unexplainedLinks: make(map[[2]int]bool), seenAlive: make(map[[2]int]bool),
@@ -93,7 +93,7 @@ func (e *Evidence) collectObservations() *observed {
 }
 
 // adoptObservations initializes the states of nodes and links with copies of what was observed.
-func (e *Evidence) adoptObservations() {
+func (e *ClusterEvidence) adoptObservations() {
 	e.observed = e.collectObservations()
 	e.HasLivenessData = e.observed.anyRunning
 	for i, signals := range e.observed.nodes {
@@ -111,7 +111,7 @@ func (e *Evidence) adoptObservations() {
 
 // nodesWithOwnRows returns the nodes that contributed rows to the processor, loglet or settings
 // tables. Only a node itself produces these rows, so they prove that it responded.
-func (e *Evidence) nodesWithOwnRows() (ids []cluster.NodeID) {
+func (e *ClusterEvidence) nodesWithOwnRows() (ids []cluster.NodeID) {
 	if e.Capture.Live == nil {
 		return nil
 	}

@@ -21,7 +21,7 @@ const leaderElectionTimeout = 10 * time.Second
 // requests now.
 const recentApplyWindow = 3 * time.Second
 
-func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *PartitionState {
+func (e *ClusterEvidence) newPartitionState(id cluster.PartitionID, log *logState) *PartitionState {
 	p, epochLeader := &PartitionState{Leader: NoNode}, NoNode
 	restarted := false // whether the last leader has restarted since its election
 	if epoch := e.Capture.Epoch(id); epoch != nil {
@@ -68,14 +68,14 @@ func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *Par
 
 // lacksWorkerRole reports whether a registered node is known to run no replicas. Restate 1.8.1
 // accepts a placement that names such a node.
-func (e *Evidence) lacksWorkerRole(id cluster.NodeID) bool {
+func (e *ClusterEvidence) lacksWorkerRole(id cluster.NodeID) bool {
 	node := e.Node(id)
 	return node != nil && len(node.Roles) > 0 && !node.HasRole(cluster.RoleWorker)
 }
 
 // queriedAllRunning reports whether some of nodes reported the status of their processors, and all
 // others are down.
-func (e *Evidence) queriedAllRunning(nodes []cluster.NodeID) bool {
+func (e *ClusterEvidence) queriedAllRunning(nodes []cluster.NodeID) bool {
 	reported := func(id cluster.NodeID) bool { return e.reportedProcessors[id] }
 	return slices.ContainsFunc(nodes, reported) && !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
 		return !reported(id) && e.Node(id) != nil && e.Node(id).Running != No
@@ -97,13 +97,13 @@ func isAdvancing(p *evidence.ProcessorStatus) bool {
 
 // IsHeadingForGap reports whether a follower that is behind the log needs records that it cannot
 // get: they are on no log server and in no snapshot, or only in a local segment on another node.
-func (e *Evidence) IsHeadingForGap(p *evidence.ProcessorStatus) bool {
+func (e *ClusterEvidence) IsHeadingForGap(p *evidence.ProcessorStatus) bool {
 	return p.ReplayStatus == cluster.ReplayCatchingUp && p.EffectiveMode != cluster.Leader &&
 		e.Durability.Partition(p.Partition).StartOn(p.Node.ID).Possible == No
 }
 
 // applyProcessorStatuses updates p from the statuses that the partition's processors reported.
-func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []evidence.ProcessorStatus) {
+func (p *PartitionState) applyProcessorStatuses(e *ClusterEvidence, id cluster.PartitionID, processors []evidence.ProcessorStatus) {
 	p.AllReplicasQueried, p.CannotStart = true, true
 	newest := cluster.LeaderEpoch(0)
 	electing := false
@@ -157,7 +157,7 @@ func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.Partitio
 
 // mayBeElecting reports whether a processor applied a record, or its node started, so recently that
 // an election may still be in progress.
-func (e *Evidence) mayBeElecting(p *evidence.ProcessorStatus) bool {
+func (e *ClusterEvidence) mayBeElecting(p *evidence.ProcessorStatus) bool {
 	isRecent := func(age time.Duration) bool { return age > 0 && age < leaderElectionTimeout }
 	node := e.Node(p.Node.ID)
 	return isRecent(p.IdleDuration) || node != nil && !node.CrashLooping && isRecent(e.Capture.Observations.Uptime(node.ID))
@@ -184,7 +184,7 @@ func IsReplicaStartOverdue(s *evidence.Capture, id cluster.PartitionID, node clu
 // ReplicaProgress returns the members of a partition's replica set that are active, and those that
 // are on their way: starting, replaying the log, or on a node that started too recently to run
 // them. Replicas that are parked or overdue are in neither list.
-func (e *Evidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp []cluster.NodeID) {
+func (e *ClusterEvidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp []cluster.NodeID) {
 	state, processors := e.PartitionState(id), e.Capture.Live.ProcessorsOf(id)
 	if len(processors) == 0 {
 		return nil, nil

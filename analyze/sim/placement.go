@@ -28,7 +28,7 @@ const maxTieBreakers = 16
 
 // newNodesetSelector returns the selector for the effective nodes configuration, or nil if the
 // default provider is not the replicated one or was not captured.
-func (e *Evidence) newNodesetSelector() *nodesetSelector {
+func (e *ClusterEvidence) newNodesetSelector() *nodesetSelector {
 	provider := e.Capture.Logs.ReplicatedProvider()
 	if provider.Kind != snapshots.Replicated {
 		return nil
@@ -91,36 +91,36 @@ func (selector *nodesetSelector) isAlways(
 
 // The rules by which Restate places new segments and starts new replicas.
 var (
-	ruleLeaderOpensSegment = &Rule{
+	ruleLeaderOpensSegment = &ModelRule{
 		Name: "leader-opens-segment", MeasuredOn: on1712And181,
 		Source: "A new leader sealed the log and opened a segment with itself as the sequencer, although the old one had a write quorum.",
 	}
-	ruleSegmentNeedsSequencer = &Rule{
+	ruleSegmentNeedsSequencer = &ModelRule{
 		Name: "segment-needs-sequencer", MeasuredOn: on181,
 		Source: "A segment with a write quorum and no f-majority took records until the node of its sequencer restarted.",
 	}
-	ruleSequencerFollowsLeader = &Rule{
+	ruleSequencerFollowsLeader = &ModelRule{
 		Name: "sequencer-follows-leader", MeasuredOn: on181,
 		Source: "A leader that was not the sequencer opened a segment within seconds, and took the place of a live member of the nodeset.",
 		Doubt:  "The leader of the partition is about to open a new segment, whose nodeset may include nodes that are down.",
 	}
-	ruleStorageStateOpensSegment = &Rule{
+	ruleStorageStateOpensSegment = &ModelRule{
 		Name: "storage-state-opens-segment", MeasuredOn: on181,
 		Source: "Within 20 s of a change of storage state, logs got new nodesets without a failover. A death alone changed none.",
 	}
-	ruleNodesetIgnoresLiveness = &Rule{
+	ruleNodesetIgnoresLiveness = &ModelRule{
 		Name: "nodeset-ignores-liveness", MeasuredOn: on1712And181,
 		Source: "With one of three log servers read-only and another dead, new segments were placed on the dead one.",
 	}
-	ruleReplicaNeedsRepository = &Rule{
+	ruleReplicaNeedsRepository = &ModelRule{
 		Name: "replica-needs-repository", MeasuredOn: []string{"1.7.12"},
 		Source: "A replica without a store did not start while the snapshot repository was unreachable.",
 	}
-	ruleReplicaReadsSealedSegments = &Rule{
+	ruleReplicaReadsSealedSegments = &ModelRule{
 		Name: "replica-reads-sealed-segments", MeasuredOn: on181,
 		Source: "In one of two trials, a new replica waited for records whose only copies were on dead log servers.",
 	}
-	ruleStuckReplicaStays = &Rule{
+	ruleStuckReplicaStays = &ModelRule{
 		Name: "stuck-replica-stays", MeasuredOn: on181,
 		Source: "Replica sets are chosen among live, active workers, so a replica on a live node stayed although it never started.",
 	}
@@ -131,7 +131,7 @@ var (
 // to become the sequencer. A leader also does so once a member is no longer read-write, unless the
 // new nodeset would be smaller (Restate 1.7, may_improve_params). A captured cluster is assessed by
 // the segment that it has, so only a sequencer that is gone counts there.
-func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *nodesetQuorum) *Rule {
+func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *nodesetQuorum) *ModelRule {
 	e, tail := s.evidence, log.tail()
 	isDown := func(id cluster.NodeID) bool { return e.nodeIndex(id) >= 0 && !c.contains(e.nodeIndex(id)) }
 	state := e.PartitionState(log.partitionID)

@@ -10,47 +10,47 @@ import (
 
 // The rules by which the progress samples and the ingress reads of a capture override the model.
 var (
-	ruleLeaderAdvances = &Rule{
+	ruleLeaderAdvances = &ModelRule{
 		Name: "leader-advances", MeasuredOn: on1712And181,
 		Source: "A leader whose applied LSN grows appends records, reads them back and applies them.",
 	}
-	ruleLeaderStalls = &Rule{
+	ruleLeaderStalls = &ModelRule{
 		Name: "leader-stalls", MeasuredOn: on1712And181,
 		Source: "A record that was stored before the first sample and is not applied in the second blocks all later records.",
 		Doubt:  "A leader does not apply the records of its log, and the capture does not show whether the log is the cause.",
 	}
-	ruleReadsTimeOut = &Rule{
+	ruleReadsTimeOut = &ModelRule{
 		Name: "reads-time-out", MeasuredOn: on1712And181,
 		Source: "A read takes the route of a real request. In 54 of 54 cases, a write failed through an ingress whose read had timed out.",
 		Doubt:  "No read of the partition got a response, but most ingresses could not be asked.",
 	}
-	ruleReadsSkipped = &Rule{
+	ruleReadsSkipped = &ModelRule{
 		Name:   "reads-skipped",
 		Source: "The capture script stops asking a leader through an ingress after a read has timed out.",
 		Doubt:  "The partition was not tested, because a read of another partition with the same leader timed out.",
 	}
-	ruleReadsContradictProgress = &Rule{
+	ruleReadsContradictProgress = &ModelRule{
 		Name:   "reads-contradict-progress",
 		Source: "A leader can apply records that do not come from an ingress, and a slow ingress can exceed the timeout of a read.",
 		Doubt:  "The leader applies records, but reads through most ingresses timed out, and none got a response.",
 	}
-	ruleSequencerUnreached = &Rule{
+	ruleSequencerUnreached = &ModelRule{
 		Name: "sequencer-unreached", MeasuredOn: on181,
 		Source: "Leaders on a node that lost large packets responded to reads, and could not append.",
 		Doubt:  "None of the queried nodes reaches the sequencer of the log, so the capture does not show whether the log accepts records.",
 	}
-	ruleSealOutlastsFault = &Rule{
+	ruleSealOutlastsFault = &ModelRule{
 		Name: "seal-outlasts-fault", MeasuredOn: on1712And181,
 		Source: "In 8 of 9 cases, a leader with a broken or lossy link responded to reads, and opened no segment after a seal.",
 		Doubt:  "The log is sealed, and its leader has a network fault that may keep it from opening a new segment.",
 	}
-	ruleNoSegmentFollows = &Rule{
+	ruleNoSegmentFollows = &ModelRule{
 		Name: "no-segment-follows", MeasuredOn: on181,
 		Source: "A partition with an active leader and a sealed last segment acknowledged no write for 160 s.",
 		Doubt: "The last segment of the log is sealed, and none follows it. " +
 			"No log server that responded has its last records, so Restate may be unable to open the next.",
 	}
-	ruleStallMayEnd = &Rule{
+	ruleStallMayEnd = &ModelRule{
 		Name: "stall-may-end", MayImprove: true,
 		Source: "The cause of an observed outage may be on the leader, and end with its process.",
 		Doubt:  "The partition is unavailable now, and the capture does not show whether another leader would work.",
@@ -60,7 +60,7 @@ var (
 // A verdict is an availability that observations establish, with the rule that derives it. The
 // zero value means that they establish none.
 type verdict struct {
-	rule *Rule
+	rule *ModelRule
 	// available replaces the result of the model if it is Yes or No. Unknown limits that result.
 	available Tristate
 }
@@ -68,7 +68,7 @@ type verdict struct {
 // ObservedAvailability returns Yes if the samples of the capture show that the partition applies
 // records, No if the samples or the reads show that it serves no requests, and Unknown if its
 // availability has to be inferred.
-func (e *Evidence) ObservedAvailability(id cluster.PartitionID) Tristate {
+func (e *ClusterEvidence) ObservedAvailability(id cluster.PartitionID) Tristate {
 	if e.Capture.Progress == nil {
 		return Unknown
 	} else if observed := e.PartitionState(id).observed; observed.rule != nil {
@@ -79,7 +79,7 @@ func (e *Evidence) ObservedAvailability(id cluster.PartitionID) Tristate {
 
 // LeaderProgress returns what the progress samples show of the leader of partition, without the
 // samples of observers in a minority.
-func (e *Evidence) LeaderProgress(partition *snapshots.Partition) evidence.LeaderProgress {
+func (e *ClusterEvidence) LeaderProgress(partition *snapshots.Partition) evidence.LeaderProgress {
 	return e.Capture.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, func(observer cluster.NodeID) bool {
 		return !e.IsInMinority(observer)
 	})
@@ -87,19 +87,19 @@ func (e *Evidence) LeaderProgress(partition *snapshots.Partition) evidence.Leade
 
 // RespondedToRead reports whether partition id responded to a read through an ingress that is not
 // in a minority.
-func (e *Evidence) RespondedToRead(id cluster.PartitionID) bool {
+func (e *ClusterEvidence) RespondedToRead(id cluster.PartitionID) bool {
 	return e.PartitionState(id).leaderResponded
 }
 
 // IsInMinority reports whether node id is on a side of a possible network partition that cannot
 // elect leaders, so that its leaders may have been replaced without its knowledge. It is set only
 // for captures with progress samples or ingress reads.
-func (e *Evidence) IsInMinority(id cluster.NodeID) bool { return e.inMinority[id] }
+func (e *ClusterEvidence) IsInMinority(id cluster.NodeID) bool { return e.inMinority[id] }
 
 // findMinority sets inMinority. A group of connected nodes is no minority if it has a majority of
 // the metadata servers or, with an external metadata store, of the nodes that may be running. It is
 // none either if no other node may be running.
-func (e *Evidence) findMinority() {
+func (e *ClusterEvidence) findMinority() {
 	e.inMinority = make(map[cluster.NodeID]bool)
 	mayRun := e.countNodes(func(n *Node) bool { return n.Running != No })
 	for _, group := range e.ConnectedGroups() {
@@ -114,7 +114,7 @@ func (e *Evidence) findMinority() {
 	}
 }
 
-func (e *Evidence) countNodes(match func(*Node) bool) (count int) {
+func (e *ClusterEvidence) countNodes(match func(*Node) bool) (count int) {
 	for i := range e.NodeStates {
 		if match(&e.NodeStates[i]) {
 			count++
@@ -130,7 +130,7 @@ func (n *Node) hasIngress() bool {
 
 // IngressReads returns the reads of partition id, without those through nodes that are down or have
 // no ingress. A frozen node accepts connections, and another service may listen on the port.
-func (e *Evidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
+func (e *ClusterEvidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
 	return slices.DeleteFunc(slices.Clone(e.Capture.Progress.ReadsOf(id)), func(read evidence.IngressRead) bool {
 		node := e.Node(read.Node)
 		return node == nil || !node.hasIngress()
@@ -139,7 +139,7 @@ func (e *Evidence) IngressReads(id cluster.PartitionID) []evidence.IngressRead {
 
 // isMissedByEveryProbe reports whether other ingresses responded to reads, while neither a read nor
 // an observation shows node id as running. Without an admin node, nothing else shows a dead node.
-func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
+func (e *ClusterEvidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 	othersResponded := false
 	for _, read := range e.Capture.Progress.Reads() {
 		if read.Result == evidence.ReadResponded && read.Node == id {
@@ -153,7 +153,7 @@ func (e *Evidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 
 // nodesThatServedReads returns the nodes that took part in a read that got a response: as its
 // ingress, or as the leader of its partition before and after it.
-func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
+func (e *ClusterEvidence) nodesThatServedReads() map[cluster.NodeID]bool {
 	served := make(map[cluster.NodeID]bool)
 	for _, read := range e.Capture.Progress.Reads() {
 		if read.Result == evidence.ReadResponded {
@@ -170,7 +170,7 @@ func (e *Evidence) nodesThatServedReads() map[cluster.NodeID]bool {
 // the admin role. The link from an ingress to a leader works if a read of that leader got a
 // response. It is broken if a read timed out that succeeded through another ingress. Restate 1.6 has
 // no table that shows links, so there the reads are the only evidence of a broken one.
-func (e *Evidence) inferLinksFromReads() {
+func (e *ClusterEvidence) inferLinksFromReads() {
 	if e.Capture.Progress == nil || e.links == nil {
 		return
 	}
@@ -215,7 +215,7 @@ func (e *Evidence) inferLinksFromReads() {
 
 // applyProgress corrects the states of all partitions by the progress samples and the ingress
 // reads, which outrank the signs in a single sample of the tables.
-func (e *Evidence) applyProgress() {
+func (e *ClusterEvidence) applyProgress() {
 	if e.Capture.Progress == nil {
 		return
 	}
@@ -261,7 +261,7 @@ func (e *Evidence) applyProgress() {
 // open segment of its log, and no segment is known to follow it or to be able to. Its leader stays
 // active meanwhile. The seal alone is no sign: an idle log gets its next segment with the next
 // append, provided that some member still has the last committed record.
-func (e *Evidence) doubtSealedSegments() {
+func (e *ClusterEvidence) doubtSealedSegments() {
 	if !e.HasLivenessData {
 		return
 	}
@@ -299,7 +299,7 @@ type readSummary struct {
 type ingressRoute struct{ ingress, leader cluster.NodeID }
 
 // findHangingRoutes returns the routes on which a read timed out.
-func (e *Evidence) findHangingRoutes() map[ingressRoute]bool {
+func (e *ClusterEvidence) findHangingRoutes() map[ingressRoute]bool {
 	hanging := make(map[ingressRoute]bool)
 	for _, partition := range e.EffectivePartitions {
 		for _, read := range e.Capture.Progress.ReadsOf(partition.ID) {
@@ -311,7 +311,7 @@ func (e *Evidence) findHangingRoutes() map[ingressRoute]bool {
 	return hanging
 }
 
-func (e *Evidence) summarizeReads(id cluster.PartitionID, hanging map[ingressRoute]bool) (sum readSummary) {
+func (e *ClusterEvidence) summarizeReads(id cluster.PartitionID, hanging map[ingressRoute]bool) (sum readSummary) {
 	for _, read := range e.IngressReads(id) {
 		switch read.Result {
 		case evidence.ReadResponded:
@@ -332,7 +332,7 @@ func (e *Evidence) summarizeReads(id cluster.PartitionID, hanging map[ingressRou
 }
 
 // hasBrokenLink reports whether node id is registered, and its link to a running peer is broken.
-func (e *Evidence) hasBrokenLink(id cluster.NodeID) bool {
+func (e *ClusterEvidence) hasBrokenLink(id cluster.NodeID) bool {
 	i := e.nodeIndex(id)
 	for j := range e.links {
 		if i >= 0 && e.isLinkBroken(i, j, false) {
@@ -345,7 +345,7 @@ func (e *Evidence) hasBrokenLink(id cluster.NodeID) bool {
 // findUnreachedNodes returns the running nodes that exchanged data with no observer: every query
 // that an observer sent to the node failed, and so did the node's own queries to its peers. A node
 // that only observers in a minority asked, or none, is not included.
-func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
+func (e *ClusterEvidence) findUnreachedNodes() map[cluster.NodeID]bool {
 	failed := make(map[[2]cluster.NodeID]bool) // by observer and target
 	for i := range e.Capture.Observations {
 		if o := &e.Capture.Observations[i]; o.State == evidence.Offline && !o.FromClient {
@@ -375,7 +375,7 @@ func (e *Evidence) findUnreachedNodes() map[cluster.NodeID]bool {
 
 // doubtAboutLog returns the rule by which the observations of its partition leave log at best
 // unknown, or nil if there is none.
-func (e *Evidence) doubtAboutLog(log *logState) *Rule {
+func (e *ClusterEvidence) doubtAboutLog(log *logState) *ModelRule {
 	if e.Capture.Progress == nil && len(log.sealedOn) == 0 {
 		return nil
 	}

@@ -20,7 +20,7 @@ func improvesByException(before, after []decision) bool {
 
 func TestWithout_NeverImprovesConnectedCluster(t *testing.T) {
 	compared, excepted := 0, 0
-	forEachCapture(t, func(name string, e *Evidence) {
+	forEachCapture(t, func(name string, e *ClusterEvidence) {
 		base := e.Scenarios()
 		if len(base) > 1 || base[0].reachable != nil {
 			return
@@ -55,7 +55,7 @@ func TestWithout_NeverImprovesConnectedCluster(t *testing.T) {
 
 // randomScenario returns a scenario in which each unknown fact of e is decided by chance. The links
 // of a flaky node or of one with clock skew are a single fact, because the fault is in the node.
-func randomScenario(e *Evidence, random *rand.Rand) *Scenario {
+func randomScenario(e *ClusterEvidence, random *rand.Rand) *Scenario {
 	resolve := func(fact *Tristate) {
 		if *fact == Unknown {
 			*fact = tristateOf(random.IntN(2) == 0)
@@ -94,7 +94,7 @@ func randomScenario(e *Evidence, random *rand.Rand) *Scenario {
 func TestScenarios_ExtremesBoundAllBetween(t *testing.T) {
 	const samples = 60
 	checked := 0
-	forEachCapture(t, func(name string, e *Evidence) {
+	forEachCapture(t, func(name string, e *ClusterEvidence) {
 		extremes, random := e.Scenarios(), property.Rand(2)
 		if len(extremes) == 1 {
 			return
@@ -127,7 +127,7 @@ func TestScenarios_ExtremesBoundAllBetween(t *testing.T) {
 
 func TestWhyUnknown_ExplainsExactlyTheUnknownResults(t *testing.T) {
 	explained := 0
-	forEachCapture(t, func(name string, e *Evidence) {
+	forEachCapture(t, func(name string, e *ClusterEvidence) {
 		base := e.Scenarios()
 		for _, set := range failureSets(e) {
 			scenarios := base.Without(set...)
@@ -151,7 +151,7 @@ func TestWhyUnknown_ExplainsExactlyTheUnknownResults(t *testing.T) {
 }
 
 func TestNewEvidence_LeavesObservationsUnchanged(t *testing.T) {
-	forEachCapture(t, func(name string, e *Evidence) {
+	forEachCapture(t, func(name string, e *ClusterEvidence) {
 		raw := slices.Clone(e.Capture.Observations)
 		e = NewEvidence(e.Capture)
 		first := []cluster.NodeID{e.NodeStates[0].ID}

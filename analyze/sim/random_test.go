@@ -23,7 +23,7 @@ type randomCluster struct {
 }
 
 // randomEvidence returns the evidence of a cluster of 8 to 10 nodes that is determined by seed.
-func randomEvidence(t *testing.T, seed uint64) *Evidence {
+func randomEvidence(t *testing.T, seed uint64) *ClusterEvidence {
 	t.Helper()
 	r := randomCluster{Rand: rand.New(rand.NewPCG(seed, 0))}
 	r.nodes = 8 + r.IntN(3)
@@ -95,7 +95,7 @@ func (r randomCluster) configure(s *evidence.Capture) {
 }
 
 // impairNodes changes the inferred state of some kinds of nodes.
-func (r randomCluster) impairNodes(e *Evidence) {
+func (r randomCluster) impairNodes(e *ClusterEvidence) {
 	seed := r.Uint64()
 	for i, kind := range r.kindOf {
 		if r := r.forKind(seed, kind); kind > 0 {
@@ -107,7 +107,7 @@ func (r randomCluster) impairNodes(e *Evidence) {
 }
 
 // breakLinks puts some links in doubt or breaks them: single ones, or all between two kinds.
-func (r randomCluster) breakLinks(e *Evidence) {
+func (r randomCluster) breakLinks(e *ClusterEvidence) {
 	for range r.IntN(4) {
 		from, to, wholeKinds := r.IntN(r.nodes), r.IntN(r.nodes), r.IntN(3) == 0
 		connects, considersAlive := pick(r, No, No, Unknown, Yes), pick(r, No, Unknown, Yes)

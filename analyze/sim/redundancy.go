@@ -20,7 +20,7 @@ func (ss Scenarios) ToleratedFailures(id cluster.LogID) int {
 
 // logRedundancy holds what toleratedFailures needs to know of a component, for all logs.
 type logRedundancy struct {
-	// writers are the log servers that accept records. isWriter marks them in Evidence.NodeStates.
+	// writers are the log servers that accept records. isWriter marks them in ClusterEvidence.NodeStates.
 	writers  *cluster.Pool
 	isWriter []bool
 	// forNewSegments is the number of further failures after which a segment that Restate opens

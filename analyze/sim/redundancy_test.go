@@ -13,7 +13,7 @@ import (
 
 // randomLogCluster returns the evidence of a cluster with random nodesets, in which some nodes are
 // down, read-only, gone or unable to store records.
-func randomLogCluster(t *testing.T, random *rand.Rand) *Evidence {
+func randomLogCluster(t *testing.T, random *rand.Rand) *ClusterEvidence {
 	c := testcluster.Cluster{
 		Seed: random.Uint64(), Nodes: 3 + random.IntN(7), RemovedNodes: random.IntN(2), AbsentNodes: random.IntN(2),
 		Zones: random.IntN(5), NodesetSize: 2 + random.IntN(5), Logs: 10, Segments: 1, SealedEvery: 8,

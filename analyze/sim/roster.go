@@ -21,7 +21,7 @@ type roster struct {
 	allListed  bool
 }
 
-func (e *Evidence) newRoster() *roster {
+func (e *ClusterEvidence) newRoster() *roster {
 	r := &roster{
 		logServers: e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
 		workers:    e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
@@ -45,7 +45,7 @@ type candidate struct {
 	index int // into Evidence.NodeStates
 }
 
-func (e *Evidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (pool candidatePool) {
+func (e *ClusterEvidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (pool candidatePool) {
 	listByLocation := make(map[cluster.Location]int)
 	for i := range e.NodeStates {
 		if !isCandidate(e.NodeStates[i].Node) {
@@ -64,7 +64,7 @@ func (e *Evidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (poo
 
 // sample returns enough of the usable candidates to decide whether they can satisfy replication.
 // Once a location has a node for each copy, its other nodes make no difference. usable is called
-// with indexes into Evidence.NodeStates.
+// with indexes into ClusterEvidence.NodeStates.
 func (pool candidatePool) sample(replication cluster.Replication, usable func(int) bool) (members []cluster.Member) {
 	enough := int(max(replication.Node, replication.Zone, replication.Region))
 	members = make([]cluster.Member, 0, min(enough*len(pool), 16))

@@ -6,10 +6,10 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Rule is a named entry of the model: an inference from observations, a case of the failover
+// A ModelRule is a named entry of the model: an inference from observations, a case of the failover
 // model, or a limit of what a capture can show. The model applies every rule to every release,
 // including those that the rule was not measured on.
-type Rule struct {
+type ModelRule struct {
 	// Name identifies the rule in JSON reports, in kebab case.
 	Name string
 	// Source is the observation or reasoning that the rule rests on.
@@ -32,14 +32,14 @@ var (
 
 // A Reason is a rule that made a result unknown.
 type Reason struct {
-	Rule *Rule
+	Rule *ModelRule
 	// Nodes are the nodes whose state is in doubt, in ascending order. It is nil if the rule is not
 	// about particular nodes.
 	Nodes []cluster.NodeID
 }
 
 // addReason adds rule and nodes to reasons, which has one element for each rule.
-func addReason(reasons []Reason, rule *Rule, nodes ...cluster.NodeID) []Reason {
+func addReason(reasons []Reason, rule *ModelRule, nodes ...cluster.NodeID) []Reason {
 	i := slices.IndexFunc(reasons, func(r Reason) bool { return r.Rule == rule })
 	if i < 0 {
 		i, reasons = len(reasons), append(reasons, Reason{Rule: rule})
@@ -54,12 +54,12 @@ func addReason(reasons []Reason, rule *Rule, nodes ...cluster.NodeID) []Reason {
 
 // A decision is the result that a rule gave during a query.
 type decision struct {
-	rule   *Rule
+	rule   *ModelRule
 	result Tristate
 }
 
 // decide returns result, and attributes it to rule if the query is being traced.
-func (s *Scenario) decide(rule *Rule, result Tristate) Tristate {
+func (s *Scenario) decide(rule *ModelRule, result Tristate) Tristate {
 	if s.decisions != nil {
 		*s.decisions = append(*s.decisions, decision{rule, result})
 	}

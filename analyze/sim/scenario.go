@@ -11,7 +11,7 @@ import (
 // A Scenario is one state of the cluster that fits the evidence, in which every node is either up
 // or down and every link either works or is broken.
 type Scenario struct {
-	evidence        *Evidence
+	evidence        *ClusterEvidence
 	running, voting []bool
 	// reachable[i][j] is whether node i can connect to node j. It is nil if all links work.
 	reachable [][]bool
@@ -320,7 +320,7 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 }
 
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
-// configuration entry is unreadable may be voters too, and so may Evidence.PossibleVoters; the
+// configuration entry is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters; the
 // result is Unknown if that matters.
 func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 	entries, listed := s.evidence.roster.unreadable, s.evidence.roster.allListed
@@ -347,10 +347,10 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 }
 
 // maxVoters returns the largest number of members that the metadata store may have.
-func (e *Evidence) maxVoters() int {
+func (e *ClusterEvidence) maxVoters() int {
 	return len(e.metadataMembers) + len(e.roster.unreadable) + e.maxPossibleVoters
 }
 
 // Evidence returns the evidence that the scenario is based on. After a repair or the removal of
 // nodes, it is a modified copy of the captured evidence.
-func (s *Scenario) Evidence() *Evidence { return s.evidence }
+func (s *Scenario) Evidence() *ClusterEvidence { return s.evidence }

@@ -14,7 +14,7 @@ type Scenarios []*Scenario
 // links are broken, and the optimistic one, in which all of them work. If nothing is uncertain, it
 // returns one scenario. A result that holds in both is assumed to hold in all scenarios between
 // them, which a test checks for the captures of real clusters.
-func (e *Evidence) Scenarios() Scenarios {
+func (e *ClusterEvidence) Scenarios() Scenarios {
 	uncertain := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Running == Unknown || n.Voting == Unknown }) ||
 		slices.ContainsFunc(e.connectivity, func(outgoing []Tristate) bool { return slices.Contains(outgoing, Unknown) })
 	pessimistic := e.newScenario(Yes)
@@ -26,7 +26,7 @@ func (e *Evidence) Scenarios() Scenarios {
 
 // newScenario builds the scenario in which a node runs, and a link works, if its Tristate is at
 // least threshold: Yes gives the pessimistic scenario and Unknown the optimistic one.
-func (e *Evidence) newScenario(threshold Tristate) *Scenario {
+func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
 	s := &Scenario{evidence: e, running: make([]bool, len(e.NodeStates)), voting: make([]bool, len(e.NodeStates)), unmodified: true}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]

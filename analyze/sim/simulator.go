@@ -23,12 +23,12 @@ func (b *Budget) IsSpent() bool { return b.work > maxWork }
 
 // Reserve accounts for count simulations of the whole cluster that e describes, and reports whether
 // they are within the limit.
-func (b *Budget) Reserve(e *Evidence, count int) bool {
+func (b *Budget) Reserve(e *ClusterEvidence, count int) bool {
 	return b.spend(int64(count) * partWork * int64(len(e.NodeStates)+2*(1+e.logCount+len(e.EffectivePartitions))))
 }
 
 // ReserveRepair is like Reserve for one call of [Scenarios.AfterRepair].
-func (b *Budget) ReserveRepair(e *Evidence) bool {
+func (b *Budget) ReserveRepair(e *ClusterEvidence) bool {
 	return b.spend(int64(len(e.NodeStates)*(partWork+len(e.links)) + len(e.EffectivePartitions)*partWork/4))
 }
 
@@ -50,7 +50,7 @@ type Simulator struct {
 
 	// parts has the effect of the baseline on each indexed part. The next lists are indexes into it.
 	parts []Effect
-	// byNode has the parts that depend on each of Evidence.NodeStates, and onAnyNode those that depend
+	// byNode has the parts that depend on each of ClusterEvidence.NodeStates, and onAnyNode those that depend
 	// on too many nodes to list.
 	byNode    [][]int32
 	onAnyNode []int32
@@ -65,7 +65,7 @@ type Simulator struct {
 // A probe observes which nodes the queries of a scenario look at. A nil probe observes nothing.
 type probe struct {
 	looks int
-	// nodes collects indexes into Evidence.NodeStates while isRecording is set.
+	// nodes collects indexes into ClusterEvidence.NodeStates while isRecording is set.
 	nodes       []int
 	isRecording bool
 }

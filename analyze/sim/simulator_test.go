@@ -10,7 +10,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func nodeIDs(e *Evidence) (ids []cluster.NodeID) {
+func nodeIDs(e *ClusterEvidence) (ids []cluster.NodeID) {
 	for i := range e.NodeStates {
 		ids = append(ids, e.NodeStates[i].ID)
 	}

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -25,7 +24,7 @@ func (s *Scenario) canStartReplicaIn(c *component, partition *snapshots.Partitio
 
 // snapshotsReadable reports whether the snapshot repository can supply snapshots of a partition. An
 // overdue snapshot counts as evidence that the repository is unresponsive.
-func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
+func (e *ClusterEvidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 	leader := e.LeaderStatus(id)
 	if late, _ := e.OverdueSnapshot(id); late != nil {
 		return No
@@ -53,7 +52,7 @@ const maxRecordsPastInterval = 1000
 // OverdueSnapshot returns the status of the partition's leader if Restate should have created a
 // newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
 // if snapshots are up to date or the capture is inconclusive.
-func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.ProcessorStatus, records cluster.LSN) {
+func (e *ClusterEvidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.ProcessorStatus, records cluster.LSN) {
 	leader = e.LeaderStatus(id)
 	interval := cluster.LSN(min(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), 1<<32))
 	pause, readable := e.Capture.Live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
@@ -94,7 +93,7 @@ func (e *Evidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.Pro
 
 // LeaderStatus returns the processor status that the leader of a partition reported, or nil if no
 // leader reported one.
-func (e *Evidence) LeaderStatus(id cluster.PartitionID) *evidence.ProcessorStatus {
+func (e *ClusterEvidence) LeaderStatus(id cluster.PartitionID) *evidence.ProcessorStatus {
 	state, processors := e.PartitionState(id), e.Capture.Live.ProcessorsOf(id)
 	for i := range processors {
 		if processors[i].Node.ID == state.Leader {
@@ -117,18 +116,4 @@ func sealedPlacementsAfter(log *logState, applied cluster.LSN) (placements []*sn
 		}
 	}
 	return placements
-}
-
-// SourceLogServers returns, in ascending order, the log servers in the nodesets of the partition's
-// log. A partition that has lost all replicas replays its records from them.
-func (e *Evidence) SourceLogServers(partition *snapshots.Partition) []cluster.NodeID {
-	nodes := make(map[cluster.NodeID]bool)
-	for i := range e.logState(partition.Log).Segments {
-		if placement := e.logState(partition.Log).Segments[i].Placement; e.quorumOf(placement) != nil {
-			for _, id := range placement.Nodeset {
-				nodes[id] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(nodes))
 }

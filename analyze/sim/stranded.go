@@ -22,7 +22,7 @@ type StrandedReplica struct {
 
 // findStranded returns what stops the processor p, or nil if the capture does not show that a
 // segment does.
-func (e *Evidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
+func (e *ClusterEvidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
 	if p.ReplayStatus != cluster.ReplayCatchingUp || p.BrokenReason != "" {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (e *Evidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
 
 // hasMemberBehindSeal reports whether one member has sealed segment after the record lsn, while
 // another has neither that record nor the seal.
-func (e *Evidence) hasMemberBehindSeal(segment *snapshots.Segment, lsn cluster.LSN) bool {
+func (e *ClusterEvidence) hasMemberBehindSeal(segment *snapshots.Segment, lsn cluster.LSN) bool {
 	sealed, behind := false, false
 	for _, row := range e.Capture.Live.LogletWorkers(segment) {
 		hasRecord := row.LocalTail.LSN(segment.BaseLSN) > lsn

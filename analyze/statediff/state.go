@@ -33,7 +33,7 @@ type State struct {
 	// if an operator edits the metadata.
 	Chains map[cluster.LogID]*snapshots.Log
 	// outcomes has the outcome of each rule that ran, by rule id.
-	outcomes map[string]analyze.Outcome
+	outcomes map[string]analyze.RuleResult
 	// untrimmed is the set of the segments that may still hold records.
 	untrimmed *lint.Set
 }
@@ -51,12 +51,12 @@ func StateOf(r *analyze.Result) *State {
 		Facts:     make(analyze.FactTable),
 		Unchecked: r.Coverage.Unchecked,
 		Chains:    make(map[cluster.LogID]*snapshots.Log),
-		outcomes:  make(map[string]analyze.Outcome, len(r.Outcomes)),
+		outcomes:  make(map[string]analyze.RuleResult, len(r.RuleResults)),
 	}
 	for i := range r.Findings {
 		state.Findings = append(state.Findings, RecordOf(&r.Findings[i]))
 	}
-	for _, o := range r.Outcomes {
+	for _, o := range r.RuleResults {
 		state.outcomes[o.Rule] = o
 	}
 	s := r.Snapshot

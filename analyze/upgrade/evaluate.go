@@ -150,9 +150,9 @@ func (e *evaluator) evaluate() {
 	analyze.AssignFingerprints(e.report.lintFindings()...)
 	e.plan()
 	switch {
-	case e.report.Has(Blocker):
+	case e.report.has(Blocker):
 		e.report.Verdict = VerdictNoGo
-	case e.report.Has(Unknown):
+	case e.report.has(Unknown):
 		e.report.Verdict = VerdictUnknown
 	default:
 		e.report.Verdict = VerdictGo
@@ -173,7 +173,7 @@ func (e *evaluator) checkNewerPatches() {
 // checkCompleteness applies Request.RequireComplete. Call it after all other checks, and before
 // adding steps.
 func (e *evaluator) checkCompleteness() {
-	if e.request.RequireComplete && e.report.Has(Undecided) {
+	if e.request.RequireComplete && e.report.has(Undecided) {
 		e.report.add(Unknown, newFinding(upgradeBlockedID, "incomplete", "--require-complete is set, and some checks lack evidence."))
 	}
 }
@@ -218,7 +218,7 @@ func (e *evaluator) reportGate(g *gate, check string, a detection) {
 // reportUnknown reports a gate as unknown if the detection has observations, unless the report
 // already has the same message.
 func (e *evaluator) reportUnknown(check string, a detection, g *gate) {
-	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.OfClass(Unknown), func(f Finding) bool { return f.Title == g.message }) {
+	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.ofClass(Unknown), func(f Finding) bool { return f.Title == g.message }) {
 		e.report.add(Unknown, g.finding(check, a))
 	}
 }
@@ -278,7 +278,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		// resolved by the restarts, or reported by a gate
 		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
 			(e.CanReadSchema(cluster.Exactly(target)) || e.request.To.IsZero()):
-		case p.Outage && e.report.Has(Blocker): // already reported by checkClusterStatus
+		case p.Outage && e.report.has(Blocker): // already reported by checkClusterStatus
 			outage := &e.report.Findings[0]
 			outage.goals = append(outage.goals, goals[i]...) // the rule may know the repair
 		case p.Severity == lint.Error && item.isOptional && !worse:
@@ -293,7 +293,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 	}
 	unchecked := make(map[string][]string) // rule ids, keyed by each document that they lack
-	for _, o := range atTarget.Outcomes {
+	for _, o := range atTarget.RuleResults {
 		if o.State == analyze.Crashed {
 			e.report.CrashedRules = append(e.report.CrashedRules, o.Rule+": "+o.Crash)
 		}
@@ -305,7 +305,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 	}
 	for _, missing := range slices.Sorted(maps.Keys(unchecked)) {
-		e.report.addUndecided(newFinding(upgradeBlockedID, UndecidedRulesGate, wording.Join(unchecked[missing], ", ")), missing)
+		e.report.addUndecided(newFinding(upgradeBlockedID, undecidedRulesGate, wording.Join(unchecked[missing], ", ")), missing)
 	}
 }
 
@@ -352,7 +352,7 @@ func (e *evaluator) evaluateUpgrade() {
 		for i := range e.changes {
 			e.changes[i].Stage = remediation.Change
 		}
-	case e.report.Has(Blocker), e.report.Has(Unknown):
+	case e.report.has(Blocker), e.report.has(Unknown):
 	case !e.CanReadSchema(cluster.Exactly(next)): // partitions might not start on that release
 	default:
 		if !compat.IsSameMinor(e.oldest, next) {
@@ -472,7 +472,7 @@ func (e *evaluator) evaluateRollback() {
 	e.checkKnownFaults(target)
 	e.checkCompleteness()
 	e.schedule(remediation.Repair, (*Finding).preventsGo)
-	if !e.report.Has(Blocker) && !e.report.Has(Unknown) && !e.isComplete() {
+	if !e.report.has(Blocker) && !e.report.has(Unknown) && !e.isComplete() {
 		e.schedule(remediation.Prepare, func(f *Finding) bool { return f.Class == Warning })
 		e.addChange(remediation.Change, e.vqueuesActions(target)...)
 		e.addRestartStep(target)
@@ -629,10 +629,10 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 	trial.request.RollbackTo, trial.report = target, &Report{Running: e.report.Running}
 	trial.checkRollback()
 	switch {
-	case trial.report.Has(Blocker):
-		return fmt.Sprintf("not possible to %v. %s", target, trial.report.OfClass(Blocker)[0].Title), false
-	case trial.report.Has(Unknown):
-		return fmt.Sprintf("unknown for %v. %s", target, trial.report.OfClass(Unknown)[0].Title), false
+	case trial.report.has(Blocker):
+		return fmt.Sprintf("not possible to %v. %s", target, trial.report.ofClass(Blocker)[0].Title), false
+	case trial.report.has(Unknown):
+		return fmt.Sprintf("unknown for %v. %s", target, trial.report.ofClass(Unknown)[0].Title), false
 	case compat.IsSameMinor(target, e.request.To):
 		return fmt.Sprintf("possible to %v", target), true
 	}

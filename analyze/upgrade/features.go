@@ -272,7 +272,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 		case support == compat.Unsupported:
 			g.isBlocker = true
 			g.message = strings.TrimSpace(fmt.Sprintf("Restate %v does not support %v. %s", target, u, u.limit.Consequence))
-			if !slices.ContainsFunc(e.report.OfClass(Blocker), func(f Finding) bool { return f.Gate == g.id }) {
+			if !slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == g.id }) {
 				e.reportGate(&g, check, u.detection)
 			}
 		// the release itself is a blocker

@@ -97,11 +97,11 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 					report, _ := Evaluate("test", s, nil, request)
 					for ; report != nil; report = report.Alternative {
 						changed[place]++
-						isNamed := slices.ContainsFunc(report.OfClass(Unknown), func(f Finding) bool {
+						isNamed := slices.ContainsFunc(report.ofClass(Unknown), func(f Finding) bool {
 							return strings.Contains(f.Title, plainName)
 						})
 						if report.Verdict == VerdictGo || !isNamed {
-							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.OfClass(Unknown))
+							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.ofClass(Unknown))
 						}
 					}
 				}
@@ -165,10 +165,10 @@ func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
 		files[c.file] = c.content
 		report := mustEvaluate(t, files, c.to, c.back)
 		hasReason := func(r *Report) bool {
-			return slices.Contains(findingIDs(r.OfClass(Blocker, Unknown)), c.reason)
+			return slices.Contains(findingIDs(r.ofClass(Blocker, Unknown)), c.reason)
 		}
 		if report.Verdict != c.want || c.reason != "" && (!hasReason(report) || hasReason(without)) {
-			t.Errorf("%+v: %s, blockers %q, unknown %q", c, report.Verdict, findingIDs(report.OfClass(Blocker)), findingIDs(report.OfClass(Unknown)))
+			t.Errorf("%+v: %s, blockers %q, unknown %q", c, report.Verdict, findingIDs(report.ofClass(Blocker)), findingIDs(report.ofClass(Unknown)))
 		}
 	}
 }
@@ -271,9 +271,9 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		reasons := findingIDs(report.OfClass(Blocker, Unknown))
+		reasons := findingIDs(report.ofClass(Blocker, Unknown))
 		if report.Verdict == VerdictGo {
-			reasons = findingIDs(report.OfClass(Undecided))
+			reasons = findingIDs(report.ofClass(Undecided))
 		}
 		if report.Verdict != c.want || c.reason != "" && !slices.Contains(reasons, c.reason) {
 			t.Errorf("%s: %s because of %q, want %s because of %q", name, report.Verdict, reasons, c.want, c.reason)
@@ -309,10 +309,10 @@ func TestUnreportedReplicas_CountsRowsWithoutReplicaSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := slices.ContainsFunc(report.OfClass(Unknown), func(f Finding) bool {
+		if got := slices.ContainsFunc(report.ofClass(Unknown), func(f Finding) bool {
 			return strings.HasSuffix(f.Observed, "fewer rows than replicas for partition 0")
 		}); got != isTooFew {
-			t.Errorf("with replication %v: %+v", s.Partitions.Replication, report.OfClass(Unknown))
+			t.Errorf("with replication %v: %+v", s.Partitions.Replication, report.ofClass(Unknown))
 		}
 	}
 }
@@ -333,7 +333,7 @@ func TestEvaluate_VariableValueIsKnownOnlyFromEnvironment(t *testing.T) {
 		files := singleNodeFiles("1.6.2")
 		files["env-names.txt"], files[c.file] = variable+"\n", c.content
 		report := mustEvaluate(t, files, "1.7", "")
-		if unknown := findingIDs(report.OfClass(Unknown)); report.Verdict != c.want ||
+		if unknown := findingIDs(report.ofClass(Unknown)); report.Verdict != c.want ||
 			slices.Contains(unknown, "option-value-unknown") != (c.want == VerdictUnknown) {
 			t.Errorf("%+v: %s because of %q", c, report.Verdict, unknown)
 		}
@@ -355,11 +355,11 @@ func TestRollback_MeasuredOptionNeedsOwnTest(t *testing.T) {
 		files := singleNodeFiles("1.7.12")
 		files["restate.toml"] = "cluster-name = \"c\"\nexperimental-enable-" + c.option + " = true\n"
 		report := mustEvaluate(t, files, "", c.back)
-		got := slices.ContainsFunc(report.OfClass(Undecided), func(f Finding) bool {
+		got := slices.ContainsFunc(report.ofClass(Undecided), func(f Finding) bool {
 			return strings.Contains(f.Missing, "your own workload") && strings.Contains(f.Title, c.option)
 		})
 		if got != c.want || report.Verdict != VerdictGo {
-			t.Errorf("%+v: %s, undecided is %+v", c, report.Verdict, report.OfClass(Undecided))
+			t.Errorf("%+v: %s, undecided is %+v", c, report.Verdict, report.ofClass(Undecided))
 		}
 	}
 }

@@ -65,28 +65,28 @@ func newFinding(rule, id, title string) Finding {
 	return Finding{Gate: id, Finding: lint.Finding{Rule: rule, Title: title}}
 }
 
-// UndecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
-const UndecidedRulesGate = "rules"
+// undecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
+const undecidedRulesGate = "rules"
 
-// RepeatsStep reports whether the numbered steps of the report say all that f does.
-func (f *Finding) RepeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
+// repeatsStep reports whether the numbered steps of the report say all that f does.
+func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
 
-// IsWeakness reports whether f is a rule's finding that the change does not make worse.
-func (f *Finding) IsWeakness() bool { return f.Gate == "" && f.isOptional }
+// isWeakness reports whether f is a rule's finding that the change does not make worse.
+func (f *Finding) isWeakness() bool { return f.Gate == "" && f.isOptional }
 
-// IsKnownFault reports whether f is about a known fault of a release.
-func (f *Finding) IsKnownFault() bool { return f.Rule == knownFaultID }
+// isKnownFault reports whether f is about a known fault of a release.
+func (f *Finding) isKnownFault() bool { return f.Rule == knownFaultID }
 
 // preventsGo reports whether f is a blocker or an unknown.
 func (f *Finding) preventsGo() bool { return f.Class == Blocker || f.Class == Unknown }
 
-// OfClass returns copies of the findings that have one of the given classes, in report order.
-func (r *Report) OfClass(wanted ...Class) []Finding {
+// ofClass returns copies of the findings that have one of the given classes, in report order.
+func (r *Report) ofClass(wanted ...Class) []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !slices.Contains(wanted, f.Class) })
 }
 
-// Has reports whether a finding has the given class.
-func (r *Report) Has(class Class) bool {
+// has reports whether a finding has the given class.
+func (r *Report) has(class Class) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Class == class })
 }
 

@@ -93,7 +93,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 // cluster status, which have their own golden files.
 func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 	var text strings.Builder
-	for mark, items := range [][]Finding{r.OfClass(Blocker), r.OfClass(Warning), r.OfClass(Unknown)} {
+	for mark, items := range [][]Finding{r.ofClass(Blocker), r.ofClass(Warning), r.ofClass(Unknown)} {
 		for _, item := range items {
 			if item.Gate == "skips-release" || item.Gate == "too-far-back" || mark == 1 && item.Gate == "health" {
 				item.Observed = item.Title // only these messages vary between captures
@@ -105,8 +105,8 @@ func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 			text.WriteString("\n")
 		}
 	}
-	if r.Has(Undecided) {
-		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(findingIDs(r.OfClass(Undecided))), ", "))
+	if r.has(Undecided) {
+		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(findingIDs(r.ofClass(Undecided))), ", "))
 	}
 	if !withProse {
 		return text.String() + strings.TrimRight("  steps: "+facts.OfSteps(r.Steps), " ") + "\n"

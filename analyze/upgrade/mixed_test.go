@@ -48,7 +48,7 @@ func TestEvaluate_OrdersRolesAndWarnsOfMixedReleases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		warnings := findingIDs(slices.DeleteFunc(report.OfClass(Warning), func(f Finding) bool { return f.Rule != knownFaultID }))
+		warnings := findingIDs(slices.DeleteFunc(report.ofClass(Warning), func(f Finding) bool { return f.Rule != knownFaultID }))
 		if fmt.Sprint(idsOf(report.Remaining)) != c.order || fmt.Sprint(warnings) != c.warnings ||
 			len(report.Done)+len(report.Remaining) != len(c.nodes) {
 			t.Errorf("%s: done %v, remaining %v, warnings %v", name, report.Done, report.Remaining, warnings)
@@ -88,7 +88,7 @@ func TestRollback_RuleBookNeedsTrim(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		reasons := findingIDs(report.OfClass(Blocker, Unknown))
+		reasons := findingIDs(report.ofClass(Blocker, Unknown))
 		if report.Verdict != c.want || slices.Contains(reasons, "concurrency-rules") != (c.want != VerdictGo) {
 			t.Errorf("%s: %s because of %q", name, report.Verdict, reasons)
 		}
@@ -105,9 +105,9 @@ func TestUpgrade_BlocksOnlyWeaknessesThatRestartsWorsen(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if report.Verdict != want || !slices.Contains(findingIDs(report.OfClass(Blocker, Warning)), "log-single-copy") {
+		if report.Verdict != want || !slices.Contains(findingIDs(report.ofClass(Blocker, Warning)), "log-single-copy") {
 			t.Errorf("%s: %s, blockers %q, warnings %q", kind, report.Verdict,
-				findingIDs(report.OfClass(Blocker)), findingIDs(report.OfClass(Warning)))
+				findingIDs(report.ofClass(Blocker)), findingIDs(report.ofClass(Warning)))
 		}
 	}
 }
@@ -128,8 +128,8 @@ func TestEvaluate_OlderNodeLacksTablesWithoutFailing(t *testing.T) {
 		}
 		hasGap := slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.LiveConfig })
 		if hasGap != want || s.LacksRows(documents.LiveConfig, 2) != want ||
-			slices.Contains(findingIDs(report.OfClass(Unknown)), "failed-evidence") != want {
-			t.Errorf("%s: gaps %v, failed requests %+v, unknown %+v", release, s.Gaps, s.FailedRequests(), report.OfClass(Unknown))
+			slices.Contains(findingIDs(report.ofClass(Unknown)), "failed-evidence") != want {
+			t.Errorf("%s: gaps %v, failed requests %+v, unknown %+v", release, s.Gaps, s.FailedRequests(), report.ofClass(Unknown))
 		}
 	}
 }

@@ -84,7 +84,7 @@ func upgradeVerdict(r *Report) page.RichText {
 	case VerdictUnknown:
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
-	scope := wording.If(r.Has(Undecided), ", as far as the capture shows")
+	scope := wording.If(r.has(Undecided), ", as far as the capture shows")
 	return page.Join(page.Green.Span("GO"), ": ", subject, " can ", change, scope, ".")
 }
 
@@ -98,7 +98,7 @@ func addUpgradeDetails(p *page.Page, r *Report) {
 		addRollback(p, r)
 	}
 	if r.Verdict != VerdictNoGo || p.ShowAll {
-		addUncheckedGates(p, r.OfClass(Undecided))
+		addUncheckedGates(p, r.ofClass(Undecided))
 	}
 }
 
@@ -106,18 +106,18 @@ func addUpgradeDetails(p *page.Page, r *Report) {
 // change that does not take place, and so need ShowAll.
 func addObstacles(p *page.Page, r *Report) {
 	p.AddBlankLine()
-	for _, item := range r.OfClass(Blocker) {
+	for _, item := range r.ofClass(Blocker) {
 		item.Steps = nil // they are listed below
 		addUpgradeItem(p, page.Red.Span("blocker"), item)
 	}
-	for _, item := range r.OfClass(Unknown) {
+	for _, item := range r.ofClass(Unknown) {
 		item.Steps = nil
 		addUpgradeItem(p, page.Amber.Span("unknown"), item)
 	}
 	p.AddStepsSection("Steps", r.Steps)
-	if p.ShowAll && r.Has(Warning) {
+	if p.ShowAll && r.has(Warning) {
 		p.AddBlankLine()
-		addWarnings(p, r.OfClass(Warning))
+		addWarnings(p, r.ofClass(Warning))
 	}
 }
 
@@ -134,14 +134,14 @@ func addProcedure(p *page.Page, r *Report) {
 	}
 	var warnings []Finding
 	var precautions []string
-	for _, item := range r.OfClass(Warning) {
+	for _, item := range r.ofClass(Warning) {
 		if item.downtime != "" {
 			p.AddLabelled(0, "Downtime:", item.downtime)
 		}
 		if item.precaution != "" {
 			precautions = append(precautions, item.precaution)
 		}
-		isSaidElsewhere := item.downtime != "" || item.precaution != "" || item.RepeatsStep()
+		isSaidElsewhere := item.downtime != "" || item.precaution != "" || item.repeatsStep()
 		if p.ShowAll || !isSaidElsewhere {
 			warnings = append(warnings, item)
 		}
@@ -208,7 +208,7 @@ func addUncheckedGates(p *page.Page, items []Finding) {
 	}
 	var missing []string
 	for _, item := range items {
-		if item.Gate == UndecidedRulesGate && !p.ShowAll {
+		if item.Gate == undecidedRulesGate && !p.ShowAll {
 			missing = append(missing, item.Missing)
 		} else {
 			p.AddItem(2, 0, "", item.Title)
@@ -228,12 +228,12 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	isDetailed := p.ShowAll || item.Class != Warning
 	if item.Gate == "" {
 		p.AddItem(itemIndent, width, word, item.Title, report.RuleTag(&item.Finding))
-	} else if item.IsKnownFault() && !isDetailed {
+	} else if item.isKnownFault() && !isDetailed {
 		p.AddItem(itemIndent, width, word, item.Title, wording.If(item.Issue != "", " (Restate issue #"+item.Issue+")"))
 	} else {
 		p.AddItem(itemIndent, width, word, item.Title, " ", wording.If(p.ShowAll, item.Why))
 	}
-	if item.IsWeakness() && !isDetailed {
+	if item.isWeakness() && !isDetailed {
 		return // its repair is no part of the change
 	}
 	if item.Observed != "" && (isDetailed || item.Gate == "" || item.Pos.File != "") {

@@ -221,7 +221,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
 	e.addChange(remediation.Change, actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do})
-	if hasRedundancy && !e.report.Has(Blocker) {
+	if hasRedundancy && !e.report.has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}
 }

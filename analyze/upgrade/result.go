@@ -34,15 +34,15 @@ func (r *Report) AsResult() *diagnosis.Result {
 	}}
 	result.Capture = r.checked.Capture
 	result.Outcome = r.Outcome()
-	outcomes := map[string]analyze.Outcome{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
+	outcomes := map[string]analyze.RuleResult{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
 	for _, f := range r.Findings {
 		f.Title = classes[f.Class].label + strings.TrimSuffix(f.Title, ".")
 		result.Findings = append(result.Findings, f.Finding)
 		o := outcomes[f.Rule]
-		outcomes[f.Rule] = analyze.Outcome{Rule: f.Rule, Severity: max(o.Severity, f.Severity), State: analyze.Found, Findings: o.Findings + 1}
+		outcomes[f.Rule] = analyze.RuleResult{Rule: f.Rule, Severity: max(o.Severity, f.Severity), State: analyze.Found, Findings: o.Findings + 1}
 	}
 	for _, rule := range slices.Sorted(maps.Keys(outcomes)) {
-		result.Outcomes = append(result.Outcomes, outcomes[rule])
+		result.RuleResults = append(result.RuleResults, outcomes[rule])
 	}
 	result.Problems = analyze.GroupProblems(result.Findings)
 	return result

@@ -144,8 +144,8 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		// all were captured with this restatectl, but some archives omit the file
 		files["capture.json"] = cmp.Or(files["capture.json"], `{"captured_at":"","restatectl_version":"1.7.12"}`)
 		report := mustEvaluate(t, files, c.to, c.back)
-		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(findingIDs(report.OfClass(Blocker)), c.blocker) {
-			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)))
+		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(findingIDs(report.ofClass(Blocker)), c.blocker) {
+			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, findingIDs(report.ofClass(Blocker)))
 		}
 		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == VerdictGo && text != "" {
 			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
@@ -188,9 +188,9 @@ func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "faults-1.8.1-20-rollback-outage")
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
 	report := mustEvaluate(t, files, "1.7", "")
-	if !slices.Equal(findingIDs(report.OfClass(Blocker)), []string{"schema-unreadable"}) ||
-		!slices.ContainsFunc(report.OfClass(Blocker)[0].Steps, func(step actions.Step) bool { return step.Action == actions.StartNewerRelease }) {
-		t.Errorf("%s because of %q:\n%s", report.Verdict, findingIDs(report.OfClass(Blocker)), stepsText(report))
+	if !slices.Equal(findingIDs(report.ofClass(Blocker)), []string{"schema-unreadable"}) ||
+		!slices.ContainsFunc(report.ofClass(Blocker)[0].Steps, func(step actions.Step) bool { return step.Action == actions.StartNewerRelease }) {
+		t.Errorf("%s because of %q:\n%s", report.Verdict, findingIDs(report.ofClass(Blocker)), stepsText(report))
 	}
 }
 
@@ -282,9 +282,9 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			items := report.OfClass(Warning)
+			items := report.ofClass(Warning)
 			if h.isBlocker {
-				items = report.OfClass(Blocker)
+				items = report.ofClass(Blocker)
 			}
 			if i := slices.Index(findingIDs(items), h.id); i >= 0 {
 				return &items[i]
@@ -329,9 +329,9 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
 		report := mustEvaluate(t, files, c.to, c.back)
-		found := slices.ContainsFunc(report.OfClass(Blocker), func(i Finding) bool { return c.want != "" && strings.Contains(i.Title, c.want) })
+		found := slices.ContainsFunc(report.ofClass(Blocker), func(i Finding) bool { return c.want != "" && strings.Contains(i.Title, c.want) })
 		if found != (c.want != "") || (report.Verdict == VerdictNoGo) != found {
-			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.OfClass(Blocker))
+			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.ofClass(Blocker))
 		}
 	}
 }
@@ -364,7 +364,7 @@ func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n[common]\nexperimental-enable-vqueues = true\n"
 	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != VerdictGo {
-		t.Errorf("%q", findingIDs(report.OfClass(Blocker)))
+		t.Errorf("%q", findingIDs(report.ofClass(Blocker)))
 	}
 }
 
@@ -396,7 +396,7 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		to, back, _ := strings.Cut(c.to, "back ")
 		report := mustEvaluate(t, withoutServices(singleNodeFiles(c.running)), strings.TrimSpace(to), back)
 		if text := stepsText(report); report.Verdict != c.want || !strings.Contains(text, c.step) {
-			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, findingIDs(report.OfClass(Blocker)), text)
+			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, findingIDs(report.ofClass(Blocker)), text)
 		}
 	}
 }
@@ -416,8 +416,8 @@ func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
 			for _, r := range []*Report{report, report.Alternative} {
 				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
 					r.To.IsZero() && running > "1.9") &&
-					(r.Verdict == VerdictGo || !slices.Contains(findingIDs(r.OfClass(Unknown)), "unknown-release")) {
-					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, findingIDs(r.OfClass(Unknown)))
+					(r.Verdict == VerdictGo || !slices.Contains(findingIDs(r.ofClass(Unknown)), "unknown-release")) {
+					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, findingIDs(r.ofClass(Unknown)))
 				}
 			}
 		}
@@ -474,7 +474,7 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 	for value, want := range map[string]string{"50": "50 on N1", "1000": "", "24000": ""} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
 		observed := ""
-		for _, warning := range mustEvaluate(t, files, "1.8", "").OfClass(Warning) {
+		for _, warning := range mustEvaluate(t, files, "1.8", "").ofClass(Warning) {
 			if warning.Gate == "invocations-limit" {
 				observed = warning.Observed
 			}
@@ -513,8 +513,8 @@ func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
 		for i, name := range c.names {
 			files[fmt.Sprintf("config/%d/restate.toml", i)] = fmt.Sprintf("cluster-name = \"c\"\nnode-name = %q\n", name)
 		}
-		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(findingIDs(report.OfClass(Undecided)), "options") == c.known {
-			t.Errorf("with those of %q: undecided is %q", c.names, findingIDs(report.OfClass(Undecided)))
+		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(findingIDs(report.ofClass(Undecided)), "options") == c.known {
+			t.Errorf("with those of %q: undecided is %q", c.names, findingIDs(report.ofClass(Undecided)))
 		}
 	}
 }
@@ -536,8 +536,8 @@ func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
-		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(findingIDs(report.OfClass(Undecided)), "options") {
-			t.Errorf("%+v: %q", c.request, findingIDs(report.OfClass(Undecided)))
+		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(findingIDs(report.ofClass(Undecided)), "options") {
+			t.Errorf("%+v: %q", c.request, findingIDs(report.ofClass(Undecided)))
 		}
 	}
 }
@@ -566,7 +566,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := findingIDs(report.OfClass(Blocker)); !slices.Equal(got, want) {
+		if got := findingIDs(report.ofClass(Blocker)); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", capture, got, want)
 		}
 		for _, violation := range invariant.CheckSteps(report.checked.Health, report.Steps) {
@@ -597,7 +597,7 @@ func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 			to, back = "1.6", ""
 		}
 		report, got := mustEvaluate(t, withoutServices(capturedFiles(t, capture)), to, back), ""
-		for _, warning := range report.OfClass(Warning) {
+		for _, warning := range report.ofClass(Warning) {
 			if strings.Contains(strings.ToLower(warning.Title), "restart") {
 				got += warning.Title + ": " + warning.Observed
 			}
@@ -617,8 +617,8 @@ func TestUpgrade_MergesSimilarProblemsIntoOneBlocker(t *testing.T) {
 	files["partition_table.json"] = `{"version":1,"num_partitions":3,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":9}}],
 [1,{"log_id":1,"key_range":{"start":8,"end":20}}],[2,{"log_id":2,"key_range":{"start":19,"end":18446744073709551615}}]]}`
 	report := mustEvaluate(t, files, "1.8", "")
-	if len(report.OfClass(Blocker)) != 1 || !strings.HasSuffix(report.OfClass(Blocker)[0].Title, "(restate-lint check lists 1 more)") {
-		t.Errorf("%+v", report.OfClass(Blocker))
+	if len(report.ofClass(Blocker)) != 1 || !strings.HasSuffix(report.ofClass(Blocker)[0].Title, "(restate-lint check lists 1 more)") {
+		t.Errorf("%+v", report.ofClass(Blocker))
 	}
 }
 
@@ -646,11 +646,11 @@ func TestRollback_DeclarationTriggersItsGate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := findingIDs(report.OfClass(Blocker)); !slices.Equal(got, want) {
+		if got := findingIDs(report.ofClass(Blocker)); !slices.Equal(got, want) {
 			t.Errorf("--uses %s: the blockers are %q, want %q", declared, got, want)
 		}
-		if warns := slices.Contains(findingIDs(report.OfClass(Warning)), "kafka-clusters"); warns != (declared == "kafka-clusters") {
-			t.Errorf("--uses %s: the warnings are %q", declared, findingIDs(report.OfClass(Warning)))
+		if warns := slices.Contains(findingIDs(report.ofClass(Warning)), "kafka-clusters"); warns != (declared == "kafka-clusters") {
+			t.Errorf("--uses %s: the warnings are %q", declared, findingIDs(report.ofClass(Warning)))
 		}
 	}
 }
@@ -676,10 +676,10 @@ func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
 		e.report.checked = &diagnosis.Result{Health: e.status}
 		e.status.RedundancyIncomplete = isIncomplete
 		e.checkClusterStatus()
-		warns := slices.ContainsFunc(e.report.OfClass(Warning), func(f Finding) bool {
+		warns := slices.ContainsFunc(e.report.ofClass(Warning), func(f Finding) bool {
 			return strings.Contains(f.Title, "too large to simulate")
 		})
-		if warns != isIncomplete || e.report.Has(Blocker) {
+		if warns != isIncomplete || e.report.has(Blocker) {
 			t.Errorf("the simulation is incomplete: %t, got %+v", isIncomplete, e.report)
 		}
 	}

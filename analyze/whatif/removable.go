@@ -50,7 +50,7 @@ type RemovalReport struct {
 	JointRemoval *JointRemoval `json:"-"`
 	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
 	Undecided []analyze.UndecidedPart `json:"undecided"`
-	Gaps      []analyze.Gap           `json:"gaps"`
+	Gaps      []analyze.ListedGap     `json:"gaps"`
 }
 
 // A NodeRemoval is the verdict on removing one node, with its blockers and steps.

@@ -23,7 +23,7 @@ type ReplicationReport struct {
 	// Partitions is nil if no worker is registered.
 	Partitions *NodeSelection          `json:"partitions"`
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
-	Gaps       []analyze.Gap           `json:"gaps"`
+	Gaps       []analyze.ListedGap     `json:"gaps"`
 }
 
 // A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.

@@ -234,7 +234,7 @@ func (p *plan) check(capture load.Capture) (*analyze.Result, error) {
 		return nil, err
 	}
 	result := p.suppressor.Check(snapshot, p.file.EnabledRules(nil), cluster.Release{})
-	for _, outcome := range result.Outcomes {
+	for _, outcome := range result.RuleResults {
 		if outcome.State == analyze.Crashed {
 			return nil, fmt.Errorf("the rule %s crashed: %s", outcome.Rule, outcome.Crash)
 		}

@@ -41,25 +41,25 @@ func TestWorstExitCode(t *testing.T) {
 }
 
 func TestExitCodeFor_Findings(t *testing.T) {
-	outcome := func(state analyze.OutcomeState) analyze.Outcome { return analyze.Outcome{Rule: "r", State: state} }
+	outcome := func(state analyze.RuleState) analyze.RuleResult { return analyze.RuleResult{Rule: "r", State: state} }
 	tests := []struct {
 		name            string
 		failOn          lint.Severity
 		requireComplete bool
 		// highest unsuppressed severity; a suppressed error is always present
 		worst  lint.Severity
-		states []analyze.OutcomeState
+		states []analyze.RuleState
 		want   exitCode
 	}{
-		{"nothing", lint.Note, true, 0, []analyze.OutcomeState{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, exitOK},
+		{"nothing", lint.Note, true, 0, []analyze.RuleState{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, exitOK},
 		{"below the threshold", lint.Error, false, lint.Warning, nil, exitOK},
 		{"at the threshold", lint.Warning, false, lint.Warning, nil, exitFindings},
 		{"above the threshold", lint.Note, false, lint.Error, nil, exitFindings},
 		{"never", severityNever, false, lint.Error, nil, exitOK},
-		{"undecided", lint.Error, false, 0, []analyze.OutcomeState{analyze.Undecided}, exitOK},
-		{"undecided where all is required", lint.Error, true, 0, []analyze.OutcomeState{analyze.Undecided}, exitUnknown},
-		{"an error outranks undecided rules", lint.Error, true, lint.Error, []analyze.OutcomeState{analyze.Undecided}, exitFindings},
-		{"crashed", severityNever, true, lint.Error, []analyze.OutcomeState{analyze.Undecided, analyze.Crashed}, exitCrashed},
+		{"undecided", lint.Error, false, 0, []analyze.RuleState{analyze.Undecided}, exitOK},
+		{"undecided where all is required", lint.Error, true, 0, []analyze.RuleState{analyze.Undecided}, exitUnknown},
+		{"an error outranks undecided rules", lint.Error, true, lint.Error, []analyze.RuleState{analyze.Undecided}, exitFindings},
+		{"crashed", severityNever, true, lint.Error, []analyze.RuleState{analyze.Undecided, analyze.Crashed}, exitCrashed},
 	}
 	for _, test := range tests {
 		result := &diagnosis.Result{
@@ -70,7 +70,7 @@ func TestExitCodeFor_Findings(t *testing.T) {
 			result.Findings = append(result.Findings, lint.Finding{Severity: test.worst})
 		}
 		for _, state := range test.states {
-			result.Outcomes = append(result.Outcomes, outcome(state))
+			result.RuleResults = append(result.RuleResults, outcome(state))
 		}
 		criteria := analyze.Criteria{FailOn: test.failOn, RequireComplete: test.requireComplete}
 		result.Decide(diagnosis.Criteria{Criteria: criteria})

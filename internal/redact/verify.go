@@ -97,7 +97,7 @@ func plannedActions(r *diagnosis.Result) []actions.Kind {
 // pseudonyms back to the original names.
 func reportLines(report *diagnosis.Result, originals *strings.Replacer) (lines []string) {
 	// input that was not read is not copied either
-	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.Gap) bool { return gap.Cause == documents.Skipped })
+	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.ListedGap) bool { return gap.Cause == documents.Skipped })
 	content, _ := json.Marshal(diagnosis.NewResultJSON(report)) // always encodable
 	var result any
 	_ = json.Unmarshal(content, &result) // just encoded, so it is valid

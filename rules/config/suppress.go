@@ -158,7 +158,7 @@ func (a *Suppressor) recordOutcomes(result *diagnosis.Result) {
 			if e.coversRuleAndCapture(rule.ID, string(result.Name)) {
 				e.captureChecked = true
 				e.inconclusive = e.inconclusive ||
-					!slices.ContainsFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.Rule == rule.ID && isDecided(o.State) })
+					!slices.ContainsFunc(result.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == rule.ID && isDecided(o.State) })
 			}
 		}
 	}
@@ -208,7 +208,7 @@ func suppress(f *lint.Finding, entries []*trackedSuppression) *lint.Suppression 
 }
 
 // isDecided reports whether a rule reached a conclusion, which includes being not applicable.
-func isDecided(state analyze.OutcomeState) bool {
+func isDecided(state analyze.RuleState) bool {
 	return state != analyze.Undecided && state != analyze.Crashed
 }
 

@@ -138,11 +138,11 @@ func newFinding(rule string, segment uint32, node string) lint.Finding {
 // A fakeCapture stands for a capture on which the rules report findings. The other rules end in state.
 type fakeCapture struct {
 	name     string
-	state    analyze.OutcomeState
+	state    analyze.RuleState
 	findings []lint.Finding
 }
 
-func newCapture(name string, state analyze.OutcomeState, findings ...lint.Finding) fakeCapture {
+func newCapture(name string, state analyze.RuleState, findings ...lint.Finding) fakeCapture {
 	return fakeCapture{name, state, findings}
 }
 
@@ -263,7 +263,7 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 - {rule: "*", entity: "**/segment/1/**", capture: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
 `)
-	states := rapid.SampledFrom([]analyze.OutcomeState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
+	states := rapid.SampledFrom([]analyze.RuleState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
 	property.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 4).Draw(t, "snapshots")
 		var checked []func() fakeCapture
@@ -313,9 +313,9 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	if got := r.Findings[0].Suppressed; got == nil || *got != want {
 		t.Errorf("got %+v", got)
 	}
-	at := slices.IndexFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.Rule == "trim-gap" })
-	if r.Outcomes[at].State != analyze.Suppressed {
-		t.Errorf("the rule is %s", r.Outcomes[at].State)
+	at := slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == "trim-gap" })
+	if r.RuleResults[at].State != analyze.Suppressed {
+		t.Errorf("the rule is %s", r.RuleResults[at].State)
 	}
 }
 

@@ -121,7 +121,7 @@ func checkWorstIsNamed(r *diagnosis.Result) []string {
 func checkFaultsAreFindings(r *diagnosis.Result, selected []*lint.Rule) (violations []string) {
 	for _, rule := range selected {
 		checks, _ := rule.WithModel.(diagnosis.Checks)
-		isUndecided := slices.ContainsFunc(r.Outcomes, func(o analyze.Outcome) bool { return o.Rule == rule.ID && o.State == analyze.Undecided })
+		isUndecided := slices.ContainsFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == rule.ID && o.State == analyze.Undecided })
 		for i := range r.Health.Conditions {
 			if c := &r.Health.Conditions[i]; c.Kind.IsFault() && !isUndecided && checks.OnFault[c.Kind] != nil &&
 				!slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Fault.Kind == string(c.Kind) }) {

@@ -69,7 +69,7 @@ func (s *Summary) Add(result *Result) {
 			s.Note++
 		}
 	}
-	for _, o := range result.Outcomes {
+	for _, o := range result.RuleResults {
 		switch o.State {
 		case Undecided:
 			s.Undecided++
@@ -95,15 +95,15 @@ type Result struct {
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
 	// unknown.
 	CapturedAt time.Time
-	Documents  []Document
-	Gaps       []Gap
+	Documents  []ListedDocument
+	Gaps       []ListedGap
 	// Coverage says what was read from loose files, and what the nodeset check lacks.
 	Coverage Coverage
 	// Outcome says whether the capture meets Criteria. Decide sets both.
 	Outcome  outcome.Outcome
 	Criteria Criteria
-	// Outcomes has one entry for every selected rule, sorted by rule id.
-	Outcomes []Outcome
+	// RuleResults has one entry for every selected rule, sorted by rule id.
+	RuleResults []RuleResult
 	// Findings is sorted by descending severity, then by rule and subject.
 	Findings []lint.Finding
 	// Problems groups the unsuppressed findings by root cause. Outages come first, then problems by
@@ -121,8 +121,8 @@ type Result struct {
 	grouper grouper
 }
 
-// A Document identifies one document of a capture and its source file.
-type Document struct {
+// A ListedDocument identifies one document of a capture and its source file.
+type ListedDocument struct {
 	Kind   string         `json:"kind"` // the metadata key, such as "pp_epoch_0"
 	Source text.Untrusted `json:"source"`
 	// SHA256 is the hash of the source in hexadecimal. It is empty until HashSources is called.
@@ -131,8 +131,8 @@ type Document struct {
 	Version uint32 `json:"version"`
 }
 
-// A Gap is a document, or a part of one, that was not captured or could not be read.
-type Gap struct {
+// A ListedGap is a documents.Gap in the form that reports list.
+type ListedGap struct {
 	Kind   string         `json:"kind,omitempty"`
 	Source text.Untrusted `json:"source,omitempty"`
 	Reason string         `json:"reason"`
@@ -144,29 +144,29 @@ type Gap struct {
 }
 
 // IsUnreadable reports whether input was supplied but could not be read, for damage or otherwise.
-func (g Gap) IsUnreadable() bool { return g.Damaged || g.Cause.PreventsReading() }
+func (g ListedGap) IsUnreadable() bool { return g.Damaged || g.Cause.PreventsReading() }
 
-// An OutcomeState classifies the result of running one rule on one capture.
-type OutcomeState string
+// A RuleState classifies the result of running one rule on one capture.
+type RuleState string
 
-// The possible states of an Outcome.
+// The possible states of a RuleResult.
 const (
-	Passed        OutcomeState = "passed"
-	Found         OutcomeState = "found"
-	Undecided     OutcomeState = "undecided"
-	NotApplicable OutcomeState = "not applicable"
-	Suppressed    OutcomeState = "suppressed"
-	Crashed       OutcomeState = "crashed"
+	Passed        RuleState = "passed"
+	Found         RuleState = "found"
+	Undecided     RuleState = "undecided"
+	NotApplicable RuleState = "not applicable"
+	Suppressed    RuleState = "suppressed"
+	Crashed       RuleState = "crashed"
 )
 
-// OutcomeStates lists all states in display order.
-var OutcomeStates = []OutcomeState{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
+// RuleStates lists all states in display order.
+var RuleStates = []RuleState{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
 
-// An Outcome is the result of running one rule on one capture.
-type Outcome struct {
+// A RuleResult is the result of running one rule on one capture.
+type RuleResult struct {
 	Rule     string
 	Severity lint.Severity
-	State    OutcomeState
+	State    RuleState
 	// Findings counts the rule's findings, including the suppressed ones.
 	Findings   int
 	Suppressed int
