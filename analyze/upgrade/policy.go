@@ -50,6 +50,9 @@ func (e *evaluator) checkClusterStatus() {
 	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
 	switch has := e.restartObstacles(); {
 	case e.upgradeEndsOutage:
+		item.goals = nil // they are the change itself
+		item.downtime = "The cluster has an outage now, which this upgrade ends. " + verdict.Explanation
+		e.report.add(Warning, item)
 	case has[health.CurrentOutage], has[health.DataAtRisk], len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0:
 		item.Observed = verdict.Caveats
 		e.report.add(Blocker, item)

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 )
 
 // Printable formats an upgrade report: the verdict, and then either what to do before, during and
@@ -209,15 +210,32 @@ func addUncheckedGates(p *page.Page, items []Finding) {
 	var missing []string
 	for _, item := range items {
 		if item.Gate == undecidedRulesGate && !p.ShowAll {
-			missing = append(missing, item.Missing)
+			if input := describeInput(documents.Kind(item.Missing)); !slices.Contains(missing, input) {
+				missing = append(missing, input)
+			}
 		} else {
 			p.AddItem(2, 0, "", item.Title)
 			p.AddLabelled(4, "missing:", item.Missing)
 		}
 	}
 	if len(missing) > 0 {
-		p.AddItem(2, 0, "", "Rules that need ", strings.Join(missing, ", "), ".")
+		p.AddItem(2, 0, "", "Whether there are errors in ", wording.JoinOr(missing), ".")
 	}
+}
+
+// describeInput names the part of a cluster that documents of the given kind show.
+func describeInput(kind documents.Kind) string {
+	switch {
+	case kind == documents.ClusterMarker:
+		return "the data directories (capture with --data-dir)"
+	case kind == documents.SnapshotRepository:
+		return "the snapshot repository (capture with --snapshots)"
+	case kind == documents.ServerConfigs:
+		return "the configuration files (capture with --server-config)"
+	case kind.IsLive():
+		return "the live state that the capture lacks"
+	}
+	return "the metadata that the capture lacks"
 }
 
 // addUpgradeItem adds a finding after the word for its class. The evidence and the source of a warning

@@ -186,7 +186,7 @@ func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.
 	switch {
 	case fault.Affects(target):
 		e.report.SaferRelease = fmt.Sprintf("Choose %v instead. %s", latest, reason)
-	case compat.IsSameMinor(e.newest, fault.Fixed):
+	case compat.IsSameMinor(e.newest, fault.Fixed) && e.CanReadSchema(cluster.Exactly(latest)):
 		e.report.SaferRelease = fmt.Sprintf("Upgrade to %v first. %s", latest, reason)
 	}
 }

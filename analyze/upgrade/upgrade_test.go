@@ -176,7 +176,7 @@ func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "compact-schema")
 	files["metadata/nodes_config.json"] = strings.Replace(files["metadata/nodes_config.json"], `"1.8.1"`, `"1.7.12"`, 1)
 	report := mustEvaluate(t, files, "1.8", "")
-	if report.Verdict != VerdictGo || !strings.Contains(stepsText(report), "Restart N8 with Restate 1.8.1.") ||
+	if report.Verdict != VerdictGo || !strings.Contains(stepsText(report), "Restart n2 (N8) with Restate 1.8.1.") ||
 		report.Alternative.Verdict != VerdictNoGo {
 		t.Errorf("%s\n%s\nor %s", report.Verdict, stepsText(report), report.Alternative.Verdict)
 	}

@@ -207,3 +207,9 @@
   edit: [{files: bifrost_config.json, replace: '(node\\":|node: )2', with: '${1}3'}]
   exit: [0]
   says: ['Downtime: Restarting [^.]*\. The cluster lacks redundancy: logs 0-3 cannot spare a log server']
+
+# 1.7.12 could not read the schema registry, and only 1.8.1 ended the outage.
+- run: upgrade --to 1.8 ../health/captures/faults-1.8.1-20-rollback-outage.txtar
+  exit: [0]
+  json: {safer_release: null}
+  says: [has an outage now]
