@@ -271,7 +271,7 @@ func sayUnderReplicated(st *Status, c *Condition) message.Message {
 	case c.Cause == causeUndetectedLoss:
 		return st.format("{nodes} {has|have} lost log data, so some records are under-replicated.", c, "")
 	}
-	return st.format("Some records are under-replicated, because their copies on {nodes} are missing.", c, "")
+	return st.format("The copies of some records on {nodes} are missing.", c, "")
 }
 
 var sayRecordsLost = say("The {log|logs} of {partition} {has|have} lost records.")

@@ -229,8 +229,8 @@ var catalog = []definition{
 	// the other documents.
 	{
 		kind: actions.RecaptureNodes, phase: phaseInvestigate, isPassive: true,
-		do: "Check a full capture, because the nodes may have changed since nodes_config was exported. " +
-			"Continue here only if it has the same findings.",
+		do: "The nodes may have changed since nodes_config was exported, so check a full capture and follow its report. " +
+			"If you cannot, export nodes_config again and recheck before you go on.",
 		command: checkCaptureCommand,
 
 		isDone: areNodesCurrent,
@@ -571,7 +571,7 @@ var catalog = []definition{
 		do:      "Start {any} with its existing data directory: {that|one of them} is enough to end the outage.",
 		warning: neverEmptyWarning,
 
-		vary: appendIf(hasOtherNodes, "Then start the rest."), effect: effects(restoresOtherNodes, leavesOutcomeOpen),
+		vary: varyStartAny, effect: effects(restoresOtherNodes, leavesOutcomeOpen),
 	},
 	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
 	{
@@ -1110,7 +1110,7 @@ var catalog = []definition{
 	{
 		kind: actions.RemoveMetadataMember, phase: phaseDrain,
 		check: "Check that the other members of the metadata store are online. " +
-			"If not, stop here and check a full capture: this step could break the quorum.",
+			"If not, bring them back first: this step could break the quorum.",
 		checkCommand: statusCommand,
 		do:           "Remove {nodes} from the metadata store.",
 		command:      "restatectl metadata-server remove-node {ids}",

@@ -195,7 +195,7 @@ func (m *simulator) interruption(state *clusterState, downtime actions.Downtime)
 
 // warning describes the effect of the step's downtime in state, or returns nil if there is none. If
 // the repair of other nodes would reduce the effect, the warning begins with that advice.
-func (m *simulator) warning(state *clusterState, step *actions.Step) (warning message.Message) {
+func (m *model) warning(state *clusterState, step *actions.Step) (warning message.Message) {
 	downtime := step.Downtime
 	e, nodes := m.status.Evidence(), m.nodesTakenDown(state, downtime)
 	if len(nodes) == 0 {
@@ -212,7 +212,7 @@ func (m *simulator) warning(state *clusterState, step *actions.Step) (warning me
 	}
 	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
 		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
-	} else if others := m.repairableNodes(state.progress, downtime); len(others) > 0 &&
+	} else if others := excluding(m.repairableNodes(state.progress, downtime), m.lostDisks); len(others) > 0 &&
 		m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
 		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.")
 	}

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -65,6 +66,9 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	isSeal := slices.Contains(checks, actions.MembersAreUp)
 	if isSeal || slices.Contains(checks, actions.NodesAreUp) {
 		clause := "all nodes are up"
+		if excused := filter(m.status.NodesWith(health.UnderReplicated), m.isMarkedEmpty); len(excused) > 0 {
+			clause += " (apart from " + wording.JoinAnd(excused) + ")"
+		}
 		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
 			clause = "no further node is down"
 		}
@@ -85,6 +89,13 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	}
 	sentences = message.New("Check that {}. "+otherwise, strings.Join(clauses, ", and that "))
 	return sentences, message.Verbatim(strings.Join(commands, "; "))
+}
+
+// isMarkedEmpty reports whether a registered node has a storage state in which it serves no records,
+// and no earlier step has brought its disk back. Such a node is not expected to run.
+func (m *model) isMarkedEmpty(id cluster.NodeID) bool {
+	node := m.nodes().Get(id)
+	return node != nil && !node.Removed && node.StorageState.HoldsNoData() && !slices.Contains(m.restoredDisks, id)
 }
 
 // unrepaired returns the action that takes the place of a step whose precondition cannot be established.

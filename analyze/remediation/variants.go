@@ -29,14 +29,18 @@ func instructionIf(applies func(*message.Args) bool, instruction message.Templat
 	}
 }
 
-// appendIf returns the variant that extends the instruction for some arguments.
-func appendIf(applies func(*message.Args) bool, sentences message.Template) variant {
-	return func(_ *definition, _ *model, args *message.Args) message.Message {
-		if applies(args) {
-			return args.Expand(sentences)
-		}
+// varyStartAny names the nodes that are started once the outage has ended.
+func varyStartAny(_ *definition, _ *model, args *message.Args) message.Message {
+	others := message.Nodes(excluding(args.OtherNodes, args.Nodes)...)
+	switch {
+	case !hasOtherNodes(args):
 		return nil
+	case len(others.Nodes) == 0:
+		return message.New("Then start the rest.")
+	case hasSeveralNodes(args):
+		return others.Format("Then start the rest, and {nodes}.")
 	}
+	return others.Format("Then start {nodes}.")
 }
 
 func hasNoNodes(args *message.Args) bool      { return len(args.Nodes) == 0 }

@@ -3,6 +3,7 @@ package whatif
 import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -42,5 +43,22 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case !removesNodes:
 		return health.Yes, "the change takes no node or role that the cluster depends on."
 	}
-	return health.Yes, "nothing depends on " + nameServers(r.Status, nodes[RemovalSafe][:len(r.Nodes)]...) + "."
+	safe := nodes[RemovalSafe][:len(r.Nodes)]
+	return health.Yes, "nothing depends on " + nameServers(r.Status, safe...) + "." + r.describeAbsent()
+}
+
+// describeAbsent returns a space and a sentence if some nodes of r are not registered, and otherwise
+// "". A server with a similar name may run under another id, and the yes is not about that server.
+func (r *RemovalReport) describeAbsent() string {
+	var absent []cluster.NodeID
+	for i := range r.Nodes {
+		if r.Nodes[i].Class != cluster.Registered {
+			absent = append(absent, r.Nodes[i].Node)
+		}
+	}
+	if len(absent) == 0 {
+		return ""
+	}
+	return message.Nodes(absent...).Format(
+		" {nodes} {has|have} already left the cluster, so stop no server for {this id|these ids}.").String()
 }

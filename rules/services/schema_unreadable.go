@@ -41,7 +41,7 @@ func checkSchemaUnreadable(pass *diagnosis.Pass) {
 		f.Actions = actions.List{{Kind: actions.StartNewerRelease}}
 		if pass.Target().IsZero() && len(incompatible) < len(inspect.RegisteredNodes(pass)) {
 			f.Severity = lint.Warning
-			f.Actions = advice.NewRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", wording.JoinAnd(incompatible))
+			f.Actions = advice.NewRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", incompatible)
 			f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",
 				wording.JoinAnd(incompatible), release)
 		}

@@ -155,7 +155,7 @@
     'captures.0.findings.#(rule=="partition-not-working").caused_by.#(%"nodeset-removed-node@*")#|#': 1
     'captures.0.plan.#(action=="diagnose-partition-start")': null
   says: [no copy left without N2]
-  never: [one copy left, records are under-replicated]
+  never: [one copy left, records are under-replicated, copies of some records]
 - run: check --all single-copy-member-removed.tar.gz
   exit: [1]
   says: [segment 0_0 without N2]

@@ -161,3 +161,19 @@
 - run: check ../health/network/two-nodes-one-copy.txtar
   exit: [1]
   says: ['would cause an outage\. The metadata store has only two members']
+
+# N4 is disabled and stopped, so a check that all nodes are up could never pass.
+- run: check ../exports/removed-node-1.7.12/3-disabled/metadata
+  exit: [1]
+  says: ['all nodes are up \(apart from N4\)']
+
+# N4 was removed long ago, and its segments are trimmed. A yes must not read as leave to stop a server.
+- run: removable N4 ../../../../snapshots/examples/healthy.tar.gz
+  exit: [0]
+  says: ['N4 has already left the cluster']
+
+# N1 is dead. Without its disk, it cannot get healthy before N3 has its role back.
+- run: check ../health/gray/no-log-server-role-2-n1-dead.txtar
+  exit: [1]
+  says: ['(?s)disk of N1 is gone.*Add log-server']
+  never: ['(?s)disk of N1 is gone.*get N1 healthy']
