@@ -24,7 +24,7 @@ func ReadTables(source *text.Source, content []byte, from int) (tables []*Table,
 	if !mayHaveTable(content[from:]) {
 		return nil, true
 	}
-	r := &tableReader{source: source}
+	r := &tableReader{source: source, isCounted: make(map[*Table]bool)}
 	offset := from
 	for line := range bytes.Lines(content[from:]) {
 		if r.cellLines > maxCellLines {
@@ -39,6 +39,12 @@ func ReadTables(source *text.Source, content []byte, from int) (tables []*Table,
 		g.partial = true
 	}
 	r.endTable()
+	for _, t := range r.tables {
+		// Only the last line of `logs describe` tells whether it has shown all segments.
+		if t.Command == LogsDescribeExtra && !r.isCounted[t] {
+			t.Partial = true
+		}
+	}
 	return r.tables, offset == len(content)
 }
 
@@ -65,6 +71,9 @@ type tableReader struct {
 
 	nodesVersion uint64 // from the last title of a node list
 	filtered     bool   // the last command printed only some rows
+
+	ended     *Table          // the last table, until a command, a row count or another table follows
+	isCounted map[*Table]bool // a row count followed the table
 }
 
 // A grid is a table whose cells are still split into lines.
@@ -162,18 +171,18 @@ func (r *tableReader) readOtherLine(line word) {
 		r.filtered = true
 	} else if strings.Contains(line.text, "restatectl ") || promptPattern().MatchString(line.text) {
 		r.filtered = filterPattern().MatchString(losslessPipePattern().ReplaceAllString(line.text, ""))
+		r.ended = nil
 		if g != nil {
 			g.interrupted = true
 		}
-	} else if g == nil || g.interrupted {
+	} else if g != nil && g.interrupted {
 		return
 	} else if count := rowCountPattern().FindStringSubmatch(line.text); count != nil {
-		g.partial = g.partial || count[1] != strconv.Itoa(len(g.rows)-1)
-		r.endTable()
+		r.readRowCount(count[1], func(rows, total int) bool { return rows == total })
 	} else if shown := shownCountPattern().FindStringSubmatch(line.text); shown != nil {
-		total, _ := strconv.Atoi(shown[2]) // nine digits always fit
-		g.partial = g.partial || shown[1] != shown[2] || len(g.rows)-1 < total
-		r.endTable()
+		r.readRowCount(shown[2], func(rows, total int) bool { return shown[1] == shown[2] && rows >= total })
+	} else if g == nil {
+		return
 	} else if first, _, _ := strings.Cut(line.text, " "); elisionPattern().MatchString(first) ||
 		!g.detached && idPattern().MatchString(first) { // omitted rows, or a row that cannot be split
 		g.partial = true
@@ -181,6 +190,20 @@ func (r *tableReader) readOtherLine(line word) {
 	if g != nil {
 		g.detached = true
 	}
+}
+
+// readRowCount ends the current table, unless its bottom border has done so, and marks it as partial
+// if isComplete rejects its number of rows. digits is the total that restatectl printed below it.
+func (r *tableReader) readRowCount(digits string, isComplete func(rows, total int) bool) {
+	r.endTable()
+	t := r.ended
+	if t == nil {
+		return
+	}
+	total, _ := strconv.Atoi(digits) // nine digits always fit
+	t.Partial = t.Partial || !isComplete(len(t.Rows), total)
+	r.isCounted[t] = true
+	r.ended = nil
 }
 
 // readPanic adds a table for the message with which `replicated-loglet info` panics, if line has it.
@@ -201,6 +224,7 @@ func (r *tableReader) markPartial() {
 // startTable ends the current table, and makes g the current one.
 func (r *tableReader) startTable(g *grid, columns int) {
 	r.endTable()
+	r.ended = nil
 	g.partial, g.widths, r.grid = r.filtered, make([]int, columns), g
 }
 
@@ -252,6 +276,7 @@ func (r *tableReader) endTable() {
 	t.Command = recognize(t.Columns)
 	if t.Command != "" {
 		r.tables = append(r.tables, t)
+		r.ended = t
 	}
 }
 

@@ -62,3 +62,28 @@ func TestReadTables_SameRowsAtEveryWidthAndStyle(t *testing.T) {
 		}
 	}
 }
+
+func TestReadTables_RowCountDecidesInEveryStyle(t *testing.T) {
+	const plain = "  IDX  LOGLET-ID  EFF-NODESET  PARAMS\n  0    0_0        [N1]         {}\n"
+	const bordered = `╭─────┬───────────┬─────────────┬────────╮
+│ IDX ┆ LOGLET-ID ┆ EFF-NODESET ┆ PARAMS │
+╞═════╪═══════════╪═════════════╪════════╡
+│ 0   ┆ 0_0       ┆ [N1]        ┆ {}     │
+╰─────┴───────────┴─────────────┴────────╯
+`
+	for _, table := range []string{plain, bordered} {
+		for footer, want := range map[string]bool{
+			"---\n1/1 segments shown.\n":  false,
+			"---\n1/40 segments shown.\n": true,
+			"---\n2/2 segments shown.\n":  true,
+			"":                            true,
+			"$ restatectl logs describe 1\n1/1 segments shown.\n": true,
+		} {
+			content := []byte(table + footer)
+			tables, _ := pasted.ReadTables(text.FromBytes("", content), content, 0)
+			if len(tables) != 1 || tables[0].Partial != want {
+				t.Errorf("want one table with Partial = %t in\n%s", want, content)
+			}
+		}
+	}
+}
