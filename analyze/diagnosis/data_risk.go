@@ -6,8 +6,11 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A dataLoss is what a condition shows about the loss of data. Greater values take precedence.
@@ -66,6 +69,24 @@ func assessDataLoss(status *health.Status) dataLoss {
 	return loss
 }
 
+// possibleRecordHolders returns ids without the nodes that are known to be in no nodeset of an
+// untrimmed segment.
+func possibleRecordHolders(s *snapshots.Snapshot, ids []cluster.NodeID) []cluster.NodeID {
+	if !s.IsFullyCaptured(documents.BifrostConfig) {
+		return ids
+	}
+	isLocal := func(segment snapshots.Segment) bool { return segment.Kind == snapshots.Local }
+	for log := range s.Logs.All() {
+		if slices.ContainsFunc(log.Segments, isLocal) { // the metadata does not say where it is stored
+			return ids
+		}
+	}
+	index := noderefs.Find(s, func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
+	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
+		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
+	})
+}
+
 // describeDataLoss answers whether data that is at risk has been lost. It returns "" if no data is
 // at risk, or if the sentence of a condition has the answer.
 func describeDataLoss(status *health.Status) string {
@@ -75,6 +96,9 @@ func describeDataLoss(status *health.Status) string {
 	down := lists.Filter(status.NodesWith(health.NodesDown), func(id cluster.NodeID) bool {
 		return !slices.Contains(status.LostDisks, id)
 	})
+	if len(down) > 0 {
+		down = possibleRecordHolders(status.Evidence().Capture.Snapshot, down)
+	}
 	switch loss := assessDataLoss(status); {
 	case loss == lossStated:
 		return ""

@@ -306,6 +306,7 @@
 # N5 exits on the volume of the removed N3, and the capture has no server log. An empty volume worked.
 - run: check never-started-node-must-keep-data.tar.gz
   exit: [1]
+  never: ['last copy']
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
 
