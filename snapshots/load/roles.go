@@ -142,14 +142,18 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 }
 
 // isFailedOutput reports whether the file name, which starts with head, is named like JSON and has
-// what restatectl leaves when an export fails: nothing, null, or an error message.
+// what a failed export leaves: nothing, null, or an error message. That message may also come from
+// the shell, kubectl or a proxy.
 func isFailedOutput(name string, head []byte) bool {
 	if path.Ext(name) != ".json" {
 		return false
 	}
 	content := bytes.TrimSpace(head)
-	return len(content) == 0 || string(content) == "null" || bytes.HasPrefix(content, []byte("Error"))
+	return len(content) == 0 || string(content) == "null" || errorMessagePattern().Match(content)
 }
+
+// errorMessagePattern matches how prose, colored text and HTML begin, and JSON cannot.
+var errorMessagePattern = text.LazyRegexp(`^(?:[<\x1b]|/?[A-Za-z][\w/.-]*[: ])`)
 
 // mayBeText reports whether the file name, whose signature gave it the role r, is worth reading as
 // text. named is set for a path argument, whose name decides nothing.
