@@ -173,3 +173,37 @@ func TestCheck_AllRoutesNameTheSameAbsentMembers(t *testing.T) {
 		compare("names", "describe")
 	})
 }
+
+func TestCheck_UnselectedColumnIsNoFaultOfTheCluster(t *testing.T) {
+	m := moment{members: make([]memberState, 3), logs: [][][]int{{{1, 2, 3}, {1, 2, 3}}}}
+	const voter = `"has_metadata_server_role":true,"metadata_server_state":"member","has_ingress_role":true,`
+	tables := strings.ReplaceAll(m.nodeRows(), `"storage_state"`, voter+`"storage_state"`) + m.segmentRows(2)
+	t.Chdir(t.TempDir())
+	twoDocuments{"t.json": tables}.writeTo(t, "all")
+	mustExit(t, "check all/t.json", 0)
+	for _, column := range []string{
+		"segment_index", "loglet_id", "sequencer", "replication", "nodeset",
+		"has_admin_role", "has_log_server_role", "storage_state", "metadata_server_state",
+	} {
+		twoDocuments{"t.json": strings.ReplaceAll(tables, `"`+column+`"`, `"other"`)}.writeTo(t, column)
+		mustExit(t, "check "+column+"/t.json", 3)
+	}
+}
+
+func TestCheck_ErrorOfAnyToolIsAFailedExport(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for content, want := range map[string]int{
+		"sh: restatectl: not found\n":             3,
+		"error: unable to upgrade connection\n":   3,
+		"\x1b[31mError:\x1b[0m no node responded": 3,
+		"<html>502 Bad Gateway</html>":            3,
+		`{"name": "app"}`:                         0,
+		"// a comment\n{}":                        0,
+		"\ufeff[]":                                0,
+		"42":                                      0,
+	} {
+		files := twoDocuments{"nodes.json": content, "logs.json": content, "restate.toml": "cluster-name = \"a\"\n"}
+		files.writeTo(t, "prod")
+		mustExit(t, "check prod", want)
+	}
+}

@@ -3,7 +3,6 @@ package evidence
 import (
 	"bytes"
 	"cmp"
-	"maps"
 	"slices"
 
 	"restate-lint/snapshots"
@@ -32,7 +31,7 @@ func (r *Reader) Capture() *Capture {
 	})
 	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
 	if s.Live != nil {
-		supplement.Tables = slices.Collect(maps.Values(s.Live.cachedResults))
+		supplement.Tables = s.Live.mirroringTables()
 	}
 	for _, marker := range s.Markers {
 		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)

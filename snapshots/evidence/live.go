@@ -44,6 +44,7 @@ type LiveState struct {
 	rejectingWrites map[cluster.NodeID]bool // log servers that reject writes
 	versions        map[documents.Kind]*ReportedVersion
 	cachedResults   map[*documents.Document]*snapshots.CachedTable
+	isSelected      map[resultColumn]bool    // for each required column, whether any row has it
 	otherRowCount   int                      // rows of cached metadata and settings
 	settingGroups   map[string]*settingGroup // by setting name; shared by all nodes
 	progress        Progress                 // becomes Snapshot.Progress
@@ -56,6 +57,7 @@ var emptyLiveState = new(LiveState)
 func newLiveState() *LiveState {
 	return &LiveState{
 		versions:      make(map[documents.Kind]*ReportedVersion),
+		isSelected:    make(map[resultColumn]bool),
 		cachedResults: make(map[*documents.Document]*snapshots.CachedTable),
 	}
 }

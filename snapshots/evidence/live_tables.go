@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -231,6 +232,35 @@ func (l *LiveState) cachedTableFor(c *rowCells, version cluster.Version) *snapsh
 	return m
 }
 
+// A resultColumn is a column of one query result.
+type resultColumn struct {
+	result *documents.Document
+	name   string
+}
+
+// requireColumns records that the row has values in the named columns if the query selected them.
+func (l *LiveState) requireColumns(c *rowCells, names ...string) {
+	for _, name := range names {
+		column := resultColumn{c.document, name}
+		if !l.isSelected[column] {
+			l.isSelected[column] = c.hasColumn(name)
+		}
+	}
+}
+
+// mirroringTables returns, in no particular order, the query results that can stand in for a
+// metadata document. That excludes a query that left out a required column, because its rows would
+// read as nodes without a role, or as segments without a nodeset.
+func (l *LiveState) mirroringTables() []*snapshots.CachedTable {
+	tables := maps.Clone(l.cachedResults)
+	for column, isSelected := range l.isSelected {
+		if !isSelected {
+			delete(tables, column.result)
+		}
+	}
+	return slices.Collect(maps.Values(tables))
+}
+
 // seenByColumn is the column that `restate-lint capture` adds to the table nodes to identify the
 // queried node.
 const seenByColumn = "seen_by"
@@ -252,6 +282,13 @@ func (l *LiveState) addNode(c *rowCells) bool {
 	l.Nodes = append(l.Nodes, NodeStatus{rowRef: c.rowRef, ID: id.ID, Generation: id.Generation, State: state, configVersion: version})
 	if c.hasColumn("has_worker_role") { // the table node_state has no metadata columns
 		l.cachedTableFor(c, version).AddNode(id, &c.Row, c.Pos())
+		l.requireColumns(c, "has_admin_role", "has_log_server_role")
+		if c.Cell("has_log_server_role").Bool() {
+			l.requireColumns(c, "storage_state")
+		}
+		if c.Cell("has_metadata_server_role").Bool() {
+			l.requireColumns(c, "metadata_server_state")
+		}
 	}
 	return true
 }
@@ -261,6 +298,9 @@ func (l *LiveState) addSegment(c *rowCells) bool {
 	l.recordVersion(documents.BifrostConfig, c, version)
 	if !c.hasColumn("base_lsn") || !c.hasColumn("kind") {
 		return true
+	}
+	if c.hasColumn("replication") { // the server could decode the parameters
+		l.requireColumns(c, "segment_index", "loglet_id", "sequencer", "nodeset")
 	}
 	if err := l.cachedTableFor(c, version).AddSegment(&c.Row, c.number, c.offset); err != nil {
 		c.addError(text.Truncate(err.Error(), 200))
