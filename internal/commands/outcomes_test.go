@@ -270,6 +270,28 @@ func TestGoldenCheck_FolderInSeriesIsAnInput(t *testing.T) {
 	}
 }
 
+func TestGoldenCheck_OtherClusterDoesNotHideFailedExport(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	for _, c := range []struct{ arguments, exported, failed string }{
+		{"us/...", "us/west/2026-12-02", "us/2026-12-02"},
+		{"eu/... us/...", "eu/2026-12-02", "us/2026-12-02"},
+		{"eu/... us/...", "eu/2026-12-01", "us/2026-12-02"},
+		{"./... us/...", "eu/2026-12-02", "us/2026-12-02"},
+	} {
+		t.Chdir(t.TempDir())
+		for _, cluster := range []string{"eu", "us", "us/west"} {
+			healthy.writeTo(t, cluster+"/2026-12-01")
+		}
+		mustExit(t, "golden accept "+c.arguments, 0)
+		mustExit(t, "golden check "+c.arguments, 0)
+		healthy.writeTo(t, c.exported)
+		twoDocuments{}.writeTo(t, c.failed)
+		if out := mustExit(t, "golden check "+c.arguments, 3); !strings.Contains(out, "1 not compared") {
+			t.Errorf("%v:\n%s", c, out)
+		}
+	}
+}
+
 func TestGoldenCheck_DamagedExportIsNoDifference(t *testing.T) {
 	healthy, _, _ := readExports(t)
 	t.Chdir(t.TempDir())
