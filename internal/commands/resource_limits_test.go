@@ -104,7 +104,8 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 		for i := range 180 {
 			nodeset = append(nodeset, fmt.Sprint(10+180*log+i))
 		}
-		rows = append(rows, fmt.Sprintf(`{"log_id":%d,"base_lsn":1,"kind":"replicated","replication":"2","nodeset":"%s"}`, log, strings.Join(nodeset, ",")))
+		rows = append(rows, fmt.Sprintf(`{"log_id":%d,"segment_index":0,"loglet_id":"%[1]d_0","base_lsn":1,`+
+			`"kind":"replicated","sequencer":"N1:1","replication":"2","nodeset":"%s"}`, log, strings.Join(nodeset, ",")))
 	}
 	for name, files := range map[string]map[string]string{
 		"partitions without an epoch": {
