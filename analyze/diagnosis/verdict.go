@@ -209,11 +209,14 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 		switch {
 		case s.kind == health.SinglePointOfFailure: // the reason for the critical nodes
 			s.rank = rankConsequence
+		case s.kind == health.NotAssessed && r.Capture.Pasted != nil && worst.Severity == lint.Error:
+			s.rank = rankConsequence // after "1 ERROR:", it would read as that error
 		case s.kind == health.FaultTolerant && worst.Severity == lint.Error:
 			s.rank = rankConsequence
 			s.isDetail = true
 		}
-		if s.kind == health.NodesDown && status.Service == health.Outage {
+		isNodeFault := s.kind == health.NodesDown || s.kind.IsImpairment()
+		if isNodeFault && status.Service == health.Outage {
 			continue // the plan names these nodes, and precedes their findings
 		}
 		for f := range r.Unsuppressed {

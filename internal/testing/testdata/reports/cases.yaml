@@ -177,3 +177,8 @@
   exit: [1]
   says: ['(?s)disk of N1 is gone.*Add log-server']
   never: ['(?s)disk of N1 is gone.*get N1 healthy']
+
+# The output in Restate issue #3081. The error is the absent member, and not the missing document.
+- run: check ../../../../snapshots/evidence/pasted/testdata/issue-3081.txt
+  exit: [1]
+  says: ['1 ERROR: nodesets reference N3']
