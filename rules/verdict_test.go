@@ -158,7 +158,7 @@ func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
 				continue
 			}
 			for _, m := range s.Nodes.Members(segment.Placement.Nodeset) {
-				if m.Class == cluster.Removed || m.Class == cluster.Unknown || m.State == cluster.StorageDisabled || m.WasNeverLogServer() {
+				if m.Class.MayBeRemoved() || m.Class == cluster.Unknown || m.State == cluster.StorageDisabled || m.WasNeverLogServer() {
 					absent = append(absent, m.Node)
 				}
 			}
@@ -239,8 +239,10 @@ func checkNothingIsPrintedTwice(t *testing.T, r *diagnosis.Result) bool {
 	for _, detail := range details {
 		withCommand := 0 // different steps can have the same command
 		for _, step := range steps {
-			if step.Command != nil && strings.HasSuffix(detail[1], " "+step.Command.String()+"\n") {
-				withCommand++
+			for _, command := range []string{step.PreconditionCommand.String(), step.Command.String()} {
+				if command != "" && strings.HasSuffix(detail[1], " "+command+"\n") {
+					withCommand++
+				}
 			}
 		}
 		if strings.Count(report, detail[1]) > max(1, withCommand) {
