@@ -22,7 +22,7 @@ var flagValues = map[string]string{
 	"survey": "", "replication": "PROPERTY",
 	"documents": "", "nodes": "", "logs": "", "partitions": "", "services": "", "log": "ID", "loglet": "ID",
 	"dir": "DIR", "only": "all|new|gone", "key": "KEY,...", "allow-new-errors": "", "prune": "",
-	"keep": "KIND,...", "names": "FILE", "finding": "FINDING",
+	"keep": "KIND,...", "names": "FILE",
 	"address": "URL,...", "server-config": "FILE", "data-dir": "DIR", "snapshots": "LOCATION", "server-log": "FILE",
 	"ingress-port": "PORT", "no-ingress-reads": "",
 }

@@ -66,13 +66,13 @@ func TestProgress_SurvivesRedaction(t *testing.T) {
 	for name, part := range map[string]string{
 		"large-packets-short-backlog": "observed for partitions 2 and 4",
 		"only-admin-dead":             "observed for partition 0",
-		"broken-link-1.6.2":           "send client requests only to N1",
+		"broken-link-1.6.2":           "(N1). Test requests through",
 	} {
 		redacted := filepath.Join(t.TempDir(), "redacted.tar")
 		if code, _, stderr := runCLI(t, nil, "redact", "--output", redacted, extractProgressCapture(t, name, bytes.Clone)); code != 0 {
 			t.Fatalf("%s: exit code %d: %s", name, code, stderr)
 		}
-		assertPrints(t, []string{"check", redacted}, part)
+		assertPrints(t, []string{"check", "--all", redacted}, part)
 	}
 }
 

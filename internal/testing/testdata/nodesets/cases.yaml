@@ -28,12 +28,12 @@
 - run: diff id-reused-empty-disk/before-documents.tar.gz id-reused-empty-disk/after-documents.tar.gz
   exit: [1]
   json:
-    'findings.#(fingerprint=="node-id-reused@node/N3/part/segments").affected.count': 12
+    'findings.#(fingerprint=="nodeset-removed-node@node/N3").affected.count': 12
     'findings.#(kind=="resolved")': null
 - run: diff id-reused-empty-disk/before.tar.gz id-reused-empty-disk/after.tar.gz
   exit: [1]
   json:
-    'findings.#(fingerprint=="node-id-reused@node/N3/part/segments").kind': new
+    'findings.#(fingerprint=="nodeset-removed-node@node/N3").id_registered_again': true
     'findings.#(kind=="resolved")': null
     'events.#(fact=="data")': null
 - run: check id-reused-empty-disk/after.tar.gz
