@@ -9,9 +9,9 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// TrimPoint returns the highest LSN of log that capture s shows as trimmed, or 0 if there is none.
+// TrimPoint returns the highest LSN of log that is known to be trimmed, or 0 if there is none.
 // A segment leaves the chain once its last LSN is trimmed, so the first base LSN is evidence too.
-func TrimPoint(s *evidence.Capture, log *snapshots.Log) cluster.LSN {
+func TrimPoint(log *snapshots.Log) cluster.LSN {
 	if log == nil || log.Head() == nil {
 		return 0
 	}

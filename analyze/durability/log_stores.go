@@ -118,7 +118,7 @@ func inspectLogStores(s *evidence.Capture) LogStores {
 func inspectLog(
 	s *evidence.Capture, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
 ) {
-	trimPoint := TrimPoint(s, log)
+	trimPoint := TrimPoint(log)
 	lacksOlder := make(map[cluster.NodeID]bool)
 	sequencers := make(map[cluster.GenerationalNodeID]bool) // of the segments so far
 	for i := range log.Segments {

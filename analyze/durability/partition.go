@@ -95,7 +95,7 @@ func (m *Model) newPartition(
 	}
 	p.Tail, p.LeftLocalLog = p.findTail(), p.hasLeftLocalLog()
 	p.readSnapshot()
-	trimPoint := TrimPoint(m.capture, log)
+	trimPoint := TrimPoint(log)
 	if trimPoint > 0 {
 		p.Trimmed = p.newHole(Range{cluster.OldestLSN, trimPoint}, true)
 	}

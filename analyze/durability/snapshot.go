@@ -103,7 +103,7 @@ func (p *Partition) isStuckStarting(replica evidence.ProcessorStatus) bool {
 // isOutdated reports whether the status of a replica is older than the last trim: an active replica
 // cannot be behind the trim point. Admin nodes cache statuses for seconds, but not trim points.
 func (p *Partition) isOutdated(replica *evidence.ProcessorStatus) bool {
-	return replica.ReplayStatus == cluster.ReplayActive && replica.LastAppliedLSN < TrimPoint(p.model.capture, p.Log)
+	return replica.ReplayStatus == cluster.ReplayActive && replica.LastAppliedLSN < TrimPoint(p.Log)
 }
 
 // hasDefectiveSnapshot reports whether the captured repository shows that the newest snapshot is

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -176,16 +177,10 @@ func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Me
 	return nil
 }
 
-// varyNodeNumbers fills in the values for force-node-id.
-func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Message {
-	numbers := make([]uint32, len(args.Nodes))
-	for i, id := range args.Nodes {
-		numbers[i] = uint32(id)
-	}
-	if args.Text = wording.JoinAnd(numbers); hasSeveralNodes(args) {
-		args.Text += " respectively"
-	}
-	return nil
+// formatNodeNumbers returns the values for force-node-id: "4", or "4 and 5 respectively".
+func formatNodeNumbers(ids []cluster.NodeID) string {
+	numbers := lists.Map(ids, func(id cluster.NodeID) uint32 { return uint32(id) })
+	return wording.JoinAnd(numbers) + wording.If(len(ids) > 1, " respectively")
 }
 
 // varyMetadataRole covers the voters that cannot register their roles without a quorum, and the
@@ -252,7 +247,7 @@ func varyCheckAgain(a *definition, m *model, args *message.Args) message.Message
 
 // varyStartRemovedNode fills in the ids, and spares the step if a simple start may be enough.
 func varyStartRemovedNode(a *definition, m *model, args *message.Args) message.Message {
-	varyNodeNumbers(a, m, args)
+	args.Text = formatNodeNumbers(args.Nodes)
 	if started := excluding(m.repaired, m.restoredDisks); len(started) > 0 {
 		args.OtherNodes = started
 		a.do = "Only if {other nodes} did not come back: start " + fromOldDiskInstruction

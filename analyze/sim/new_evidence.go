@@ -99,7 +99,7 @@ func (e *ClusterEvidence) findVoters() {
 
 func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
 	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Capture.Live.NodesWithSealedTail(log)}
-	state.trimPoint, state.sequencerRuns = durability.TrimPoint(e.Capture, log), e.sequencerRuns(state.tail())
+	state.trimPoint, state.sequencerRuns = durability.TrimPoint(log), e.sequencerRuns(state.tail())
 	sequencer := e.Node(state.tail().Sequencer.ID)
 	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.HasRole(cluster.RoleLogServer)
 	inBackoff := e.Capture.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {

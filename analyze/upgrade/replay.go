@@ -98,7 +98,7 @@ func (e *evaluator) logsWithRuleBook(version cluster.Version) (never, partly []c
 		log := e.Logs.Get(partition.Log)
 		var trimPoint cluster.LSN
 		if log != nil {
-			trimPoint = durability.TrimPoint(e.Capture, log)
+			trimPoint = durability.TrimPoint(log)
 		}
 		isPastRecord := func(p evidence.ProcessorStatus) bool {
 			return version > 0 && p.RuleBookVersion == version && p.LastAppliedLSN != cluster.InvalidLSN && p.LastAppliedLSN <= trimPoint

@@ -50,7 +50,7 @@ func reportTrimGap(pass *diagnosis.Pass, p *durability.Partition) {
 // covers.
 func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predicate, lint.Finding) {
 	s, model, gap := pass.Capture, pass.Health.Evidence().Durability, p.Trimmed
-	trimmed := trimPointEvidence(pass, p.Log)
+	trimmed := trimPointEvidence(p.Log)
 	says := lint.Predicate{One: "cannot be rebuilt on another node", Many: "cannot be rebuilt on another node"}
 	f := lint.Finding{
 		Subject:  lint.Subject{Partition: &p.ID},
@@ -100,7 +100,7 @@ func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predica
 }
 
 // trimPointEvidence returns the position that shows how far a trimmed log was trimmed.
-func trimPointEvidence(pass *diagnosis.Pass, log *snapshots.Log) lint.Evidence {
+func trimPointEvidence(log *snapshots.Log) lint.Evidence {
 	head := log.Head().BaseLSN
 	if point := log.TrimPoint; point.LSN >= max(head, cluster.OldestLSN) {
 		return references.RelatedTrimPoint(log, point, "")

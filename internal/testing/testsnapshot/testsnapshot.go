@@ -81,7 +81,9 @@ type Dumper struct {
 }
 
 // WriteLine appends a line, formatted as by fmt.Sprintf.
-func (d *Dumper) WriteLine(format string, values ...any) { fmt.Fprintf(d, format+"\n", values...) }
+func (d *Dumper) WriteLine(format string, values ...any) {
+	_, _ = fmt.Fprintf(d, format+"\n", values...) // writing to memory cannot fail
+}
 
 // FormatPos renders a position as source:line:column.
 func (d *Dumper) FormatPos(at text.Position) string {
