@@ -15,6 +15,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testpath"
 )
 
 // twoDocuments returns the export of a cluster with 5 nodes and 24 logs. In every tenth cluster,
@@ -116,6 +117,14 @@ func BenchmarkYearOfCaptures(b *testing.B) {
 	}
 	b.Setenv("GOMAXPROCS", "2")
 	program := restateLint(b)[0]
+	b.Run("one capture", func(b *testing.B) {
+		capture := testpath.Module("snapshots/examples/outage.tar.gz")
+		comparison{
+			subject:   command{program, "check", "--fail-on", "never", capture},
+			reference: command{baseline, "check", "--fail-on", "never", capture},
+			maxTime:   1.1,
+		}.run(b)
+	})
 	b.Run("check", func(b *testing.B) {
 		captures := writeArchives(b, 10_000, fullCapture)
 		comparison{
