@@ -370,7 +370,7 @@ func TestCopyButtons(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	do(t, tab, chromedp.Evaluate[any](`navigator.clipboard.writeText = async text => { document.title = text }; 0`))
 	do(t, tab, chromedp.Click(chromedp.CSS(".remediation .copy")))
-	if got := do(t, tab, chromedp.Title()); !strings.HasPrefix(got, "restatectl snapshots create") {
+	if got := do(t, tab, chromedp.Title()); !strings.HasPrefix(got, `restatectl sql "SELECT`) {
 		t.Errorf("copied %q", got)
 	}
 	do(t, tab, chromedp.Click(chromedp.CSS(".subtitle .copy")))
