@@ -40,6 +40,6 @@ func (s *Capture) setPartialMetadata() {
 		Loglets:       s.Pasted.Loglets(),
 		Presence:      s.Pasted.Presence,
 		HasAllNodes:   s.Pasted.HasAllNodes(),
-		LacksNodesets: s.Pasted.LacksNodesets,
+		LacksNodesets: s.Pasted.LacksNodesets || s.Pasted.OmitsOlderSegments(),
 	}
 }

@@ -36,6 +36,8 @@ type Output struct {
 
 	loglets map[cluster.LogletID]*snapshots.Loglet
 	absent  map[cluster.NodeID]snapshots.Presence // nodes that restatectl itself reported as absent
+	// hasChain holds the logs that are in a table of all their segments.
+	hasChain map[cluster.LogID]bool
 	// ineffective holds the nodeset members that `logs describe` omits from the effective nodeset.
 	ineffective map[cluster.NodeID]bool
 
@@ -95,6 +97,7 @@ func (o *Output) Add(t *Table) {
 	if o.loglets == nil {
 		o.loglets, o.absent, o.nodes = map[cluster.LogletID]*snapshots.Loglet{}, map[cluster.NodeID]snapshots.Presence{}, map[cluster.NodeID]Node{}
 		o.ineffective = make(map[cluster.NodeID]bool)
+		o.hasChain = make(map[cluster.LogID]bool)
 	}
 	switch t.Command {
 	case Status, NodesList, SQLNodes, LogServers:
@@ -102,11 +105,22 @@ func (o *Output) Add(t *Table) {
 	case LogsList, LogsDescribeExtra, SQLLogs, LogletInfo:
 		o.LacksNodesets = o.LacksNodesets || t.Partial && t.Command != LogletInfo
 		for _, row := range t.Rows {
-			o.addLogletRow(t.Source, row)
+			o.addLogletRow(t, row)
 		}
 	case LogsDescribe:
 		o.HasEffectiveNodesets = true
 	}
+}
+
+// OmitsOlderSegments reports whether the tables show a later segment of some log, but not the chain
+// of that log. `logs list` has only the last segments, while a removed node is usually in sealed ones.
+func (o *Output) OmitsOlderSegments() bool {
+	for id := range o.loglets {
+		if id.Index() > 0 && !o.hasChain[id.Log()] {
+			return true
+		}
+	}
+	return false
 }
 
 // addNodes adds a table of registered nodes, unless one of a newer nodes configuration was added.
@@ -161,7 +175,7 @@ func (o *Output) addAbsent(name string, presence snapshots.Presence) {
 var deletedNodePattern = text.LazyRegexp(`node(N\d{1,9})hasbeenpermanentlydeleted`)
 
 // addLogletRow adds a row that describes a loglet or a segment.
-func (o *Output) addLogletRow(source *text.Source, row Row) {
+func (o *Output) addLogletRow(t *Table, row Row) {
 	if missing := row.Cell(missingNodeColumn); missing != "" {
 		o.addAbsent(missing, snapshots.RemovedOrUnknown)
 		return
@@ -185,12 +199,16 @@ func (o *Output) addLogletRow(source *text.Source, row Row) {
 	id, err := cluster.ParseLogletID(name)
 	loglet := &snapshots.Loglet{
 		ID: id, Sealed: strings.Contains(cell("Used in"), "SEALED"),
-		Nodeset: parseNodeset(nodeset), Pos: source.Pos(row.Offset(nodesetColumns...), ""),
+		Nodeset: parseNodeset(nodeset), Pos: t.Source.Pos(row.Offset(nodesetColumns...), ""),
 	}
 	// both stay zero if they are malformed
 	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
 	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
 	o.addIneffective(loglet.Nodeset, parseNodeset(cell("EFF-NODESET")))
+	showsChain := t.Command == LogsDescribeExtra || t.Command == SQLLogs
+	if showsChain && err == nil && len(o.hasChain) < maxEntries {
+		o.hasChain[id.Log()] = true
+	}
 	switch known := o.loglets[id]; {
 	case err != nil || loglet.Nodeset == nil:
 		o.LacksNodesets = true
