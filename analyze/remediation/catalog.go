@@ -1216,12 +1216,13 @@ var catalog = []definition{
 	},
 	// RestartAndTrim follows TrimLogs, with the same arguments, if a segment has no write quorum
 	// without its absent members. Measured with Restate 1.7.12 and 1.8.1: three trims failed, the
-	// first one after a rolling restart succeeded, and no acknowledged write was lost. One run still
+	// first one after a rolling restart succeeded, and no acknowledged write was lost. Two runs still
 	// failed: see docs/outages.md.
 	{
 		kind: actions.RestartAndTrim, phase: phaseTrim,
 		do: `If the trim keeps failing with "trim loglet operation failed", restart all nodes gracefully, ` +
-			"one at a time. Then repeat the trim until the finding is gone. If it still fails, restart them again.",
+			"one at a time. Then repeat the trim until the finding is gone. If it still fails after a second " +
+			"rolling restart, stop, and keep all disks and snapshots. Restarts may not help if the log lacks records.",
 		command:      trimCommand,
 		verification: verifySnapshotted,
 

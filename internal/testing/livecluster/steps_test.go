@@ -227,7 +227,7 @@ func (op *operator) tryTrim(step recording.Step, times int) {
 // restartAndTrim alternates rolling restarts and trims, until the old segments are gone.
 func (op *operator) restartAndTrim(step recording.Step) {
 	for round := 0; !op.isTrimmed(step); round++ {
-		if round == 3 {
+		if round == 2 {
 			productFault("the trim still fails after %d rolling restarts", round)
 		}
 		op.logf("      rolling restart %d", round+1)
