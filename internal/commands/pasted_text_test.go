@@ -245,7 +245,7 @@ func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
 		"sql-nodes":           {documents.BifrostConfig, 0, []string{lost, down, absent}},
 		"list-servers":        {documents.BifrostConfig, 0, []string{lost}},
 		"metadata-servers":    {documents.BifrostConfig, 3, []string{down}},
-		"logs-list":           {documents.NodesConfig, 0, []string{lost}},
+		"logs-list":           {documents.NodesConfig, 3, []string{lost}}, // it omits the sealed segments
 		"logs-describe":       {documents.NodesConfig, 3, []string{lost}},
 		"logs-describe-extra": {documents.NodesConfig, 0, []string{lost, removed}},
 		"loglet-info":         {documents.NodesConfig, 0, []string{lost, removed}},
