@@ -103,7 +103,7 @@ func describeDataLoss(status *health.Status) string {
 	case loss == lossStated:
 		return ""
 	case loss == lossUnknown:
-		return "The capture does not show whether any data is lost for good."
+		return "The capture does not show whether any data is lost permanently."
 	case status.Has(health.CannotRebuild):
 		return "The running replicas still have the data."
 	case len(down) > 0:

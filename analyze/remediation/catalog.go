@@ -879,7 +879,7 @@ var catalog = []definition{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
 		do:             "Run the command below, then start {nodes} with the same node-name and an empty data directory.",
 		command:        allowEmptyDiskCommand,
-		warning:        "Only if the old disk is lost for good. A record is then permanently lost unless a running node has a copy.",
+		warning:        "Only if the old disk is permanently lost. A record is then lost too, unless a running node has a copy.",
 		verifiesAtPeer: true,
 		risk:           actions.RiskCommand,
 

@@ -226,12 +226,12 @@ func (e *ClusterEvidence) applyProgress() {
 		state, log := e.PartitionState(partition.ID), e.logState(partition.Log)
 		trend, reads := e.LeaderProgress(&partition).Trend, e.summarizeReads(partition.ID, hanging)
 		state.leaderResponded = reads.respondedInMajority > 0
-		mostTimedOut := reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
+		majorityTimedOut := reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
 		switch {
-		case mostTimedOut && trend == evidence.Advancing:
+		case majorityTimedOut && trend == evidence.Advancing:
 			state.observed = verdict{ruleReadsContradictProgress, Unknown}
 			delete(e.sequencerInBackoff, log.ID)
-		case mostTimedOut:
+		case majorityTimedOut:
 			state.observed = verdict{ruleReadsTimeOut, No}
 		case trend == evidence.Advancing:
 			state.observed = verdict{ruleLeaderAdvances, Yes}
