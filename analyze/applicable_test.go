@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // A metadata store that has no schema registry differs from a registry that was not captured.
@@ -27,7 +27,7 @@ func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 			for name := range test.files {
 				files = append(files, name)
 			}
-			snapshot, err := gather.ReadFS("c", test.files, files...)
+			snapshot, err := load.ReadFS("c", test.files, files...)
 			if err != nil {
 				t.Fatal(err)
 			}

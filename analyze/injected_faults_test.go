@@ -10,7 +10,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // The nodeset rules find every bad node reference that was injected into a generated cluster, and
@@ -27,7 +27,7 @@ func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 					t.Skip("checks thousands of segments")
 				}
 			}
-			snapshot, err := gather.ReadFS("made up", c.FS(), c.MetadataFiles()...)
+			snapshot, err := load.ReadFS("made up", c.FS(), c.MetadataFiles()...)
 			if err != nil {
 				t.Fatal(err)
 			}

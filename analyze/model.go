@@ -2,8 +2,6 @@ package analyze
 
 import (
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 )
 
 // A Model is all that the engine and golden files ask about a cluster beyond its documents.
@@ -18,15 +16,3 @@ type Model interface {
 
 // A CauseMap maps a finding to the findings that explain it. A cause can be listed twice.
 type CauseMap map[*lint.Finding][]*lint.Finding
-
-// metadataModel is the Model that knows only the documents. It links no findings and adds no facts.
-type metadataModel struct{ Snapshot *snapshots.Snapshot }
-
-// Members returns the members as the nodes configuration describes them.
-func (m metadataModel) Members(segment *snapshots.Segment) []cluster.Member {
-	return m.Snapshot.Nodes.Members(segment.Placement.Nodeset)
-}
-
-func (metadataModel) UntrimmableLogs() []cluster.LogID              { return nil }
-func (metadataModel) Causes([]*lint.Rule, []*lint.Finding) CauseMap { return nil }
-func (metadataModel) AddFacts(FactTable, *Result)                   {}

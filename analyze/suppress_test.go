@@ -13,7 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
@@ -55,7 +55,7 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 }
 
 func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
-	s, err := gather.Open(testpath.Module("snapshots/examples/nodes_config.json"),
+	s, err := load.Open(testpath.Module("snapshots/examples/nodes_config.json"),
 		testpath.Module("snapshots/examples/bifrost_config.json"))
 	if err != nil {
 		t.Fatal(err)

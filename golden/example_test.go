@@ -8,13 +8,13 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/golden"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // This example compares the reports of a cluster before and after a node was removed.
 func ExampleCompare() {
 	report := func(step string) *golden.Golden {
-		snapshot, err := gather.Open("../snapshots/examples/removed-node/" + step)
+		snapshot, err := load.Open("../snapshots/examples/removed-node/" + step)
 		if err != nil {
 			log.Fatal(err)
 		}

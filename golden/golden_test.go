@@ -17,7 +17,6 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -26,7 +25,7 @@ import (
 // findTestCaptures returns all test captures of the repository.
 func findTestCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := gather.Find(testpath.Captures("exports/..."))
+	found, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +40,7 @@ func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
 
 func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 	t.Helper()
-	snapshot, err := gather.Read(capture)
+	snapshot, err := load.Read(capture)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,6 @@ import (
 
 	"restate-lint/golden"
 	"restate-lint/internal/testing/property"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -30,7 +29,7 @@ func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 		again := simulateRecapture(t, capture, property.Rand(uint64(i)))
 		var archive bytes.Buffer
 		find := func() ([]load.Capture, error) {
-			return load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive.Bytes())}.Find("-")
+			return load.Loader{Stdin: bytes.NewReader(archive.Bytes())}.Find("-")
 		}
 		extension := ".zip"
 		if i%2 == 0 {
@@ -44,7 +43,7 @@ func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 			if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			find = func() ([]load.Capture, error) { return gather.Find(file) }
+			find = func() ([]load.Capture, error) { return load.Find(file) }
 		}
 		assertSameGolden(t, capture.Name+" in "+extension, want, goldenOfSoleCapture(t, find))
 	}
@@ -83,7 +82,7 @@ func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
 		}
 		together := load.Capture{Name: "dump", FS: documents, Files: slices.Sorted(maps.Keys(documents))}
 		found := func() ([]load.Capture, error) {
-			return load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(text.Bytes())}.Find("-")
+			return load.Loader{Stdin: bytes.NewReader(text.Bytes())}.Find("-")
 		}
 		assertSameGolden(t, capture.Name, goldenOf(t, together), goldenOfSoleCapture(t, found))
 	}

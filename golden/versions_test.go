@@ -11,7 +11,6 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -29,7 +28,7 @@ func readVersion(t *testing.T, version int) []byte {
 func removalReport(t *testing.T, step string) *golden.Golden {
 	t.Helper()
 	return goldenOfSoleCapture(t, func() ([]load.Capture, error) {
-		return gather.Find(testpath.Captures("exports/removed-node-1.7.12/" + step))
+		return load.Find(testpath.Captures("exports/removed-node-1.7.12/" + step))
 	})
 }
 

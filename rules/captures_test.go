@@ -7,22 +7,23 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 var capturesDir = testpath.Captures("exports")
 
 // The exact findings for these captures are asserted by the golden files of package golden.
 func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
-	found, err := gather.Find(capturesDir + "/...")
+	found, err := load.Find(capturesDir + "/...")
 	if err != nil || len(found) == 0 {
 		t.Fatal("no captures", err)
 	}
 	for _, capture := range found {
 		t.Run(capture.Name, func(t *testing.T) {
-			snapshot, err := gather.Read(capture)
+			snapshot, err := load.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -31,7 +32,7 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, f := range result.Findings {
-				checkFindingComplete(t, f)
+				ruletest.CheckFindingComplete(t, f)
 			}
 			for _, outcome := range result.RuleResults {
 				if outcome.State == analyze.Crashed {
@@ -45,7 +46,7 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 // The size of a trim gap is exact if the log servers' trim points were captured. With only the log
 // chain, it is a lower bound.
 func TestTrimGap_CountsMissingRecordsExactly(t *testing.T) {
-	snapshot, err := gather.Open(capturesDir + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
+	snapshot, err := load.Open(capturesDir + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}

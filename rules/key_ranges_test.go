@@ -16,7 +16,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // keyBlocks is the number of blocks that the tests divide the key space into, few enough to check
@@ -42,7 +42,7 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 			entries = append(entries, fmt.Sprintf(`[%d,{"key_range":{"start":%d,"end":%d}}]`, id, blockStart(first), blockEnd(last)))
 		}
 		table := fmt.Sprintf(`{"version":1,"num_partitions":%d,"partitions":[%s]}`, count, strings.Join(entries, ","))
-		s, err := gather.ReadFS("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
+		s, err := load.ReadFS("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 			entries = append(entries, fmt.Sprintf(`[%d,{"key_range":{"start":%d,"end":%d}}]`, i, boundary(i), boundary(i+1)-1))
 		}
 		table := fmt.Sprintf(`{"version":1,"num_partitions":%d,"partitions":[%s]}`, n, strings.Join(entries, ","))
-		s, err := gather.ReadFS("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
+		s, err := load.ReadFS("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
 		if err != nil {
 			t.Fatal(err)
 		}

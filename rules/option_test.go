@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/ruletest"
 	"restate-lint/rules"
 )
 
@@ -31,12 +32,12 @@ func TestOptions_EachAffectsATestCase(t *testing.T) {
 	cases := loadCases(t)
 	for _, rule := range rules.All() {
 		for _, o := range rule.Options {
-			decided := slices.ContainsFunc(cases, func(c testCase) bool {
-				if _, set := c.options[o.Name]; c.rule != rule.ID || !set || len(c.options) > 1 {
+			decided := slices.ContainsFunc(cases, func(c ruletest.Case) bool {
+				if _, set := c.Options[o.Name]; c.Rule != rule.ID || !set || len(c.Options) > 1 {
 					return false
 				}
-				_, without := runRule(t, rule, c.files, c.target, nil)
-				return !slices.Equal(without, c.want)
+				_, without := ruletest.Check(t, rule, c.Files, c.Target, nil)
+				return !slices.Equal(without, c.Want)
 			})
 			if !decided {
 				t.Errorf("%s: no case depends on the option %s", rule.ID, o.Name)
@@ -44,9 +45,9 @@ func TestOptions_EachAffectsATestCase(t *testing.T) {
 		}
 	}
 	for _, c := range cases {
-		for name, value := range c.options {
-			if o := rules.Find(c.rule).Option(name); o == nil || value < o.Min || value > o.Max {
-				t.Errorf("%s/%s: there is no such option, or it cannot be %d: %s", c.rule, c.name, value, name)
+		for name, value := range c.Options {
+			if o := rules.Find(c.Rule).Option(name); o == nil || value < o.Min || value > o.Max {
+				t.Errorf("%s/%s: there is no such option, or it cannot be %d: %s", c.Rule, c.Name, value, name)
 			}
 		}
 	}
@@ -74,26 +75,26 @@ func TestSeverityFor_OverrideDoesNotRaiseMinorFindings(t *testing.T) {
 // A severity override changes the severity and the order of findings, but never a fingerprint.
 func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
 	for _, c := range loadCases(t) {
-		rule := rules.Find(c.rule)
-		plain, _ := runRule(t, rule, c.files, c.target, c.options)
+		rule := rules.Find(c.Rule)
+		plain, _ := ruletest.Check(t, rule, c.Files, c.Target, c.Options)
 		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {
 			result := invariant.Check(t, plain.Capture, []*lint.Rule{rule}, analyze.Options{
-				Target:   c.target,
-				Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.options}},
+				Target:   c.Target,
+				Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.Options}},
 			})
 			if result.RuleResults[0].Severity != severity {
-				t.Errorf("%s/%s: the outcome says %v, want %v", c.rule, c.name, result.RuleResults[0].Severity, severity)
+				t.Errorf("%s/%s: the outcome says %v, want %v", c.Rule, c.Name, result.RuleResults[0].Severity, severity)
 			}
 			byFingerprint := make(map[string]lint.Finding)
 			for i, f := range result.Findings {
 				if f.Severity > severity || i > 0 && f.Severity > result.Findings[i-1].Severity {
-					t.Errorf("%s/%s: %s is too severe, or out of order", c.rule, c.name, f.Fingerprint)
+					t.Errorf("%s/%s: %s is too severe, or out of order", c.Rule, c.Name, f.Fingerprint)
 				}
 				byFingerprint[f.Fingerprint] = f
 			}
 			for _, f := range plain.Findings {
 				if other := byFingerprint[f.Fingerprint]; other.Title != f.Title || len(byFingerprint) != len(plain.Findings) {
-					t.Errorf("%s/%s: %s has changed", c.rule, c.name, f.Fingerprint)
+					t.Errorf("%s/%s: %s has changed", c.Rule, c.Name, f.Fingerprint)
 				}
 			}
 		}

@@ -17,8 +17,9 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/ruletest"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -272,7 +273,7 @@ func (s modelSegment) params(log uint32, indent string) string {
 }
 
 func runRules(t rapid.TB, files fstest.MapFS, selected []*lint.Rule) *diagnosis.Result {
-	snapshot, _ := gather.ReadFS("case", files, fileNames(files)...)
+	snapshot, _ := load.ReadFS("case", files, ruletest.FileNames(files)...)
 	result := invariant.Check(t, snapshot, selected, analyze.Options{})
 	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
@@ -350,10 +351,10 @@ func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
 // A healthy cluster with all the documents of Restate 1.7 produces no finding above a note.
 func TestRules_AcceptHealthyCluster(t *testing.T) {
 	for _, c := range loadCases(t) {
-		if c.rule != "absent-node-referenced" || c.name != "healthy" {
+		if c.Rule != "absent-node-referenced" || c.Name != "healthy" {
 			continue
 		}
-		for _, f := range runRules(t, c.files, rules.All()).Findings {
+		for _, f := range runRules(t, c.Files, rules.All()).Findings {
 			if f.Severity > lint.Note {
 				t.Errorf("%v %s: %s", f.Severity, f.Fingerprint, f.Title)
 			}
@@ -388,14 +389,14 @@ func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 	}
 	next := 0
 	for _, c := range loadCases(t) {
-		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
-			for _, name := range fileNames(c.files) {
-				if len(c.files[name].Data) > 1<<20 {
+		t.Run(c.Rule+"/"+c.Name, func(t *testing.T) {
+			for _, name := range ruletest.FileNames(c.Files) {
+				if len(c.Files[name].Data) > 1<<20 {
 					continue // the file is only padded with white space
 				}
 				for range 2 {
-					damaged := maps.Clone(c.files)
-					damaged[name] = &fstest.MapFile{Data: []byte(damages[next%len(damages)](string(c.files[name].Data)))}
+					damaged := maps.Clone(c.Files)
+					damaged[name] = &fstest.MapFile{Data: []byte(damages[next%len(damages)](string(c.Files[name].Data)))}
 					next++
 					runRules(t, damaged, rules.All())
 				}

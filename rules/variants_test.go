@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -21,15 +22,15 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/disks"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
 )
 
 // findCase returns the test case "rule/name".
-func findCase(t *testing.T, name string) testCase {
+func findCase(t *testing.T, name string) ruletest.Case {
 	t.Helper()
 	cases := loadCases(t)
-	return cases[slices.IndexFunc(cases, func(c testCase) bool { return c.rule+"/"+c.name == name })]
+	return cases[slices.IndexFunc(cases, func(c ruletest.Case) bool { return c.Rule+"/"+c.Name == name })]
 }
 
 // variantFindings returns the findings of the test case "rule/name", after replacing each old text
@@ -37,7 +38,7 @@ func findCase(t *testing.T, name string) testCase {
 func variantFindings(t *testing.T, name string, oldNew ...string) []lint.Finding {
 	t.Helper()
 	c := findCase(t, name)
-	files, changed := maps.Clone(c.files), len(oldNew) == 0
+	files, changed := maps.Clone(c.Files), len(oldNew) == 0
 	for file, content := range files {
 		replaced := strings.NewReplacer(oldNew...).Replace(string(content.Data))
 		files[file], changed = &fstest.MapFile{Data: []byte(replaced)}, changed || replaced != string(content.Data)
@@ -45,7 +46,7 @@ func variantFindings(t *testing.T, name string, oldNew ...string) []lint.Finding
 	if !changed {
 		t.Fatalf("%s has none of %q", name, oldNew)
 	}
-	result, _ := runRule(t, rules.Find(c.rule), files, c.target, c.options)
+	result, _ := ruletest.Check(t, rules.Find(c.Rule), files, c.Target, c.Options)
 	return result.Findings
 }
 
@@ -89,8 +90,8 @@ func TestLogRecordsLost_PointsAtSegmentWithFirstLostRecord(t *testing.T) {
 // after change has edited the capture.
 func changedFindings(t *testing.T, rule, name string, change func(*evidence.Capture)) []lint.Finding {
 	t.Helper()
-	files := findCase(t, name).files
-	s, err := gather.ReadFS("case", files, fileNames(files)...)
+	files := findCase(t, name).Files
+	s, err := load.ReadFS("case", files, ruletest.FileNames(files)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,11 +222,11 @@ func onlyAction(t *testing.T, findings []lint.Finding) actions.Action {
 // findingsWithFiles is like variantFindings, but adds or replaces whole files.
 func findingsWithFiles(t *testing.T, rule, name string, contents map[string]string) []lint.Finding {
 	t.Helper()
-	files := maps.Clone(findCase(t, name).files)
+	files := maps.Clone(findCase(t, name).Files)
 	for file, content := range contents {
 		files[file] = &fstest.MapFile{Data: []byte(content)}
 	}
-	result, _ := runRule(t, rules.Find(rule), files, cluster.Release{}, nil)
+	result, _ := ruletest.Check(t, rules.Find(rule), files, cluster.Release{}, nil)
 	return result.Findings
 }
 
@@ -375,8 +376,8 @@ func TestLogRecordsLost_LooksForOldDiskIfNoReplicaHasRecords(t *testing.T) {
 
 // The simulation reaches its limit only with thousands of nodes, so the test sets the flag itself.
 func TestSinglePointOfFailure_ReportsIncompleteSimulation(t *testing.T) {
-	files, original := findCase(t, "single-point-of-failure/two-of-three").files, rules.Find("single-point-of-failure")
-	s, err := gather.ReadFS("case", files, fileNames(files)...)
+	files, original := findCase(t, "single-point-of-failure/two-of-three").Files, rules.Find("single-point-of-failure")
+	s, err := load.ReadFS("case", files, ruletest.FileNames(files)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -398,7 +399,7 @@ func TestSinglePointOfFailure_ListsAtMostEightImpacts(t *testing.T) {
 				`"{\"loglet_id\":%d,\"sequencer\":\"N%d:1\",\"replication\":{\"node\":1},\"nodeset\":[%[3]d]}"}]]}]`, i, uint64(i)<<32, i+1))
 			partitions = append(partitions, fmt.Sprintf(`[%d,{"key_range":{"start":%[1]d,"end":%[1]d},"log_id":%[1]d}]`, i))
 		}
-		result, _ := runRule(t, rules.Find("single-point-of-failure"), fstest.MapFS{
+		result, _ := ruletest.Check(t, rules.Find("single-point-of-failure"), fstest.MapFS{
 			"nodes_config.json":   {Data: []byte(nodesConfig(slices.Repeat([]string{"active"}, nodes)...))},
 			"bifrost_config.json": {Data: []byte(strings.Replace(logsConfig("{node: 1}"), "[]", "["+strings.Join(logs, ",")+"]", 1))},
 			"partition_table.json": {Data: fmt.Appendf(nil, `{"version":1,"num_partitions":%d,"replication":{"limit":2},"partitions":[%s]}`,

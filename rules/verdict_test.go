@@ -18,11 +18,12 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -35,13 +36,13 @@ func TestReport(t *testing.T) {
 	var captures []*evidence.Capture
 	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
-			if s, err := gather.Read(capture); err == nil {
+			if s, err := load.Read(capture); err == nil {
 				captures = append(captures, s)
 			}
 		}
 	}
 	for _, c := range loadCases(t) {
-		if s, _ := gather.ReadFS(c.rule+"/"+c.name, c.files, fileNames(c.files)...); s != nil {
+		if s, _ := load.ReadFS(c.Rule+"/"+c.Name, c.Files, ruletest.FileNames(c.Files)...); s != nil {
 			captures = append(captures, s)
 		}
 	}

@@ -15,8 +15,7 @@ import (
 // A Builder assembles a Snapshot from the documents of one capture. Its methods return no errors:
 // whatever cannot be read is recorded in Snapshot.Gaps.
 //
-// ReadFile reads exported JSON. A reader of another format calls ReadDocument for each JSON object
-// that it finds, and passes the result to Add.
+// A reader calls ReadDocument for each JSON object that it finds, and passes the result to Add.
 type Builder struct {
 	snapshot *Snapshot
 	epochs   map[cluster.PartitionID]*Epoch

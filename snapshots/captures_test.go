@@ -9,13 +9,13 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // The model of each real capture matches the counts in its capture.json, which were derived
 // independently when the capture was taken.
 func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
-	captures, err := gather.Find(testpath.Captures("exports/..."))
+	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 			if note.Derived == nil {
 				t.Skip("the metadata store did not respond")
 			}
-			s, err := gather.Read(c)
+			s, err := load.Read(c)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -25,9 +25,9 @@ func sourceGaps(s *evidence.Capture) []string {
 
 // readFiles reads the metadata in files, which are keyed by name.
 func readFiles(files map[string]string) *snapshots.Snapshot {
-	builder := snapshots.NewBuilder("test")
+	reader := evidence.NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		builder.ReadFile(text.FromBytes(name, []byte(files[name])), true)
+		reader.ReadFile(text.FromBytes(name, []byte(files[name])), "", true)
 	}
-	return builder.Finish(snapshots.Supplement{})
+	return reader.Capture().Snapshot
 }

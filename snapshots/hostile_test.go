@@ -24,7 +24,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -36,7 +36,7 @@ const damageTargetCapture = "unknown-node-1.7.12/b-tail-segment"
 // testdata, keyed by capture name.
 func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	t.Helper()
-	found, err := gather.Find(testpath.Captures("exports/..."))
+	found, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -312,7 +312,7 @@ func checkAllocations(t testing.TB, selected func(size int64) bool) {
 			var before, after runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&before)
-			_, _ = gather.ReadFS("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
+			_, _ = load.ReadFS("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
 			runtime.ReadMemStats(&after)
 			if allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20; allocatedMB > maxMB {
 				t.Errorf("%s, %d bytes: %d MB were allocated", test.name, size, allocatedMB)
@@ -347,16 +347,16 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
 		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
 	}
-	captures, err := gather.Find(testpath.Captures("exports/..."))
+	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range captures[:2] {
-		s, err := gather.Read(c)
+		s, err := load.Read(c)
 		want := testsnapshot.Dump(t, s, err)
 		for name, wrap := range readers {
 			c.FS = wrappedFS{c.FS, wrap}
-			s, err := gather.Read(c)
+			s, err := load.Read(c)
 			if got := testsnapshot.Dump(t, s, err); got != want {
 				t.Errorf("%s, %s: got\n%s\nwant\n%s", c.Name, name, got, want)
 			}
@@ -372,7 +372,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 		fsys := wrappedFS{fstest.MapFS{"bifrost_config.json": {Data: document}}, func(r io.Reader) io.Reader {
 			return io.MultiReader(io.LimitReader(r, int64(at)), iotest.ErrReader(broken))
 		}}
-		s, _ := gather.ReadFS("test", fsys, "bifrost_config.json")
+		s, _ := load.ReadFS("test", fsys, "bifrost_config.json")
 		if !strings.Contains(fmt.Sprint(s.Gaps), broken.Error()) {
 			t.Errorf("failing at %d: gaps %v", at, s.Gaps)
 		}
@@ -382,7 +382,7 @@ func TestRead_IOErrorIsGap(t *testing.T) {
 // A missing file, a directory and a named pipe are each recorded as a gap.
 func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	fsys := fstest.MapFS{"n.json": {Data: []byte(smallNodes)}, "pipe.json": {Mode: fs.ModeNamedPipe}, "dir/x": {}}
-	s, err := gather.ReadFS("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
+	s, err := load.ReadFS("test", fsys, "n.json", "pipe.json", "dir", "gone.json")
 	if err != nil {
 		t.Fatal(err)
 	}

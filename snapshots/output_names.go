@@ -29,3 +29,9 @@ func (s *Snapshot) OutputFileName(name string) string {
 	}
 	return name
 }
+
+// ExportHint tells the user how to obtain usable input. It ends the error for any input that is not
+// understood.
+const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
+	"and `restatectl metadata get -k nodes_config`, " +
+	"or take a full capture with `restate-lint capture`"

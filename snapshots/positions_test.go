@@ -13,14 +13,14 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testsnapshot"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
 // The position of the unknown node N9 in the tail segment of log 1 is the exact line and column of
 // its digit.
 func TestPosition_UnknownNodesetMember(t *testing.T) {
-	s, err := gather.Open(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
+	s, err := load.Open(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func FuzzRead(f *testing.F) {
 		if !fs.ValidPath(name) || name == "." {
 			name = "b.json"
 		}
-		s, err := gather.ReadFS("test", fstest.MapFS{name: {Data: content}}, name)
+		s, err := load.ReadFS("test", fstest.MapFS{name: {Data: content}}, name)
 		if (err == nil) != (len(s.Documents) > 0 || s.HasOnlySettings()) {
 			t.Errorf("%d documents, error %v", len(s.Documents), err)
 		}

@@ -15,7 +15,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/disks"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -103,7 +103,7 @@ func TestCapture_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.
 }
 
 func TestCapture_PastedOutputClassifiesRemovedMember(t *testing.T) {
-	s, err := gather.Open(testpath.Module("snapshots/evidence/pasted/testdata/removed-sequencer.txt"))
+	s, err := load.Open(testpath.Module("snapshots/evidence/pasted/testdata/removed-sequencer.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func hasFinding(r *diagnosis.Result, fingerprint string) bool {
 
 // The clock of N3 is ahead, and N3 lacks the log-server role.
 func TestCheck_NodeHasSeveralFaults(t *testing.T) {
-	s := testcapture.ReadFile(t, testpath.Module("rules/testdata/node-clock-skew/ahead.txtar"))
+	s := testcapture.ReadFile(t, testpath.Module("rules/nodes/testdata/node-clock-skew/ahead.txtar"))
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	want := []health.Kind{health.FaultClockSkew, health.FaultNoLogServerRole}
 	if !slices.Equal(r.Health.ImpairmentsOf(3), want) || !hasFinding(r, "node-clock-skew@node/N3") {

@@ -13,7 +13,7 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // The layout's forecasts for one and two failed nodes must match a full health assessment without
@@ -71,7 +71,7 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 // timeLayout returns how long FillLayout takes for the cluster c, and the number of forecasts.
 func timeLayout(t testing.TB, c testcluster.Cluster) (took time.Duration, forecasts int) {
 	t.Helper()
-	s, err := gather.ReadFS("made up", c.FS(), c.MetadataFiles()...)
+	s, err := load.ReadFS("made up", c.FS(), c.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}

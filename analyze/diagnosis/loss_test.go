@@ -17,7 +17,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // For every real capture and node, each command must state the same loss as a full assessment
@@ -28,7 +28,7 @@ func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
 	}
 	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
-			s, err := gather.Read(capture)
+			s, err := load.Read(capture)
 			if err != nil {
 				continue
 			}

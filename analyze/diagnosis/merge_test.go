@@ -14,7 +14,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // checkLogRules runs two rules. custom-cause reports logs 0 and 1, and explains custom-effect,
@@ -22,7 +22,7 @@ import (
 func checkLogRules(t *testing.T, suppress func(*lint.Finding) *lint.Suppression) *diagnosis.Result {
 	t.Helper()
 	c := testcluster.Cluster{}
-	snapshot, err := gather.ReadFS("generated", c.FS(), c.MetadataFiles()...)
+	snapshot, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -26,17 +25,5 @@ func TestChecks_ReportFaultWithoutRequiredDocument(t *testing.T) {
 	r := diagnosis.Check(testcapture.FindAll(t, twoNodesDown)[0], []*lint.Rule{rule}, analyze.Options{})
 	if len(r.Findings) != 1 || !slices.Equal(r.FaultOf(&r.Findings[0]).Nodes, []cluster.NodeID{3, 5}) {
 		t.Errorf("got %+v", r.Findings)
-	}
-}
-
-func TestChecks_AreUndecidedWithoutDiagnosis(t *testing.T) {
-	r := analyze.Check(testcapture.FindAll(t, twoNodesDown)[0].Snapshot, rules.All(), analyze.Options{})
-	for _, outcome := range r.RuleResults {
-		if outcome.State == analyze.Crashed {
-			t.Errorf("%s crashed: %s", outcome.Rule, outcome.Crash)
-		}
-		if rules.Find(outcome.Rule).WithModel != nil && outcome.State != analyze.Undecided {
-			t.Errorf("%s needs the diagnosis, but its outcome is %q", outcome.Rule, outcome.State)
-		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // sourceNamePattern matches both forms of a document's source name: a key within a store, and a
@@ -29,7 +29,7 @@ var sourceNamePattern = regexp.MustCompile(`"(?:[A-Za-z0-9._/-]*#|metadata/)?([a
 func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 	etcdCapture, bucketCapture := testpath.Captures("exports/etcd-backend-1.7.12/1-healthy"), testpath.Captures("stores/object-store-metadata-1.7.12")
 	unpacked := filepath.Join(t.TempDir(), "etcd.db")
-	packed, err := os.Open(testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz"))
+	packed, err := os.Open(testpath.Module("snapshots/internal/etcd/testdata/capture/snapshot.db.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,13 +47,13 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 	}
 	for store, documents := range map[string]string{
 		unpacked: etcdCapture,
-		testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/get-prefix.json"): etcdCapture,
+		testpath.Module("snapshots/internal/etcd/testdata/capture/get-prefix.json"): etcdCapture,
 		bucketCapture + "/bucket":                        bucketCapture + "/metadata",
 		testpath.Captures("stores/healthy-3node-1.7.12"): testpath.Captures("exports/healthy-3node-1.7.12/metadata"),
 	} {
 		var reports [2]string
 		for i, path := range []string{store, documents} {
-			snapshot, err := gather.Open(path)
+			snapshot, err := load.Open(path)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,7 +17,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // A jsonAnswerCase pairs a command's JSON output with its schema file. write returns an error if
@@ -51,7 +51,7 @@ var jsonAnswerCases = []jsonAnswerCase{
 		return writeAnswerJSON(w, whatif.PrintableReplication(a))
 	}},
 	{"diff", "diff.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		before, err := gather.Open(testpath.Captures("exports/removed-node-1.7.12/0-before"))
+		before, err := load.Open(testpath.Captures("exports/removed-node-1.7.12/0-before"))
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func TestAnswerJSON_MatchesSchemaWithMissingEvidence(t *testing.T) {
 				files["bifrost_config.json"] = &fstest.MapFile{Data: []byte(texts[1])}
 				names = append(names, "bifrost_config.json")
 			}
-			s, _ := gather.ReadFS("case", files, names...)
+			s, _ := load.ReadFS("case", files, names...)
 			a.assertMatchesSchema(t, schema, s)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // checkWithAllRules returns the result for s, prepared for all formats.
@@ -49,7 +49,7 @@ func realCaptureFiles(t *testing.T) map[string]fstest.MapFS {
 			t.Fatal(err)
 		}
 	}
-	for _, capture := range must(gather.Find(capturesDir + "...")) {
+	for _, capture := range must(load.Find(capturesDir + "...")) {
 		add(capturesDir+capture.Name, capture.FS)
 	}
 	for _, sample := range must(filepath.Glob(healthSamples)) {
@@ -92,7 +92,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 	for _, capture := range slices.Sorted(maps.Keys(captures)) {
 		files := captures[capture]
 		names := slices.Sorted(maps.Keys(files))
-		check := func() *diagnosis.Result { return checkWithAllRules(t, must(gather.ReadFS("capture", files, names...))) }
+		check := func() *diagnosis.Result { return checkWithAllRules(t, must(load.ReadFS("capture", files, names...))) }
 		if whole := check(); whole.Verdict.Severity != lint.Error || whole.Coverage.Unchecked != nil {
 			continue
 		}

@@ -10,9 +10,10 @@ import (
 
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -41,7 +42,7 @@ func openCapture(t *testing.T, capture string) *evidence.Capture {
 	if filepath.Ext(capture) != ".json" {
 		capture += "/metadata"
 	}
-	s, err := gather.Open(filepath.FromSlash(capturesDir + capture))
+	s, err := load.Open(filepath.FromSlash(capturesDir + capture))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +96,7 @@ const sequencersConfig = `{"version": 3, "logs": [[0, {"chain": [
 `
 
 func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
-	s, err := gather.ReadFS("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
+	s, err := load.ReadFS("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +112,7 @@ func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
 }
 
 func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
-	s, err := gather.ReadFS("small", fstest.MapFS{"b": {Data: []byte(sequencersConfig)}}, "b")
+	s, err := load.ReadFS("small", fstest.MapFS{"b": {Data: []byte(sequencersConfig)}}, "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +134,7 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 		b.WriteString(`]}]`)
 	}
 	b.WriteString(`]}`)
-	s, err := gather.ReadFS("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
+	s, err := load.ReadFS("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,10 +222,10 @@ func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
 
 func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 	schema := loadSchema(t, "description.schema.json")
-	for _, store := range []string{"stores/datadir/testdata/killed-cluster",
+	for _, store := range []string{"evidence/stores/datadir/testdata/killed-cluster",
 		"internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash",
 		"internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
-		s, err := gather.Open("../../snapshots/evidence/" + store)
+		s, err := load.Open(testpath.Module("snapshots/" + store))
 		if s == nil {
 			t.Fatal(store, err)
 		}

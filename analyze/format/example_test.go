@@ -9,12 +9,12 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // This example checks a capture without any rules and prints the report as text.
 func Example() {
-	snapshot, err := gather.Open(testpath.Captures("exports/zone-aware-1.7.12/0-healthy/metadata"))
+	snapshot, err := load.Open(testpath.Captures("exports/zone-aware-1.7.12/0-healthy/metadata"))
 	if err != nil {
 		log.Fatal(err)
 	}

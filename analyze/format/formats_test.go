@@ -34,7 +34,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -43,7 +43,7 @@ import (
 // rules in every state, gaps and failures.
 func comprehensiveReport(t testing.TB) *checkRun {
 	t.Helper()
-	s, err := gather.Open(filepath.FromSlash(capturesDir + "removed-node-1.7.12/4-tombstone"))
+	s, err := load.Open(filepath.FromSlash(capturesDir + "removed-node-1.7.12/4-tombstone"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -71,12 +70,12 @@ func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 }
 
 func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
-	logs, _, err := gather.ReadAll(load.Loader{}, testpath.Captures("server-logs/incidents/orders"))
+	logs, _, err := load.Loader{}.ReadAll(testpath.Captures("server-logs/incidents/orders"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, events := range []*timeline.Timeline{nil, timeline.New(logs)} {
-		report := checkedReport(t, must(gather.Open(healthyCapture)))
+		report := checkedReport(t, must(load.Open(healthyCapture)))
 		report.Captures[0].Timeline = events
 		if got := bytes.Contains(renderHTML(t, report), []byte(`<section class="timeline">`)); got != (events != nil) {
 			t.Errorf("the result has a timeline: %t, the page has a chart: %t", events != nil, got)

@@ -21,7 +21,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // compileStrictSchema compiles a JSON schema so that it rejects undeclared properties. The
@@ -106,13 +106,13 @@ func assertValidJSON(t *testing.T, schema *jsonschema.Schema, text []byte) {
 // forEachCapture runs do in a subtest for every capture in the test data.
 func forEachCapture(t *testing.T, do func(*testing.T, *evidence.Capture)) {
 	t.Helper()
-	found, err := gather.Find(filepath.FromSlash(capturesDir + "..."))
+	found, err := load.Find(filepath.FromSlash(capturesDir + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, capture := range found {
 		t.Run(capture.Name, func(t *testing.T) {
-			s, err := gather.Read(capture)
+			s, err := load.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -18,7 +18,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func renderAs(t *testing.T, name string, report *checkRun) string {
@@ -113,7 +113,7 @@ func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
 
 func TestText_DataRowDistinguishesLossFromRisk(t *testing.T) {
 	for data, want := range map[health.Data]string{health.AtRisk: "at risk", health.Lost: "records lost"} {
-		r := invariant.Check(t, must(gather.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
+		r := invariant.Check(t, must(load.Open(capturesDir+"faults-1.8.1/9-n3-n5-dead")), nil, analyze.Options{})
 		r.Health.Data = data
 		if got := renderTextReport(t, page.Options{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
 			t.Errorf("%s:\n%s", data, got)

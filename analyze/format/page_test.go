@@ -26,7 +26,6 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -52,7 +51,7 @@ func must[T any](value T, err error) T {
 
 // answerCases returns a case for each of the whatif, removable, upgrade, diff and timeline outputs.
 func answerCases() []answerCase {
-	before, after := must(gather.Open(capturesDir+"removed-node-1.7.12/0-before")), must(gather.Open(capturesDir+
+	before, after := must(load.Open(capturesDir+"removed-node-1.7.12/0-before")), must(load.Open(capturesDir+
 		"removed-node-1.7.12/3-disabled"))
 	check := func(s *evidence.Capture) *diagnosis.Result {
 		return diagnosis.Check(s, fixedRuleSet(), analyze.Options{})
@@ -60,7 +59,7 @@ func answerCases() []answerCase {
 	removable := func(brief bool) func(*whatif.RemovalReport) page.Answer {
 		return func(r *whatif.RemovalReport) page.Answer { return whatif.PrintableRemoval(r, brief) }
 	}
-	logs, _, _ := gather.ReadAll(load.Loader{}, testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
+	logs, _, _ := load.Loader{}.ReadAll(testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),
@@ -70,7 +69,7 @@ func answerCases() []answerCase {
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
 			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), upgrade.Printable),
 		newAnswerCase("diff", capturediff.NewDiff("1", check(before),
-			check(must(gather.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), capturediff.Printable),
+			check(must(load.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), capturediff.Printable),
 		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) page.Answer {
 			return timeline.Printable("1", []*timeline.Timeline{h})
 		}),

@@ -13,18 +13,18 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // For reports without unsafe characters, EncodeJSON must produce the same bytes as encoding/json.
 func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
-	found, err := gather.Find(filepath.FromSlash(capturesDir + "..."))
+	found, err := load.Find(filepath.FromSlash(capturesDir + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var all []*diagnosis.Result
 	for _, capture := range found {
-		s, err := gather.Read(capture)
+		s, err := load.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}

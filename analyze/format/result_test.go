@@ -8,13 +8,13 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // textReportOn returns the text report of all rules on a capture under capturesDir.
 func textReportOn(t *testing.T, capture string, options page.Options) string {
 	t.Helper()
-	s, err := gather.Open(capturesDir + capture)
+	s, err := load.Open(capturesDir + capture)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // registryWithSecrets is a schema registry with a secret in every field that can hold one, and with
@@ -53,7 +53,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 				"schema_registry.json": {Data: []byte(damage(registryWithSecrets))},
 				"sql-config.json":      {Data: []byte(damage(settingsWithSecrets))},
 			}
-			s, err := gather.ReadFS("case", files, "nodes_config.json", "schema_registry.json", "sql-config.json")
+			s, err := load.ReadFS("case", files, "nodes_config.json", "schema_registry.json", "sql-config.json")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -21,7 +21,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // severityReaders report, for each format, whether a report gives f the severity that it had when the
@@ -62,7 +62,7 @@ func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
 	raised := 0
 	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
-			s, err := gather.Read(capture)
+			s, err := load.Read(capture)
 			if err != nil {
 				continue
 			}

@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // A report never calls an unobserved node or subsystem working or dead, and leads with the greatest
@@ -45,7 +45,7 @@ func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s, err := gather.Open(folder)
+		s, err := load.Open(folder)
 		if err != nil {
 			t.Fatal(err)
 		}

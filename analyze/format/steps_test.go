@@ -17,7 +17,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 var healthSamples = testpath.Captures("health/*/*.txtar")
@@ -35,7 +35,7 @@ func TestSuggestedCommands_DoNotOverwriteInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ruleCases, err := filepath.Glob(testpath.Module("rules/testdata/capture-damaged/*.txtar"))
+	ruleCases, err := filepath.Glob(testpath.Module("rules/metadata/testdata/capture-damaged/*.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func suggestionsFor(t *testing.T, archive *txtar.Archive) string {
 	if err := errors.Join(w.AddFS(must(txtar.FS(archive))), w.Close(), os.WriteFile(file, packed.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	s, err := gather.Open(file)
+	s, err := load.Open(file)
 	if err != nil {
 		return err.Error()
 	}
@@ -109,7 +109,7 @@ func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 		t.Fatal("no captures")
 	}
 	for _, capture := range captures {
-		result := checkWithAllRules(t, must(gather.Open(capture)))
+		result := checkWithAllRules(t, must(load.Open(capture)))
 		for name, report := range map[string]string{
 			"text":      string(renderTextReport(t, page.Options{}, result)),
 			"full text": string(renderTextReport(t, page.Options{ShowAll: true}, result)),

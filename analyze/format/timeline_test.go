@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
@@ -18,9 +17,9 @@ func TestTimelines_MatchSchema(t *testing.T) {
 		testpath.Captures("server-logs/incidents/orders/logs.tar.gz/n1.log"),
 		testpath.Captures("server-logs/incidents/faults"),
 		testpath.Captures("stores"),
-		testpath.Module("snapshots/evidence/internal/etcd/testdata/capture"),
+		testpath.Module("snapshots/internal/etcd/testdata/capture"),
 	} {
-		logs, captures, err := gather.ReadAll(load.Loader{}, name)
+		logs, captures, err := load.Loader{}.ReadAll(name)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func TestUpgrade_MatchesSchema(t *testing.T) {
@@ -43,7 +43,7 @@ func TestUpgrade_MatchesSchema(t *testing.T) {
 // Control characters from a capture must not reach the terminal.
 func TestUpgrade_SanitizesText(t *testing.T) {
 	const evil = "x\\u001b[2J\\u202ey"
-	s, _ := gather.ReadFS("case", fstest.MapFS{
+	s, _ := load.ReadFS("case", fstest.MapFS{
 		"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"` + evil + `","nodes":[[1,{"Node":{"name":"` +
 			evil + `","current_generation":[1,1],"roles":["` + evil + `"],"binary_version":"1.6.2"}}]],"features":["` + evil + `"]}`)},
 		"marker":   {Data: []byte(`{"cluster_name":"z` + evil + `","max_version":"1.6.2","current_version":"1.6.2"}`)},

@@ -12,7 +12,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 var healthyCapture = capturesDir + "healthy-3node-1.7.12"
@@ -35,7 +35,7 @@ func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 			r.Logs.Possible, r.Logs.MayBeRejected = false, true
 		}, []string{partitions}},
 	} {
-		r := must(whatif.NewReplicationReport("1", must(gather.Open(healthyCapture)), cluster.Replication{Node: test.copies}, nil))
+		r := must(whatif.NewReplicationReport("1", must(load.Open(healthyCapture)), cluster.Replication{Node: test.copies}, nil))
 		if test.change != nil {
 			test.change(r)
 		}
@@ -77,7 +77,7 @@ func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 		{health.Decision{Answer: health.No, Obstacle: health.StoreDefect}, nil, false, true},
 		{health.Decision{Answer: health.Undecided, Obstacle: health.MissingEvidence}, nil, false, false},
 	} {
-		r := must(whatif.NewWhatIf("1", must(gather.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), nil, []string{"N1"}))
+		r := must(whatif.NewWhatIf("1", must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), nil, []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
 		got := page.Options{}.Render(whatif.Printable(r))
 		if strings.HasPrefix(got, "YES: you may stop N1") != test.permits || strings.HasPrefix(got, "NO: do not stop N1") != test.prohibits ||
@@ -96,7 +96,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 		{2, health.ServiceAvailable, false}, {2, health.ServiceAvailable, true},
 		{0, health.ServiceAvailable, true}, {2, health.ServiceUnknown, false},
 	} {
-		v := must(whatif.NewFailureSurvey("1", must(gather.Open(healthyCapture)), nil, nil))
+		v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), nil, nil))
 		v.Failures, v.MaxSetSizeTried, v.Before.Service, v.Incomplete = nil, test.tried, test.service, test.incomplete
 		got := page.Options{}.Render(whatif.PrintableSurvey(v))
 		if strings.Contains(got, "would cause no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
@@ -108,7 +108,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 
 func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
 	for _, hasOneAdmin := range []bool{false, true} {
-		s := must(gather.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar")))
+		s := must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar")))
 		if hasOneAdmin {
 			for _, node := range []*snapshots.Node{s.Nodes.Get(2), s.Nodes.Get(3)} {
 				node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(role cluster.Role) bool { return role == cluster.RoleAdmin })

@@ -25,8 +25,8 @@ import (
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/disks"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/load"
 )
 
 // A sample is a capture of a real cluster with the facts measured on it. The comment of its txtar
@@ -75,7 +75,7 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 		if reversed {
 			slices.Reverse(files)
 		}
-		snapshot, err := gather.ReadFS(s.name, fsys, files...)
+		snapshot, err := load.ReadFS(s.name, fsys, files...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 			Zones:       number(3, "zones"),
 			NodesetSize: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), UnknownNodeSegments: number(2, "unknown"),
 		}
-		snapshot, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
+		snapshot, err := load.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -246,7 +246,7 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 			}
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
-		if snapshot, err := gather.ReadFS("damaged", damaged, listFiles(damaged)...); err == nil {
+		if snapshot, err := load.ReadFS("damaged", damaged, listFiles(damaged)...); err == nil {
 			if c := health.Assess(snapshot, 1); facts.ConditionTexts(c) == "" {
 				t.Error("no headline")
 			}
@@ -264,7 +264,7 @@ func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 			"restate.toml":        "cluster-name = \"c\"\nauto-provision = true\n",
 			"bifrost_config.json": `{"version":2,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[]}`,
 		}[file]
-		snapshot, err := gather.ReadFS("c", fstest.MapFS{file: {Data: []byte(text)}}, file)
+		snapshot, err := load.ReadFS("c", fstest.MapFS{file: {Data: []byte(text)}}, file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -292,7 +292,7 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 				}
 				damaged[name] = &fstest.MapFile{Data: text}
 			}
-			snapshot, err := gather.ReadFS("cut", damaged, listFiles(damaged)...)
+			snapshot, err := load.ReadFS("cut", damaged, listFiles(damaged)...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -305,7 +305,7 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 
 func BenchmarkAssess(b *testing.B) {
 	generated := testcluster.Cluster{Nodes: 9, Logs: 4096, Segments: 8}
-	snapshot, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
+	snapshot, err := load.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -360,7 +360,7 @@ func TestAssess_NewReplicasNeedOldRecords(t *testing.T) {
 // A data directory that was not captured may be lost, so data safety is undecided.
 func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
+	s, err := load.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -380,7 +380,7 @@ func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
 // even while their peers still consider them alive.
 func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := gather.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
+	s, err := load.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -410,7 +410,7 @@ func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 			}
 			fsys[name] = &fstest.MapFile{Data: data}
 		}
-		s, err := gather.ReadFS("generated", fsys, listFiles(fsys)...)
+		s, err := load.ReadFS("generated", fsys, listFiles(fsys)...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -475,7 +475,7 @@ func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 			}
 			fsys[name] = &fstest.MapFile{Data: data}
 		}
-		s, err := gather.ReadFS("generated", fsys, listFiles(fsys)...)
+		s, err := load.ReadFS("generated", fsys, listFiles(fsys)...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,13 +18,13 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func loadAsDump(t *testing.T, dump testdump.Dump, capture fs.FS) *evidence.Capture {
 	t.Helper()
 	const name = "restate-status-orders-20261201T030000Z.json"
-	s, err := gather.ReadFS("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.FromCapture(capture)}}, name)
+	s, err := load.ReadFS("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.FromCapture(capture)}}, name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			continue
 		}
 		t.Run(s.name, func(t *testing.T) {
-			same, err := gather.ReadFS("capture", capture, files...)
+			same, err := load.ReadFS("capture", capture, files...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -116,7 +116,7 @@ func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
 			dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump,
 				fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
 		}
-		s, err := gather.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+		s, err := load.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +137,7 @@ func TestAssess_MemoryIsLinearInDisconnectedNodes(t *testing.T) {
 		}
 		dump := fmt.Sprintf(`{"written_by":"1","nodes_config":{"version":1,"cluster_name":"c","nodes":[%s]},"tables":{"nodes":{"Ok":[%s]}},"warnings":[%s]}`,
 			strings.Join(entries, ","), strings.Join(rows, ","), strings.Join(warnings, ","))
-		s, err := gather.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+		s, err := load.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -126,7 +126,7 @@ func checkNeverPatternsCanMatch(t *testing.T, diagnoses string) {
 	var printed strings.Builder
 	fmt.Fprintln(&printed, diagnoses)
 	refused := &evidence.Capture{Snapshot: &snapshots.Snapshot{}, Observations: evidence.Observations{{Reason: evidence.ConnectionRefused}}}
-	others := testcapture.FindAll(t, testpath.Module("snapshots/examples/outage.tar.gz"), testpath.Module("rules/testdata/replication-unsatisfiable/*.txtar"))
+	others := testcapture.FindAll(t, testpath.Module("snapshots/examples/outage.tar.gz"), testpath.Module("rules/logs/testdata/replication-unsatisfiable/*.txtar"))
 	for _, s := range append(others, refused) {
 		fmt.Fprintln(&printed, renderDiagnosis(health.Assess(s)))
 	}

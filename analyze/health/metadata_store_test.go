@@ -18,7 +18,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // networkSample loads a capture from health/network, after change has added, edited or removed
@@ -42,7 +42,7 @@ func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *
 		changed[file] = &fstest.MapFile{Data: content}
 	}
 	change(changed)
-	s, err := gather.ReadFS(name, changed, listFiles(changed)...)
+	s, err := load.ReadFS(name, changed, listFiles(changed)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	made["seen.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",\n") + "]")}
 	made["capture.json"] = &fstest.MapFile{Data: []byte(`{"captured_at":"2026-12-23T02:39:15Z","node":"N1","asked":[` +
 		strings.Join(asked, ",\n") + "]}")}
-	s, err := gather.ReadFS("large", made, listFiles(made)...)
+	s, err := load.ReadFS("large", made, listFiles(made)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 const toleratesFailureHeadline = "The cluster tolerates the loss of any one node."
@@ -77,7 +77,7 @@ func TestAssess_PartialCaptures(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := gather.ReadFS("c", files, names...)
+		s, err := load.ReadFS("c", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}

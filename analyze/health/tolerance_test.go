@@ -12,12 +12,12 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func readGenerated(t *testing.T, files fs.FS) *evidence.Capture {
 	t.Helper()
-	s, err := gather.ReadFS("generated", files, listFiles(files.(fstest.MapFS))...)
+	s, err := load.ReadFS("generated", files, listFiles(files.(fstest.MapFS))...)
 	if err != nil {
 		t.Fatal(err)
 	}

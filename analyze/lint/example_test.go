@@ -5,6 +5,7 @@ import (
 	"log"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
@@ -34,7 +35,7 @@ func ExampleRule() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	for _, finding := range analyze.Check(capture, []*lint.Rule{rule}, analyze.Options{}).Findings {
+	for _, finding := range diagnosis.Check(capture, []*lint.Rule{rule}, analyze.Options{}).Findings {
 		fmt.Printf("%s: %s\n", finding.Fingerprint, finding.Title)
 	}
 	// Output: too-few-nodes@document/nodes_config: The cluster has only 4 nodes

@@ -6,7 +6,7 @@ import (
 )
 
 // A Model is what is known about a cluster beyond its documents. Package diagnosis infers one from
-// the live state. Without a diagnosis, the engine uses a model that knows only the documents.
+// the live state.
 type Model interface {
 	// Members returns the distinct members of the nodeset of a replicated segment, with what is
 	// known about their copies.

@@ -26,7 +26,7 @@ func TestNamer_Apply(t *testing.T) {
 		`Stop "{}{nodes}\n" (N5).`: message.Nodes(5).Format("Stop {nodes}."),
 	} {
 		original := m.String()
-		if got := message.NewNamer(s).Apply(m).String(); got != want {
+		if got := message.NewNamer(s.Snapshot).Apply(m).String(); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		if m.String() != original {

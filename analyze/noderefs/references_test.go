@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func segmentJSON(index int, sequencer, nodeset string) string {
@@ -21,7 +21,7 @@ func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
 	chain := []string{segmentJSON(0, "N3:1", "[1,2,1]"), `[11,{"kind":"replicated","params":"?","index":1}]`,
 		segmentJSON(2, "N2:1", "[1,4]")}
 	logs := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
-	s, err := gather.ReadFS("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")
+	s, err := load.ReadFS("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,15 +7,15 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func ExampleSteps() {
-	captures, err := gather.Find(testpath.Captures("exports/healthy-3node-1.7.12"))
+	captures, err := load.Find(testpath.Captures("exports/healthy-3node-1.7.12"))
 	if err != nil {
 		log.Fatal(err)
 	}
-	snapshot, err := gather.Read(captures[0])
+	snapshot, err := load.Read(captures[0])
 	if err != nil {
 		log.Fatal(err)
 	}

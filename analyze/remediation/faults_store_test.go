@@ -38,14 +38,14 @@ func TestPlan_NeverProvisionsAUsedCluster(t *testing.T) {
 }
 
 func TestPlan_ForbidsRestartsFirstIfTheStoreLacksADocument(t *testing.T) {
-	d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/testdata/metadata-store-unusable/partition-table-absent.txtar")))
+	d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/metadata/testdata/metadata-store-unusable/partition-table-absent.txtar")))
 	if len(remediation.Steps(d)) == 0 || remediation.Steps(d)[0].Risk != actions.RiskRestart || suggestsProvisioning(remediation.Steps(d)) {
 		t.Errorf("the steps are %v", remediation.Steps(d))
 	}
 }
 
 func TestPlan_EndsMetadataMigration(t *testing.T) {
-	d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/testdata/role-missing/metadata-migration.txtar")))
+	d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/nodes/testdata/role-missing/metadata-migration.txtar")))
 	if d.Service != health.Outage || findStep(remediation.Steps(d), actions.EndMetadataMigration).Do == nil {
 		t.Errorf("the service is %s, and the steps are %v", d.Service, remediation.Steps(d))
 	}

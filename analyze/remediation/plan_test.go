@@ -26,8 +26,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -112,7 +112,7 @@ func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
 			Zones:       number(3, "zones"),
 			NodesetSize: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), UnknownNodeSegments: number(2, "unknown"),
 		}
-		snapshot, err := gather.ReadFS("generated", generated.FS(), slices.Sorted(maps.Keys(generated.FS().(fstest.MapFS)))...)
+		snapshot, err := load.ReadFS("generated", generated.FS(), slices.Sorted(maps.Keys(generated.FS().(fstest.MapFS)))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -254,7 +254,7 @@ func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
 // A node without the records of older segments either was down while they were written, or lost its
 // disk. If it was the sequencer of one of these segments, it cannot have been down.
 func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
-	path := testpath.Module("rules/testdata/log-server-data-loss/emptied.txtar")
+	path := testpath.Module("rules/nodes/testdata/log-server-data-loss/emptied.txtar")
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -349,7 +349,7 @@ func findStep(steps []actions.Step, kind actions.Kind) actions.Step {
 // nodes stop together.
 func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
-	s, err := gather.ReadFS("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
+	s, err := load.ReadFS("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -447,7 +447,7 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
 	for _, isIncomplete := range []bool{false, true} {
-		s, err := gather.ReadFS("generated", c.FS(), c.MetadataFiles()...)
+		s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
@@ -34,7 +34,7 @@ func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
 func diagnoseMetadata(t *testing.T) *health.Status {
 	t.Helper()
 	c := testcluster.Cluster{Nodes: 4, Logs: 4, Segments: 2, NodesetSize: 3}
-	s, err := gather.ReadFS("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
+	s, err := load.ReadFS("generated", c.FS(), "metadata/nodes_config.json", "metadata/bifrost_config.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +244,7 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 // Restate discards a new snapshot while the repository has one with a higher LSN.
 func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 	for name, want := range map[string]bool{"restored": true, "at-the-tail": false} {
-		d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/testdata/snapshot-ahead-of-log/"+name+".txtar")))
+		d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/partitions/testdata/snapshot-ahead-of-log/"+name+".txtar")))
 		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
 		abandon, trim := slices.Index(planned, actions.AbandonSnapshots), slices.Index(planned, actions.TrimLogs)
 		if (abandon >= 0) != want || trim <= abandon {
@@ -289,7 +289,7 @@ func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
 // and no snapshot repository is configured. Both replicas have applied the LSN applied.
 func withLostRecords(t *testing.T, applied cluster.LSN) *evidence.Capture {
 	t.Helper()
-	s := testcapture.ReadFile(t, testpath.Module("rules/testdata/log-records-lost/all-members-emptied.txtar"))
+	s := testcapture.ReadFile(t, testpath.Module("rules/partitions/testdata/log-records-lost/all-members-emptied.txtar"))
 	for i := range s.Live.Processors {
 		p := &s.Live.Processors[i]
 		p.LastAppliedLSN, p.DurableLSN = applied, applied

@@ -1,6 +1,6 @@
 // Package report prints the result of the engine as text and as JSON: the findings with their
-// nodesets and positions, and what could not be checked. Printable returns the whole report.
-// Package diagnosis arranges the same parts around its verdict and its plan.
+// nodesets and positions, and what could not be checked.
+// Package diagnosis arranges these parts around its verdict and its plan.
 //
 // A program can decode the JSON output into the types of this package. A string that does not apply
 // is omitted. The same input always gives the same report: it has neither absolute paths nor the

@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/property"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -17,7 +17,7 @@ import (
 func lineAt(t *testing.T, content, needle string) text.Line {
 	t.Helper()
 	document := `{"version":1,"logs":[]}` + "\n"
-	s, err := gather.ReadFS("x", fstest.MapFS{"f": {Data: []byte(document + content)}}, "f")
+	s, err := load.ReadFS("x", fstest.MapFS{"f": {Data: []byte(document + content)}}, "f")
 	if err != nil {
 		t.Fatal(err)
 	}

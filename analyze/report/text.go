@@ -5,40 +5,12 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 )
 
 // PlanPointer stands for the plan in an answer to another question.
 var PlanPointer = page.Join("For the remediation, run ", page.Code.Span("restate-lint check"), " on the capture.")
-
-// Printable returns the report on r, without a verdict and a plan. Its positions have lines and
-// columns only after r.ResolvePositions.
-func Printable(r *analyze.Result) page.Answer {
-	return page.NewAnswer(r, addResult).WithJSON(func() any {
-		return struct {
-			Identity
-			Content
-		}{NewIdentity(r), NewContent(r, nil)}
-	})
-}
-
-func addResult(p *page.Page, r *analyze.Result) {
-	AddInventory(p, r.ClusterName, &r.Inventory)
-	list := &ProblemList{Page: p}
-	list.AddFindings(VisibleProblems(p.Options, r), VisibleSuppressed(p.Options, r.Findings))
-	AddRuleCrashes(p, r)
-	AddGaps(p, lists.Filter(r.Gaps, IsUnreadable))
-	AddUndecidedRules(p, r)
-	p.AddOutcome(r.Outcome)
-	if r.Outcome.State == outcome.NotChecked {
-		return
-	}
-	var tally Tally
-	tally.Add(r)
-	p.AddParagraph(tally.FormatFindings(p.MinSeverity), " · ", tally.FormatRuleStates())
-}
 
 // VisibleProblems returns the problems of r of at least MinSeverity, without their effects below
 // MinSeverity.

@@ -8,8 +8,8 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
 )
 
 // A log server that has sealed the open segment, or a sequencer in backoff, can stop a log that has
@@ -21,7 +21,7 @@ func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
 		"sealed":  func(e *ClusterEvidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
 		"backoff": func(e *ClusterEvidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
 	} {
-		s, err := gather.ReadFS("generated", c.FS(), c.MetadataFiles()...)
+		s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}

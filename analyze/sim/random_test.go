@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // A randomCluster draws the configuration and the state of a cluster. Its nodes are of a few kinds
@@ -34,7 +34,7 @@ func randomEvidence(t *testing.T, seed uint64) *ClusterEvidence {
 		Seed: seed, Nodes: r.nodes, RemovedNodes: r.IntN(2), Logs: 2, Segments: 1 + r.IntN(2), NodesetSize: 2 + r.IntN(3),
 		SealedEvery: pick(r, 0, 0, 2),
 	}
-	s, err := gather.ReadFS("random", generated.FS(), generated.MetadataFiles()...)
+	s, err := load.ReadFS("random", generated.FS(), generated.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}

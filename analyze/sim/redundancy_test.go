@@ -8,7 +8,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // randomLogCluster returns the evidence of a cluster with random nodesets, in which some nodes are
@@ -18,7 +18,7 @@ func randomLogCluster(t *testing.T, random *rand.Rand) *ClusterEvidence {
 		Seed: random.Uint64(), Nodes: 3 + random.IntN(7), RemovedNodes: random.IntN(2), AbsentNodes: random.IntN(2),
 		Zones: random.IntN(5), NodesetSize: 2 + random.IntN(5), Logs: 10, Segments: 1, SealedEvery: 8,
 	}
-	s, err := gather.ReadFS("random", fstest.MapFS{"nodes.json": {Data: c.NodesConfig()}, "logs.json": {Data: c.LogsConfig()}},
+	s, err := load.ReadFS("random", fstest.MapFS{"nodes.json": {Data: c.NodesConfig()}, "logs.json": {Data: c.LogsConfig()}},
 		"nodes.json", "logs.json")
 	if err != nil {
 		t.Fatal(err)

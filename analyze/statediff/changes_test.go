@@ -25,7 +25,6 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -41,7 +40,7 @@ func loadSeries(t *testing.T) map[string][]seriesStep {
 	t.Helper()
 	all := make(map[string][]seriesStep)
 	add := func(series string, capture load.Capture) {
-		snapshot, err := gather.Read(capture)
+		snapshot, err := load.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +56,7 @@ func loadSeries(t *testing.T) map[string][]seriesStep {
 			invariant.Check(t, snapshot, rules.All(), analyze.Options{})})
 	}
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "upgrade-3node-1.5.3-to-1.7.12"} {
-		found, err := gather.Find(testpath.Captures("exports/" + series + "/..."))
+		found, err := load.Find(testpath.Captures("exports/" + series + "/..."))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -34,7 +33,7 @@ func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 		"victorialogs-syslog/pretty",
 	} {
 		t.Run(how, func(t *testing.T) {
-			logs, _, err := gather.ReadAll(load.Loader{}, saved+"logs.tar.zst/"+how)
+			logs, _, err := load.Loader{}.ReadAll(saved + "logs.tar.zst/" + how)
 			if err != nil {
 				t.Fatal(err)
 			}

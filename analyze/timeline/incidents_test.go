@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/load"
 )
@@ -21,7 +20,7 @@ var storiesDir = testpath.Captures("server-logs/stories/")
 
 func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 	t.Helper()
-	logs, _, err := gather.ReadAll(load.Loader{}, path)
+	logs, _, err := load.Loader{}.ReadAll(path)
 	if err != nil {
 		t.Fatal(err)
 	}

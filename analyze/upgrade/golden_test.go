@@ -19,7 +19,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -42,12 +42,12 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 			all = append(all, s)
 		}
 	}
-	found, err := gather.Find(capturesDir + "...")
+	found, err := load.Find(capturesDir + "...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, capture := range found {
-		s, err := gather.Read(capture)
+		s, err := load.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}

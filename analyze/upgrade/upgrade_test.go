@@ -25,7 +25,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func snapshotOf(t testing.TB, files map[string]string) *evidence.Capture {
@@ -36,7 +36,7 @@ func snapshotOf(t testing.TB, files map[string]string) *evidence.Capture {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	snapshot, err := gather.ReadFS("case", fsys, names...)
+	snapshot, err := load.ReadFS("case", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -558,7 +558,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		"healthy-3node-1.7.12":                                   nil,
 		"upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers": nil,
 	} {
-		s, err := gather.Open(capturesDir + capture)
+		s, err := load.Open(capturesDir + capture)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -629,7 +629,7 @@ func FuzzEvaluate(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte, minor uint8) {
-		s, _ := gather.ReadFS("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
+		s, _ := load.ReadFS("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
 		target := compat.Release(int(minor), 0)
 		for _, request := range []Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
 			_, _ = Evaluate("test", s, rules.All(), request)

@@ -18,7 +18,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // NoRedundancy tells the operator that waiting cannot help, which only a cluster without a fault
@@ -47,7 +47,7 @@ func TestNewReplicationReport_RejectsUnknownNode(t *testing.T) {
 func TestNewScaleDownReport_NeedsCompleteNodesConfiguration(t *testing.T) {
 	m := smallCluster()
 	m.nodes[0].unreadable = true
-	withoutNodes, _ := gather.ReadFS("logs", m.files(), "bifrost_config.json")
+	withoutNodes, _ := load.ReadFS("logs", m.files(), "bifrost_config.json")
 	for _, s := range []*evidence.Capture{withoutNodes, m.snapshot(t)} {
 		if _, err := whatif.NewScaleDownReport("", s, s); !errors.Is(err, diagnosis.ErrNoNodes) {
 			t.Errorf("%s: %v", s.Name, err)
@@ -65,7 +65,7 @@ func TestRemoval_IsNotSafeWithDoubtfulEvidence(t *testing.T) {
 	files := drainedCluster().files()
 	const settings = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"cluster-name","value":"another"}]`
 	files["sql-config.json"] = &fstest.MapFile{Data: []byte(settings)}
-	s, err := gather.ReadFS("mixed", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.ReadFS("mixed", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestNewScaleDownReport_UnreadableFileDropsNoNode(t *testing.T) {
   n2: {image: "restatedev/restate:1.7.12", environment: {RESTATE_NODE_NAME: n2}}
 `
 	for isDamaged, wantDropped := range map[bool][]cluster.NodeID{false: {3}, true: {}} {
-		manifest, err := gather.ReadFS("compose", fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}, "compose.yaml")
+		manifest, err := load.ReadFS("compose", fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}, "compose.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -30,7 +30,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
@@ -289,7 +289,7 @@ func (c recordedCapture) load(t *testing.T) *evidence.Capture {
 		files["capture.json"] = &fstest.MapFile{Data: fmt.Appendf(nil, `{"captured_at":%q,"asked":%s,%s`,
 			manifest["captured_at"], asked, head[1:])}
 	}
-	s, err := gather.ReadFS("capture", fs.FS(files), slices.Sorted(maps.Keys(files))...)
+	s, err := load.ReadFS("capture", fs.FS(files), slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) whatif.NodeRemoval {
@@ -124,7 +124,7 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 
 func openCapture(t *testing.T, name string) *evidence.Capture {
 	t.Helper()
-	s, err := gather.Open(testpath.Captures("exports/" + name))
+	s, err := load.Open(testpath.Captures("exports/" + name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -322,7 +322,7 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := gather.ReadFS("made up", files, names...)
+		s, err := load.ReadFS("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -356,7 +356,7 @@ func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := gather.ReadFS("made up", files, names...)
+		s, err := load.ReadFS("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -404,7 +404,7 @@ func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
 	for name := range files {
 		names = append(names, name)
 	}
-	s, err := gather.ReadFS("made up", files, names...)
+	s, err := load.ReadFS("made up", files, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -536,7 +536,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 	config := string(files["nodes_config.json"].Data)
 	read := func(config string) *evidence.Capture {
 		files["nodes_config.json"].Data = []byte(config)
-		s, err := gather.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
+		s, err := load.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -593,7 +593,7 @@ func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 		if example.config != "" {
 			files["sql-config.json"] = &fstest.MapFile{Data: []byte("[" + example.config + "]")}
 		}
-		s, err := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
+		s, err := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -647,7 +647,7 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 		`"logs":[[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}],`: "segments of log 1",
 	} {
 		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
-		s, _ := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
+		s, _ := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 		answer, err := whatif.NewRemovalReport("", s, []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
@@ -677,7 +677,7 @@ func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 	table := string(files["partition_table.json"].Data)
 	for replication, want := range map[string]string{`,"replication":{"limit":"{node: 2}"}`: "partition-capacity", "": ""} {
 		files["partition_table.json"].Data = []byte(regexp.MustCompile(`,"replication".*\}`).ReplaceAllString(table, replication+"}"))
-		s, err := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
+		s, err := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -707,7 +707,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	}
 	for nodes, known := range map[int]bool{5: true, 1100: false} {
 		made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
-		s, err := gather.ReadFS("made up", made.FS(), made.MetadataFiles()...)
+		s, err := load.ReadFS("made up", made.FS(), made.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,7 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // subsets returns all subsets of ids. Bit i of a subset's index is set if the subset contains
@@ -146,7 +146,7 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 		t.Skip("needs a huge input")
 	}
 	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, NodesetSize: 1200}
-	s, err := gather.ReadFS("made up", made.FS(), made.MetadataFiles()...)
+	s, err := load.ReadFS("made up", made.FS(), made.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
 		t.Skip("needs a huge input")
 	}
 	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, NodesetSize: 30}
-	s, err := gather.ReadFS("made up", made.FS(), made.MetadataFiles()[:2]...)
+	s, err := load.ReadFS("made up", made.FS(), made.MetadataFiles()[:2]...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // A syntheticCluster describes a small test cluster from which metadata documents are generated.
@@ -109,7 +109,7 @@ func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *evidence.Capt
 	for name := range files {
 		names = append(names, name)
 	}
-	s, err := gather.ReadFS("made up", files, names...)
+	s, err := load.ReadFS("made up", files, names...)
 	if err != nil && !slices.ContainsFunc(m.nodes, func(n syntheticNode) bool { return n.unreadable }) {
 		t.Fatal(err)
 	}
@@ -131,7 +131,7 @@ func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *evidence.Capture {
 		}
 	}
 	files["sql-nodes.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",") + "]")}
-	s, err := gather.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
+	s, err := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}

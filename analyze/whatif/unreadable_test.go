@@ -11,7 +11,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
@@ -62,7 +62,7 @@ func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 	cutOff := func(bytes int) *evidence.Capture {
 		files := smallCluster().files()
 		files["nodes_config.json"].Data = files["nodes_config.json"].Data[:len(files["nodes_config.json"].Data)-bytes]
-		s, _ := gather.ReadFS("cut off", files, "nodes_config.json", "bifrost_config.json")
+		s, _ := load.ReadFS("cut off", files, "nodes_config.json", "bifrost_config.json")
 		return s
 	}
 	if w, err := whatif.NewWhatIf("", cutOff(1), rules.All(), []string{"N1"}); err != nil || w.After.Logs.Total != 1 || len(w.Gaps) == 0 {

@@ -19,7 +19,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // smallCluster returns a cluster of three nodes in two zones, with one log and one partition.
@@ -80,7 +80,7 @@ func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := gather.ReadFS("made up", files, names...)
+		s, err := load.ReadFS("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +109,7 @@ func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 		files := m.files()
 		config := strings.ReplaceAll(string(files["nodes_config.json"].Data), "1.7.12", release)
 		files["nodes_config.json"].Data = []byte(config)
-		s, err := gather.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json")
+		s, err := load.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json")
 		if err != nil {
 			t.Fatal(err)
 		}

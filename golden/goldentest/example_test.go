@@ -13,7 +13,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // This example compares every capture below the directory captures with its golden file in the
@@ -43,7 +43,7 @@ var requireLocation = &lint.Rule{
 
 // This example runs a custom rule together with the built-in rules, without golden files.
 func Example_customRule() {
-	capture, err := gather.Open("../../snapshots/examples/removed-node/before")
+	capture, err := load.Open("../../snapshots/examples/removed-node/before")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -21,7 +21,6 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
@@ -65,7 +64,7 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	if len(paths) == 0 {
 		t.Fatal(`no captures given; pass a path such as "captures/..."`)
 	}
-	captures, err := gather.Find(paths...)
+	captures, err := load.Find(paths...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,7 +228,7 @@ func (c *comparer) compare(store golden.Store, capture load.Capture) (*golden.Co
 
 // check returns the result for a capture. It fails if the capture is unreadable or a rule crashes.
 func (p *plan) check(capture load.Capture) (*analyze.Result, error) {
-	snapshot, err := gather.Read(capture)
+	snapshot, err := load.Read(capture)
 	if err != nil {
 		return nil, err
 	}

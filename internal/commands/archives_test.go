@@ -19,7 +19,7 @@ import (
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // packArchive packs the path from into the archive name, whose extension selects the format. The
@@ -110,7 +110,7 @@ func runCLI(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdou
 
 // An archive of any format gives a byte-identical report to a directory with the same name.
 func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
-	captures, err := gather.Find(testpath.Captures("exports/..."))
+	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}

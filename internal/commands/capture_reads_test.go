@@ -18,7 +18,6 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -113,11 +112,11 @@ func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (resu
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
+	found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := gather.Read(found[0])
+	s, err := load.Read(found[0])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,6 @@ import (
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -157,7 +156,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*ev
 	} else if found != 1 {
 		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
 	}
-	s, err := gather.Read(c.inputs[before])
+	s, err := load.Read(c.inputs[before])
 	if err != nil {
 		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(c.inputs[before].Name), Reason: err.Error()}}
 	}
@@ -198,7 +197,7 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *evi
 			}
 		}
 	}()
-	s, err := gather.Read(capture)
+	s, err := load.Read(capture)
 	if err != nil {
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
 		return captureOutcome[T]{failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}

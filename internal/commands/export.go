@@ -15,8 +15,8 @@ import (
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/load"
 )
 
 func exportCommand() commandSpec {
@@ -116,7 +116,7 @@ func exportDocument(root *os.Root, name string, d *documents.Document) error {
 			return errors.New("the document could not be read completely")
 		}
 		text.Reset()
-		if err := gather.PrintDocument(text, d); err != nil {
+		if err := load.PrintDocument(text, d); err != nil {
 			return err
 		}
 	}

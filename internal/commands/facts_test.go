@@ -14,7 +14,7 @@ import (
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // TestCheck_FactsOfRealCaptures pins what check decides about every real capture, without any
@@ -26,7 +26,7 @@ func TestCheck_FactsOfRealCaptures(t *testing.T) {
 			var sheet strings.Builder
 			for _, capture := range set.Find(t) {
 				fmt.Fprintf(&sheet, "== %s\n", capture.Name)
-				if snapshot, err := gather.Read(capture); err != nil {
+				if snapshot, err := load.Read(capture); err != nil {
 					sheet.WriteString("unreadable\n")
 				} else {
 					result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})

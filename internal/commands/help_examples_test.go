@@ -27,7 +27,7 @@ var exampleInputs = map[string]string{
 	"after.tar":           exampleCluster + "4-tombstone",
 	"captures/prod.tar":   exampleCluster + "0-before",
 	"pasted.txt":          testpath.Module("snapshots/evidence/pasted/testdata/lists.txt"),
-	"snapshot.db.gz":      testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz"),
+	"snapshot.db.gz":      testpath.Module("snapshots/internal/etcd/testdata/capture/snapshot.db.gz"),
 	"logs/logs.tar.gz":    exampleLogs,
 	"cluster.yaml":        testpath.Captures("restarts/cluster.yaml"),
 }

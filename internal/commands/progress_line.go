@@ -11,7 +11,6 @@ import (
 	"github.com/mattn/go-runewidth"
 	"golang.org/x/term"
 
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -44,7 +43,7 @@ func (c *invocation) loader() load.Loader {
 			c.stdout.beforeWrite = c.progress.stop
 		}
 	}
-	return load.Loader{Formats: gather.Formats{}, Stdin: c.Stdin, Progress: c.readProgress}
+	return load.Loader{Stdin: c.Stdin, Progress: c.readProgress}
 }
 
 // startProgressLine returns a line that appears on terminal after progressDelay. A width of 0

@@ -17,7 +17,6 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -38,7 +37,7 @@ func runTimeline(c *invocation) error {
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
-	logs, captures, err := gather.ReadAll(c.loader(), paths...)
+	logs, captures, err := c.loader().ReadAll(paths...)
 	if err := duplicateDocumentError(err); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -94,7 +94,7 @@ var pseudonymPattern = regexp.MustCompile(`(?i:name)\d{6}`)
 // because the order of TOML keys depends on the pseudonyms.
 func redactNormalized(t *rapid.T, name, content string) string {
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	f, err := r.redactFile(gather.File{Name: name, Content: []byte(content)})
+	f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
 	if err != nil || f == nil {
 		return fmt.Sprint(err)
 	}
@@ -195,17 +195,17 @@ func findJSONLeaves(document []byte) (found []jsonLeaf) {
 }
 
 func TestRedactJSON_OutputIsIndependentOfSecrets(t *testing.T) {
-	captures, err := gather.Find(testpath.Captures("exports/..."))
+	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var files []gather.File
+	var files []load.File
 	for _, capture := range captures {
-		all, _, err := gather.Extract(capture)
+		all, _, err := load.Extract(capture)
 		if err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, slices.DeleteFunc(all, func(f gather.File) bool {
+		files = append(files, slices.DeleteFunc(all, func(f load.File) bool {
 			return len(f.Content) > 64<<10 || len(findJSONLeaves(f.Content)) == 0
 		})...)
 	}
@@ -244,7 +244,7 @@ func TestRedactFile_IgnoresLookalikeFields(t *testing.T) {
 		"partition.log": logged + "Partition processor stopped partition_id=4111111111111111\n",
 	} {
 		r := &rewriter{pseudonymizer: newPseudonymizer()}
-		f, err := r.redactFile(gather.File{Name: name, Content: []byte(content)})
+		f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -266,14 +266,14 @@ func TestRedactFile_BoundsWork(t *testing.T) {
 		"n1.log":         strings.Repeat("2026-12-22T07:19:38.345291Z  WARN restate_bifrost: Append wave failed log_id=1\n", 200),
 	} {
 		r := &rewriter{pseudonymizer: newPseudonymizer(), work: maxWork - 1000}
-		f, err := r.redactFile(gather.File{Name: name, Content: []byte(content)})
+		f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
 		if err != nil || r.work <= maxWork || len(f.Content) > len(content)*2/3 {
 			t.Errorf("%s: %d of 1000 was spent, and %d of %d bytes written: %v", name, r.work-maxWork+1000,
 				len(f.Content), len(content), err)
 		}
 	}
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	f, err := r.redactFile(gather.File{Name: "deep.json", Content: []byte(document + `"logs":` + strings.Repeat("[", 1<<20))})
+	f, err := r.redactFile(load.File{Name: "deep.json", Content: []byte(document + `"logs":` + strings.Repeat("[", 1<<20))})
 	if err != nil || bytes.Count(f.Content, []byte("[")) > 2*maxJSONDepth {
 		t.Errorf("%d bytes of brackets: %v", len(f.Content), err)
 	}
@@ -281,15 +281,15 @@ func TestRedactFile_BoundsWork(t *testing.T) {
 
 // Verification fails if redaction loses a document or hides a damaged file.
 func TestVerifySameReport_DetectsDifferences(t *testing.T) {
-	capture, err := gather.Find(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
+	capture, err := load.Find(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, _, err := gather.Extract(capture[0])
+	files, _, err := load.Extract(capture[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	read := func(files []gather.File) *evidence.Capture {
+	read := func(files []load.File) *evidence.Capture {
 		reader := evidence.NewReader("")
 		for _, f := range files {
 			reader.ReadFile(text.FromBytes(f.Name, f.Content), "", false)
@@ -299,11 +299,11 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 	if _, err := newPseudonymizer().verifySameReport(read(files), files); err != nil {
 		t.Errorf("the same files: %v", err)
 	}
-	fewer := slices.DeleteFunc(slices.Clone(files), func(f gather.File) bool { return strings.Contains(f.Name, "nodes_config") })
+	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.File) bool { return strings.Contains(f.Name, "nodes_config") })
 	if _, err := newPseudonymizer().verifySameReport(read(files), fewer); err == nil {
 		t.Error("a document is missing, but verification passes")
 	}
-	if _, err := newPseudonymizer().verifySameReport(read(append(files, gather.File{Name: "notes.json", Content: []byte("{cut")})), files); err == nil {
+	if _, err := newPseudonymizer().verifySameReport(read(append(files, load.File{Name: "notes.json", Content: []byte("{cut")})), files); err == nil {
 		t.Error("the damage is gone, but verification passes")
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -67,7 +67,7 @@ func TestRedactLog_PreservesParsedMessages(t *testing.T) {
 			}
 			before := summarizeLog(t, header.Name, content)
 			r := &rewriter{pseudonymizer: newPseudonymizer()}
-			redacted, err := r.redactFile(gather.File{Name: header.Name, Content: content})
+			redacted, err := r.redactFile(load.File{Name: header.Name, Content: content})
 			if len(before) == 0 {
 				continue
 			} else if err != nil {
@@ -91,7 +91,7 @@ func TestRedactLog_ReplacesServiceAddress(t *testing.T) {
 	log := `{"timestamp":"2026-12-23T03:25:29.323582Z","level":"WARN","fields":{"message":"Invocation error, retrying in 550ms 647µs.",` +
 		`"error":"error when calling 'http://jo:secret@shop.internal:9080/': h2 pool connection error: Connection refused (os error 111)"},"target":"restate_invoker"}` + "\n"
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	redacted, err := r.redactFile(gather.File{Name: "n1.log", Content: []byte(log)})
+	redacted, err := r.redactFile(load.File{Name: "n1.log", Content: []byte(log)})
 	if err != nil {
 		t.Fatal(err)
 	}

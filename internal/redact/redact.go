@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -16,7 +15,7 @@ import (
 // A Capture is a redacted capture that can be shared.
 type Capture struct {
 	// Files are sorted by name.
-	Files []gather.File
+	Files []load.File
 	// OmittedFields counts the fields that were dropped because the allowlist lacks them. Stores
 	// counts the databases that were replaced by their documents.
 	OmittedFields, Stores int
@@ -42,11 +41,11 @@ const noticeFile = "redacted.txt"
 // It returns an error if the capture is unreadable or too large, or if redaction would change its
 // findings or its health. No part of the capture may be shared in that case.
 func New(original load.Capture, producer string, keep ...string) (*Capture, error) {
-	s, err := gather.Read(original)
+	s, err := load.Read(original)
 	if err != nil {
 		return nil, err
 	}
-	files, stores, err := gather.Extract(original)
+	files, stores, err := load.Extract(original)
 	if err != nil {
 		return nil, err
 	}
@@ -72,11 +71,11 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 	if err != nil {
 		return nil, err
 	}
-	redacted.Files = append(redacted.Files, gather.File{
+	redacted.Files = append(redacted.Files, load.File{
 		Name:    noticeFile,
 		Content: []byte(producer + " replaced the names and texts in this capture.\n"),
 	})
-	slices.SortFunc(redacted.Files, func(a, b gather.File) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(redacted.Files, func(a, b load.File) int { return cmp.Compare(a.Name, b.Name) })
 	return redacted, nil
 }
 

@@ -15,7 +15,6 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -24,8 +23,8 @@ import (
 // bilrost-encoded documents.
 func realCaptures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := gather.Find(testpath.Captures("exports/..."), testpath.Module("snapshots/examples/outage.tar.gz"),
-		testpath.Captures("stores/..."), testpath.Module("snapshots/evidence/internal/objectstore/testdata/bucket"))
+	found, err := load.Find(testpath.Captures("exports/..."), testpath.Module("snapshots/examples/outage.tar.gz"),
+		testpath.Captures("stores/..."), testpath.Module("snapshots/internal/objectstore/testdata/bucket"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +48,7 @@ func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, err := gather.Read(capture)
+			s, err := load.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -71,7 +70,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 	inString := regexp.MustCompile(`"[^"\\]*"`)
 	all := realCaptures(t)
 	property.Check(t, func(t *rapid.T) {
-		texts, _, err := gather.Extract(rapid.SampledFrom(all).Draw(t, "capture"))
+		texts, _, err := load.Extract(rapid.SampledFrom(all).Draw(t, "capture"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +90,7 @@ func TestNew_RemovesInjectedMarkers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
+		found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
 		if err != nil || len(found) != 1 {
 			t.Skip("the marker made the capture unrecognizable")
 		}
@@ -206,7 +205,7 @@ func TestNew_KeepsQueryWithoutRows(t *testing.T) {
 		"capture.json": `{"captured_at": "2026-12-22T07:04:22Z",
 			"asked": [{"command": "restatectl sql --json SELECT * FROM loglet_workers", "exit": 0}]}`,
 	})
-	if !slices.ContainsFunc(redacted.Files, func(f gather.File) bool { return f.Name == "sql-loglet_workers.json" }) {
+	if !slices.ContainsFunc(redacted.Files, func(f load.File) bool { return f.Name == "sql-loglet_workers.json" }) {
 		t.Error("the result of the query was dropped")
 	}
 }

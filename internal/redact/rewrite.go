@@ -22,10 +22,10 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -63,18 +63,18 @@ var jsonStartPattern = regexp.MustCompile(`^[{[]`)
 
 // redactFile redacts f according to the kind of file that the parser recognizes. It returns nil and
 // no error for a file that the parser ignores.
-func (r *rewriter) redactFile(f gather.File) (*gather.File, error) {
+func (r *rewriter) redactFile(f load.File) (*load.File, error) {
 	source := text.FromBytes(f.Name, f.Content)
 	reader := evidence.NewReader("")
 	reader.ReadFile(source, "", false)
 	s := reader.Capture()
 	gaps := slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
-	out := &gather.File{Name: r.pseudonymizer.replaceFileName(f.Name)}
+	out := &load.File{Name: r.pseudonymizer.replaceFileName(f.Name)}
 	r.chargeWork(100)
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Record != nil || f.Name == gather.StoreSummaryFile ||
+		s.Record != nil || f.Name == load.StoreSummaryFile ||
 		len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing

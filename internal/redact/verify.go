@@ -18,7 +18,6 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -40,19 +39,19 @@ var errorTextPaths = []string{
 // verifySameReport returns an error unless the redacted files have the same findings and the same
 // health as original, apart from pseudonyms and positions. The steps may differ, because some rest
 // on the free text of server logs, which redaction drops.
-func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []gather.File) (hasSameSteps bool, err error) {
+func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []load.File) (hasSameSteps bool, err error) {
 	archive, err := MakeTar(files)
 	if err != nil {
 		return false, err
 	}
-	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
+	found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
 	if err == nil && len(found) != 1 {
 		err = errors.New("the redacted files do not form exactly one capture")
 	}
 	if err != nil {
 		return false, err
 	}
-	redacted, err := gather.Read(found[0])
+	redacted, err := load.Read(found[0])
 	if err != nil {
 		return false, fmt.Errorf("the redacted capture cannot be read: %w", err)
 	}
@@ -139,7 +138,7 @@ func flattenReport(keyPath string, value any, originals *strings.Replacer, lines
 
 // MakeTar returns a tar archive of files. It records no owner, time or other information about
 // their origin.
-func MakeTar(files []gather.File) ([]byte, error) {
+func MakeTar(files []load.File) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range files {

@@ -9,13 +9,13 @@ import (
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // This example checks a capture with the rule settings and suppressions of a configuration file,
 // before and after a suppression expires.
 func Example() {
-	snapshot, err := gather.Open("../../snapshots/examples/removed-node/after")
+	snapshot, err := load.Open("../../snapshots/examples/removed-node/after")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -24,7 +24,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -329,7 +329,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	_, documented, _ := strings.Cut(string(example), "\nsuppressions:\n")
 	for name, entries := range map[string]string{"starter": strings.ReplaceAll("\n"+starter, "\n  # ", "\n  "), "example": documented} {
 		entries = regexp.MustCompile(`(?m)^ +capture:.*$`).ReplaceAllString(entries, "")
-		s, err := gather.Open(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
+		s, err := load.Open(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 		if err != nil {
 			t.Fatal(err)
 		}

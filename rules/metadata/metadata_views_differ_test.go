@@ -14,7 +14,7 @@ import (
 
 // A nodes configuration that was last modified before the capture cannot explain an older table.
 func TestMayHaveChangedDuringCapture_NodesConfiguration(t *testing.T) {
-	s := testcapture.ReadFile(t, testpath.Module("rules/testdata/policy-frozen/pinned-elsewhere.txtar"))
+	s := testcapture.ReadFile(t, testpath.Module("rules/partitions/testdata/policy-frozen/pinned-elsewhere.txtar"))
 	modified, _ := s.Nodes.ModifiedAt.Time()
 	for after, want := range map[time.Duration]bool{-time.Second: true, 0: true, time.Second: false} {
 		s.Record = &evidence.CaptureRecord{CapturedAt: modified.Add(after)}
@@ -40,7 +40,7 @@ func TestKeysChangedAfter_IncludesDeletions(t *testing.T) {
 // The stored log has the segments 0 and 1. Only a segment that the cached copy lacks, and that has
 // too many records to be new, shows that the log metadata changed before the capture.
 func TestMayHaveChangedDuringCapture_LogsUnlessUncachedSegmentIsOld(t *testing.T) {
-	path := testpath.Module("rules/testdata/log-records-lost/end-of-segment.txtar")
+	path := testpath.Module("rules/partitions/testdata/log-records-lost/end-of-segment.txtar")
 	for _, test := range []struct {
 		cachedSegments int
 		localTail      evidence.LogletOffset

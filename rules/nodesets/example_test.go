@@ -5,6 +5,7 @@ import (
 	"log"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 	"restate-lint/rules/nodesets"
@@ -14,14 +15,14 @@ import (
 // exported has the documents of a real cluster after N4 was removed too early.
 const exported = "../../snapshots/examples/removed-node/after"
 
-// This example is the main job, with the core alone: it loads two files, checks their nodesets, and
+// This example is the main job, as the commands do it: it loads two files, checks their nodesets, and
 // compares the report with the golden file that was accepted before the removal.
 func Example() {
-	snapshot, err := load.Open(exported+"/nodes_config.json", exported+"/bifrost_config.json")
+	capture, err := load.Open(exported+"/nodes_config.json", exported+"/bifrost_config.json")
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := analyze.Check(snapshot, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
+	result := diagnosis.Check(capture, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
 	fmt.Println(result.Outcome.State)
 	for _, finding := range result.Findings {
 		fmt.Printf("%s: %v\n", finding.Fingerprint, finding.Affected)
@@ -31,7 +32,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(golden.Compare(accepted, golden.FromResult(result)).Summary())
+	fmt.Println(golden.Compare(accepted, golden.FromResult(&result.Result)).Summary())
 	// Output:
 	// failed
 	// nodeset-removed-node@node/N4: 6 segments of logs 0-3

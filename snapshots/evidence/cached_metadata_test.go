@@ -8,19 +8,19 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
 // removed nodes and fields that no table has.
 func TestRead_CachedMetadataMatchesStore(t *testing.T) {
-	captures, err := gather.Find(testpath.Captures("exports/..."))
+	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	compared := 0
 	for _, c := range captures {
-		stored, err := gather.Read(c)
+		stored, err := load.Read(c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +31,7 @@ func TestRead_CachedMetadataMatchesStore(t *testing.T) {
 			}
 			return nil
 		})
-		cached, err := gather.Read(c)
+		cached, err := load.Read(c)
 		if err != nil || cached.Live == nil {
 			continue
 		}

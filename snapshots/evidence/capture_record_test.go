@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // recordFile returns a capture.json with the given command results, as built by commandResult.
@@ -81,7 +81,7 @@ func TestCaptureRecord_ExplainsMissingDocuments(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{"capture.json": test.record, "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}
-			s, err := gather.ReadFS("c", files, "capture.json", "nodes.json")
+			s, err := load.ReadFS("c", files, "capture.json", "nodes.json")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -112,7 +112,7 @@ func TestCaptureRecord_RecordsStoreResponsePerNode(t *testing.T) {
 	slow := get("N2", 3, 1, "Error: http://10.0.0.1:5122/: The operation was cancelled: Timeout expired")
 	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: [retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
 	for unresponsive, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
-		s, err := gather.ReadFS("c", fstest.MapFS{
+		s, err := load.ReadFS("c", fstest.MapFS{
 			"capture.json": recordFile(answers...),
 			"nodes.json":   {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)},
 		}, "capture.json", "nodes.json")
@@ -134,6 +134,6 @@ func FuzzCaptureRecord(f *testing.F) {
 		commandResult("sql --json SELECT * FROM nodes", 0, "")).Data)
 	f.Add([]byte(`{"captured_at": 1e999, "asked": {"a": null}}`))
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		_, _ = gather.ReadFS("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")
+		_, _ = load.ReadFS("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")
 	})
 }

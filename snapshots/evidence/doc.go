@@ -1,5 +1,5 @@
 // Package evidence reads all that a capture has besides its metadata. A Capture embeds the
-// snapshots.Snapshot, and is the input of the diagnosis. Most callers get one from gather.Open.
+// snapshots.Snapshot, and is the input of the diagnosis. Most callers get one from load.Open.
 //
 // A Reader recognizes each file by its content, with the table in formats.go. This package decodes
 // what running nodes reported: SQL tables, progress samples, status output and dumps, and the

@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/text"
 )
 

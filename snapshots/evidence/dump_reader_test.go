@@ -13,7 +13,7 @@ import (
 	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 var capturedOutage = testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead")
@@ -33,7 +33,7 @@ func TestStatusDump_OpensCompressedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, given := range []string{path, dir} {
-		s, err := gather.Open(given)
+		s, err := load.Open(given)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -159,7 +159,7 @@ func FuzzReadAuxiliaryFile(f *testing.F) {
 		f.Add([]byte(seed[:len(seed)/2]))
 	}
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		s, _ := gather.ReadFS("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
+		s, _ := load.ReadFS("case", fstest.MapFS{"x": &fstest.MapFile{Data: text}}, "x")
 		for _, c := range s.Configs {
 			c.Has("worker")
 			c.Pos("worker")

@@ -19,7 +19,7 @@ import (
 	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -203,13 +203,13 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 // In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
 // those that capture.json records as running.
 func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
-	captures, err := gather.Find(testpath.Captures("exports/..."))
+	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)
 	}
 	checked := 0
 	for _, capture := range captures {
-		s, err := gather.Read(capture)
+		s, err := load.Read(capture)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -281,12 +281,12 @@ func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	forwards, err := gather.ReadFS("", fsys, names...)
+	forwards, err := load.ReadFS("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	slices.Reverse(names)
-	backwards, err := gather.ReadFS("", fsys, names...)
+	backwards, err := load.ReadFS("", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}

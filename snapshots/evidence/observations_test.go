@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // readObservations builds a snapshot from files and formats each observation as "observer: target
@@ -24,7 +24,7 @@ func readObservations(t testing.TB, files map[string]string) (s *evidence.Captur
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := gather.ReadFS("c", fsys, names...)
+	s, err := load.ReadFS("c", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
 		strings.ReplaceAll(status, "offline", "now"):                                                                                        "restatectl reports that N1 and N3 responded",
 		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
 	} {
-		s, err := gather.ReadFS("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
+		s, err := load.ReadFS("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
 		if said := s.NoDocumentsError(true, health.SummarizeNodeTable(s.Observations)); err == nil ||
 			!strings.Contains(said.Error(), want) {
 			t.Errorf("%v, not %q, for\n%s", said, want, pasted)
@@ -237,7 +237,7 @@ func FuzzStatus(f *testing.F) {
 	f.Add(" NODE  GEN  NAME  UPTIME  STATUS\n N1    2    n1    a minute  Alive\n N2    1    n2    N/A     Unknown\n")
 	f.Add("WARNING (partial results):\n  N4: External error: node N4:1 was shut down or removed\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		s, _ := gather.ReadFS("c", fstest.MapFS{"status.txt": {Data: []byte(text)}}, "status.txt")
+		s, _ := load.ReadFS("c", fstest.MapFS{"status.txt": {Data: []byte(text)}}, "status.txt")
 		if s == nil {
 			return
 		}

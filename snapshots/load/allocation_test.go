@@ -19,7 +19,6 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -37,10 +36,10 @@ func measureAllocated(do func()) int {
 // capture that is found.
 func readFromStdin(text []byte) (all []*evidence.Capture, errs []error) {
 	for _, given := range []string{"-", "-" + "/..."} {
-		captures, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(text)}.Find(given)
+		captures, err := load.Loader{Stdin: bytes.NewReader(text)}.Find(given)
 		errs = append(errs, err)
 		for _, c := range captures {
-			s, err := gather.Read(c)
+			s, err := load.Read(c)
 			all, errs = append(all, s), append(errs, err)
 		}
 	}
@@ -238,7 +237,7 @@ func seedArchives(t testing.TB) (all [][]byte) {
 	stores := map[string]string{"bucket/nodes_config": "", "m/CURRENT": ""}
 	for name := range stores {
 		text, err := os.ReadFile(map[string]string{
-			"bucket/nodes_config": testpath.Module("snapshots/evidence/internal/objectstore/testdata/bucket/nodes_config"),
+			"bucket/nodes_config": testpath.Module("snapshots/internal/objectstore/testdata/bucket/nodes_config"),
 			"m/CURRENT":           killedMetadataServer + "/CURRENT",
 		}[name])
 		if err != nil {

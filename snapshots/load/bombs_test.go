@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // makeZstdBomb returns a 20 KB Zstandard file that expands to 128 MiB of one repeated byte: a frame
@@ -71,12 +71,12 @@ func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 	took := measureAllocated(func() {
-		captures, err := gather.Find("d/...")
+		captures, err := load.Find("d/...")
 		if len(captures) != 4 {
 			t.Fatal(captures, err)
 		}
 		for _, c := range captures {
-			_, _ = gather.Read(c) // fails, because the file has no document
+			_, _ = load.Read(c) // fails, because the file has no document
 		}
 	})
 	t.Logf("%d bytes took %d", size, took)

@@ -3,7 +3,6 @@ package load
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"iter"
 	"path"
@@ -47,8 +46,7 @@ func isUnreadDatabaseName(name string) bool {
 	return name == "db" || strings.HasPrefix(name, "db-") || name == "local-loglet" || name == "local-metadata-store"
 }
 
-// A Capture is the location of one capture that has not been read yet. ReadMetadata parses its
-// documents, and gather.Read all its evidence.
+// A Capture is the location of one capture that has not been read yet. Read parses it.
 type Capture struct {
 	// Name distinguishes the capture from the others that the same call of Find returned. It is
 	// never an absolute path.
@@ -70,34 +68,11 @@ type Capture struct {
 	skipped  []documents.Gap // folders with evidence that is not among Files
 	roles    map[string]Role // of those Files that the search has classified
 	shared   *sharedFS       // what Release frees; may be nil
-	deferred *deferredSearch // nil unless the capture is an archive that Loader.List left unopened
+	deferred *location       // the root of the search, if Loader.List left this archive unopened
 }
 
 // IsLoose reports whether the files were named one by one, and not found in a directory.
 func (c Capture) IsLoose() bool { return c.isLoose }
-
-// ReadMetadata parses the capture's metadata documents. A file that should hold a document but
-// cannot be read is recorded as a gap. The error is not nil only if no document was found.
-func (c Capture) ReadMetadata() (*snapshots.Snapshot, error) {
-	builder := snapshots.NewBuilder(c.Name)
-	for file := range c.Contents(metadataFormats{}, builder) {
-		if file.Source != nil && file.Role != RoleLFSPointer {
-			isExport := path.Ext(file.Name) == ".json" && documents.IsDocumentFileName(file.Name)
-			builder.ReadFile(file.Source, c.isLoose || isExport)
-		}
-	}
-	for _, gap := range c.Gaps() {
-		builder.AddGap(gap)
-	}
-	snapshot := builder.Finish(snapshots.Supplement{})
-	if len(snapshot.Documents) > 0 {
-		return snapshot, nil
-	}
-	if i := slices.IndexFunc(snapshot.Gaps, documents.Gap.IsUnreadable); i >= 0 {
-		return snapshot, fmt.Errorf("%w: %v", errNoDocument, snapshot.Gaps[i])
-	}
-	return snapshot, errNoDocument
-}
 
 // An Entry is one file of a capture, ready to be parsed.
 type Entry struct {
@@ -115,14 +90,14 @@ const maxBufferedBytes = 16 << 20
 
 // Contents iterates over the files of the capture, except those whose content is never read. It
 // tells builder which files the capture came from, and adds a gap for each Git LFS pointer.
-func (c Capture) Contents(formats Formats, builder *snapshots.Builder) iter.Seq[Entry] {
+func (c Capture) Contents(builder *snapshots.Builder) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for _, name := range c.possibleOrigins() {
 			builder.AddInputFile(name)
 		}
 		bufferBudget := int64(maxBufferedBytes)
 		for _, name := range c.Files {
-			source, role := c.open(formats, name, &bufferBudget)
+			source, role := c.open(name, &bufferBudget)
 			if role == RoleSnapshotData || role == RoleMinIO {
 				continue
 			}
@@ -161,7 +136,7 @@ func (c Capture) SiblingFS() fs.FS {
 
 // open returns the role of the file name, and its content unless the file is part of a store or is
 // not read at all. It keeps a small file in memory, and subtracts its size from bufferBudget.
-func (c Capture) open(formats Formats, name string, bufferBudget *int64) (*text.Source, Role) {
+func (c Capture) open(name string, bufferBudget *int64) (*text.Source, Role) {
 	r := cmp.Or(c.roles[name], roleByPath(name))
 	if r.IsStored() || r == RoleSnapshotData || r == RoleMinIO {
 		return nil, r
@@ -171,7 +146,7 @@ func (c Capture) open(formats Formats, name string, bufferBudget *int64) (*text.
 	*bufferBudget -= int64(len(buffered))
 	source, head := sniff(c.FS, source)
 	if r == unclassified {
-		r = roleBySignature(formats, c.FS, source, head)
+		r = roleBySignature(c.FS, source, head)
 	}
 	if r.IsStored() {
 		return nil, r

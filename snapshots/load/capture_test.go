@@ -9,7 +9,6 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -46,20 +45,20 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 		"nodes_config.json": {Data: []byte(smallNodes)},
 		"x":                 {Mode: fs.ModeDevice},
 	}, t}
-	loader := load.Loader{Formats: gather.Formats{}}
+	loader := load.Loader{}
 	_, pipeErr := loader.Classify(fsys, "pp_epoch_0.json", false)
 	device, _ := loader.Classify(fsys, "x", true)
 	regular, _ := loader.Classify(fsys, "nodes_config.json", false)
 	if pipeErr == nil || device != load.RoleOther || regular != load.RoleDocument {
 		t.Error("a pipe looks like a document")
 	}
-	s, err := gather.ReadFS("", fsys, "nodes_config.json", "pp_epoch_0.json")
+	s, err := load.ReadFS("", fsys, "nodes_config.json", "pp_epoch_0.json")
 	if got := sourceGaps(s); err != nil || len(got) != 1 || got[0] != "pp_epoch_0 (pp_epoch_0.json): not a regular file" {
 		t.Errorf("%v, gaps %q", err, got)
 	}
 }
 
-// The forms in which snapshots.ExportHint ends an error of Find and of gather.Read.
+// The forms in which snapshots.ExportHint ends an error of Find and of load.Read.
 var (
 	pathHint     = ": " + snapshots.ExportHint
 	sentenceHint = ". " + wording.Capitalize(snapshots.ExportHint)
@@ -77,10 +76,10 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	} {
 		test.want += sentenceHint
 		fsys := newMapFS(map[string]string{name: test.text})
-		if _, err := gather.Read((load.Capture{Name: name, Files: []string{name}, FS: fsys})); err == nil || err.Error() != test.want {
+		if _, err := load.Read((load.Capture{Name: name, Files: []string{name}, FS: fsys})); err == nil || err.Error() != test.want {
 			t.Errorf("%s: got %v, want %s", name, err, test.want)
 		}
-		if _, err := gather.Read((load.Capture{Name: "c", Files: []string{name}, FS: fsys})); err == nil ||
+		if _, err := load.Read((load.Capture{Name: "c", Files: []string{name}, FS: fsys})); err == nil ||
 			!strings.HasSuffix(err.Error(), ": "+test.want) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s in a directory: got %v", name, err)
 		}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"path"
@@ -9,27 +10,19 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
-// A Collector reads the captures and the server logs that Loader.Collect finds.
-type Collector interface {
-	// ReadCapture returns an error if the capture has no usable content.
-	ReadCapture(Capture) error
-	// ReadLogFile reads file if it is a server log. dir is the directory of the path argument,
-	// which distinguishes files of the same name from different hosts.
-	ReadLogFile(file Entry, dir string) (isLog bool, err error)
-	// ReadLogStream reads in if it starts like a server log, and otherwise consumes nothing.
-	ReadLogStream(name string, in *bufio.Reader) (isLog bool, err error)
-}
-
-// Collect passes all server logs and captures at or below paths to collector, including those in
+// ReadAll reads all server logs and captures at or below paths, including those in
 // archives. The path "-" reads l.Stdin: a log is streamed, and other input is buffered in memory.
 // Loose files form one capture, as for Find.
 //
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
-func (l Loader) Collect(collector Collector, paths ...string) error {
-	c := &collection{finder: l.newFinder(), collector: collector}
+// Everything that could be read is returned along with it.
+func (l Loader) ReadAll(paths ...string) ([]*serverlog.Log, []*evidence.Capture, error) {
+	c := &collection{finder: l.newFinder()}
 	c.keepsFiles = true
 	for _, arg := range paths {
 		if err := c.readPath(arg); err != nil {
@@ -42,13 +35,14 @@ func (l Loader) Collect(collector Collector, paths ...string) error {
 			c.reportError(cmp.Or(loc.displayPath, capture.Name), err)
 		}
 	}
-	return c.errs.ErrorOrNil()
+	return c.logs, c.parsed, c.errs.ErrorOrNil()
 }
 
-// A collection is the state of one call of Loader.Collect.
+// A collection is the state of one call of Loader.ReadAll.
 type collection struct {
 	*finder
-	collector    Collector
+	logs         []*serverlog.Log
+	parsed       []*evidence.Capture
 	logFileCount int
 	currentDir   string // directory of the path argument being read
 }
@@ -57,7 +51,7 @@ func (c *collection) readPath(arg string) error {
 	dir, _ := cutEllipsis(arg)
 	if dir == stdinPath {
 		in := bufio.NewReaderSize(c.stdin, documents.SniffSize)
-		isLog, err := c.collector.ReadLogStream(stdinName, in)
+		isLog, err := c.readLogStream(stdinName, in)
 		if isLog {
 			return err
 		}
@@ -93,7 +87,7 @@ func (c *collection) reportArchiveReadErrors(loc location) {
 // readFile reads the file at loc, which may be a server log, a document or a store.
 func (c *collection) readFile(loc location) error {
 	file := Entry{Name: loc.dir, Role: RoleOther, Source: text.NewSource(loc.fsys, loc.dir)}
-	isLog, err := c.collector.ReadLogFile(file, c.currentDir)
+	isLog, err := c.readLogFile(file)
 	if isLog {
 		return err
 	}
@@ -105,9 +99,9 @@ func (c *collection) readFile(loc location) error {
 	return nil
 }
 
-// readCapture passes capture to the collector, and returns errNoLogOrCapture if it is unreadable.
+// readCapture parses capture, and returns errNoLogOrCapture if it is unreadable.
 func (c *collection) readCapture(capture Capture) error {
-	if err := c.collector.ReadCapture(capture); err != nil {
+	if err := c.addIfReadable(capture); err != nil {
 		return errNoLogOrCapture
 	}
 	return nil
@@ -115,7 +109,7 @@ func (c *collection) readCapture(capture Capture) error {
 
 var (
 	errNoLogOrCapture = errors.New("contains neither a Restate server log nor a capture")
-	// ErrSkipped is the reason in a PathError of Collect for a .log file that contains no message
+	// ErrSkipped is the reason in a PathError of ReadAll for a .log file that contains no message
 	// of a Restate server.
 	ErrSkipped = errors.New("skipped: contains no Restate server messages")
 )
@@ -131,7 +125,7 @@ func (c *collection) readDir(loc location) error {
 		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool {
 			return strings.HasPrefix(file, logsDir+"/") // left to readIfLog
 		})
-		_ = c.collector.ReadCapture(capture) // its logs may be all that is usable
+		_ = c.addIfReadable(capture) // its logs may be all that is usable
 	}
 	s.walk(s.root, func(d *folder) bool {
 		for _, f := range d.files {
@@ -156,13 +150,56 @@ func (c *collection) readIfLog(loc location, f *file) error {
 	name := loc.relative(f.path)
 	source, _ := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
 	source.Name = text.Untrusted(name)
-	isLog, err := c.collector.ReadLogFile(Entry{name, f.role, source}, c.currentDir)
+	isLog, err := c.readLogFile(Entry{name, f.role, source})
 	if isLog {
 		c.logFileCount++
 		return err
 	}
-	if path.Ext(f.path) == ".log" && !c.formats.IsStoreFileName(f.path) {
+	if path.Ext(f.path) == ".log" && !isStoreFileName(f.path) {
 		return ErrSkipped
 	}
 	return nil
+}
+
+func (c *collection) addIfReadable(found Capture) error {
+	capture, err := Read(found)
+	if err == nil {
+		c.parsed = append(c.parsed, capture)
+	}
+	return err
+}
+
+func (c *collection) readLogStream(name string, in *bufio.Reader) (isLog bool, err error) {
+	head, _ := in.Peek(documents.SniffSize) // an error recurs when the stream is read
+	if !serverlog.IsLog(head) {
+		return false, nil
+	}
+	logs, err := serverlog.ReadFrom(in, text.FromBytes(name, nil), nil)
+	c.logs = append(c.logs, logs...)
+	return true, err
+}
+
+func (c *collection) readLogFile(file Entry) (isLog bool, err error) {
+	// The first message may lie far beyond the part of the file that decided its role.
+	if file.Role != RoleLog && !serverlog.HasLog(file.Source) {
+		if isUTF16Log(file.Source.Head(documents.SniffSize)) {
+			return true, errUTF16
+		}
+		return false, nil
+	}
+	logs, err := serverlog.Read(file.Source)
+	for _, log := range logs {
+		log.Folder = c.currentDir
+	}
+	c.logs = append(c.logs, logs...)
+	serverlog.DropOldMessages(c.logs)
+	return true, err
+}
+
+var errUTF16 = errors.New("encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8")
+
+// isUTF16Log reports whether head begins a server log in UTF-16 with a byte order mark.
+func isUTF16Log(head []byte) bool {
+	hasBOM := bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
+	return hasBOM && serverlog.IsLog(bytes.ReplaceAll(head[2:], []byte{0}, nil))
 }

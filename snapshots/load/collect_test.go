@@ -8,7 +8,6 @@ import (
 
 	multierror "github.com/hashicorp/go-multierror"
 
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -26,7 +25,7 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
 	})
-	logs, _, err := gather.ReadAll(load.Loader{}, "logs")
+	logs, _, err := load.Loader{}.ReadAll("logs")
 	var names []string
 	for _, log := range logs {
 		names = append(names, string(log.Source.Name))

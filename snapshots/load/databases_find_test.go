@@ -10,8 +10,8 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/load"
 )
 
 // A metadata server's database yields the documents that restatectl printed for the same cluster,
@@ -78,23 +78,23 @@ func TestFind_GroupsMetadataServerDatabases(t *testing.T) {
 	if err := os.WriteFile("partition/lsn_1/metadata.json", []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := gather.Open("tables"); err != nil || len(s.Stores) != 1 || s.Stores[0].LogServer == nil {
+	if s, err := load.Open("tables"); err != nil || len(s.Stores) != 1 || s.Stores[0].LogServer == nil {
 		t.Errorf("tables alone: %v", err)
 	}
-	if captures, err := gather.Find("partition/..."); err == nil {
+	if captures, err := load.Find("partition/..."); err == nil {
 		t.Errorf("a partition snapshot is mistaken for %s", formatCaptures(captures))
 	}
 	for path, want := range map[string]string{
 		"members": "3", "members/n1": "1", "members/...": "1 1 1",
 		"base": "3", "base/n2": "1", "base/n3/replicated-metadata-server": "1", "base/...": "3",
 	} {
-		captures, err := gather.Find(path)
+		captures, err := load.Find(path)
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 		}
 		var members []string
 		for _, c := range captures {
-			s, err := gather.Read(c)
+			s, err := load.Read(c)
 			if err != nil || len(s.Stores) != 1 || s.Stores[0].Raft == nil {
 				t.Fatalf("%s: %v, %+v", path, err, s.Stores)
 			}

@@ -17,19 +17,19 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
 // Paths of databases from real Restate 1.7.12 servers, and of the documents that restatectl printed
 // while the servers were running.
 var (
-	killedMetadataServer  = testpath.Module("snapshots/evidence/internal/rocksdb/testdata/raft-crash")
+	killedMetadataServer  = testpath.Module("snapshots/internal/rocksdb/testdata/raft-crash")
 	killedServerDocuments = testpath.Module("snapshots/evidence/stores/datadir/testdata/raft-crash")
 	killedCluster         = testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster")
-	killedLogServer       = testpath.Module("snapshots/evidence/internal/rocksdb/testdata/log-server-killed")
-	partialLogServer      = testpath.Module("snapshots/evidence/internal/rocksdb/testdata/log-store-clean")
+	killedLogServer       = testpath.Module("snapshots/internal/rocksdb/testdata/log-server-killed")
+	partialLogServer      = testpath.Module("snapshots/internal/rocksdb/testdata/log-store-clean")
 )
 
 // addDirFiles copies the files of the directory dir into files, under targetDir, and returns files.
@@ -49,7 +49,7 @@ func readMapFS(t testing.TB, files fstest.MapFS) *evidence.Capture {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := gather.ReadFS("cap", files, names...)
+	s, err := load.ReadFS("cap", files, names...)
 	if err != nil {
 		t.Log(err)
 	}
@@ -177,7 +177,7 @@ func TestFind_NodeDatabases(t *testing.T) {
 		}
 	}
 	before := fingerprintFiles(t, root)
-	captures, err := gather.Find(root + "/...")
+	captures, err := load.Find(root + "/...")
 	if err != nil || len(captures) != 2 {
 		t.Fatalf("%v: %v", captures, err)
 	}
@@ -186,7 +186,7 @@ func TestFind_NodeDatabases(t *testing.T) {
 		kinds     []stores.Kind
 		members   int
 	}{{9, []stores.Kind{stores.MetadataServer}, 1}, {5, []stores.Kind{stores.MetadataServer, stores.LogServer}, 3}} {
-		s, err := gather.Read(captures[i])
+		s, err := load.Read(captures[i])
 		if err != nil {
 			t.Fatal(err)
 		}

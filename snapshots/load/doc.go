@@ -1,11 +1,7 @@
 // Package load finds captures of Restate clusters in files, directories and archives.
 //
-// Open reads the metadata of a single capture into a snapshots.Snapshot. Loader.Find locates many
-// captures without parsing them, and Capture.ReadMetadata parses one. No function modifies its
-// input.
-//
-// By itself, the package reads only the JSON that `restatectl metadata get` prints. Package gather
-// passes in the Formats of live state, pasted text, server logs, settings and copied stores.
+// Open reads a single capture. Find locates many without parsing them, and Read parses one.
+// Loader.ReadAll also reads server logs that belong to no capture. No function modifies its input.
 //
 // To read many captures in bounded memory, call Loader.List, Capture.Open on each result, and
 // Capture.Release on each capture after using it.

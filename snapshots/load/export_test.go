@@ -2,8 +2,6 @@ package load
 
 import "io/fs"
 
-// The tests are in package load_test, so that they can use the Formats of package gather.
-
 const MaxUnrelatedEntries = maxUnrelatedEntries
 
 var (

@@ -1,7 +1,6 @@
 package load
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,8 +15,6 @@ import (
 
 // A Loader holds the options for finding and reading captures. The zero value is ready to use.
 type Loader struct {
-	// Formats recognizes the files. If it is nil, only metadata documents in JSON are recognized.
-	Formats Formats
 	// Stdin is what the path "-" reads, as a file called "stdin". Up to 1 GiB is buffered in
 	// memory. "-" can be used only once, and has no special meaning if Stdin is nil.
 	Stdin io.Reader
@@ -93,26 +90,10 @@ func (l Loader) FindOne(paths ...string) (Capture, error) {
 	return captures[0], nil
 }
 
-// Open reads the metadata documents of one capture: a directory, an archive, or files such as
-// nodes_config.json and bifrost_config.json. It ignores all other evidence, which gather.Open
-// reads. The errors are those of Loader.FindOne and Capture.ReadMetadata.
-func Open(paths ...string) (*snapshots.Snapshot, error) {
-	capture, err := Loader{}.FindOne(paths...)
-	if err != nil {
-		return nil, err
-	}
-	snapshot, err := capture.ReadMetadata()
-	if err != nil {
-		return snapshot, fmt.Errorf("%s: %w", strings.Join(paths, " "), err)
-	}
-	return snapshot, nil
-}
-
 func (l Loader) newFinder() *finder {
 	return &finder{
 		stdin:     l.Stdin,
 		progress:  l.Progress,
-		formats:   cmp.Or[Formats](l.Formats, metadataFormats{}),
 		captures:  make(map[string]*namedCapture),
 		errs:      &multierror.Error{ErrorFormat: formatErrorLines},
 		reported:  make(map[string]bool),

@@ -21,7 +21,6 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -201,7 +200,7 @@ c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 		t.Run(test.name, func(t *testing.T) {
 			chdirToTempTree(t, test.files)
 			paths := strings.Fields(test.paths)
-			captures, err := gather.Find(paths...)
+			captures, err := load.Find(paths...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
@@ -209,7 +208,7 @@ c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 				t.Errorf("problems\n%s\nwant\n%s", got, test.readErrors)
 			}
 			for _, c := range captures {
-				if s, err := gather.Read(c); err != nil || len(s.Documents) == 0 {
+				if s, err := load.Read(c); err != nil || len(s.Documents) == 0 {
 					t.Errorf("%s: %v", c.Name, err)
 				}
 				if _, err := os.Stat(c.Path); err != nil {
@@ -217,7 +216,7 @@ c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 				}
 			}
 			slices.Reverse(paths)
-			again, _ := gather.Find(paths...)
+			again, _ := load.Find(paths...)
 			if got := formatCaptures(again); got != test.want {
 				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
 			}
@@ -229,11 +228,11 @@ c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 	packed := makeArchive(t, ".gz", map[string]string{"": smallNodes})
 	chdirToTempTree(t, map[string]string{"c/metadata/nodes_config.json": packed, "c/metadata/pp_epoch_0.json": packed[:20]})
-	captures, err := gather.Find("c")
+	captures, err := load.Find("c")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := gather.Read(captures[0])
+	s, err := load.Read(captures[0])
 	if err != nil || s.Nodes == nil || s.Nodes.Document.Source.Size != int64(len(smallNodes)) {
 		t.Fatal(s, err)
 	}
@@ -244,7 +243,7 @@ func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 		t.Errorf("gaps: %q", got)
 	}
 	twice := makeArchive(t, ".gz", map[string]string{"": packed})
-	if s, err := gather.ReadFS("x", fstest.MapFS{"x.json": {Data: []byte(twice)}}, "x.json"); err == nil {
+	if s, err := load.ReadFS("x", fstest.MapFS{"x.json": {Data: []byte(twice)}}, "x.json"); err == nil {
 		t.Errorf("read %v", s.Documents)
 	}
 }
@@ -262,7 +261,7 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		"d/one.json.gz":                 makeArchive(t, ".gz", map[string]string{"": smallNodes}),
 		"d/metadata/pp_epoch_0.json.gz": makeArchive(t, ".gz", map[string]string{"": smallEpoch})[:40],
 		"d/other.tar":                   whole[:len(whole)-2500]})
-	captures, err := gather.Find("cut.tar/...", "d")
+	captures, err := load.Find("cut.tar/...", "d")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -275,7 +274,7 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 			"other.tar: may be a separate capture: pass it as an argument of its own"},
 	}
 	for _, c := range captures {
-		s, err := gather.Read(c)
+		s, err := load.Read(c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -291,7 +290,7 @@ func TestSource_InArchive(t *testing.T) {
 	name := testpath.Captures("exports/healthy-3node-1.7.12/metadata/bifrost_config.json")
 	document := readFixture(t, name)
 	files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
-	plain, err := gather.ReadFS("c", fstest.MapFS{"f": {Data: document}}, "f")
+	plain, err := load.ReadFS("c", fstest.MapFS{"f": {Data: document}}, "f")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -305,11 +304,11 @@ func TestSource_InArchive(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		captures, err := load.Loader{Formats: gather.Formats{}, Stdin: strings.NewReader(content)}.Find("-")
+		captures, err := load.Loader{Stdin: strings.NewReader(content)}.Find("-")
 		if err != nil || len(captures) != 1 {
 			t.Fatal(form, err)
 		}
-		s, err := gather.Read(captures[0])
+		s, err := load.Read(captures[0])
 		if err != nil {
 			t.Fatal(form, err)
 		}
@@ -366,7 +365,7 @@ func TestFindWithStdin(t *testing.T) {
 		"twice":                 {strings.NewReader(smallNodes), "- -", "stdin: stdin", 1, "-: no such file or directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			captures, err := load.Loader{Formats: gather.Formats{}, Stdin: test.in}.Find(strings.Fields(test.paths)...)
+			captures, err := load.Loader{Stdin: test.in}.Find(strings.Fields(test.paths)...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found %s", got)
 			}
@@ -374,7 +373,7 @@ func TestFindWithStdin(t *testing.T) {
 				t.Errorf("the problem is %v", err)
 			}
 			for _, c := range captures {
-				s, err := gather.Read(c)
+				s, err := load.Read(c)
 				if err != nil || len(s.Documents) != test.docs || c.Path != "" {
 					t.Errorf("%s: %d documents, %v", c.Name, len(s.Documents), err)
 				}
@@ -400,7 +399,7 @@ func TestPathError_KeepsHintOutOfReason(t *testing.T) {
 		two:                         "contains 2 captures",
 		filepath.Join(dir, "above"): "is not a capture, but has captures below it",
 	} {
-		_, err := gather.Find(given)
+		_, err := load.Find(given)
 		pathErr := (*load.PathError)(nil)
 		if !errors.As(err, &pathErr) || pathErr.Err.Error() != want || !strings.Contains(pathErr.Hint, given) ||
 			err.Error() != given+": "+want+": "+pathErr.Hint {

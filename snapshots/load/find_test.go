@@ -12,7 +12,6 @@ import (
 
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -164,7 +163,7 @@ func TestFind(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			chdirToTempTree(t, test.files)
 			paths := strings.Fields(test.paths)
-			captures, err := gather.Find(paths...)
+			captures, err := load.Find(paths...)
 			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
@@ -172,7 +171,7 @@ func TestFind(t *testing.T) {
 				t.Errorf("problems\n%s\nwant\n%s", got, test.readErrors)
 			}
 			slices.Reverse(paths)
-			again, _ := gather.Find(paths...)
+			again, _ := load.Find(paths...)
 			if got := formatCaptures(again); got != test.want {
 				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
 			}
@@ -187,14 +186,14 @@ func TestFind_OpensOnlyRegularFiles(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	captures, err := gather.Find("./...")
+	captures, err := load.Find("./...")
 	if got, want := formatCaptures(captures), "a: linked.json, metadata/n\nb: n\nroot: far"; got != want || err != nil {
 		t.Errorf("found\n%s\n%v\nwant\n%s", got, err, want)
 	}
-	if captures, err = gather.Find("a/sub"); err != nil || formatCaptures(captures) != "sub: n" {
+	if captures, err = load.Find("a/sub"); err != nil || formatCaptures(captures) != "sub: n" {
 		t.Errorf("a link that is named itself gives %s, %v", formatCaptures(captures), err)
 	}
-	if _, err := gather.Find(os.DevNull); err == nil || err.Error() != os.DevNull+": not a regular file" {
+	if _, err := load.Find(os.DevNull); err == nil || err.Error() != os.DevNull+": not a regular file" {
 		t.Errorf("a device gives %v", err)
 	}
 }
@@ -208,12 +207,12 @@ func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer os.Chmod("c/a", 0o755)
-	captures, err := gather.Find("c/...")
+	captures, err := load.Find("c/...")
 	if formatCaptures(captures) != "b: n" || err == nil || err.Error() != "c/a: permission denied" {
 		t.Errorf("found %s, %v", formatCaptures(captures), err)
 	}
 	for _, path := range []string{"c/a", "c/a/..."} {
-		if captures, err := gather.Find(path); len(captures) > 0 || err == nil ||
+		if captures, err := load.Find(path); len(captures) > 0 || err == nil ||
 			strings.TrimSuffix(err.Error(), "/...") != "c/a: permission denied" {
 			t.Errorf("%s: found %s, %v", path, formatCaptures(captures), err)
 		}
@@ -222,7 +221,7 @@ func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 
 func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 	chdirToTempTree(t, map[string]string{"c/metadata/n": smallNodes, "d/a/n": smallNodes, "d/b/n": smallNodes, "text": "hello"})
-	s, err := gather.Open("c")
+	s, err := load.Open("c")
 	if err != nil || s.Name != "c" || s.Nodes == nil || s.Nodes.Document.Source.Name != "metadata/n" {
 		t.Errorf("got %+v, %v", s, err)
 	}
@@ -232,7 +231,7 @@ func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 		"missing": "missing: no such file or directory",
 		"text":    "text: not Restate metadata, restatectl output or a server configuration" + sentenceHint,
 	} {
-		if _, err := gather.Open(path); err == nil || err.Error() != want {
+		if _, err := load.Open(path); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", path, err, want)
 		}
 	}
@@ -251,7 +250,7 @@ func TestFind_HundredsOfCaptures(t *testing.T) {
 	}
 	chdirToTempTree(t, files)
 	start := time.Now()
-	captures, err := gather.Find("./...")
+	captures, err := load.Find("./...")
 	if len(captures) != 400 || err != nil {
 		t.Fatalf("found %d, %v", len(captures), err)
 	}
@@ -264,7 +263,7 @@ func TestFind_SetsAbsolutePath(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	captures, err := gather.Find("c/../c", "dump")
+	captures, err := load.Find("c/../c", "dump")
 	if err != nil || len(captures) != 2 || captures[0].Path != filepath.Join(dir, "c") || captures[1].Path != filepath.Join(dir, "dump") {
 		t.Errorf("got %+v, %v", captures, err)
 	}
@@ -283,14 +282,14 @@ func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
 		}
 	}
 	write("data/.cluster-marker", markerText)
-	if _, err := gather.Open(dir + "/data"); err == nil {
+	if _, err := load.Open(dir + "/data"); err == nil {
 		t.Error("a data directory was mistaken for a capture")
 	}
 	write("capture/.cluster-marker", markerText)
 	write("capture/.hidden", markerText)
 	write("capture/config/n1/.cluster-marker", markerText)
 	write("capture/metadata/partition_table.json", `{"version":1,"num_partitions":1,"partitions":[]}`)
-	s, err := gather.Open(dir + "/capture")
+	s, err := load.Open(dir + "/capture")
 	if err != nil || len(s.Markers) != 2 {
 		t.Errorf("%v, %d markers", err, len(s.Markers))
 	}
@@ -310,11 +309,11 @@ func TestFind_EachDumpIsOwnCapture(t *testing.T) {
 		"e/1.json":     dump,
 		"e/n":          smallNodes,
 	})
-	found, err := gather.Find("c/...", "d/...", "e")
+	found, err := load.Find("c/...", "d/...", "e")
 	if got, want := formatCaptures(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
 		t.Errorf("%v\n%s", err, got)
 	}
-	if _, err := gather.Find("c"); err == nil ||
+	if _, err := load.Find("c"); err == nil ||
 		!strings.Contains(err.Error(), "c: contains 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
 		t.Error(err)
 	}

@@ -47,9 +47,8 @@ func (e *PathError) Unwrap() error { return e.Err }
 
 // A finder accumulates the captures and errors of one search.
 type finder struct {
-	stdin      io.Reader // nil if absent or already consumed
-	progress   *Progress // may be nil
-	formats    Formats
+	stdin      io.Reader                // nil if absent or already consumed
+	progress   *Progress                // may be nil
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error

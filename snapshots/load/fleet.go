@@ -28,12 +28,6 @@ func (l Loader) List(paths ...string) ([]Capture, error) {
 	return f.find(paths)
 }
 
-// A deferredSearch is what Capture.Open needs to resume a search in an archive.
-type deferredSearch struct {
-	root    location // of the whole search, to which names are relative
-	formats Formats
-}
-
 // Open returns the captures that c, a result of Loader.List, stands for. That is c itself, unless c
 // is an unopened archive. The only capture in an archive has the name of c, and the names of
 // several continue that name after a slash. The error is as for Find.
@@ -43,8 +37,8 @@ func (c Capture) Open() ([]Capture, error) {
 	if c.deferred == nil {
 		return []Capture{c}, nil
 	}
-	f := Loader{Formats: c.deferred.formats}.newFinder()
-	root := &folder{location: c.deferred.root, isListed: true}
+	f := Loader{}.newFinder()
+	root := &folder{location: *c.deferred, isListed: true}
 	root.fsys = c.loc.fsys
 	archive := &folder{location: c.loc, isArchive: true}
 	root.folders = []*folder{archive}

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/property"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -25,7 +24,7 @@ func noise(size int) string {
 func describeSearch(captures []load.Capture, err error) []string {
 	lines := strings.Split(fmt.Sprint(err), "\n")
 	for _, c := range captures {
-		s, err := gather.Read(c)
+		s, err := load.Read(c)
 		lines = append(lines, fmt.Sprint(c.Name, c.Path, c.Files, sourceGaps(s), err))
 		c.Release()
 	}
@@ -69,9 +68,9 @@ func TestList_AgreesWithSearchThatKeepsEverything(t *testing.T) {
 		}
 		chdirToTempTree(t, tree)
 		for _, arg := range []string{"c/...", "c"} {
-			want := describeSearch(load.Loader{Formats: gather.Formats{}}.FindWithoutReleasing(arg))
+			want := describeSearch(load.Loader{}.FindWithoutReleasing(arg))
 
-			listed, err := load.Loader{Formats: gather.Formats{}}.List(arg)
+			listed, err := load.Loader{}.List(arg)
 			var captures []load.Capture
 			for _, entry := range listed {
 				if entry.FS == nil {
@@ -100,7 +99,7 @@ func readListed(t *testing.T, listed []load.Capture) (count int) {
 			t.Fatal(err)
 		}
 		for _, c := range captures {
-			if _, err := gather.Read(c); err != nil {
+			if _, err := load.Read(c); err != nil {
 				t.Fatal(err)
 			}
 			c.Release()
@@ -130,7 +129,7 @@ func TestList_ReadsExportsOnceAndNotAhead(t *testing.T) {
 		{"many/...", 2, 14}, // it takes two captures to recognize a fleet
 	} {
 		progress := new(load.Progress)
-		listed, err := load.Loader{Formats: gather.Formats{}, Progress: progress}.List(test.arg)
+		listed, err := load.Loader{Progress: progress}.List(test.arg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,7 +175,7 @@ func TestRelease_KeepsNoContentOfAFleet(t *testing.T) {
 		}
 		chdirToTempTree(t, files)
 		before := liveHeapBytes()
-		listed, err := load.Loader{Formats: gather.Formats{}}.List(arguments...)
+		listed, err := load.Loader{}.List(arguments...)
 		afterListing := liveHeapBytes() - before
 		if found := readListed(t, listed); err != nil || found != count {
 			t.Fatalf("%+v: found %d captures: %v", test, found, err)

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // Opening a named pipe would block, so one that is named like a document becomes a gap.
@@ -18,7 +18,7 @@ func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	captures, err := gather.Find("c/...")
+	captures, err := load.Find("c/...")
 	want := []string{"metadata/nodes_config.json", "metadata/partition_table.json", "pp_epoch_0"}
 	if err != nil || len(captures) != 1 {
 		t.Fatal(err, captures)
@@ -26,7 +26,7 @@ func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
 	if got := slices.Sorted(slices.Values(captures[0].Files)); !slices.Equal(got, want) {
 		t.Errorf("the files are %q, want %q", got, want)
 	}
-	s, _ := gather.Read(captures[0])
+	s, _ := load.Read(captures[0])
 	if got := sourceGaps(s); !slices.Contains(got, "nodes_config (metadata/nodes_config.json): not a regular file") {
 		t.Errorf("gaps: %q", got)
 	}

@@ -15,13 +15,13 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func printToString(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := gather.PrintDocument(&out, d); err != nil {
+	if err := load.PrintDocument(&out, d); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -48,7 +48,7 @@ func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 				"sorted":    "log line\n" + gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
 				"backwards": reverseFields(text),
 			} {
-				s, err := gather.ReadFS("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
+				s, err := load.ReadFS("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
 				if err != nil {
 					t.Fatalf("%s, %s: %v", file, name, err)
 				}
@@ -72,7 +72,7 @@ func reverseFields(text []byte) string {
 }
 
 func TestPrintDocument_StoredValuesMatchRestatectl(t *testing.T) {
-	s, err := gather.ReadFS("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
+	s, err := load.ReadFS("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,12 +94,12 @@ func TestPrintDocument_RejectsDamagedDocument(t *testing.T) {
 			`{"version":1,"cluster_name":"c","nodes":[[1,tombstone]]`, `{"version":1,"nodes":[[1,"Tombstone"]`,
 			`{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
 		} {
-			s, _ := gather.ReadFS("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
+			s, _ := load.ReadFS("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
 			d := s.Document(documents.NodesConfig)
 			if d == nil {
 				t.Fatalf("%s: %v", text, s.Gaps)
 			}
-			if err := gather.PrintDocument(io.Discard, d); err == nil || d.Complete {
+			if err := load.PrintDocument(io.Discard, d); err == nil || d.Complete {
 				t.Errorf("%s was printed", text)
 			}
 		}

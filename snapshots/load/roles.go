@@ -9,6 +9,8 @@ import (
 
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/rocksdb"
+	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/text"
 )
 
@@ -85,17 +87,27 @@ func roleByPath(name string) Role {
 
 // roleBySignature returns the role of source, a file of fsys that starts with head, if it is a Git
 // LFS pointer or belongs to a store. It returns RoleOther for a file that must be read as text.
-func roleBySignature(formats Formats, fsys fs.FS, source *text.Source, head []byte) Role {
-	if bytes.HasPrefix(head, []byte(lfsPointerPrefix)) {
+func roleBySignature(fsys fs.FS, source *text.Source, head []byte) Role {
+	name := string(source.Name)
+	switch {
+	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
 		return RoleLFSPointer
+	case storescan.IndicatesRocksDB(fsys, name):
+		return RoleDatabase
+	case rocksdb.IsDBFileName(path.Base(name)):
+		return RoleDatabasePart
+	case storescan.IsStore(name, head[:min(len(head), storescan.SniffSize)], source.Size):
+		return RoleStore
+	case isStoreSummary(head):
+		return RoleStoreSummary
 	}
-	return formats.IdentifyStore(fsys, source, head)
+	return RoleOther
 }
 
 // A classification is what the search knows about the content of a file.
 type classification struct {
 	role Role
-	keys []string // the documents in the file; see Formats.IdentifyText
+	keys []string // the documents in the file; see identifyText
 	err  error    // why the file, which may be or contain a capture, cannot be read
 	// isSingleValue is set for a path argument that holds one value of a store.
 	isSingleValue bool
@@ -114,14 +126,14 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		return classification{role: RoleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
-	c := classification{role: roleBySignature(f.formats, fsys, source, head)}
+	c := classification{role: roleBySignature(fsys, source, head)}
 	c.isFailedOutput = isFailedOutput(name, head)
 	if mayBeText(c.role, name, named) {
-		c.role, c.keys = f.formats.IdentifyText(source, head, named)
+		c.role, c.keys = identifyText(source, head, named)
 	}
 	switch base := path.Base(name); {
 	case c.role == RoleStore && named:
-		key, ok := f.formats.SingleValue(fsys, source, head)
+		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)
 		c.isSingleValue = ok
 		if ok && key != "" {
 			c.keys = []string{key}

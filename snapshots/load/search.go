@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"
 )
 
@@ -165,7 +166,7 @@ func (s *search) captureAt(d *folder) *candidate {
 	for _, f := range c.files {
 		if path.Base(f.path) == "CURRENT" {
 			database := path.Dir(d.relative(f.path))
-			walDir := s.formats.WALDir(subFS(d.fsys, d.dir), database)
+			walDir := rocksdb.WALDir(subFS(d.fsys, d.dir), database)
 			s.takeFolders(c, s.folderAt(d, walDir))
 		}
 	}
@@ -337,7 +338,7 @@ func (s *search) settle(c *candidate) {
 // capture settles c and returns it as a Capture.
 func (s *search) capture(c *candidate) Capture {
 	if c.isUnopened {
-		return Capture{loc: c.loc, deferred: &deferredSearch{s.root.location, s.formats}}
+		return Capture{loc: c.loc, deferred: new(s.root.location)}
 	}
 	s.settle(c)
 	return Capture{FS: subFS(c.loc.fsys, c.loc.dir), Files: c.names, loc: c.loc, skipped: c.skipped, roles: c.roles}

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -51,7 +50,7 @@ func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
 			name := path.Join(dir, c.name)
 			t.Run(name, func(t *testing.T) {
 				chdirToTempTree(t, map[string]string{"c/staging/n": smallNodes, name: c.content})
-				captures, err := gather.Find("c/...")
+				captures, err := load.Find("c/...")
 				if len(captures) != 1 || captures[0].Name != "staging" {
 					t.Errorf("found %s", formatCaptures(captures))
 				}
@@ -96,7 +95,7 @@ func TestFind_FollowsLinkedDirectories(t *testing.T) {
 	} {
 		symlink(t, target, name)
 	}
-	captures, err := gather.Find("c/...")
+	captures, err := load.Find("c/...")
 	if got, want := formatCaptures(captures), "a: metadata/n\nb: metadata/n\neu/prod: n\nshown: n"; got != want {
 		t.Errorf("found\n%s\nwant\n%s", got, want)
 	}
@@ -119,7 +118,7 @@ func TestFind_BoundsWhatLinksReach(t *testing.T) {
 	for i := range 6 * 50 {
 		symlink(t, fmt.Sprint("../", i/50+1), fmt.Sprint(i/50, "/", i))
 	}
-	if captures, err := gather.Find("c/..."); len(captures) != 1 || fmt.Sprint(err) != "c/maze: "+load.ErrLinkTooLarge.Error() {
+	if captures, err := load.Find("c/..."); len(captures) != 1 || fmt.Sprint(err) != "c/maze: "+load.ErrLinkTooLarge.Error() {
 		t.Errorf("found %s, %v", formatCaptures(captures), err)
 	}
 }
@@ -130,12 +129,12 @@ func TestFind_ArchiveHasSameFilesAtAnyDepth(t *testing.T) {
 		archive := makeArchive(t, ".tar.gz", map[string]string{member: database})
 		for _, name := range []string{"prod.tgz", "eu/prod.tgz", "eu/west/1/prod.tgz"} {
 			chdirToTempTree(t, map[string]string{"c/" + name: archive})
-			want, _ := gather.Find("c/" + name)
-			got, err := gather.Find("c/...")
+			want, _ := load.Find("c/" + name)
+			got, err := load.Find("c/...")
 			if err != nil || len(got) != 1 || len(want) != 1 || got[0].Name != name || !slices.Equal(got[0].Files, want[0].Files) {
 				t.Fatalf("%s in %s: found %s, %v; want %s", member, name, formatCaptures(got), err, formatCaptures(want))
 			}
-			if s, err := gather.Read(got[0]); err != nil || s.Nodes == nil {
+			if s, err := load.Read(got[0]); err != nil || s.Nodes == nil {
 				t.Errorf("%s in %s: %v", member, name, err)
 			}
 		}
@@ -163,7 +162,7 @@ func TestSearch_OpensEachFileAtMostOnce(t *testing.T) {
 	for i := range load.MaxUnrelatedEntries {
 		fsys.MapFS[fmt.Sprint("vendor/", i)] = &fstest.MapFile{}
 	}
-	found, err := load.Loader{Formats: gather.Formats{}}.FindInFS(fsys)
+	found, err := load.Loader{}.FindInFS(fsys)
 	if err != nil {
 		t.Fatal(err)
 	}

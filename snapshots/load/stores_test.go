@@ -18,8 +18,8 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/load"
 )
 
 var (
@@ -48,12 +48,12 @@ func readFixture(t testing.TB, file string) []byte {
 
 // etcdSnapshot returns the etcd database of the cluster whose documents are in capturedEtcd.
 func etcdSnapshot(t testing.TB) []byte {
-	return readFixture(t, testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/snapshot.db.gz"))
+	return readFixture(t, testpath.Module("snapshots/internal/etcd/testdata/capture/snapshot.db.gz"))
 }
 
 // etcdOutput returns what etcdctl printed for the keys in etcdSnapshot.
 func etcdOutput(t testing.TB) []byte {
-	return readFixture(t, testpath.Module("snapshots/evidence/internal/etcd/testdata/capture/get-prefix.json"))
+	return readFixture(t, testpath.Module("snapshots/internal/etcd/testdata/capture/get-prefix.json"))
 }
 
 // readFixtureDir loads the files of the directory dir into an in-memory file system.
@@ -102,7 +102,7 @@ func TestStores_MatchRestatectlOutput(t *testing.T) {
 	} {
 		for how, fsys := range map[string]fs.FS{"random access": c.files, "stream": sequentialFS{c.files}} {
 			t.Run(name+", "+how, func(t *testing.T) {
-				s, err := gather.ReadFS("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
+				s, err := load.ReadFS("some/snapshot", fsys, slices.Sorted(maps.Keys(c.files))...)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -144,7 +144,7 @@ func TestStores_AgreeWithExportedDocuments(t *testing.T) {
 	files := readFixtureDir(t, capturedEtcd+"/metadata")
 	files["etcd/snapshot.db"] = &fstest.MapFile{Data: etcdSnapshot(t)}
 	files["etcd/get-prefix.json"] = &fstest.MapFile{Data: etcdOutput(t)}
-	s, err := gather.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ const jsonCodecPrefix = "\x05"
 
 func readEtcdctlOutput(t *testing.T, values map[string]string) *evidence.Capture {
 	t.Helper()
-	s, _ := gather.ReadFS("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
+	s, _ := load.ReadFS("x", fstest.MapFS{"dump": {Data: []byte(makeEtcdctlOutput(values))}}, "dump")
 	if len(s.Stores) != 1 {
 		t.Fatalf("%+v", s.Gaps)
 	}
@@ -300,7 +300,7 @@ func TestStores_KeepPrefixOfDamagedValue(t *testing.T) {
 	// the first occurrence in the payload is printed near the end
 	i := bytes.Index(payload, []byte("node-a"))
 	payload[i] = 0xff
-	s, err := gather.ReadFS("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
+	s, err := load.ReadFS("x", fstest.MapFS{"nodes_config": {Data: payload}}, "nodes_config")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -318,7 +318,7 @@ func TestStores_ReadRawValueFiles(t *testing.T) {
 			files["raw/etcd_"+name] = file
 		}
 	}
-	s, err := gather.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil || len(s.Documents) != 8 || len(s.Gaps) > 0 || len(s.Stores) != 1 || s.Stores[0].Format == "" {
 		t.Fatalf("%v: %d documents, gaps %v, %+v", err, len(s.Documents), s.Gaps, s.Stores)
 	}
@@ -331,7 +331,7 @@ func TestStores_RecordDeletedObjects(t *testing.T) {
 	files := readFixtureDir(t, capturedBucket+"/bucket/meta/cluster1")
 	files["schema_registry"] = &fstest.MapFile{Data: []byte("d")}
 	files["bifrost_config"] = &fstest.MapFile{Data: files["bifrost_config"].Data[:1000]}
-	s, err := gather.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
+	s, err := load.ReadFS("x", files, slices.Sorted(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -353,7 +353,7 @@ func TestStores_UnreadableStoreIsGap(t *testing.T) {
 		"object": {"e\xa2\x67version\x62V9\x65value\x80",
 			`the object's envelope has version "V9", but only "V1" is supported`},
 	} {
-		s, err := gather.ReadFS("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
+		s, err := load.ReadFS("x", fstest.MapFS{"nodes_config": {Data: []byte(c.data)}}, "nodes_config")
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(sourceGaps(s)) != 1 {
 			t.Errorf("%s: %v, gaps %q", name, err, sourceGaps(s))
 		}
@@ -405,7 +405,7 @@ func TestFind_Stores(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			chdirToTempTree(t, c.files)
-			captures, err := gather.Find(c.paths)
+			captures, err := load.Find(c.paths)
 			if got := formatCaptures(captures); got != c.want || (err == nil) != (c.want != "") {
 				t.Errorf("%v, found\n%s\nwant\n%s", err, got, c.want)
 			}
@@ -423,7 +423,7 @@ func FuzzStore(f *testing.F) {
 		if !fs.ValidPath(name) || name == "." {
 			return
 		}
-		s, err := gather.ReadFS("x", fstest.MapFS{name: {Data: text}}, name)
+		s, err := load.ReadFS("x", fstest.MapFS{name: {Data: text}}, name)
 		if err != nil || s.Logs == nil {
 			return
 		}

@@ -208,7 +208,7 @@ func (s *search) dropIfTooLarge(d *folder) {
 			count++
 		}
 		for _, f := range next.files {
-			if !documents.IsRepositoryPath(f.path) && !s.formats.IsStoreFileName(f.path) {
+			if !documents.IsRepositoryPath(f.path) && !isStoreFileName(f.path) {
 				count++
 			}
 		}

@@ -11,7 +11,6 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -21,11 +20,11 @@ func timedCapture(t *testing.T, c *Cluster) (*evidence.Capture, time.Duration) {
 	start := time.Now()
 	archive := c.Capture("sh")
 	took := time.Since(start)
-	found, err := load.Loader{Formats: gather.Formats{}, Stdin: bytes.NewReader(archive)}.Find("-")
+	found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%d captures: %v", len(found), err)
 	}
-	s, err := gather.Read(found[0])
+	s, err := load.Read(found[0])
 	if err != nil {
 		t.Fatal(err)
 	}

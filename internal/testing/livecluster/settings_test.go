@@ -22,8 +22,8 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/load"
 )
 
 // An oracle probes a server binary for its settings with --dump-config, without starting a node.
@@ -228,7 +228,7 @@ func TestSettingsMatchServers(t *testing.T) {
 			}
 			found := func(name, value string) (ignored, refused bool) {
 				file := fstest.MapFS{"restate.toml": {Data: []byte(name + " = " + value + "\n")}}
-				s, err := gather.ReadFS("settings", file, "restate.toml")
+				s, err := load.ReadFS("settings", file, "restate.toml")
 				if err != nil {
 					t.Error(err)
 					return false, false

@@ -1,7 +1,6 @@
 package structure
 
 import (
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -33,12 +32,10 @@ var core = []string{
 	"rules/internal/references",
 	"rules/nodesets",
 	"snapshots",
-	"snapshots/archives",
 	"snapshots/cluster",
 	"snapshots/defaults",
 	"snapshots/documents",
 	"snapshots/internal/sorted",
-	"snapshots/load",
 	"snapshots/text",
 	"snapshots/text/escape",
 }
@@ -65,10 +62,6 @@ func TestCore_ImportsOnlyCore(t *testing.T) {
 
 // The compiler does not notice an exported rule that nothing uses.
 func TestRules_AreAllListed(t *testing.T) {
-	list, err := os.ReadFile(root + "/rules/registry.go")
-	if err != nil {
-		t.Fatal(err)
-	}
 	declaration := regexp.MustCompile(`([A-Z]\w*) += (?:&lint\.Rule\{|\w+Rule\()`)
 	checked := 0
 	forEachSourceFile(t, func(name string, source []byte) {
@@ -77,8 +70,9 @@ func TestRules_AreAllListed(t *testing.T) {
 		}
 		for _, match := range declaration.FindAllStringSubmatch(string(source), -1) {
 			checked++
-			if rule := path.Base(path.Dir(name)) + "." + match[1]; !strings.Contains(string(list), rule+",") {
-				t.Errorf("rules/registry.go does not list %s", rule)
+			list := path.Dir(name) + "/rules.go"
+			if !strings.Contains(readModuleFile(t, list), "\t"+match[1]+",") {
+				t.Errorf("%s does not list %s", list, match[1])
 			}
 		}
 	})

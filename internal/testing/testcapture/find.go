@@ -10,7 +10,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // FindAll loads all captures that patterns select, sorted by FlatName. A pattern is either a
@@ -24,12 +24,12 @@ func FindAll(t testing.TB, patterns ...string) (list []*evidence.Capture) {
 			dir = t.TempDir()
 			unpack(t, pattern, dir)
 		}
-		found, err := gather.Find(dir + "/...")
+		found, err := load.Find(dir + "/...")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, capture := range found {
-			s, err := gather.Read(capture)
+			s, err := load.Read(capture)
 			if err != nil {
 				t.Fatal(err)
 			}

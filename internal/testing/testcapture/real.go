@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/load"
 )
 
@@ -103,7 +102,7 @@ func findIn(t testing.TB, source string) (dir string, found []load.Capture) {
 		pattern = dir
 	}
 	if err == nil {
-		found, err = gather.Find(pattern)
+		found, err = load.Find(pattern)
 	}
 	if err != nil && !strings.Contains(source, "minio-volume") { // which is there to be refused
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 // ReadFile loads the capture in the txtar archive at path, and names it after the file.
@@ -33,7 +33,7 @@ func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *evidence.Ca
 	for _, file := range archive.Files {
 		files = append(files, file.Name)
 	}
-	snapshot, err := gather.ReadFS(name, fsys, files...)
+	snapshot, err := load.ReadFS(name, fsys, files...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func ReadAll(t testing.TB) map[string]*evidence.Capture {
 	for _, path := range archives {
 		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = ReadFile(t, path)
 	}
-	directories, err := gather.Find(testpath.Captures("exports/..."))
+	directories, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -58,7 +58,7 @@ func ReadAll(t testing.TB) map[string]*evidence.Capture {
 		if all[strings.ReplaceAll(capture.Name, "/", "-")] != nil {
 			continue
 		}
-		if all[capture.Name], err = gather.Read(capture); err != nil {
+		if all[capture.Name], err = load.Read(capture); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 var captureDir = testpath.Captures("exports/removed-node-1.7.12/4-tombstone/metadata/")
@@ -73,7 +73,7 @@ func TestCluster_ParsesAsConfigured(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := gather.ReadFS("test", files, paths...)
+		s, err := load.ReadFS("test", files, paths...)
 		if err != nil {
 			t.Fatal(err)
 		}

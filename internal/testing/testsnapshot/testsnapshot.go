@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -30,7 +30,7 @@ func ReadFiles(files map[string]string) (*evidence.Capture, error) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return gather.ReadFS("test", fsys, names...)
+	return load.ReadFS("test", fsys, names...)
 }
 
 // Dump renders err and the metadata model of s, one fact per line.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/load"
 )
 
 const (
@@ -32,7 +32,7 @@ func readRepository(t *testing.T, files map[string]string) *repository.Repositor
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		names = append(names, name)
 	}
-	s, err := gather.ReadFS("case", fsys, names...)
+	s, err := load.ReadFS("case", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 			"snapshots/7/listing.txt":   {Data: []byte("1 x/7/latest.json\n")},
 			"snapshots/7/metadata.json": {Data: []byte(strings.ReplaceAll(latestPointerJSON, "921", `"x"`)[:n])},
 		}
-		s, err := gather.ReadFS("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
+		s, err := load.ReadFS("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -174,7 +174,7 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 	const listing = "bucket/0/latest.json\nbucket/0/lsn_00000000000000000553-snap_13Cg2CREaA8IjUzlwezvzLr/000020.sst\n"
 	for text, damaged := range map[string]bool{listing: false, strings.Replace(listing, "snap_", "sn\x93p_", 1): true} {
-		s, err := gather.ReadFS("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
+		s, err := load.ReadFS("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
 		if err != nil {
 			t.Fatal(err)
 		}

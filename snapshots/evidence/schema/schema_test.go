@@ -10,8 +10,8 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
 	"restate-lint/snapshots/evidence/schema"
+	"restate-lint/snapshots/load"
 )
 
 // formatRegistry returns every fact about r that rules use, as sorted lines. It omits the last
@@ -44,11 +44,11 @@ func formatRegistry(r *schema.Registry) string {
 
 func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 	dir := testpath.Module("snapshots/evidence/stores/valuejson/testdata/compact")
-	want, err := gather.ReadFS("json", os.DirFS(dir), "schema_registry.json")
+	want, err := load.ReadFS("json", os.DirFS(dir), "schema_registry.json")
 	if err != nil || want.CompactSchema {
 		t.Fatal(err, want.CompactSchema)
 	}
-	got, err := gather.ReadFS("compact", os.DirFS(dir), "schema_registry")
+	got, err := load.ReadFS("compact", os.DirFS(dir), "schema_registry")
 	if err != nil || !got.CompactSchema || !got.IsFullyCaptured(documents.SchemaRegistry) {
 		t.Fatal(err, got.Gaps)
 	}
@@ -58,7 +58,7 @@ func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 }
 
 func TestRead_CompactRegistryFromObjectStore(t *testing.T) {
-	s, err := gather.ReadFS("bucket", os.DirFS(testpath.Module("snapshots/evidence/stores/valuejson/testdata/compact")), "object")
+	s, err := load.ReadFS("bucket", os.DirFS(testpath.Module("snapshots/evidence/stores/valuejson/testdata/compact")), "object")
 	if err != nil || !s.CompactSchema || s.Registry == nil || len(s.Registry.Deployments) != 1 ||
 		len(s.Registry.Deployments[0].Services) == 0 {
 		t.Fatal(err, s.Gaps, s.Registry)
@@ -84,7 +84,7 @@ func TestRead_UnprintableRegistryIsOneGap(t *testing.T) {
 			names = append(names, name)
 		}
 		slices.Sort(names)
-		s, err := gather.ReadFS(name, files, names...)
+		s, err := load.ReadFS(name, files, names...)
 		if err != nil || !s.CompactSchema {
 			t.Fatal(name, err, s.CompactSchema)
 		}
@@ -109,7 +109,7 @@ func TestRegistry_RetainsNoSecrets(t *testing.T) {
 "deployments":[["dp_1",{"metadata":{"ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},"delivery_options":{"additional_headers":{"Authorization":"hunter2"}},
 "supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1"},"services":[["A",{"name":"A","revision":2,"public":false,"handlers":[["run",{"name":"run"}],["go",{"name":"go"}]]}]]}]],"subscriptions":[]}`
 	for name, text := range map[string]string{"v1": v1, "v2": v2} {
-		s, err := gather.ReadFS("case", fstest.MapFS{"s.json": {Data: []byte(text)}}, "s.json")
+		s, err := load.ReadFS("case", fstest.MapFS{"s.json": {Data: []byte(text)}}, "s.json")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -25,7 +25,7 @@ import (
 )
 
 // rocksDBFixtures holds databases written by real Restate servers.
-var rocksDBFixtures = os.DirFS(testpath.Module("snapshots/evidence/internal/rocksdb/testdata"))
+var rocksDBFixtures = os.DirFS(testpath.Module("snapshots/internal/rocksdb/testdata"))
 
 // readSingleStore reads dirs, and fails the test unless they form exactly one store.
 func readSingleStore(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {

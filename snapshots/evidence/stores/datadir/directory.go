@@ -6,7 +6,7 @@ import (
 	"path"
 
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/evidence/internal/rocksdb"
+	"restate-lint/snapshots/internal/rocksdb"
 )
 
 // A dbDir is an open RocksDB database and the path of its directory.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testrocksdb"
-	"restate-lint/snapshots/evidence/internal/rocksdb"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/internal/rocksdb"
 )
 
 // addSeedValues calls add three times for each entry in a column family of a fixture: with the

@@ -11,10 +11,10 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/internal/flexbuffers"
-	"restate-lint/snapshots/evidence/internal/wire"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/evidence/stores/valuejson"
+	"restate-lint/snapshots/internal/flexbuffers"
+	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/text"
 )
 

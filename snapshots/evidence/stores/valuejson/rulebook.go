@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/internal/wire"
 )
 
 // maxRules is the maximum number of rules in a rule book.

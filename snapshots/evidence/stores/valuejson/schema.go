@@ -10,7 +10,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"restate-lint/snapshots/evidence/internal/wire"
+	"restate-lint/snapshots/internal/wire"
 )
 
 // CodecCompactSchema is the codec byte of the compact schema registry encoding, introduced in

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"restate-lint/snapshots/evidence/internal/flexbuffers"
+	"restate-lint/snapshots/internal/flexbuffers"
 	"restate-lint/snapshots/text"
 )
 

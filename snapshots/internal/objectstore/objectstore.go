@@ -12,8 +12,8 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"restate-lint/snapshots/evidence/internal/wire"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/text"
 )
 

@@ -1,4 +1,4 @@
-package gather_test
+package load_test
 
 import (
 	"slices"
@@ -7,15 +7,15 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/gather"
+	"restate-lint/snapshots/load"
 )
 
 func TestRead_RejectsStoreSummaryOfSchemaVersion1(t *testing.T) {
 	files := fstest.MapFS{
-		"nodes_config.json":     {Data: []byte(`{"version": 1, "cluster_name": "a", "name_lookup": {}, "nodes": []}`)},
-		gather.StoreSummaryFile: {Data: []byte(`{"Databases":[{"Kind":"etcd snapshot","Unsure":true}]}`)},
+		"nodes_config.json":   {Data: []byte(`{"version": 1, "cluster_name": "a", "name_lookup": {}, "nodes": []}`)},
+		load.StoreSummaryFile: {Data: []byte(`{"Databases":[{"Kind":"etcd snapshot","Unsure":true}]}`)},
 	}
-	s, err := gather.ReadFS("capture", files, "nodes_config.json", gather.StoreSummaryFile)
+	s, err := load.ReadFS("capture", files, "nodes_config.json", load.StoreSummaryFile)
 	if err != nil {
 		t.Fatal(err)
 	}

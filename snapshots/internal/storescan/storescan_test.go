@@ -68,7 +68,7 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 	}{
 		"bucket": {addTree(t, fstest.MapFS{}, testpath.Captures("stores/object-store-metadata-1.7.12/bucket"), "bucket"), stores.ObjectStore,
 			testpath.Captures("stores/object-store-metadata-1.7.12/metadata"), "Bilrost"},
-		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/internal/etcd/testdata/capture"), ".")["get-prefix.json"]}, stores.EtcdRange,
+		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, testpath.Module("snapshots/internal/etcd/testdata/capture"), ".")["get-prefix.json"]}, stores.EtcdRange,
 			testpath.Captures("exports/etcd-backend-1.7.12/1-healthy/metadata"), "output of etcdctl, revision 39"},
 		"metadata server": {addTree(t, fstest.MapFS{},
 			testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server"), "n1"), stores.MetadataServer,
@@ -104,7 +104,7 @@ func TestRead_MatchesRestatectlOutput(t *testing.T) {
 // store.
 func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 	files := addTree(t, fstest.MapFS{}, testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster"), "data")
-	addTree(t, files, testpath.Module("snapshots/evidence/internal/rocksdb/testdata/log-server-killed"), "data/n1/log-store")
+	addTree(t, files, testpath.Module("snapshots/internal/rocksdb/testdata/log-server-killed"), "data/n1/log-store")
 	addTree(t, files, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), "metadata")
 	others := sortedNames(addTree(t, fstest.MapFS{}, testpath.Captures("exports/healthy-3node-1.7.12/metadata"), "metadata"))
 	files["notes/LOG"] = &fstest.MapFile{Data: []byte("text")}
@@ -163,7 +163,7 @@ func FuzzRead(f *testing.F) {
 	for name, file := range addTree(f, fstest.MapFS{}, testpath.Captures("stores/object-store-metadata-1.7.12/bucket"), ".") {
 		f.Add(path.Base(name), file.Data)
 	}
-	f.Add("000032.log", addTree(f, fstest.MapFS{}, testpath.Module("snapshots/evidence/internal/rocksdb/testdata/raft-crash"), ".")["000032.log"].Data)
+	f.Add("000032.log", addTree(f, fstest.MapFS{}, testpath.Module("snapshots/internal/rocksdb/testdata/raft-crash"), ".")["000032.log"].Data)
 	f.Fuzz(func(t *testing.T, name string, text []byte) {
 		if !fs.ValidPath(name) || name == "." {
 			return

@@ -12,11 +12,11 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/internal/etcd"
-	"restate-lint/snapshots/evidence/internal/objectstore"
-	"restate-lint/snapshots/evidence/internal/rocksdb"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/evidence/stores/datadir"
+	"restate-lint/snapshots/internal/etcd"
+	"restate-lint/snapshots/internal/objectstore"
+	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"
 )
 

@@ -1,11 +1,10 @@
-package gather
+package load
 
 import (
 	"errors"
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/repository"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
@@ -30,7 +29,7 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 // StoreSummaryFile, so their other content is omitted. storeCount is the number of stores.
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
-func Extract(c load.Capture) (files []File, storeCount int, err error) {
+func Extract(c Capture) (files []File, storeCount int, err error) {
 	var sources []*text.Source
 	s, err := read(c, func(source *text.Source) { sources = append(sources, source) })
 	if err != nil {

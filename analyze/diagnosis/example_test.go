@@ -1,10 +1,11 @@
-package analyze_test
+package diagnosis_test
 
 import (
 	"fmt"
 	"log"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/nodesets"
 	"restate-lint/snapshots/load"
@@ -13,11 +14,11 @@ import (
 // This example checks a cluster from which a node was removed too early, and prints the root cause
 // of each problem.
 func ExampleCheck() {
-	capture, err := load.Open("../snapshots/examples/removed-node/after")
+	capture, err := load.Open("../../snapshots/examples/removed-node/after")
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := analyze.Check(capture, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
+	result := diagnosis.Check(capture, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
 	for _, problem := range result.Problems {
 		if problem.Severity > lint.Note {
 			fmt.Println(problem.Severity, problem.Causes[0].Fingerprint)

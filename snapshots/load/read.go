@@ -1,4 +1,4 @@
-package gather
+package load
 
 import (
 	"fmt"
@@ -7,22 +7,21 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/internal/storescan"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/evidence/stores"
-	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/text"
 )
 
-// Find locates the captures at the given paths, in all Formats. See load.Loader.Find.
-func Find(paths ...string) ([]load.Capture, error) {
-	return load.Loader{Formats: Formats{}}.Find(paths...)
+// Find locates the captures at the given paths. See Loader.Find.
+func Find(paths ...string) ([]Capture, error) {
+	return Loader{}.Find(paths...)
 }
 
 // Open finds and reads one capture: a directory, an archive, or loose files. The errors are those
-// of load.Loader.FindOne and Read.
+// of Loader.FindOne and Read.
 func Open(paths ...string) (*evidence.Capture, error) {
-	found, err := load.Loader{Formats: Formats{}}.FindOne(paths...)
+	found, err := Loader{}.FindOne(paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -35,22 +34,22 @@ func Open(paths ...string) (*evidence.Capture, error) {
 
 // ReadFS parses the given files of fsys as one capture called name. See Read for the error.
 func ReadFS(name string, fsys fs.FS, files ...string) (*evidence.Capture, error) {
-	return Read(load.Capture{Name: name, FS: fsys, Files: files})
+	return Read(Capture{Name: name, FS: fsys, Files: files})
 }
 
-// Read parses the files of a capture that was found with Formats. Unreadable and unrecognized files
+// Read parses the files of a capture. Unreadable and unrecognized files
 // are recorded as gaps.
 //
 // Read returns an error only if it finds no document, no server configuration, no pasted evidence
 // and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
 // the name of the capture, nor that of its only file if the two are equal.
-func Read(c load.Capture) (*evidence.Capture, error) { return read(c, func(*text.Source) {}) }
+func Read(c Capture) (*evidence.Capture, error) { return read(c, func(*text.Source) {}) }
 
 const reasonBadSummary = "damaged, or written by an older restate-lint: " +
 	"run `restate-lint redact` on the original capture again"
 
 // read is Read, and calls onText with each file that is neither part of a store nor snapshot data.
-func read(c load.Capture, onText func(*text.Source)) (*evidence.Capture, error) {
+func read(c Capture, onText func(*text.Source)) (*evidence.Capture, error) {
 	r := evidence.NewReader(c.Name)
 	metadata := r.Metadata()
 	if c.IsLoose() {
@@ -60,15 +59,15 @@ func read(c load.Capture, onText func(*text.Source)) (*evidence.Capture, error) 
 	named := c.IsLoose() || onlyFile
 	var storeFiles []string
 	var summarized []*stores.Store // stores that are known only from a store summary
-	for file := range c.Contents(Formats{}, metadata) {
+	for file := range c.Contents(metadata) {
 		if file.Role.IsStored() {
 			storeFiles = append(storeFiles, file.Name)
 			continue
 		}
 		onText(file.Source)
 		switch file.Role {
-		case load.RoleLFSPointer: // has a gap already
-		case load.RoleStoreSummary:
+		case RoleLFSPointer: // has a gap already
+		case RoleStoreSummary:
 			databases := parseStoreSummary(file.Source)
 			if databases == nil {
 				metadata.AddGap(documents.Gap{Source: file.Source.Name, Reason: reasonBadSummary})

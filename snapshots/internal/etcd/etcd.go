@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/internal/wire"
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/internal/wire"
 )
 
 // SniffSize is the number of leading bytes of a file that IsDatabase needs.

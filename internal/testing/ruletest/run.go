@@ -1,0 +1,147 @@
+package ruletest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	_ "github.com/sebdah/goldie/v2" // defines -update
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// Run runs each rule on its cases in testdata/RULE. With -update, it rewrites their want files.
+func Run(t *testing.T, rules ...*lint.Rule) {
+	for _, rule := range rules {
+		t.Run(rule.ID, func(t *testing.T) {
+			cases := Cases(t, ".", rule.ID)
+			if len(cases) == 0 {
+				t.Errorf("testdata/%s has no case", rule.ID)
+			}
+			for _, c := range cases {
+				t.Run(c.Name, func(t *testing.T) { c.verify(t, rule) })
+			}
+		})
+	}
+}
+
+func (c Case) verify(t *testing.T, rule *lint.Rule) {
+	if c.comment == "" {
+		t.Error("the case has no comment that says what is wrong with the capture")
+	}
+	result, got := Check(t, rule, c.Files, c.Target, c.Options)
+	if flag.Lookup("update").Value.String() == "true" && os.Getenv("CI") == "" {
+		c.updateWant(t, got)
+	} else if !slices.Equal(got, c.Want) {
+		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(c.Want, "\n"))
+	}
+	output := ""
+	for _, f := range result.Findings {
+		CheckFindingComplete(t, f)
+		checkRestartsDeclared(t, f)
+		output += FindingText(f)
+	}
+	for _, line := range c.WantText {
+		phrase, isForbidden := strings.CutPrefix(line, "not ")
+		if isForbidden == strings.Contains(output, phrase) {
+			t.Errorf("the findings should contain: %s\ngot:\n%s", line, output)
+		}
+	}
+}
+
+// Check runs one rule on the capture in files. It returns the result, and its summary in the
+// format of a test case's want file.
+func Check(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*diagnosis.Result, []string) {
+	t.Helper()
+	snapshot, _ := load.ReadFS("case", files, FileNames(files)...)
+	result := invariant.Check(t, snapshot, []*lint.Rule{rule},
+		analyze.Options{Target: target, Settings: map[string]lint.Settings{rule.ID: {Options: set}}})
+	if err := result.ResolvePositions(); err != nil {
+		t.Fatal(err)
+	}
+	var lines []string
+	for _, f := range result.Findings {
+		if lines = append(lines, fmt.Sprintf("%v %s", f.Severity, f.Fingerprint)); !f.Affected.IsZero() {
+			lines[len(lines)-1] += " (" + strings.Join(f.Affected.Lines(), "; ") + ")"
+		}
+	}
+	if len(lines) == 0 {
+		outcome := result.RuleResults[0]
+		lines = append(lines, strings.TrimSpace(string(outcome.State)+" "+wording.Join(outcome.Missing, " ")))
+	}
+	return result, lines
+}
+
+var restartInstruction = regexp.MustCompile(`(^|\. )(Restart|Stop) |(,|and|[Tt]hen) (restart|stop) `)
+
+// checkRestartsDeclared fails the test if a rule's own step has the operator stop or restart a
+// node without declaring a Downtime, so that the step is not simulated.
+func checkRestartsDeclared(t *testing.T, f lint.Finding) {
+	t.Helper()
+	for _, step := range f.Steps {
+		isOwnAdvice := step.Action == actions.Inspect || step.Action == actions.EditConfiguration
+		hasDowntime := !step.Downtime.IsZero() || step.Downtime.Together
+		if isOwnAdvice && !hasDowntime && restartInstruction.MatchString(step.Do.String()) {
+			t.Errorf("the step %q declares no downtime", step.Do)
+		}
+	}
+}
+
+// FindingText returns all user-visible text of a finding, and the id of each of its actions in
+// brackets.
+func FindingText(f lint.Finding) string {
+	lines := append([]string{f.Title + "; " + f.Observed + "; " + f.Why, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, actions.FormatSteps(f.Steps, "# ")...)
+	for _, step := range f.Steps {
+		lines = append(lines, "["+string(step.Action)+"]")
+	}
+	for _, related := range f.Evidence {
+		lines = append(lines, "see: "+related.Message)
+		if related.Nodeset != nil {
+			lines = append(lines, "nodeset "+related.Nodeset.String())
+		}
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// CheckFindingComplete fails the test if the finding lacks text or a position, or has a malformed
+// step.
+func CheckFindingComplete(t *testing.T, f lint.Finding) {
+	t.Helper()
+	switch {
+	case f.Title == "" || f.Expected == "" && f.Observed == "":
+		t.Errorf("%s: title, observed or expected is missing: %+v", f.Fingerprint, f)
+	case f.Pos.File == "" || f.Pos.Line == 0 || f.Pos.Column == 0:
+		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.Pos)
+	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(FindingText(f), "%!"):
+		t.Errorf("%s: bad text: %q", f.Fingerprint, FindingText(f))
+	}
+	for i := range f.Steps {
+		switch step := f.Steps[i].Text(); {
+		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") ||
+			step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
+			t.Errorf("%s: a step is a command or a sentence: %+v", f.Fingerprint, step)
+		case step.Command != "" && !strings.HasPrefix(step.Command, "restate") && !strings.HasPrefix(step.Command, "etcdctl "):
+			t.Errorf("%s: not a command: %q", f.Fingerprint, step.Command)
+		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"),
+			strings.Contains(step.Command, "#"):
+			t.Errorf("%s: it writes metadata by hand, or has to be cut before it can be pasted: %s", f.Fingerprint, step.Command)
+		}
+	}
+	for _, related := range f.Evidence {
+		if related.Message == "" && !related.IsExample() || related.Pos.Line == 0 {
+			t.Errorf("%s: related position without message or line: %+v", f.Fingerprint, related)
+		}
+	}
+}

@@ -1,0 +1,9 @@
+package nodesets
+
+import (
+	"testing"
+
+	"restate-lint/internal/testing/ruletest"
+)
+
+func TestRules(t *testing.T) { ruletest.Run(t, Rules...) }

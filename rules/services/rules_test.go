@@ -1,0 +1,9 @@
+package services
+
+import (
+	"testing"
+
+	"restate-lint/internal/testing/ruletest"
+)
+
+func TestRules(t *testing.T) { ruletest.Run(t, Rules...) }
