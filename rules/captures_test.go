@@ -1,11 +1,9 @@
 package rules_test
 
 import (
-	"strings"
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testpath"
@@ -40,23 +38,5 @@ func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// The size of a trim gap is exact if the log servers' trim points were captured. With only the log
-// chain, it is a lower bound.
-func TestTrimGap_CountsMissingRecordsExactly(t *testing.T) {
-	snapshot, err := load.Open(capturesDir + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
-	if err != nil {
-		t.Fatal(err)
-	}
-	result := invariant.Check(t, snapshot, []*lint.Rule{rules.Find("trim-gap")}, analyze.Options{})
-	const want = "137 records are neither in the log nor in the latest snapshot. "
-	if len(result.Findings) != 1 || !strings.HasPrefix(result.Findings[0].Why, want) {
-		t.Errorf("got %+v, want %q", result.Findings, want)
-	}
-	retained := snapshot.Repository.Get(1).Retained
-	if oldest := retained[len(retained)-1].MinAppliedLSN; oldest != 963 {
-		t.Errorf("the oldest retained snapshot has LSN %d, want 963", oldest)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/ruletest"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -402,5 +403,20 @@ func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Partitions that share a fault produce one finding, regardless of their number.
+func TestRules_MergeFindingsWithSharedCause(t *testing.T) {
+	c := testcluster.Cluster{Logs: 1 << 12, Segments: 1}
+	files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "partition_table.json": {Data: c.PartitionTable()}}
+	var all strings.Builder
+	for partition := range c.Logs {
+		all.Write(c.Epoch(partition))
+	}
+	files["epochs.json"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(all.String(), `"replica_set": [`, `"replica_set": [99,`))}
+	result := runRules(t, files, rules.All())
+	if epochs := len(result.Snapshot.Epochs); epochs != c.Logs || len(result.Findings) > 20 {
+		t.Errorf("%d findings about %d partitions", len(result.Findings), epochs)
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/rules"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -217,23 +216,6 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list
 		list = append(list, f.Fingerprint)
 	}
 	return list
-}
-
-// A thoroughly corrupt chain repeats one segment index. Its finding has the first position in each log.
-func TestMetadataCorrupt_CountsRepeatedSegmentOnce(t *testing.T) {
-	const segments = 300
-	chain := strings.Repeat(`,[]`, segments)[1:]
-	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
-	result, _ := ruletest.Check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
-	examples := result.Findings[0].Examples()
-	if len(result.Findings) != 1 || len(examples) != 2 {
-		t.Fatalf("got %d findings, the first with %d examples", len(result.Findings), len(examples))
-	}
-	for i, o := range examples {
-		if want := fmt.Sprintf("/logs/%d/1/chain/0", 1-i); !strings.HasPrefix(o.Pos.Pointer, want) {
-			t.Errorf("example %d is at %s, not %s", i, o.Pos.Pointer, want)
-		}
-	}
 }
 
 // The golden file lists the remediation steps of all test cases by rule, omitting those that differ

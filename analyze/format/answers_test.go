@@ -2,121 +2,246 @@ package format_test
 
 import (
 	"bytes"
-	"io"
+	"fmt"
+	"html"
+	"reflect"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
-	"testing/fstest"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/yuin/goldmark/ast"
+	mdtext "github.com/yuin/goldmark/text"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testresult"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
-// A jsonAnswerCase pairs a command's JSON output with its schema file. write returns an error if
-// the capture lacks the documents that the command needs.
-type jsonAnswerCase struct {
+// An answerCase is a command's result for a real capture. answer formats the current content of
+// value, which tests may modify.
+type answerCase struct {
 	name   string
-	schema string
-	write  func(io.Writer, *evidence.Capture) error
+	value  any
+	answer func() page.Answer
 }
 
-var jsonAnswerCases = []jsonAnswerCase{
-	{"whatif", "whatif.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		a, err := whatif.NewWhatIf("1.2.3", s, rules.All(), []string{"N1"})
-		if err != nil {
-			return err
-		}
-		return writeAnswerJSON(w, whatif.Printable(a))
-	}},
-	{"survey", "survey.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		a, err := whatif.NewFailureSurvey("1.2.3", s, rules.All(), nil)
-		if err != nil {
-			return err
-		}
-		return writeAnswerJSON(w, whatif.PrintableSurvey(a))
-	}},
-	{"replication", "replication.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		a, err := whatif.NewReplicationReport("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
-		if err != nil {
-			return err
-		}
-		return writeAnswerJSON(w, whatif.PrintableReplication(a))
-	}},
-	{"diff", "diff.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		before, err := load.Open(testpath.Captures("exports/removed-node-1.7.12/0-before"))
-		if err != nil {
-			return err
-		}
-		check := func(s *evidence.Capture) *diagnosis.Result {
-			return diagnosis.Check(s, rules.All(), analyze.Options{})
-		}
-		return writeAnswerJSON(w, capturediff.Printable(capturediff.NewDiff("1.2.3", check(before), check(s))))
-	}},
-	{"removable", "removable.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		a, err := whatif.NewRemovalReport("1.2.3", s, nil)
-		if err != nil {
-			return err
-		}
-		return writeAnswerJSON(w, whatif.PrintableRemoval(a, true))
-	}},
-	{"removable nodes", "removable.schema.json", func(w io.Writer, s *evidence.Capture) error {
-		words := []string{"N1"}
-		if s.Nodes.Get(2) != nil {
-			words = append(words, "N2")
-		}
-		a, err := whatif.NewRemovalReport("1.2.3", s, words)
-		if err != nil {
-			return err
-		}
-		return writeAnswerJSON(w, whatif.PrintableRemoval(a, false))
-	}},
+func newAnswerCase[T any](name string, value *T, answer func(*T) page.Answer) answerCase {
+	return answerCase{name, value, func() page.Answer { return answer(value) }}
 }
 
-func (a jsonAnswerCase) assertMatchesSchema(t *testing.T, schema *jsonschema.Schema, s *evidence.Capture) {
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// answerCases returns a case for each of the whatif, removable, upgrade, diff and timeline outputs.
+func answerCases() []answerCase {
+	before, after := must(load.Open(capturesDir+"removed-node-1.7.12/0-before")), must(load.Open(capturesDir+
+		"removed-node-1.7.12/3-disabled"))
+	check := func(s *evidence.Capture) *diagnosis.Result {
+		return diagnosis.Check(s, fixedRuleSet(), analyze.Options{})
+	}
+	removable := func(brief bool) func(*whatif.RemovalReport) page.Answer {
+		return func(r *whatif.RemovalReport) page.Answer { return whatif.PrintableRemoval(r, brief) }
+	}
+	logs, _, _ := load.Loader{}.ReadAll(testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
+	return []answerCase{
+		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
+		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),
+		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, cluster.Replication{Node: 3}, nil)), whatif.PrintableReplication),
+		newAnswerCase("removable", must(whatif.NewRemovalReport("1", after, []string{"N3", "N4"})), removable(false)),
+		newAnswerCase("removable-all", must(whatif.NewRemovalReport("1", after, nil)), removable(true)),
+		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
+			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), upgrade.Printable),
+		newAnswerCase("diff", capturediff.NewDiff("1", check(before),
+			check(must(load.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), capturediff.Printable),
+		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) page.Answer {
+			return timeline.Printable("1", []*timeline.Timeline{h})
+		}),
+	}
+}
+
+// renderInAllFormats returns the output of a in every format that supports answers, keyed by format
+// name.
+func renderInAllFormats(t *testing.T, a page.Answer) map[string][]byte {
 	t.Helper()
+	all := make(map[string][]byte)
+	for _, f := range format.AnswerFormats() {
+		var out bytes.Buffer
+		if err := f.WriteAnswer(&out, format.Options{Tool: analyze.Tool{Version: "1.2.3"}}, a); err != nil {
+			t.Fatal(err)
+		}
+		all[f.Name] = out.Bytes()
+	}
+	return all
+}
+
+// Together, the whatif and removable-all answers use every block kind except events.
+func TestAnswer_MarkdownAndHTMLGoldens(t *testing.T) {
+	for _, q := range answerCases() {
+		if q.name == "whatif" || q.name == "removable-all" {
+			out := renderInAllFormats(t, q.answer())
+			testoutput.AssertGolden(t, q.name+".md", out["markdown"])
+			testoutput.AssertGolden(t, q.name+".html",
+				cspHashPattern.ReplaceAll(unreviewedContentPattern.ReplaceAll(out["html"], []byte("$1$2")), nil))
+		}
+	}
+}
+
+// Every word of the terminal output must also appear in the Markdown and HTML output.
+func TestAnswer_MarkdownAndHTMLContainEveryWordOfText(t *testing.T) {
+	// browsers generate the step numbers
+	word, number := regexp.MustCompile(`[a-z0-9]+`), regexp.MustCompile(`(?m)^ +\d+\. `)
+	for _, q := range answerCases() {
+		out := renderInAllFormats(t, q.answer())
+		wanted := word.FindAllString(strings.ToLower(number.ReplaceAllString(string(out["text"]), "")), -1)
+		if len(wanted) < 40 {
+			t.Errorf("%s says too little: %s", q.name, out["text"])
+		}
+		for name, shown := range map[string]string{
+			"markdown": string(out["markdown"]),
+			"html":     html.UnescapeString(tagPattern.ReplaceAllString(unreviewedContentPattern.ReplaceAllString(string(out["html"]), " "), " ")),
+		} {
+			have := word.FindAllString(strings.ToLower(shown), -1)
+			for _, w := range wanted {
+				if i := slices.Index(have, w); i >= 0 {
+					have = slices.Delete(have, i, i+1)
+				} else {
+					t.Errorf("%s as %s lacks a %q", q.name, name, w)
+				}
+			}
+		}
+	}
+}
+
+// overwriteStrings replaces every non-empty string in v that can come from a capture with content.
+func overwriteStrings(v reflect.Value, content string) {
+	switch v.Interface().(type) {
+	case *text.Source, *evidence.Capture:
+		return
+	case string, text.Untrusted:
+		if v.Len() > 0 {
+			v.SetString(content)
+		}
+	}
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if v.Field(i).CanSet() {
+				overwriteStrings(v.Field(i), content)
+			}
+		}
+	case reflect.Slice:
+		// copy the slice, which may be shared with a package-level table
+		own := reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v)
+		for i := range own.Len() {
+			overwriteStrings(own.Index(i), content)
+		}
+		v.Set(own)
+	case reflect.Pointer:
+		if !v.IsNil() {
+			overwriteStrings(v.Elem(), content)
+		}
+	}
+}
+
+// markupStructure returns the sequence of Markdown node kinds and HTML tags in out, without text.
+// It skips code spans, which the Markdown format uses to disarm mentions.
+func markupStructure(t *testing.T, out map[string][]byte) (kinds []string) {
+	_ = ast.Walk(markdownParser.Parse(mdtext.NewReader(out["markdown"])), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
+		switch node := node.(type) {
+		case *ast.CodeSpan:
+			return ast.WalkSkipChildren, nil
+		case *ast.Text:
+			if shown := node.Segment.Value(out["markdown"]); mentionPattern.Match(shown) {
+				t.Errorf("a mention in %q", shown)
+			}
+		default:
+			kinds = append(kinds, fmt.Sprint(node.Kind(), entering))
+		}
+		return ast.WalkContinue, nil
+	})
+	for _, found := range tagPattern.FindAllString(unreviewedContentPattern.ReplaceAllString(string(out["html"]), "$1$2"), -1) {
+		kinds = append(kinds, attributeValuePattern.ReplaceAllString(found, ""))
+	}
+	return kinds
+}
+
+var (
+	mentionPattern        = regexp.MustCompile(`@|#[0-9]`)
+	attributeValuePattern = regexp.MustCompile(`="[^"]*"`)
+)
+
+// Hostile text must produce the same Markdown and HTML structure as a plain word.
+func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	for _, q := range answerCases() {
+		overwriteStrings(reflect.ValueOf(q.value), "word")
+		want := markupStructure(t, renderInAllFormats(t, q.answer()))
+		for _, hostile := range testoutput.HostileTexts {
+			if strings.Trim(hostile, " ") == "" || len(hostile) > 1000 {
+				continue // blank text is omitted from the output, and long text makes the test slow
+			}
+			overwriteStrings(reflect.ValueOf(q.value), hostile)
+			out := renderInAllFormats(t, q.answer())
+			for _, page := range out {
+				testoutput.AssertTerminalSafe(t, page)
+				assertNoWorkflowCommand(t, page)
+			}
+			if !slices.Equal(markupStructure(t, out), want) {
+				t.Fatalf("%s has other markup with %q:\n%s", q.name, hostile, out["markdown"])
+			}
+		}
+	}
+}
+
+// GitHub limits a comment to 65,536 characters.
+func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
+	var fleet []*diagnosis.Result
+	for i := range 150 {
+		r := testresult.Small(t)
+		r.Name = text.Untrusted(fmt.Sprint("cluster-", i))
+		var findings []lint.Finding
+		for k := range 40 {
+			f := testresult.Finding(r, k, 0)
+			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error
+			findings = append(findings, f)
+		}
+		testresult.AddFindings(r, findings...)
+		fleet = append(fleet, r)
+	}
+	formats := format.Formats()
+	markdown := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "markdown" })]
 	var out bytes.Buffer
-	if err := a.write(&out, s); err != nil {
-		t.Fatalf("%s: %v", a.name, err)
+	if err := printAll(markdown.NewPrinter(&out, format.Options{Text: page.Options{MultipleCaptures: true}}),
+		newReport("1", fleet...)); err != nil {
+		t.Fatal(err)
 	}
-	assertValidJSON(t, schema, out.Bytes())
-}
-
-func TestAnswerJSON_MatchesSchemaForEveryCapture(t *testing.T) {
-	for _, a := range jsonAnswerCases {
-		schema := loadSchema(t, a.schema)
-		forEachCapture(t, func(t *testing.T, s *evidence.Capture) { a.assertMatchesSchema(t, schema, s) })
-	}
-}
-
-// The output must match its schema when documents are missing or an entry of the nodes
-// configuration is unreadable.
-func TestAnswerJSON_MatchesSchemaWithMissingEvidence(t *testing.T) {
-	const nodes = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"address":"http://n1/","roles":["log-server","worker","metadata-server"],"log_server_config":{"storage_state":"read-write"}}}],[2,"Tombstone"],[3,ENTRY]]}`
-	const logs = `{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":2},\"nodeset\":[1,2,3,7]}"}]]}]]}`
-	readable := regexp.MustCompile("ENTRY").ReplaceAllString(nodes, `"Tombstone"`)
-	unreadable := regexp.MustCompile("ENTRY").ReplaceAllString(nodes, `{"Witness":{}}`)
-	for _, a := range jsonAnswerCases {
-		schema := loadSchema(t, a.schema)
-		for _, texts := range [][]string{{readable}, {readable, logs}, {unreadable}, {unreadable, logs}} {
-			if texts[0] == unreadable && (a.name == "survey" || a.name == "replication") {
-				continue // these commands return an error for an unreadable node entry
-			}
-			files := fstest.MapFS{"nodes_config.json": {Data: []byte(texts[0])}}
-			names := []string{"nodes_config.json"}
-			if len(texts) > 1 {
-				files["bifrost_config.json"] = &fstest.MapFile{Data: []byte(texts[1])}
-				names = append(names, "bifrost_config.json")
-			}
-			s, _ := load.ReadFS("case", files, names...)
-			a.assertMatchesSchema(t, schema, s)
+	for _, want := range []string{"\n… and 50 more\n", "\n- … and 10 more problems\n", " more captures omitted for length"} {
+		if !strings.Contains(out.String(), want) || out.Len() > 65_536 {
+			t.Errorf("no %q in %d bytes", want, out.Len())
 		}
 	}
 }

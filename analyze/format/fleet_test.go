@@ -10,12 +10,13 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/testing/testresult"
 	"restate-lint/snapshots/text"
 )
 
 func TestFleetTable_OmitsOnlyCapturesThatPassed(t *testing.T) {
 	outcomes := []outcome.Outcome{outcome.Pass(), outcome.Fail("x"), outcome.Unchecked(outcome.Inconclusive, "y")}
-	healthy := smallResult(t)
+	healthy := testresult.Small(t)
 	var fleet []*diagnosis.Result
 	for i := range 180 {
 		r := *healthy
@@ -23,8 +24,8 @@ func TestFleetTable_OmitsOnlyCapturesThatPassed(t *testing.T) {
 		r.Outcome = outcomes[i%3]
 		fleet = append(fleet, &r)
 	}
-	table := string(renderTextReport(t, page.Options{MultipleCaptures: true}, fleet...))
-	all := string(renderTextReport(t, page.Options{MultipleCaptures: true, ShowAll: true}, fleet...))
+	table := string(testresult.Text(t, page.Options{MultipleCaptures: true}, fleet...))
+	all := string(testresult.Text(t, page.Options{MultipleCaptures: true, ShowAll: true}, fleet...))
 	for _, r := range fleet {
 		row := "\n  " + r.Name.String()
 		if strings.Contains(table, row) == (r.Outcome.State == outcome.Passed) || !strings.Contains(all, row) {
@@ -42,10 +43,10 @@ func TestFleetTable_OmitsOnlyCapturesThatPassed(t *testing.T) {
 }
 
 func TestFleetTable_WrapsCauseWithoutCuttingIt(t *testing.T) {
-	r := smallResult(t)
+	r := testresult.Small(t)
 	r.Outcome = outcome.Fail(strings.Repeat("several words ", 15) + "end")
 	for _, width := range []int{40, 80, 160} {
-		table := string(renderTextReport(t, page.Options{MultipleCaptures: true, Width: width}, r))
+		table := string(testresult.Text(t, page.Options{MultipleCaptures: true, Width: width}, r))
 		if !strings.Contains(strings.Join(strings.Fields(table), " "), r.Outcome.Reason) {
 			t.Errorf("the cause is not whole in %d columns:\n%s", width, table)
 		}
@@ -63,7 +64,7 @@ func TestPrinter_WritesEachResultAtOnce(t *testing.T) {
 			continue
 		}
 		var out strings.Builder
-		err := f.NewPrinter(&out, format.Options{}).Result(smallResult(t))
+		err := f.NewPrinter(&out, format.Options{}).Result(testresult.Small(t))
 		if err != nil || !strings.Contains(out.String(), `"small"`) {
 			t.Errorf("%s wrote %q: %v", f.Name, &out, err)
 		}

@@ -31,6 +31,8 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testoutput"
+	"restate-lint/internal/testing/testresult"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -56,12 +58,12 @@ func comprehensiveReport(t testing.TB) *checkRun {
 		})
 		return nil
 	}})
-	small := smallResult(t)
-	note := smallFinding(small, 1, 0)
+	small := testresult.Small(t)
+	note := testresult.Finding(small, 1, 0)
 	note.Rule, note.Severity, note.Pos, note.Subject = "role-missing", lint.Note, text.Position{}, lint.Subject{}
 	note.Evidence = note.Evidence[1:]
 	note.Fingerprint = "role-missing@cluster"
-	addFindings(small, smallFinding(small, 0, 0), note)
+	testresult.AddFindings(small, testresult.Finding(small, 0, 0), note)
 	small.RuleResults = append(small.RuleResults,
 		analyze.RuleResult{
 			Rule:     "metadata-corrupt",
@@ -118,7 +120,7 @@ func fixedRuleSet() (some []*lint.Rule) {
 // goldenSuffixes maps each format name to the extension of its golden file.
 var goldenSuffixes = map[string]string{
 	"text": "txt", "json": "json", "ndjson": "ndjson", "sarif": "sarif", "junit": "xml", "github": "github.txt",
-	"gitlab": "gitlab.json", "markdown": "md", "html": "html", "prometheus": "prom",
+	"gitlab": "gitlab.json", "markdown": "md", "html": "html", "prometheus": "prom", "line": "line.txt",
 }
 
 // documentedRules are the rules whose documentation the SARIF output includes in these tests.
@@ -157,28 +159,14 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 		if f.Name == "html" {
 			got = cspHashPattern.ReplaceAll(unreviewedContentPattern.ReplaceAll(got, []byte("$1$2")), nil)
 		}
-		assertGolden(t, "everything."+goldenSuffixes[f.Name], got)
+		testoutput.AssertGolden(t, "everything."+goldenSuffixes[f.Name], got)
 		assertWellFormed(t, f.Name, first.Bytes(), report)
 	}
 }
 
-// hostileTexts are injection attempts that an attacker could use as node, cluster or file names.
-var hostileTexts = []string{
-	"<script>alert(1)</script>", "]]>", "<![CDATA[", "-->", "&amp;&#64;&bogus;", "\x1b[2J", "::error::pwned",
-	" ::add-mask::x", "##[error]pwned",
-	"%0A::error::pwned", "a|b", "a\nb", "\r\n\r\n# heading", "`code`", "``", "\\`", "@mention", "a@b.example", "@@",
-	"#123 !4 org/repo#5 GH-6", "\xff\xfe\xc3(",
-	"\u202eevil\u2066", "\u200b", "[link](http://example.com)", "![image](x)", "http://example.com www.example.com", "<http://example.com>",
-	"{0} {1}", "](1)", `\`, `"`, `'"><img src=x onerror=y>`, "~~strike~~ **bold** _under_ __dunder__", "$x$",
-	"| --- |", "    code", "- item", "1. item", "12) item", "+ item", "> quote", "# heading", "---", "===", "[ ] task", "- [x] task",
-	"\x00", "\ufffe\uffff", "../../etc/passwd", "/etc/passwd", "C:\\x", "javascript:alert(1)", "a,b:c=d", "a::b",
-	strings.Repeat("long ", 1800), "", " ", "\t",
-	hostileText,
-}
-
 // hostileReport returns a report with content in every field that can hold text from a capture.
 func hostileReport(t testing.TB, content string) *checkRun {
-	r := smallResult(t)
+	r := testresult.Small(t)
 	named := cmp.Or(content, "x")
 	r.Name, r.ClusterName = text.Untrusted(named), text.Untrusted(content)
 	r.Documents = append(r.Documents, analyze.ListedDocument{Kind: content, Source: text.Untrusted(named), Version: 1})
@@ -187,7 +175,7 @@ func hostileReport(t testing.TB, content string) *checkRun {
 		Reason: content,
 	})
 	for i := range 5 {
-		f := smallFinding(r, i, 0)
+		f := testresult.Finding(r, i, 0)
 		f.Subject = lint.Subject{
 			Node:       new(cluster.NodeID),
 			NodeName:   text.Untrusted(content),
@@ -203,7 +191,7 @@ func hostileReport(t testing.TB, content string) *checkRun {
 		if i == 4 {
 			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}
 		}
-		addFindings(r, f)
+		testresult.AddFindings(r, f)
 	}
 	r.RuleResults = append(r.RuleResults,
 		analyze.RuleResult{
@@ -232,7 +220,7 @@ func hostileReport(t testing.TB, content string) *checkRun {
 
 // FuzzFormats checks that every format escapes hostile text correctly for its own syntax.
 func FuzzFormats(f *testing.F) {
-	for _, hostile := range hostileTexts {
+	for _, hostile := range testoutput.HostileTexts {
 		f.Add(hostile)
 	}
 	f.Fuzz(func(t *testing.T, hostile string) {
@@ -256,7 +244,7 @@ func checkFormat(t *testing.T, f format.Format, report *checkRun) {
 // commands or control characters.
 func assertWellFormed(t *testing.T, name string, out []byte, report *checkRun) {
 	t.Helper()
-	assertTerminalSafe(t, out)
+	testoutput.AssertTerminalSafe(t, out)
 	if name != "github" {
 		assertNoWorkflowCommand(t, out)
 	}
@@ -530,9 +518,9 @@ const gitlabSchema = `{
 
 func assertWellFormedGitLab(t *testing.T, out []byte, _ *checkRun) {
 	if compiledGitLab == nil {
-		compiledGitLab = compileStrictSchema(t, []byte(gitlabSchema))
+		compiledGitLab = testoutput.CompileStrictSchema(t, []byte(gitlabSchema))
 	}
-	assertValidJSON(t, compiledGitLab, out)
+	testoutput.AssertValidJSON(t, compiledGitLab, out)
 	var issues []struct{ Fingerprint, Description, Severity string }
 	if err := json.Unmarshal(out, &issues); err != nil {
 		t.Fatal(err)
@@ -695,8 +683,4 @@ var jsonFormat = format.Formats()[slices.IndexFunc(format.Formats(), func(f form
 
 func writeJSON(w io.Writer, run *checkRun) error {
 	return printAll(jsonFormat.NewPrinter(w, format.Options{Tool: run.Tool}), run)
-}
-
-func writeAnswerJSON(w io.Writer, a page.Answer) error {
-	return jsonFormat.WriteAnswer(w, format.Options{}, a)
 }

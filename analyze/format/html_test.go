@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -62,7 +63,7 @@ func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
 }
 
 func TestHTML_WellFormedForEveryCapture(t *testing.T) {
-	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
+	testcapture.ForEachExport(t, func(t *testing.T, s *evidence.Capture) {
 		report := checkedReport(t, s)
 		report.Captures[0].FillLayout()
 		assertWellFormedHTML(t, renderHTML(t, report), report)
@@ -75,7 +76,7 @@ func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, events := range []*timeline.Timeline{nil, timeline.New(logs)} {
-		report := checkedReport(t, must(load.Open(healthyCapture)))
+		report := checkedReport(t, must(load.Open(capturesDir+"healthy-3node-1.7.12")))
 		report.Captures[0].Timeline = events
 		if got := bytes.Contains(renderHTML(t, report), []byte(`<section class="timeline">`)); got != (events != nil) {
 			t.Errorf("the result has a timeline: %t, the page has a chart: %t", events != nil, got)

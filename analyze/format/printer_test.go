@@ -12,6 +12,8 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testoutput"
+	"restate-lint/internal/testing/testresult"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
@@ -36,9 +38,9 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 	}
 	failing := newReport("1.2.3", all[0])
 	failing.Failures = []analyze.CaptureFailure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
-	schema := loadSchema(t, "schema.json")
+	schema := testoutput.LoadSchema(t, "schema.json")
 	for _, run := range []*checkRun{
-		newReport("1.2.3"), newReport("1.2.3", smallResult(t)), newReport("1.2.3", all...), failing,
+		newReport("1.2.3"), newReport("1.2.3", testresult.Small(t)), newReport("1.2.3", all...), failing,
 	} {
 		var want, got bytes.Buffer
 		encoder := json.NewEncoder(&want)
@@ -51,15 +53,15 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 		if !bytes.Equal(got.Bytes(), want.Bytes()) {
 			t.Errorf("%d captures: got\n%.3000s", len(run.Captures), got.Bytes())
 		}
-		assertValidJSON(t, schema, got.Bytes())
+		testoutput.AssertValidJSON(t, schema, got.Bytes())
 	}
 }
 
 // A panic while printing one result must not corrupt the rest of the report.
 func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
-	good, bad := smallResult(t), smallResult(t)
-	addFindings(good, smallFinding(good, 0, 0))
-	addFindings(bad, smallFinding(bad, 0, 0), smallFinding(bad, 1, 0))
+	good, bad := testresult.Small(t), testresult.Small(t)
+	testresult.AddFindings(good, testresult.Finding(good, 0, 0))
+	testresult.AddFindings(bad, testresult.Finding(bad, 0, 0), testresult.Finding(bad, 1, 0))
 	bad.Findings[1].Severity, bad.Problems[0].Severity = 99, 99
 	input := newReport("1.2.3", good)
 	for _, f := range format.Formats() {

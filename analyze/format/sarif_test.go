@@ -10,6 +10,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 )
@@ -47,8 +49,8 @@ func TestSARIF_MatchesOfficialSchemaForEveryCapture(t *testing.T) {
 		if err := printAll(sarif.NewPrinter(&out, format.Options{Tool: report.Tool, Rules: described}), report); err != nil {
 			t.Fatal(err)
 		}
-		assertValidJSON(t, schema, out.Bytes())
+		testoutput.AssertValidJSON(t, schema, out.Bytes())
 	}
-	forEachCapture(t, func(t *testing.T, s *evidence.Capture) { check(t, checkedReport(t, s), documentedRules) })
+	testcapture.ForEachExport(t, func(t *testing.T, s *evidence.Capture) { check(t, checkedReport(t, s), documentedRules) })
 	check(t, newReport("1"), rules.All())
 }

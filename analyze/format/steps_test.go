@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testresult"
 	"restate-lint/snapshots/load"
 )
 
@@ -81,7 +82,7 @@ func suggestionsFor(t *testing.T, archive *txtar.Archive) string {
 		return err.Error()
 	}
 	result := checkWithAllRules(t, s)
-	return string(renderTextReport(t, page.Options{ShowAll: true}, result)) +
+	return string(testresult.Text(t, page.Options{ShowAll: true}, result)) +
 		html.UnescapeString(renderAs(t, "html", newReport("1", result)))
 }
 
@@ -111,8 +112,8 @@ func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 	for _, capture := range captures {
 		result := checkWithAllRules(t, must(load.Open(capture)))
 		for name, report := range map[string]string{
-			"text":      string(renderTextReport(t, page.Options{}, result)),
-			"full text": string(renderTextReport(t, page.Options{ShowAll: true}, result)),
+			"text":      string(testresult.Text(t, page.Options{}, result)),
+			"full text": string(testresult.Text(t, page.Options{ShowAll: true}, result)),
 			"markdown":  renderAs(t, "markdown", newReport("1", result)),
 			"html":      renderAs(t, "html", newReport("1", result)),
 		} {

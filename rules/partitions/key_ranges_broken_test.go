@@ -1,4 +1,4 @@
-package rules_test
+package partitions
 
 import (
 	"fmt"
@@ -14,8 +14,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
-	"restate-lint/internal/testing/testcluster"
-	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
 
@@ -28,7 +26,7 @@ func blockEnd(i int) uint64   { return uint64(i)<<60 + 1<<60 - 1 }
 
 // The rule reports a hole or an overlap exactly when counting the owners of each block finds one.
 func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
-	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
+	selected := []*lint.Rule{KeyRangesBroken}
 	property.Check(t, func(t *rapid.T) {
 		var owners [keyBlocks]int
 		var entries []string
@@ -63,7 +61,7 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 // Restate's formula for dividing the key space evenly yields no hole or overlap for any number of
 // partitions.
 func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
-	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
+	selected := []*lint.Rule{KeyRangesBroken}
 	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, uint64(65536)} {
 		var entries []string
 		boundary := func(i uint64) uint64 { // ceil(i * 2^64 / n), or 0 for 2^64
@@ -89,20 +87,5 @@ func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 				t.Errorf("%d partitions: %s %s", n, o.Rule, o.State)
 			}
 		}
-	}
-}
-
-// Partitions that share a fault produce one finding, regardless of their number.
-func TestRules_MergeFindingsWithSharedCause(t *testing.T) {
-	c := testcluster.Cluster{Logs: 1 << 12, Segments: 1}
-	files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "partition_table.json": {Data: c.PartitionTable()}}
-	var all strings.Builder
-	for partition := range c.Logs {
-		all.Write(c.Epoch(partition))
-	}
-	files["epochs.json"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(all.String(), `"replica_set": [`, `"replica_set": [99,`))}
-	result := runRules(t, files, rules.All())
-	if epochs := len(result.Snapshot.Epochs); epochs != c.Logs || len(result.Findings) > 20 {
-		t.Errorf("%d findings about %d partitions", len(result.Findings), epochs)
 	}
 }

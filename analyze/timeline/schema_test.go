@@ -1,17 +1,18 @@
-package format_test
+package timeline_test
 
 import (
 	"bytes"
 	"testing"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
 
 func TestTimelines_MatchSchema(t *testing.T) {
-	schema := loadSchema(t, "timeline.schema.json")
+	schema := testoutput.LoadSchema(t, "timeline.schema.json")
 	for _, name := range []string{
 		testpath.Captures("server-logs/incidents/orders"),
 		testpath.Captures("server-logs/incidents/orders/logs.tar.gz/n1.log"),
@@ -27,6 +28,6 @@ func TestTimelines_MatchSchema(t *testing.T) {
 		if err := escape.EncodeJSON(&out, timeline.NewReport("1.2.3", timeline.New(logs, captures...))); err != nil {
 			t.Fatal(err)
 		}
-		assertValidJSON(t, schema, out.Bytes())
+		testoutput.AssertValidJSON(t, schema, out.Bytes())
 	}
 }

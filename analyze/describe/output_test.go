@@ -1,4 +1,4 @@
-package format_test
+package describe_test
 
 import (
 	"bytes"
@@ -10,12 +10,17 @@ import (
 
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testresult"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
+
+func TestMain(m *testing.M) { testoutput.Main(m) }
 
 var fullView = describe.Options{Nodes: true, Logs: true, Partitions: true}
 
@@ -42,7 +47,7 @@ func openCapture(t *testing.T, capture string) *evidence.Capture {
 	if filepath.Ext(capture) != ".json" {
 		capture += "/metadata"
 	}
-	s, err := load.Open(filepath.FromSlash(capturesDir + capture))
+	s, err := load.Open(filepath.FromSlash(testpath.Captures("exports/" + capture)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +80,7 @@ func TestDescribe(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.golden, func(t *testing.T) {
-			assertGolden(t, test.golden, describeText(t, page.Options{}, openCapture(t, test.capture), test.view))
+			testoutput.AssertGolden(t, test.golden, describeText(t, page.Options{}, openCapture(t, test.capture), test.view))
 		})
 	}
 }
@@ -96,7 +101,7 @@ const sequencersConfig = `{"version": 3, "logs": [[0, {"chain": [
 `
 
 func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
-	s, err := load.ReadFS("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
+	s, err := load.ReadFS("small", fstest.MapFS{"n": {Data: []byte(testresult.NodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +113,7 @@ func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
 	text = append(text, describeText(t, page.Options{}, s, describe.Options{Loglet: &local})...)
 	text = append(text, describeText(t, page.Options{}, s, describe.Options{Loglet: &undecodable})...)
 	text = append(text, describeText(t, page.Options{}, s, describe.Options{Logs: true, Nodes: true})...)
-	assertGolden(t, "describe-sequencers.txt", text)
+	testoutput.AssertGolden(t, "describe-sequencers.txt", text)
 }
 
 func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
@@ -118,7 +123,7 @@ func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
 	}
 	text := describeText(t, page.Options{}, s, fullView)
 	text = append(text, describeText(t, page.Options{}, s, viewLoglet(0, 3))...)
-	assertGolden(t, "describe-without-nodes.txt", text)
+	testoutput.AssertGolden(t, "describe-without-nodes.txt", text)
 }
 
 func TestDescribe_TruncatesLargeCluster(t *testing.T) {
@@ -134,11 +139,11 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 		b.WriteString(`]}]`)
 	}
 	b.WriteString(`]}`)
-	s, err := load.ReadFS("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
+	s, err := load.ReadFS("big", fstest.MapFS{"n": {Data: []byte(testresult.NodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
-	assertGolden(t, "describe-big.txt",
+	testoutput.AssertGolden(t, "describe-big.txt",
 		append(describeText(t, page.Options{}, s, fullView), describeText(t, page.Options{}, s, viewLog(7))...))
 	all := describeText(t, page.Options{ShowAll: true}, s, fullView)
 	if n := bytes.Count(all, []byte("replicated  ")); n != 500 {
@@ -171,29 +176,29 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 	log, loglet := mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLog(1)), mustDescribe(t,
 		openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))
 	d.Log, d.Loglet = log.Log, loglet.Loglet
-	d.ClusterName = hostileText
-	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = hostileText, hostileText, cluster.Location{Region: hostileText}, hostileText
-	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = hostileText, hostileText, []cluster.Role{hostileText}, cluster.Release{
+	d.ClusterName = testoutput.HostileText
+	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = testoutput.HostileText, testoutput.HostileText, cluster.Location{Region: testoutput.HostileText}, testoutput.HostileText
+	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = testoutput.HostileText, testoutput.HostileText, []cluster.Role{testoutput.HostileText}, cluster.Release{
 		Major: 1,
-		Pre:   hostileText,
+		Pre:   testoutput.HostileText,
 	}
-	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostileText, hostileText
-	d.Log.Chain[0].Defect = hostileText
-	d.Loglet.Defect, d.Loglet.Replication = hostileText, hostileText
-	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostileText, hostileText, cluster.Location{Region: hostileText}
-	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostileText, hostileText
+	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = testoutput.HostileText, testoutput.HostileText
+	d.Log.Chain[0].Defect = testoutput.HostileText
+	d.Loglet.Defect, d.Loglet.Replication = testoutput.HostileText, testoutput.HostileText
+	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = testoutput.HostileText, testoutput.HostileText, cluster.Location{Region: testoutput.HostileText}
+	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = testoutput.HostileText, testoutput.HostileText
 	var text, json bytes.Buffer
 	text.WriteString(page.Options{}.Render(describe.Printable(d)))
-	assertTerminalSafe(t, text.Bytes())
+	testoutput.AssertTerminalSafe(t, text.Bytes())
 	if err := escape.EncodeJSON(&json, d); err != nil {
 		t.Fatal(err)
 	}
-	assertTerminalSafe(t, json.Bytes())
+	testoutput.AssertTerminalSafe(t, json.Bytes())
 }
 
 func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
-	schema := loadSchema(t, "description.schema.json")
-	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
+	schema := testoutput.LoadSchema(t, "description.schema.json")
+	testcapture.ForEachExport(t, func(t *testing.T, s *evidence.Capture) {
 		views := []describe.Options{fullView, {}}
 		for log := range s.Logs.All() {
 			views = append(views, viewLog(log.ID))
@@ -215,13 +220,13 @@ func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
 			if err := escape.EncodeJSON(&out, d); err != nil {
 				t.Fatal(err)
 			}
-			assertValidJSON(t, schema, out.Bytes())
+			testoutput.AssertValidJSON(t, schema, out.Bytes())
 		}
 	})
 }
 
 func TestDescribe_MatchesSchemaForStores(t *testing.T) {
-	schema := loadSchema(t, "description.schema.json")
+	schema := testoutput.LoadSchema(t, "description.schema.json")
 	for _, store := range []string{"evidence/stores/datadir/testdata/killed-cluster",
 		"internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash",
 		"internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
@@ -237,7 +242,7 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 		if err := escape.EncodeJSON(&out, d); err != nil || len(d.Stores) == 0 {
 			t.Fatal(store, err)
 		}
-		assertValidJSON(t, schema, out.Bytes())
+		testoutput.AssertValidJSON(t, schema, out.Bytes())
 	}
 }
 
@@ -246,5 +251,5 @@ func TestDescribeJSON(t *testing.T) {
 	if err := escape.EncodeJSON(&out, mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))); err != nil {
 		t.Fatal(err)
 	}
-	assertGolden(t, "describe-loglet.json", out.Bytes())
+	testoutput.AssertGolden(t, "describe-loglet.json", out.Bytes())
 }

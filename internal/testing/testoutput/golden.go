@@ -1,24 +1,25 @@
-package format_test
+package testoutput
 
 import (
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/sebdah/goldie/v2"
 )
 
-// assertedGoldens records the golden files that this run compared, so that TestMain can report
+// assertedGoldens records the golden files that this run compared, so that Main can report
 // unused ones.
-var assertedGoldens = make(map[string]bool)
+var assertedGoldens sync.Map
 
-// assertGolden compares got with the named file in testdata/golden. The -update flag rewrites the
+// AssertGolden compares got with the named file in testdata/golden. The -update flag rewrites the
 // file.
-func assertGolden(t *testing.T, name string, got []byte) {
+func AssertGolden(t *testing.T, name string, got []byte) {
 	t.Helper()
-	assertedGoldens[name] = true
+	assertedGoldens.Store(name, true)
 	if os.Getenv("CI") != "" && flag.Lookup("update").Value.String() == "true" {
 		t.Fatal("goldens are not to be updated in continuous integration")
 	}
@@ -29,12 +30,14 @@ func assertGolden(t *testing.T, name string, got []byte) {
 	).Assert(t, name, got)
 }
 
-func TestMain(m *testing.M) {
+// Main runs the tests of a package and exits. A complete run fails if testdata/golden has a file
+// that no test passed to AssertGolden.
+func Main(m *testing.M) {
 	code := m.Run()
 	if whole := flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""; whole && code == 0 {
 		files, _ := filepath.Glob("testdata/golden/*")
 		for _, file := range files {
-			if !assertedGoldens[filepath.Base(file)] {
+			if _, isAsserted := assertedGoldens.Load(filepath.Base(file)); !isAsserted {
 				fmt.Println(file, "is compared by no test")
 				code = 1
 			}

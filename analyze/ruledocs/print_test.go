@@ -1,4 +1,4 @@
-package format_test
+package ruledocs_test
 
 import (
 	"bytes"
@@ -9,9 +9,12 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/ruledocs"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
+
+func TestMain(m *testing.M) { testoutput.Main(m) }
 
 // sampleRules are not registered rules, so changes to real rules do not affect the golden files.
 var sampleRules = []*lint.Rule{
@@ -46,7 +49,7 @@ var sampleRules = []*lint.Rule{
 	{ID: "third", Severity: lint.Warning, Category: lint.Capture, Summary: "and this"},
 }
 
-func TestRules_ListAndExplanationGoldens(t *testing.T) {
+func TestPrintable_ListAndExplanationGoldens(t *testing.T) {
 	for _, test := range []struct {
 		golden, format string
 		answer         page.Answer
@@ -62,6 +65,6 @@ func TestRules_ListAndExplanationGoldens(t *testing.T) {
 		})].WriteAnswer(&out, format.Options{}, test.answer); err != nil {
 			t.Fatal(err)
 		}
-		assertGolden(t, test.golden, out.Bytes())
+		testoutput.AssertGolden(t, test.golden, out.Bytes())
 	}
 }

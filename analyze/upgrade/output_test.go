@@ -1,4 +1,4 @@
-package format_test
+package upgrade_test
 
 import (
 	"bytes"
@@ -11,6 +11,8 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -18,8 +20,8 @@ import (
 )
 
 func TestUpgrade_MatchesSchema(t *testing.T) {
-	schema := loadSchema(t, "upgrade.schema.json")
-	forEachCapture(t, func(t *testing.T, s *evidence.Capture) {
+	schema := testoutput.LoadSchema(t, "upgrade.schema.json")
+	testcapture.ForEachExport(t, func(t *testing.T, s *evidence.Capture) {
 		for _, request := range []upgrade.Request{
 			{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}, RollbackTo: cluster.Release{Major: 1, Minor: 5}},
 			{RollbackTo: cluster.Release{Major: 1, Minor: 5}, From: cluster.Release{Major: 1, Minor: 5, Patch: 3}},
@@ -32,10 +34,10 @@ func TestUpgrade_MatchesSchema(t *testing.T) {
 				t.Fatal(err)
 			}
 			var text bytes.Buffer
-			if err := writeAnswerJSON(&text, upgrade.Printable(report)); err != nil {
+			if err := upgrade.Printable(report).WriteJSON(&text); err != nil {
 				t.Fatal(err)
 			}
-			assertValidJSON(t, schema, text.Bytes())
+			testoutput.AssertValidJSON(t, schema, text.Bytes())
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package format_test
+package whatif_test
 
 import (
 	"regexp"
@@ -15,7 +15,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-var healthyCapture = capturesDir + "healthy-3node-1.7.12"
+var healthyCapture = testpath.Captures("exports/healthy-3node-1.7.12")
 
 // The cluster has three nodes, and a replication of {node: 2} for both logs and partitions.
 func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {

@@ -1,0 +1,124 @@
+package diagnosis_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testresult"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// textReportOn returns the text report of all rules on a capture in the folder "exports".
+func textReportOn(t *testing.T, capture string, options page.Options) string {
+	t.Helper()
+	s, err := load.Open(testpath.Captures("exports/" + capture))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(testresult.Text(t, options, invariant.Check(t, s, rules.All(), analyze.Options{})))
+}
+
+const outageCapture, removedNodeCapture = "faults-1.8.1/9-n3-n5-dead", "removed-node-1.7.12/4-tombstone"
+
+func TestText_RemediationComesFirstOnlyIfUrgent(t *testing.T) {
+	const restartIsHarmful = "patched-faults-1.7.12/02-partition_table-overlap"
+	for capture, want := range map[string]bool{outageCapture: true, restartIsHarmful: true, removedNodeCapture: false} {
+		report := textReportOn(t, capture, page.Options{})
+		steps, findings := strings.Index(report, "\nRemediation\n"), strings.Index(report, "\nFindings\n")
+		if steps < 0 || findings < 0 || steps < findings != want {
+			t.Errorf("%s:\n%s", capture, report)
+		}
+	}
+}
+
+func TestText_ColoursStates(t *testing.T) {
+	for capture, state := range map[string]string{outageCapture: "no quorum", removedNodeCapture: "(removed)"} {
+		report := textReportOn(t, capture, page.Options{Palette: page.Palette{Enabled: true}})
+		if !strings.Contains(report, "\x1b[1;31m"+state+"\x1b[0m") {
+			t.Errorf("%s: %q is not red in\n%q", capture, state, report)
+		}
+	}
+}
+
+func TestText_NamesIrrelevantMissingInputOnlyOnRequest(t *testing.T) {
+	if report := textReportOn(t, removedNodeCapture, page.Options{}); strings.Contains(report, "Not checked") {
+		t.Errorf("the missing input cannot change the answer:\n%s", report)
+	}
+	report := textReportOn(t, removedNodeCapture, page.Options{ShowAllMissingDocuments: true})
+	if !strings.Contains(report, "Not checked") || !strings.Contains(report, " --snapshots BUCKET") {
+		t.Errorf("the report does not name the flag that captures the missing input:\n%s", report)
+	}
+}
+
+func TestText_UnknownReasonNamesOnlyItsOwnParts(t *testing.T) {
+	r := testresult.Small(t)
+	r.Health.Service, r.Health.UnknownReasons = health.Degraded, []health.UnknownReason{
+		{Reason: message.New("A."), Metadata: true},
+		{Reason: message.New("B."), Logs: []cluster.LogID{1}},
+		{Reason: message.New("C."), Partitions: []cluster.PartitionID{2}},
+		{Reason: message.New("D."), Data: true},
+	}
+	got := string(testresult.Text(t, page.Options{}, r))
+	for _, want := range []string{"(metadata): A.", "(log 1): B.", "(partition 2): C.", "(data): D."} {
+		if !strings.Contains(got, "Why unknown "+want) {
+			t.Errorf("no %q in\n%s", want, got)
+		}
+	}
+}
+
+// The step for a warning must not compete with the first step of a remediation plan.
+func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
+	for _, severity := range []lint.Severity{lint.Warning, lint.Error} {
+		for _, plan := range [][]actions.Step{nil, {{Do: message.New("Start N2.")}}} {
+			r := testresult.Small(t)
+			f := testresult.Finding(r, 0, 0)
+			f.Severity, f.Steps = severity, []actions.Step{{Do: message.New("Trim the log.")}}
+			testresult.AddFindings(r, f)
+			r.Steps = plan
+			got, later := string(testresult.Text(t, page.Options{}, r)), severity == lint.Warning && plan != nil
+			if strings.Contains(got, "Later:") != later || strings.Contains(got, "Fix:") == later {
+				t.Errorf("%v, plan %v:\n%s", severity, plan, got)
+			}
+		}
+	}
+}
+
+func TestText_DataRowDistinguishesLossFromRisk(t *testing.T) {
+	for data, want := range map[health.Data]string{health.AtRisk: "at risk", health.Lost: "records lost"} {
+		r := invariant.Check(t, testcapture.Open(t, "exports/"+outageCapture), nil, analyze.Options{})
+		r.Health.Data = data
+		if got := testresult.Text(t, page.Options{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
+			t.Errorf("%s:\n%s", data, got)
+		}
+	}
+}
+
+func TestText_HealthyCapture(t *testing.T) {
+	dir := os.DirFS(testpath.Captures("exports/zone-aware-1.7.12/0-healthy/metadata"))
+	s, err := load.ReadFS("healthy", dir, "nodes_config.json", "bifrost_config.json", "partition_table.json",
+		"pp_epoch_0.json", "pp_epoch_1.json", "pp_epoch_2.json", "schema_registry.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(testresult.Text(t, page.Options{}, invariant.Check(t, s, nil, analyze.Options{})))
+	want := `cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
+NO PROBLEMS FOUND in the metadata.
+Checked the metadata only. For live state, run: restate-lint capture | sh > capture.tar
+`
+	if text != want {
+		t.Errorf("got\n%s", text)
+	}
+}

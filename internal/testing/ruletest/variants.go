@@ -1,0 +1,91 @@
+package ruletest
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
+)
+
+// FindCase returns the test case "rule/name", from any package of rules.
+func FindCase(t *testing.T, name string) Case {
+	t.Helper()
+	for _, c := range Cases(t, testpath.Module("rules/*"), path.Dir(name)) {
+		if c.Name == path.Base(name) {
+			return c
+		}
+	}
+	t.Fatalf("there is no case %s", name)
+	return Case{}
+}
+
+// FindingsWithText returns the findings of the test case "rule/name", after replacing each old text
+// in its files with the new one.
+func FindingsWithText(t *testing.T, rule *lint.Rule, name string, oldNew ...string) []lint.Finding {
+	t.Helper()
+	c := FindCase(t, name)
+	files, changed := maps.Clone(c.Files), len(oldNew) == 0
+	for file, content := range files {
+		replaced := strings.NewReplacer(oldNew...).Replace(string(content.Data))
+		files[file], changed = &fstest.MapFile{Data: []byte(replaced)}, changed || replaced != string(content.Data)
+	}
+	if !changed {
+		t.Fatalf("%s has none of %q", name, oldNew)
+	}
+	result, _ := Check(t, rule, files, c.Target, c.Options)
+	return result.Findings
+}
+
+// FindingsWithChange returns the findings of a rule for the capture of the test case "rule/name",
+// after change has edited the capture.
+func FindingsWithChange(t *testing.T, rule *lint.Rule, name string, change func(*evidence.Capture)) []lint.Finding {
+	t.Helper()
+	files := FindCase(t, name).Files
+	s, err := load.ReadFS("case", files, FileNames(files)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	change(s)
+	return invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).Findings
+}
+
+// FindingsWithFiles is like FindingsWithText, but adds or replaces whole files.
+func FindingsWithFiles(t *testing.T, rule *lint.Rule, name string, contents map[string]string) []lint.Finding {
+	t.Helper()
+	files := maps.Clone(FindCase(t, name).Files)
+	for file, content := range contents {
+		files[file] = &fstest.MapFile{Data: []byte(content)}
+	}
+	result, _ := Check(t, rule, files, cluster.Release{}, nil)
+	return result.Findings
+}
+
+// HasText reports whether the title or the details of any of the findings contain text.
+func HasText(findings []lint.Finding, text string) bool {
+	return slices.ContainsFunc(findings, func(f lint.Finding) bool { return strings.Contains(f.Title+"\n"+f.Observed+"\n"+f.Why, text) })
+}
+
+// HasAction reports whether f asks for an action of the given kind.
+func HasAction(f lint.Finding, kind actions.Kind) bool {
+	return slices.ContainsFunc(f.Actions, func(action actions.Action) bool { return action.Kind == kind })
+}
+
+// OnlyAction returns the single action of the single finding, and fails the test if there are others.
+func OnlyAction(t *testing.T, findings []lint.Finding) actions.Action {
+	t.Helper()
+	if len(findings) != 1 || len(findings[0].Actions) != 1 {
+		t.Fatalf("want one finding with one need: %+v", findings)
+	}
+	return findings[0].Actions[0]
+}
