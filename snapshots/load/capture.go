@@ -63,22 +63,19 @@ type Capture struct {
 	// is nil otherwise. The rest of the directory Path is then not part of the capture.
 	Parts []Capture
 
-	loc      location        // where Find found the capture; zero otherwise
-	isLoose  bool            // Files were named one by one, and not found in a directory
-	skipped  []documents.Gap // folders with evidence that is not among Files
-	roles    map[string]Role // of those Files that the search has classified
-	shared   *sharedFS       // what Release frees; may be nil
-	deferred *location       // the root of the search, if Loader.List left this archive unopened
+	loc      location            // where Find found the capture; zero otherwise
+	isLoose  bool                // Files were named one by one, and not found in a directory
+	skipped  []documents.Gap     // folders with evidence that is not among Files
+	roles    map[string]fileRole // of those Files that the search has classified
+	shared   *sharedFS           // what Release frees; may be nil
+	deferred *location           // the root of the search, if Loader.List left this archive unopened
 }
 
-// IsLoose reports whether the files were named one by one, and not found in a directory.
-func (c Capture) IsLoose() bool { return c.isLoose }
-
-// An Entry is one file of a capture, ready to be parsed.
-type Entry struct {
+// A classifiedFile is one file of a capture, ready to be parsed.
+type classifiedFile struct {
 	// Name is the element of Capture.Files.
 	Name string
-	Role Role
+	role fileRole
 	// Source is the decompressed content. It is nil for a part of a store, which is read through
 	// Capture.FS together with the other parts.
 	Source *text.Source
@@ -88,24 +85,24 @@ type Entry struct {
 // has about 500 KB.
 const maxBufferedBytes = 16 << 20
 
-// Contents iterates over the files of the capture, except those whose content is never read. It
+// contents iterates over the files of the capture, except those whose content is never read. It
 // tells builder which files the capture came from, and adds a gap for each Git LFS pointer.
-func (c Capture) Contents(builder *snapshots.Builder) iter.Seq[Entry] {
-	return func(yield func(Entry) bool) {
+func (c Capture) contents(builder *snapshots.Builder) iter.Seq[classifiedFile] {
+	return func(yield func(classifiedFile) bool) {
 		for _, name := range c.possibleOrigins() {
 			builder.AddInputFile(name)
 		}
 		bufferBudget := int64(maxBufferedBytes)
 		for _, name := range c.Files {
 			source, role := c.open(name, &bufferBudget)
-			if role == RoleSnapshotData || role == RoleMinIO {
+			if role == roleSnapshotData || role == roleMinIO {
 				continue
 			}
-			if role == RoleLFSPointer {
+			if role == roleLFSPointer {
 				builder.AddInputFile(name)
 				builder.AddGap(documents.GapForFile(name, errLFSPointer.Error()))
 			}
-			if !yield(Entry{name, role, source}) {
+			if !yield(classifiedFile{name, role, source}) {
 				return
 			}
 		}
@@ -125,9 +122,9 @@ func (c Capture) Gaps() []documents.Gap {
 	return append(archiveGaps(c.loc, c.Files), slices.Compact(skipped)...)
 }
 
-// SiblingFS returns the file system in which to resolve the paths that the capture's files refer
+// siblingFS returns the file system in which to resolve the paths that the capture's files refer
 // to. For a single file on disk, that is its directory.
-func (c Capture) SiblingFS() fs.FS {
+func (c Capture) siblingFS() fs.FS {
 	if file, ok := c.FS.(singleFileFS); ok {
 		return rootedFS(filepath.Dir(file.path))
 	}
@@ -136,9 +133,9 @@ func (c Capture) SiblingFS() fs.FS {
 
 // open returns the role of the file name, and its content unless the file is part of a store or is
 // not read at all. It keeps a small file in memory, and subtracts its size from bufferBudget.
-func (c Capture) open(name string, bufferBudget *int64) (*text.Source, Role) {
+func (c Capture) open(name string, bufferBudget *int64) (*text.Source, fileRole) {
 	r := cmp.Or(c.roles[name], roleByPath(name))
-	if r.IsStored() || r == RoleSnapshotData || r == RoleMinIO {
+	if r.isStored() || r == roleSnapshotData || r == roleMinIO {
 		return nil, r
 	}
 	source := text.NewSource(c.FS, name)
@@ -148,7 +145,7 @@ func (c Capture) open(name string, bufferBudget *int64) (*text.Source, Role) {
 	if r == unclassified {
 		r = roleBySignature(c.FS, source, head)
 	}
-	if r.IsStored() {
+	if r.isStored() {
 		return nil, r
 	}
 	return source, r
@@ -196,9 +193,9 @@ func archiveReadErrors(loc location) []archives.ReadError {
 	})
 }
 
-// HasIncompleteArchive reports whether one of files, which are among c.Files, is in an archive
+// hasIncompleteArchive reports whether one of files, which are among c.Files, is in an archive
 // that was not read to its end because of a limit of restate-lint, or is itself unsupported.
-func (c Capture) HasIncompleteArchive(files []string) bool {
+func (c Capture) hasIncompleteArchive(files []string) bool {
 	for _, readErr := range archiveReadErrors(c.loc) {
 		isAffected := func(file string) bool { return isAtOrBelow(path.Join(c.loc.dir, file), readErr.Path) }
 		if errors.Is(readErr.Err, errors.ErrUnsupported) && slices.ContainsFunc(files, isAffected) {

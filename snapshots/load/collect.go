@@ -86,7 +86,7 @@ func (c *collection) reportArchiveReadErrors(loc location) {
 
 // readFile reads the file at loc, which may be a server log, a document or a store.
 func (c *collection) readFile(loc location) error {
-	file := Entry{Name: loc.dir, Role: RoleOther, Source: text.NewSource(loc.fsys, loc.dir)}
+	file := classifiedFile{Name: loc.dir, role: roleOther, Source: text.NewSource(loc.fsys, loc.dir)}
 	isLog, err := c.readLogFile(file)
 	if isLog {
 		return err
@@ -144,13 +144,13 @@ func (c *collection) readDir(loc location) error {
 // readIfLog reads f, a file below the directory loc, if it is a server log. It returns ErrSkipped
 // for any other text file with the extension .log.
 func (c *collection) readIfLog(loc location, f *file) error {
-	if f.err != nil || f.role == RoleStore || f.role == RoleDatabase || f.role.isSnapshot() {
+	if f.err != nil || f.role == roleStore || f.role == roleDatabase || f.role.isSnapshot() {
 		return nil //nolint:nilerr // the search reports f.err
 	}
 	name := loc.relative(f.path)
 	source, _ := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
 	source.Name = text.Untrusted(name)
-	isLog, err := c.readLogFile(Entry{name, f.role, source})
+	isLog, err := c.readLogFile(classifiedFile{name, f.role, source})
 	if isLog {
 		c.logFileCount++
 		return err
@@ -179,9 +179,9 @@ func (c *collection) readLogStream(name string, in *bufio.Reader) (isLog bool, e
 	return true, err
 }
 
-func (c *collection) readLogFile(file Entry) (isLog bool, err error) {
+func (c *collection) readLogFile(file classifiedFile) (isLog bool, err error) {
 	// The first message may lie far beyond the part of the file that decided its role.
-	if file.Role != RoleLog && !serverlog.HasLog(file.Source) {
+	if file.role != roleLog && !serverlog.HasLog(file.Source) {
 		if isUTF16Log(file.Source.Head(documents.SniffSize)) {
 			return true, errUTF16
 		}

@@ -40,7 +40,7 @@ func (s *search) attach(c *candidate, d *folder, others []*candidate) {
 		}
 		files := s.freeFiles(sub)
 		c.take(lists.Filter(files, func(f *file) bool { return s.role(f).isAttachment() }))
-		if configs := s.withRole(files, RoleConfig); len(configs) > 0 { // they may describe another cluster
+		if configs := s.withRole(files, roleConfig); len(configs) > 0 { // they may describe another cluster
 			name := d.relative(configs[0].path)
 			c.skip(name, "a server configuration: move it into the directory config to include it")
 		}
@@ -50,14 +50,14 @@ func (s *search) attach(c *candidate, d *folder, others []*candidate) {
 // adoptOnlyStore moves a copy of a metadata store from the captures below c into c, if there is no
 // other copy, and no other capture in the same subfolder. It returns the remaining captures.
 func (s *search) adoptOnlyStore(c *candidate, below []*candidate) []*candidate {
-	copies := lists.Filter(below, func(other *candidate) bool { return other.kind == RoleStore })
+	copies := lists.Filter(below, func(other *candidate) bool { return other.kind == roleStore })
 	if len(copies) != 1 {
 		return below
 	}
 	rest := lists.Filter(below, func(other *candidate) bool {
 		return c.loc.entryToward(other.loc.dir) != c.loc.entryToward(copies[0].loc.dir)
 	})
-	if len(rest) != len(below)-1 || len(s.withRole(c.files, RoleStore)) > 0 {
+	if len(rest) != len(below)-1 || len(s.withRole(c.files, roleStore)) > 0 {
 		return below
 	}
 	c.absorb(copies[0])
@@ -76,16 +76,16 @@ func (c *candidate) absorb(other *candidate) {
 // isCopiedBucket reports whether d is the copy of one cluster's bucket: the only capture below it
 // is a metadata store, and there are partition snapshots beside that.
 func (s *search) isCopiedBucket(d *folder, below []*candidate) bool {
-	return len(below) == 1 && below[0].kind == RoleStore && len(d.folders) > 1 &&
-		len(s.withRole(s.freeFiles(d.folders...), RoleRepository, RoleSnapshotData)) > 0
+	return len(below) == 1 && below[0].kind == roleStore && len(d.folders) > 1 &&
+		len(s.withRole(s.freeFiles(d.folders...), roleRepository, roleSnapshotData)) > 0
 }
 
 // isOneClusterOnDisk reports whether captures are a single store, or are all RocksDB databases.
 func isOneClusterOnDisk(captures []*candidate) bool {
-	if len(captures) == 1 && captures[0].kind == RoleStore {
+	if len(captures) == 1 && captures[0].kind == roleStore {
 		return true
 	}
-	return len(captures) > 0 && lists.All(captures, func(c *candidate) bool { return c.kind == RoleDatabase })
+	return len(captures) > 0 && lists.All(captures, func(c *candidate) bool { return c.kind == roleDatabase })
 }
 
 // merge returns a single capture at d that consists of parts, which are all captures below d, and
@@ -113,7 +113,7 @@ func unwrap(d *folder, c *candidate) *folder {
 // splitDumps returns c, the capture at d, unless several files in d are status dumps. Then each
 // dump is a capture, and so are the remaining files if they include a document or a store.
 func (s *search) splitDumps(c *candidate, d *folder) (captures []*candidate) {
-	isDump := func(f *file) bool { return f.role == RoleDump && path.Dir(f.path) == d.dir }
+	isDump := func(f *file) bool { return f.role == roleDump && path.Dir(f.path) == d.dir }
 	for _, f := range lists.Filter(d.files, isDump) {
 		captures = append(captures, singleFileCandidate(d, f))
 	}
@@ -122,7 +122,7 @@ func (s *search) splitDumps(c *candidate, d *folder) (captures []*candidate) {
 	}
 	c.files = slices.DeleteFunc(c.files, isDump)
 	c.kind = s.kindOf(c.files)
-	if c.kind >= RoleStore {
+	if c.kind >= roleStore {
 		captures = append(captures, c)
 	}
 	return captures

@@ -2,7 +2,11 @@ package load
 
 import "io/fs"
 
-const MaxUnrelatedEntries = maxUnrelatedEntries
+const (
+	MaxUnrelatedEntries = maxUnrelatedEntries
+	RoleOther           = roleOther
+	RoleDocument        = roleDocument
+)
 
 var (
 	ErrLFSPointer   = errLFSPointer
@@ -11,7 +15,7 @@ var (
 )
 
 // Classify returns the role of the file name in fsys, and why it cannot be read.
-func (l Loader) Classify(fsys fs.FS, name string, named bool) (Role, error) {
+func (l Loader) Classify(fsys fs.FS, name string, named bool) (fileRole, error) {
 	c := l.newFinder().classify(fsys, name, named)
 	return c.role, c.err
 }

@@ -137,7 +137,7 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	s, found := f.search(loc, recursive)
 	var only *candidate
 	if len(found) == 0 {
-		if len(s.withRole(s.freeFiles(s.root), RoleMinIO)) > 0 {
+		if len(s.withRole(s.freeFiles(s.root), roleMinIO)) > 0 {
 			return errMinIOFormat
 		}
 		found = s.capturesWithoutMetadata()
@@ -153,7 +153,7 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	switch {
 	case len(found) > 0 || hasErrors:
 		return nil
-	case len(s.withRole(s.root.files, RoleLog)) > 0:
+	case len(s.withRole(s.root.files, roleLog)) > 0:
 		return &PathError{
 			Err:  errors.New("contains server logs but no capture"),
 			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
@@ -207,10 +207,10 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 			continue
 		}
 		switch s.role(f) {
-		case RoleRepository, RoleSnapshotData:
+		case roleRepository, roleSnapshotData:
 			only.skip(name, "contains partition snapshots: "+
 				"move them into the capture's directory snapshots to include them")
-		case RoleLog, RoleListing, RoleConfig:
+		case roleLog, roleListing, roleConfig:
 			only.skip(name, "contains server logs, configurations or bucket listings: "+
 				"move them into the capture's directory to include them")
 		}
@@ -221,19 +221,19 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 // configuration in its root, or else the partition snapshots, which may be all that remains of a
 // cluster that lost every disk.
 func (s *search) capturesWithoutMetadata() (found []*candidate) {
-	for _, f := range s.withRole(s.root.files, RoleConfig) {
+	for _, f := range s.withRole(s.root.files, roleConfig) {
 		found = append(found, singleFileCandidate(s.root, f))
 	}
 	files := s.freeFiles(s.root)
-	if len(found) == 0 && len(s.withRole(files, RoleRepository)) > 0 {
+	if len(found) == 0 && len(s.withRole(files, roleRepository)) > 0 {
 		found = []*candidate{{loc: s.root.location}}
-		found[0].take(s.withRole(files, RoleRepository, RoleSnapshotData, RoleListing))
+		found[0].take(s.withRole(files, roleRepository, roleSnapshotData, roleListing))
 	}
 	return found
 }
 
 // newFileCapture returns the capture that consists of the single file at loc, which has the role r.
-func newFileCapture(loc location, r Role) Capture {
+func newFileCapture(loc location, r fileRole) Capture {
 	name := path.Base(loc.dir)
 	parent := location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}
 	return Capture{
@@ -242,7 +242,7 @@ func newFileCapture(loc location, r Role) Capture {
 		Files:   []string{name},
 		loc:     parent,
 		isLoose: true,
-		roles:   map[string]Role{name: r},
+		roles:   map[string]fileRole{name: r},
 	}
 }
 

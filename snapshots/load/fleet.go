@@ -118,7 +118,7 @@ func (s *search) visitArchives(d *folder, isCapture, isInCapture bool) {
 			continue
 		}
 		if !isCapture && !isInCapture && s.canDefer(sub) {
-			sub.found = []*candidate{{loc: sub.location, kind: RoleDocument, isUnopened: true}}
+			sub.found = []*candidate{{loc: sub.location, kind: roleDocument, isUnopened: true}}
 			sub.isVisited = true
 			sub.empty()
 		} else if !s.isDataDir(sub) && !s.isUnreadDatabase(sub) {

@@ -27,8 +27,8 @@ type looseFile struct {
 // collectIfLoose reports whether the file at loc, which is classified as c, is a part of a capture,
 // and if so appends it to f.looseFiles.
 func (f *finder) collectIfLoose(loc location, c classification) bool {
-	hasLooseRole := slices.Contains([]Role{RoleDocument, RoleOutput, RoleListing, RoleRepository}, c.role)
-	isUnfetchedDocument := c.role == RoleLFSPointer && hasDocumentName(loc.dir)
+	hasLooseRole := slices.Contains([]fileRole{roleDocument, roleOutput, roleListing, roleRepository}, c.role)
+	isUnfetchedDocument := c.role == roleLFSPointer && hasDocumentName(loc.dir)
 	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue
 	if isLoose {
 		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
@@ -56,7 +56,7 @@ func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
 	capture.Path = commonDir(capture.Parts)
 	dir := filepath.ToSlash(capture.Path)
 	files := make(looseFS)
-	capture.roles = make(map[string]Role)
+	capture.roles = make(map[string]fileRole)
 	for _, file := range f.looseFiles {
 		name := strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")
 		files[name] = file.loc

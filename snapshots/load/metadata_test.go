@@ -1,6 +1,7 @@
 package load_test
 
 import (
+	"strings"
 	"testing"
 
 	"restate-lint/snapshots/load"
@@ -13,5 +14,21 @@ func TestOpen_ReadsMetadataInArchive(t *testing.T) {
 	chdirToTempTree(t, map[string]string{name: makeArchive(t, name, files)})
 	if s, err := load.Open(name); err != nil || s.Nodes == nil || s.HasDamagedFiles() {
 		t.Errorf("%+v, error %v", s, err)
+	}
+}
+
+// An export that failed must not be dropped silently.
+func TestOpen_RecordsGapForFileThatIsNoDocument(t *testing.T) {
+	for _, content := range []string{"", "null\n", `{"other":1}`, `{"logs":[]}`, `{"version":1,"logs":[`} {
+		chdirToTempTree(t, map[string]string{"nodes_config.json": smallNodes, "bifrost_config.json": content})
+		for _, paths := range [][]string{{"."}, {"nodes_config.json", "bifrost_config.json"}} {
+			capture, err := load.Open(paths...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if gaps := sourceGaps(capture); len(gaps) == 0 || !strings.Contains(gaps[0], "bifrost_config.json") {
+				t.Errorf("%q in %v: gaps %q", content, paths, gaps)
+			}
+		}
 	}
 }

@@ -52,22 +52,22 @@ const reasonBadSummary = "damaged, or written by an older restate-lint: " +
 func read(c Capture, onText func(*text.Source)) (*evidence.Capture, error) {
 	r := evidence.NewReader(c.Name)
 	metadata := r.Metadata()
-	if c.IsLoose() {
+	if c.isLoose {
 		r.ListInputs()
 	}
 	onlyFile := len(c.Files) == 1
-	named := c.IsLoose() || onlyFile
+	named := c.isLoose || onlyFile
 	var storeFiles []string
 	var summarized []*stores.Store // stores that are known only from a store summary
-	for file := range c.Contents(metadata) {
-		if file.Role.IsStored() {
+	for file := range c.contents(metadata) {
+		if file.role.isStored() {
 			storeFiles = append(storeFiles, file.Name)
 			continue
 		}
 		onText(file.Source)
-		switch file.Role {
-		case RoleLFSPointer: // has a gap already
-		case RoleStoreSummary:
+		switch file.role {
+		case roleLFSPointer: // has a gap already
+		case roleStoreSummary:
 			databases := parseStoreSummary(file.Source)
 			if databases == nil {
 				metadata.AddGap(documents.Gap{Source: file.Source.Name, Reason: reasonBadSummary})
@@ -77,8 +77,8 @@ func read(c Capture, onText func(*text.Source)) (*evidence.Capture, error) {
 			r.ReadFile(file.Source, "", named)
 		}
 	}
-	r.ReadMounts(c.SiblingFS())
-	if c.HasIncompleteArchive(storeFiles) {
+	r.ReadMounts(c.siblingFS())
+	if c.hasIncompleteArchive(storeFiles) {
 		storeFiles = nil // the stores would seem damaged, and yield outdated values
 	}
 	scanned := storescan.Read(c.FS, storeFiles...)

@@ -14,40 +14,42 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Role is what a file contributes to a capture. Each file is classified at most once: by the
-// search, if the file's path does not decide where it belongs, and otherwise by Capture.Contents.
-type Role uint8
+// A fileRole is what a file contributes to a capture. Each file is classified at most once: by the
+// search, if the file's path does not decide where it belongs, and otherwise by Capture.contents.
+type fileRole uint8
 
-// The roles from RoleStore on make a directory a capture, and are in ascending order of precedence.
+// The roles from roleStore on make a directory a capture, and are in ascending order of precedence.
 const (
-	unclassified     Role = iota
-	RoleOther             // any other file; the reader decides whether to use it
-	RoleOutput            // other output of restatectl, such as a SQL table or a failed export
-	RoleConfig            // configures or deploys a server
-	RoleLog               // the log of a server
-	RoleListing           // lists the objects of a bucket
-	RoleRepository        // a description of a partition snapshot
-	RoleSnapshotData      // an SST file of a partition snapshot, of which only the size counts
-	RoleMinIO             // an object in MinIO's on-disk format, which cannot be read
-	RoleLFSPointer        // stands in for a file that Git LFS has not fetched
-	RoleStoreSummary      // describes the stores that a redacted capture came from
-	RoleDatabasePart      // named like a file of RocksDB, but no proof of a database
-	RoleStore             // an etcd database, output of etcdctl, or an object of a metadata bucket
-	RoleDatabase          // identifies its directory as a RocksDB database
-	RoleDocument          // has a metadata document, or a table that mirrors one
-	RoleDump              // a status dump, which is a capture by itself
+	unclassified     fileRole = iota
+	roleOther                 // any other file; the reader decides whether to use it
+	roleOutput                // other output of restatectl, such as a SQL table or a failed export
+	roleConfig                // configures or deploys a server
+	roleLog                   // the log of a server
+	roleListing               // lists the objects of a bucket
+	roleRepository            // a description of a partition snapshot
+	roleSnapshotData          // an SST file of a partition snapshot, of which only the size counts
+	roleMinIO                 // an object in MinIO's on-disk format, which cannot be read
+	roleLFSPointer            // stands in for a file that Git LFS has not fetched
+	roleStoreSummary          // describes the stores that a redacted capture came from
+	roleDatabasePart          // named like a file of RocksDB, but no proof of a database
+	roleStore                 // an etcd database, output of etcdctl, or an object of a metadata bucket
+	roleDatabase              // identifies its directory as a RocksDB database
+	roleDocument              // has a metadata document, or a table that mirrors one
+	roleDump                  // a status dump, which is a capture by itself
 )
 
-// IsStored reports whether files with the role are part of a copied store.
-func (r Role) IsStored() bool { return r == RoleStore || r == RoleDatabase || r == RoleDatabasePart }
+// isStored reports whether files with the role are part of a copied store.
+func (r fileRole) isStored() bool {
+	return r == roleStore || r == roleDatabase || r == roleDatabasePart
+}
 
 // isSnapshot reports whether files with the role belong to a repository of partition snapshots.
-func (r Role) isSnapshot() bool { return r == RoleRepository || r == RoleSnapshotData }
+func (r fileRole) isSnapshot() bool { return r == roleRepository || r == roleSnapshotData }
 
 // isAttachment reports whether files with the role belong to the nearest capture above them,
 // whatever their directory is called.
-func (r Role) isAttachment() bool {
-	return r == RoleLog || r == RoleListing || r == RoleMinIO || r.isSnapshot()
+func (r fileRole) isAttachment() bool {
+	return r == roleLog || r == roleListing || r == roleMinIO || r.isSnapshot()
 }
 
 // minIOFileName is the file in which MinIO keeps an object on its own disk, inside a directory that
@@ -73,40 +75,40 @@ var (
 )
 
 // roleByPath returns the role of a file that need not be opened, and otherwise unclassified.
-func roleByPath(name string) Role {
+func roleByPath(name string) fileRole {
 	switch {
 	case path.Base(name) == minIOFileName:
-		return RoleMinIO
+		return roleMinIO
 	case documents.IsSnapshotDataPath(name):
-		return RoleSnapshotData
+		return roleSnapshotData
 	case path.Base(name) == "metadata.json" && documents.IsRepositoryPath(name):
-		return RoleRepository
+		return roleRepository
 	}
 	return unclassified
 }
 
 // roleBySignature returns the role of source, a file of fsys that starts with head, if it is a Git
-// LFS pointer or belongs to a store. It returns RoleOther for a file that must be read as text.
-func roleBySignature(fsys fs.FS, source *text.Source, head []byte) Role {
+// LFS pointer or belongs to a store. It returns roleOther for a file that must be read as text.
+func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 	name := string(source.Name)
 	switch {
 	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
-		return RoleLFSPointer
+		return roleLFSPointer
 	case storescan.IndicatesRocksDB(fsys, name):
-		return RoleDatabase
+		return roleDatabase
 	case rocksdb.IsDBFileName(path.Base(name)):
-		return RoleDatabasePart
+		return roleDatabasePart
 	case storescan.IsStore(name, head[:min(len(head), storescan.SniffSize)], source.Size):
-		return RoleStore
+		return roleStore
 	case isStoreSummary(head):
-		return RoleStoreSummary
+		return roleStoreSummary
 	}
-	return RoleOther
+	return roleOther
 }
 
 // A classification is what the search knows about the content of a file.
 type classification struct {
-	role Role
+	role fileRole
 	keys []string // the documents in the file; see identifyText
 	err  error    // why the file, which may be or contain a capture, cannot be read
 	// isSingleValue is set for a path argument that holds one value of a store.
@@ -123,7 +125,7 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 	source := text.NewSource(fsys, name)
 	_, err := source.Load(documents.SniffSize)
 	if err != nil && !errors.Is(err, text.ErrSourceTooLarge) && !named {
-		return classification{role: RoleOther, err: text.UnwrapPathError(err)}
+		return classification{role: roleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
 	c := classification{role: roleBySignature(fsys, source, head)}
@@ -132,17 +134,17 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		c.role, c.keys = identifyText(source, head, named)
 	}
 	switch base := path.Base(name); {
-	case c.role == RoleStore && named:
+	case c.role == roleStore && named:
 		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)
 		c.isSingleValue = ok
 		if ok && key != "" {
 			c.keys = []string{key}
 		}
-	case c.role == RoleLFSPointer:
+	case c.role == roleLFSPointer:
 		c.err = errLFSPointer
-	case c.role < RoleStore && documents.IsRepositoryPath(name):
-		c.role = RoleRepository
-	case c.role == RoleOther && !rotatedLogPattern().MatchString(base):
+	case c.role < roleStore && documents.IsRepositoryPath(name):
+		c.role = roleRepository
+	case c.role == roleOther && !rotatedLogPattern().MatchString(base):
 		hasDumpName := strings.HasPrefix(base, dumpFilePrefix) && path.Ext(base) == ".json"
 		c.err = archiveError(fsys, name)
 		// Other JSON under such a name is no error, because it may be a report on the dump.
@@ -169,12 +171,12 @@ var errorMessagePattern = text.LazyRegexp(`^(?:[<\x1b]|/?[A-Za-z][\w/.-]*[: ])`)
 
 // mayBeText reports whether the file name, whose signature gave it the role r, is worth reading as
 // text. named is set for a path argument, whose name decides nothing.
-func mayBeText(r Role, name string, named bool) bool {
+func mayBeText(r fileRole, name string, named bool) bool {
 	if named {
-		return r == RoleOther || r == RoleDatabasePart
+		return r == roleOther || r == roleDatabasePart
 	}
 	// The write-ahead log of an etcd member contains its keys, but is not an export.
-	return r == RoleOther && path.Ext(name) != ".wal"
+	return r == roleOther && path.Ext(name) != ".wal"
 }
 
 // sniff returns source, a file of fsys, and its first documents.SniffSize bytes. If the file is

@@ -26,21 +26,21 @@ type search struct {
 // A candidate is a capture that a search has found.
 type candidate struct {
 	loc     location
-	kind    Role // the role with the highest precedence among files
+	kind    fileRole // the role with the highest precedence among files
 	files   []*file
 	skipped []documents.Gap // evidence near the capture that is not among files
 
 	// names and roles replace files when the candidate is settled. See Capture.Files and
 	// Capture.roles.
 	names []string
-	roles map[string]Role
+	roles map[string]fileRole
 	// isUnopened is set if the candidate stands for an archive that Capture.Open will search.
 	isUnopened bool
 }
 
 // isFinal reports whether c is certain to remain a capture of its own. A store is not, because it
 // may become a part of a capture above it.
-func (c *candidate) isFinal() bool { return c.kind >= RoleDocument }
+func (c *candidate) isFinal() bool { return c.kind >= roleDocument }
 
 // search returns the captures at and below the directory or archive loc.
 func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) {
@@ -49,12 +49,12 @@ func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) 
 }
 
 // role returns the role of f, which it classifies on the first call.
-func (s *search) role(f *file) Role {
+func (s *search) role(f *file) fileRole {
 	if f.role != unclassified {
 		return f.role
 	}
 	f.classification = s.classify(s.root.fsys, f.path, false)
-	if f.isOnDisk && f.role == RoleDump {
+	if f.isOnDisk && f.role == roleDump {
 		s.dumps++
 	}
 	// A fleet may also be one directory of compressed status dumps.
@@ -66,7 +66,7 @@ func (s *search) role(f *file) Role {
 }
 
 // withRole returns those of files that have one of roles.
-func (s *search) withRole(files []*file, roles ...Role) []*file {
+func (s *search) withRole(files []*file, roles ...fileRole) []*file {
 	return lists.Filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
 }
 
@@ -158,7 +158,7 @@ func (s *search) captureAt(d *folder) *candidate {
 	}
 	defining := lists.Filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree)
 	c := &candidate{loc: d.location, kind: s.kindOf(defining)}
-	if c.kind < RoleStore {
+	if c.kind < roleStore {
 		return nil
 	}
 	c.take(files)
@@ -176,18 +176,18 @@ func (s *search) captureAt(d *folder) *candidate {
 
 // kindOf returns the role with the highest precedence among files. It checks the names first,
 // because that needs no I/O.
-func (s *search) kindOf(files []*file) (kind Role) {
+func (s *search) kindOf(files []*file) (kind fileRole) {
 	if slices.ContainsFunc(files, isExport) {
-		return RoleDocument
+		return roleDocument
 	}
 	for _, f := range files {
 		kind = max(kind, s.role(f))
-		if kind >= RoleDocument {
+		if kind >= roleDocument {
 			break
 		}
 	}
-	if kind < RoleStore && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
-		return RoleDocument
+	if kind < roleStore && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
+		return roleDocument
 	}
 	return kind
 }
@@ -252,7 +252,7 @@ func (s *search) takeFiles(c *candidate, d *folder) {
 		}
 		role := s.role(f) // also sets f.err
 		isJSONInNamedCapture := !s.isRecursive && path.Ext(f.path) == ".json"
-		return role >= RoleStore || f.err == nil || isJSONInNamedCapture
+		return role >= roleStore || f.err == nil || isJSONInNamedCapture
 	}))
 }
 
@@ -287,7 +287,7 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			return false
 		}
 		for _, f := range lists.Filter(d.files, isFree) {
-			if s.role(f) == RoleMinIO {
+			if s.role(f) == roleMinIO {
 				report(path.Join(s.root.dir, s.root.entryToward(f.path)), errMinIOFormat, false)
 			} else if f.err != nil {
 				report(f.path, f.err, false)
@@ -327,7 +327,7 @@ func (s *search) settle(c *candidate) {
 			continue
 		}
 		if c.roles == nil {
-			c.roles = make(map[string]Role)
+			c.roles = make(map[string]fileRole)
 		}
 		c.roles[name] = f.role
 	}
