@@ -70,8 +70,8 @@ func runConfigShow(c *invocation) error {
 	}
 	all := []*config.EffectiveConfig{}
 	for i, cfg := range configurations {
-		e := config.NewEffectiveConfig(cfg.file, cfg.profile, from, config.Today(), c.Bool("all"))
-		e.Origin = cfg.origin
+		e := config.NewEffectiveConfig(cfg.File, cfg.profile, from, config.Today(), c.Bool("all"))
+		e.Origin = cfg.Origin
 		if k := slices.IndexFunc(all, func(other *config.EffectiveConfig) bool {
 			return other.File == e.File && other.Origin == e.Origin
 		}); k >= 0 {

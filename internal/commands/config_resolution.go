@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"cmp"
-	"os"
 	"path/filepath"
 
 	"github.com/hashicorp/go-multierror"
@@ -26,9 +24,8 @@ func withConfigFlags(flags ...cli.Flag) []cli.Flag {
 
 // A resolvedConfig is the configuration file and profile that apply to a capture.
 type resolvedConfig struct {
-	file    *config.File     // the zero File if no file applies
+	config.Resolution
 	profile *analyze.Profile // nil if no profile applies
-	origin  string           // how the file was selected, for "config show"
 	// bundledWithCapture is true if the file is in the capture's own directory, and so may come
 	// from an untrusted party.
 	bundledWithCapture bool
@@ -44,56 +41,23 @@ func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedCon
 		return nil, usageErrorf("--config: the file name is empty")
 	}
 	var errs *multierror.Error
-	files := map[string]*config.File{"": {}} // nil for an invalid file
+	resolver := config.Resolver{Path: explicitPath, IgnoreFiles: c.Bool("no-config")}
+	isReported := make(map[string]bool) // by the path of an invalid file
 	for _, capture := range captures {
-		path, origin, err := c.findConfigFile(capture)
-		if err != nil {
+		resolution, err := resolver.Resolve(capture.Path)
+		switch {
+		case err == nil:
+			profile, err := c.selectedProfile(resolution.File)
+			errs = multierror.Append(errs, err)
+			isBundled := explicitPath == "" && capture.Path != "" && capture.Parts == nil &&
+				resolution.Path == filepath.Join(capture.Path, config.FileName)
+			all = append(all, &resolvedConfig{resolution, profile, isBundled})
+		case resolution.Path == "":
 			errs = multierror.Append(errs, usageErrorf("%v", err))
-			continue
+		case !isReported[resolution.Path]:
+			isReported[resolution.Path] = true
+			errs = multierror.Append(errs, usageErrorf("%s", err.Error())) // one line for each mistake
 		}
-		if _, known := files[path]; !known {
-			if files[path], err = config.Read(path, cmp.Or(explicitPath, relativeToWorkingDir(path))); err != nil {
-				// one line per problem
-				errs = multierror.Append(errs, usageErrorf("%s", err.Error()))
-			}
-		}
-		if files[path] == nil {
-			continue
-		}
-		profile, err := c.selectedProfile(files[path])
-		errs = multierror.Append(errs, err)
-		bundled := explicitPath == "" && capture.Path != "" && capture.Parts == nil &&
-			path == filepath.Join(capture.Path, config.FileName)
-		all = append(all, &resolvedConfig{files[path], profile, origin, bundled})
 	}
 	return all, errs.ErrorOrNil()
-}
-
-// findConfigFile returns the path of the configuration file for a capture, or "" if there is none,
-// and a description of how the file was selected.
-func (c *invocation) findConfigFile(capture load.Capture) (path, origin string, err error) {
-	switch {
-	case c.Bool("no-config"):
-		return "", "--no-config", nil
-	case c.IsSet("config"):
-		return c.String("config"), "--config", nil
-	}
-	switch path, nearCapture, err := config.FindForCapture(capture.Path); {
-	case path == "":
-		return "", "none found", err
-	case nearCapture:
-		return path, "nearest to the capture", nil
-	default:
-		return path, "nearest to the working directory", nil
-	}
-}
-
-// relativeToWorkingDir returns path relative to the working directory if it is below that
-// directory, and unchanged otherwise.
-func relativeToWorkingDir(path string) string {
-	dir, _ := os.Getwd()
-	if short, err := filepath.Rel(dir, path); err == nil && filepath.IsLocal(short) {
-		return short
-	}
-	return path
 }

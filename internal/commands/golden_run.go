@@ -9,8 +9,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
-	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
@@ -104,7 +102,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		comparison := processed.value
 		errs = multierror.Append(errs, processed.err)
 		if processed.failure != nil {
-			checker.planFor(capture.Name).suppressor.MarkUnreadable(capture.Name)
+			checker.planFor(capture.Name).Suppressor.MarkUnreadable(capture.Name)
 			comparison = golden.UncheckedComparison(capture.Name, processed.failure.Outcome())
 		} else {
 			run.warnIfUnchecked(comparison)
@@ -160,18 +158,12 @@ func (run *goldenRun) compareCapture(
 	checker *captureChecker, capture load.Capture, s *evidence.Capture,
 ) (*golden.Comparison, error) {
 	result := &checker.check(s).Result
-	if input := result.InputOutcome(); input.Cause == outcome.Crashed {
-		return golden.UncheckedComparison(capture.Name, input), nil
+	suppressor := checker.planFor(capture.Name).Suppressor
+	comparison, err := run.baselines.CompareResult(result, capture.Path, run.redactions, suppressor.Apply)
+	if comparison.Difference != nil {
+		comparison.Dir = localDir(capture)
 	}
-	current := golden.FromResult(result)
-	current.Source = golden.SourceOf(capture.Name, capture.Path)
-	comparison := run.baselines.Compare(current, run.redactions)
-	if comparison.Difference == nil {
-		return comparison, nil
-	}
-	comparison.Reconfigure(func(f *lint.Finding) { checker.planFor(capture.Name).suppressor.Apply(capture.Name, f) })
-	comparison.Dir = localDir(capture)
-	return comparison, comparison.Locate(result)
+	return comparison, err
 }
 
 // needsConsent reports whether the changes in d must be accepted explicitly: they add an error, or

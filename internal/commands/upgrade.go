@@ -68,7 +68,7 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 		return err
 	}
 	request.Settings = make(map[string]lint.Settings)
-	for rule, settings := range checker.plans[0].file.RuleSettings() {
+	for rule, settings := range checker.plans[0].File.RuleSettings() {
 		request.Settings[rule] = lint.Settings{Options: settings.Options}
 	}
 	report, err := upgrade.Evaluate(Version, s, rules.All(), request)

@@ -54,9 +54,6 @@ type File struct {
 	customRules []*lint.Rule // passed to Parse
 }
 
-// Default returns the configuration that applies without a file. customRules are as for Parse.
-func Default(customRules ...*lint.Rule) *File { return &File{customRules: customRules} }
-
 // knownRules returns the built-in rules, sorted by id, followed by the custom rules.
 func (f *File) knownRules() []*lint.Rule { return append(rules.All(), f.customRules...) }
 
@@ -185,6 +182,10 @@ var severityNames = []string{"error", "warning", "note", severityOff}
 func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
 	if entry.Value.Severity != "" {
 		c.checkOneOf(entry.Position, entry.Value.Severity, "a severity", severityNames)
+	}
+	if strings.ContainsAny(id, `*?[\`) {
+		c.addMistake(entry.Position, "%q is a pattern, but \"rules\" takes only rule ids; list each rule", id)
+		return
 	}
 	known := c.file.knownRules()
 	i := slices.IndexFunc(known, func(rule *lint.Rule) bool { return rule.ID == id })
@@ -371,23 +372,6 @@ func Find(dir string) (string, error) {
 		}
 		dir = parent
 	}
-}
-
-// FindForCapture returns the absolute path of the configuration file that applies to the capture at
-// capturePath, or "" if there is none. That is the nearest file in or above the capture's
-// directory, in which case nearCapture is true, or else the nearest in or above the working
-// directory. capturePath is empty for a capture that is not on disk. Errors are as for Find.
-func FindForCapture(capturePath string) (path string, nearCapture bool, err error) {
-	if dir := capturePath; dir != "" {
-		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-			dir = filepath.Dir(dir)
-		}
-		if path, err := Find(dir); path != "" || err != nil {
-			return path, true, err
-		}
-	}
-	path, err = Find(".")
-	return path, false, err
 }
 
 // Read reads and parses the configuration file at path. name identifies the file in messages.

@@ -100,7 +100,7 @@ func NewSuppressor(file *File, today string) *Suppressor {
 	return a
 }
 
-// Check is analyze.Check with the rule settings and the unexpired suppressions of the file. An entry
+// Check is diagnosis.Check with the rule settings and the unexpired suppressions of the file. An entry
 // that matches only some of the segments, logs or partitions of a finding suppresses only those.
 // target is as in analyze.Options.
 func (a *Suppressor) Check(s *evidence.Capture, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {

@@ -1,0 +1,108 @@
+package config
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+)
+
+// A Resolver selects the configuration file of each capture, and reads each file once. The zero
+// value searches for FileName. It must not be used concurrently.
+type Resolver struct {
+	// Path, if not empty, is the file for all captures, as with --config.
+	Path string
+	// IgnoreFiles gives all captures the default configuration, as with --no-config.
+	IgnoreFiles bool
+	// CustomRules are passed to Parse.
+	CustomRules []*lint.Rule
+
+	suppressors map[string]*Suppressor // by the path of the file; "" for none
+}
+
+// A Resolution is the configuration of one capture. Captures with the same Path share their File
+// and their Suppressor.
+type Resolution struct {
+	// Path is the path of the file, or empty if none applies. File then has the defaults.
+	Path string
+	// Origin describes how the file was selected, such as "nearest to the capture".
+	Origin     string
+	File       *File
+	Suppressor *Suppressor
+}
+
+// Resolve returns the configuration of the capture at capturePath, which is empty for a capture
+// that is not on disk. The search finds the nearest file in or above the capture's directory, or
+// else in or above the working directory. The errors are those of Find and Read. After an error of
+// Read, the result has only Path and Origin.
+func (r *Resolver) Resolve(capturePath string) (Resolution, error) {
+	path, origin, err := r.selectFile(capturePath)
+	if err != nil {
+		return Resolution{}, err
+	}
+	suppressor, err := r.suppressorOf(path)
+	if err != nil {
+		return Resolution{Path: path, Origin: origin}, err
+	}
+	return Resolution{Path: path, Origin: origin, File: suppressor.file, Suppressor: suppressor}, nil
+}
+
+func (r *Resolver) selectFile(capturePath string) (path, origin string, err error) {
+	switch {
+	case r.IgnoreFiles:
+		return "", "--no-config", nil
+	case r.Path != "":
+		return r.Path, "--config", nil
+	}
+	if dir := capturePath; dir != "" {
+		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+			dir = filepath.Dir(dir)
+		}
+		if path, err := Find(dir); path != "" || err != nil {
+			return path, "nearest to the capture", err
+		}
+	}
+	path, err = Find(".")
+	if path == "" {
+		return "", "none found", err
+	}
+	return path, "nearest to the working directory", nil
+}
+
+func (r *Resolver) suppressorOf(path string) (_ *Suppressor, err error) {
+	if known := r.suppressors[path]; known != nil {
+		return known, nil
+	}
+	file := &File{customRules: r.CustomRules}
+	if path != "" {
+		file, err = Read(path, cmp.Or(r.Path, relativeToWorkingDir(path)), r.CustomRules...)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if r.suppressors == nil {
+		r.suppressors = make(map[string]*Suppressor)
+	}
+	r.suppressors[path] = NewSuppressor(file, Today())
+	return r.suppressors[path], nil
+}
+
+// Remarks returns the Suppressor.Remarks of all files that Resolve has read, sorted.
+func (r *Resolver) Remarks() (remarks []analyze.ConfigNotice) {
+	for _, suppressor := range r.suppressors {
+		remarks = append(remarks, suppressor.Remarks()...)
+	}
+	return analyze.SortConfigNotices(remarks)
+}
+
+// relativeToWorkingDir returns path relative to the working directory if it is below that
+// directory, and unchanged otherwise.
+func relativeToWorkingDir(path string) string {
+	dir, _ := os.Getwd()
+	if short, err := filepath.Rel(dir, path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}
