@@ -2,7 +2,6 @@ package durability
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"restate-lint/snapshots"
@@ -69,7 +68,7 @@ func (m *Model) readSettings() {
 	m.destinationOf, m.activeDestinations = make(map[cluster.NodeID]string), make(map[string]bool)
 	distinct := make(map[string]bool)
 	for _, setting := range m.workerSettings(evidence.SettingSnapshotDestination) {
-		destination := normalizeURL(setting)
+		destination := setting.URLKey()
 		m.destinationOf[setting.Node], distinct[destination] = destination, true
 		if !m.draining[setting.Node] {
 			m.activeDestinations[destination] = true
@@ -94,7 +93,7 @@ func (m *Model) readSettings() {
 func (m *Model) haveDifferentEndpoints() bool {
 	endpointOf, distinct := make(map[cluster.NodeID]string), make(map[string]bool)
 	for _, setting := range m.workerSettings(evidence.SettingSnapshotEndpoint) {
-		endpointOf[setting.Node] = strings.ToLower(normalizeURL(setting))
+		endpointOf[setting.Node] = strings.ToLower(setting.URLKey())
 	}
 	for node, destination := range m.destinationOf {
 		isKnown := endpointOf[node] != "" || !m.capture.LacksRows(documents.LiveConfig, node)
@@ -112,18 +111,6 @@ func (m *Model) workerSettings(key string) []*evidence.Setting {
 		_, isWorker := slices.BinarySearch(m.Workers, s.Node)
 		return len(m.Workers) > 0 && !isWorker
 	})
-}
-
-// normalizeURL returns a key that is equal for settings with equal URLs, or "" if the setting is
-// unset.
-func normalizeURL(setting *evidence.Setting) string {
-	if setting.IsDisabled() {
-		return ""
-	}
-	if url := strings.TrimRight(setting.Value, "/"); url != "" {
-		return url
-	}
-	return strconv.FormatUint(setting.Hash, 16) // the value was withheld as a possible secret
 }
 
 // effectiveMode returns the configured durability mode or, if the workers differ, the one that

@@ -43,7 +43,7 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 			with = append(with, setting)
 		}
 	}
-	byDestination := lists.GroupBy(with, func(s *evidence.Setting) uint64 { return s.Hash })
+	byDestination := lists.GroupBy(with, (*evidence.Setting).URLKey)
 	if len(workers) < 2 || len(without) == 0 && len(byDestination) < 2 {
 		return
 	}

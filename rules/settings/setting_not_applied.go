@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
@@ -116,8 +115,7 @@ func matchesConfiguredValue(running *evidence.Setting, value any) (same, known b
 			forms = append(forms, text.FormatDuration(duration))
 		}
 		if slices.Contains(comparableStringSettings, running.Key) {
-			// captures omit credentials
-			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), evidence.StripURLCredentials(value))
+			return running.URLKey() == evidence.URLKey(value), true
 		}
 		return slices.ContainsFunc(forms, running.HasValue), len(forms) > 1
 	}

@@ -230,6 +230,21 @@ func (s *Setting) HasValue(value string) bool { return s.Hash == hashSettingValu
 // IsDisabled reports whether the setting is false or null.
 func (s *Setting) IsDisabled() bool { return s.Value == "false" || s.Value == "null" }
 
+// URLKey returns a key that is equal for URLs of the same place, such as two snapshot destinations.
+// It ignores credentials and trailing slashes.
+func URLKey(url string) string { return strings.TrimRight(StripURLCredentials(url), "/") }
+
+// URLKey is like the function URLKey, for the value of s. It returns "" if the setting is disabled.
+func (s *Setting) URLKey() string {
+	if s.IsDisabled() {
+		return ""
+	}
+	if key := URLKey(s.Value); key != "" {
+		return key
+	}
+	return strconv.FormatUint(s.Hash, 16) // the value was withheld as a possible secret
+}
+
 // SettingsOf returns each node's value of the setting key, sorted by node. The receiver may be nil.
 func (l *LiveState) SettingsOf(key string) []*Setting {
 	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, func(s *Setting) int { return strings.Compare(s.Key, key) }))
