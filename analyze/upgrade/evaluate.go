@@ -185,6 +185,7 @@ func (g *gate) finding(rule string, a detection) Finding {
 	f.Observed, f.Actions, f.Source = wording.JoinAnd(a.observed), g.plannedActions, g.evidence
 	f.oldestAllowed = g.oldestAllowed
 	f.isFollowUp = g.isFollowUp
+	f.gateSubject = g.subject
 	f.isInSteps = g.isInSteps
 	f.precaution = g.precaution
 	f.downtime = g.downtime
@@ -216,9 +217,10 @@ func (e *evaluator) reportGate(g *gate, check string, a detection) {
 }
 
 // reportUnknown reports a gate as unknown if the detection has observations, unless the report
-// already has the same message.
+// already has that gate for the same subject.
 func (e *evaluator) reportUnknown(check string, a detection, g *gate) {
-	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.ofClass(Unknown), func(f Finding) bool { return f.Title == g.message }) {
+	isSame := func(f Finding) bool { return f.Gate == g.id && f.gateSubject == g.subject }
+	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.ofClass(Unknown), isSame) {
 		e.report.add(Unknown, g.finding(check, a))
 	}
 }
@@ -567,6 +569,7 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 	if !compat.IsKnown(release) {
 		e.reportUnknown(check, e.runningReleases(), &gate{
 			id:             "unknown-release",
+			subject:        gateSubject{release: cluster.Release{Major: release.Major, Minor: release.Minor}},
 			message:        fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
 			plannedActions: actions.List{{Kind: actions.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
 		})

@@ -198,6 +198,7 @@ func (e *evaluator) checkOptionVariables() {
 		found.add(text.Position{}, "%s is set", variable)
 		e.reportUnknown(upgradeBlockedID, found, &gate{
 			id:      "option-value-unknown",
+			subject: gateSubject{name: name},
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.", text.Untrusted(name)),
 			plannedActions: actions.List{{Kind: actions.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
 				"into the capture's config directory, or unset the variable.", variable.String())}},
@@ -249,6 +250,7 @@ func (e *evaluator) hasFeature(name string) bool {
 func (e *evaluator) checkCompatibility(check string, target, newest cluster.Release) {
 	for _, u := range slices.Concat(e.features, e.optionUsages(newest)) {
 		g := gate{id: u.limit.ID, evidence: u.limit.Evidence(target), oldestAllowed: u.limit.Oldest()}
+		g.subject = gateSubject{u.names[0], target}
 		if !g.oldestAllowed.IsZero() {
 			g.plannedActions = stayOn(g.oldestAllowed)
 		}
@@ -257,6 +259,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 		case !u.limit.IsKnown():
 			e.reportUnknown(check, u.detection, &gate{
 				id:      "unknown-feature",
+				subject: gateSubject{name: u.names[0]},
 				message: fmt.Sprintf("The cluster uses %v. This version of restate-lint does not know which releases support it.", u),
 				plannedActions: actions.List{{Kind: actions.Inspect, Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
 					u.names[0])}},
@@ -327,7 +330,7 @@ func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 			continue
 		}
 		g := &gate{
-			id: "option-not-startable", isBlocker: true, evidence: failure,
+			id: "option-not-startable", isBlocker: true, evidence: failure, subject: gateSubject{known.Name, target},
 			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, and the capture does not show that all partitions "+
 				"have applied it.", target, known.Name),
 			plannedActions: actions.List{{Kind: actions.ChooseRelease, Do: message.New("Choose a newer patch than {}.", target)}},

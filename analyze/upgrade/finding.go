@@ -54,6 +54,7 @@ type Finding struct {
 
 	goals         []remediation.Goal // those that check makes for the same fault; Actions adds to them
 	stage         remediation.Stage
+	gateSubject   gateSubject
 	isOptional    bool            // the steps are advice, and no part of the change
 	isInSteps     bool            // the steps say all that the title says
 	isFollowUp    bool            // the steps are taken after the restarts

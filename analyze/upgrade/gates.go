@@ -49,7 +49,8 @@ var checkVqueues = actions.Action{
 
 // A gate is a release-specific condition that blocks, or warns about, an upgrade or a rollback.
 type gate struct {
-	id string
+	id      string
+	subject gateSubject
 	// since is the release that introduced the gate. The gate applies to an upgrade that reaches
 	// this release, or to a rollback to an older one.
 	since     cluster.Release
@@ -69,6 +70,12 @@ type gate struct {
 	isInSteps     bool
 	evidence      string
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
+}
+
+// A gateSubject tells apart the findings of a gate that is checked several times.
+type gateSubject struct {
+	name    string // of a feature or an option
+	release cluster.Release
 }
 
 // upgradeGates are the gates that apply to upgrades.
