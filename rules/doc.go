@@ -4,5 +4,5 @@
 // one line in the list of this package. Its page is docs/<rule id>.md, and its test cases are in
 // testdata/<rule id>.
 //
-// Pass All to diagnosis.Check. With analyze.Check, the rules that need the diagnosis are undecided.
+// Pass All to diagnosis.Check.
 package rules

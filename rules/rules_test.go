@@ -115,7 +115,7 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 				}
 				result, _ := ruletest.Check(t, rule, without, c.Target, c.Options)
 				outcome := result.RuleResults[0]
-				if checks, _ := rule.ChecksFor(result.Model); checks.ReportFaults != nil && len(result.Findings) > 0 {
+				if rule.ChecksFor(result.Model).ReportFaults != nil && len(result.Findings) > 0 {
 					return // other evidence shows the fault
 				}
 				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {

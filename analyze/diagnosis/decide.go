@@ -41,10 +41,24 @@ func (r *Result) healthOutcome() outcome.Outcome {
 	switch {
 	case r.HasFailingOutage():
 		return outcome.Fail("the cluster has an outage")
-	case status.Inconclusive, isRequired && isUnknown:
+	case status.Inconclusive && r.asksAboutHealth, isRequired && isUnknown:
 		return outcome.Unchecked(outcome.Inconclusive, "the capture leaves a part of the cluster's health unknown")
 	}
 	return outcome.Pass()
+}
+
+// asksAboutHealth reports whether unknown health may hide a finding of the selected rules, which had
+// the given results: a rule reports faults of the cluster, or needs the diagnosis and lacked
+// evidence. Without any rule, the health is all that a check asks about.
+func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
+	for _, result := range results {
+		checks, needsDiagnosis := analyze.FindRule(selected, result.Rule).WithModel.(Checks)
+		mayMissFinding := len(checks.OnFault) > 0 || result.Incomplete
+		if needsDiagnosis && mayMissFinding {
+			return true
+		}
+	}
+	return len(selected) == 0
 }
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
@@ -65,7 +79,7 @@ func (r *Result) faultToleranceOutcome() outcome.Outcome {
 func addOutcome(p *page.Page, r *Result) {
 	isStated := r.Verdict.Severity == lint.Error && r.Criteria.Fails(lint.Error)
 	if r.Outcome.State == outcome.NotChecked {
-		isStated = r.Verdict.Label == notCheckedLabel || r.Outcome.Cause == outcome.Crashed
+		isStated = r.Verdict.isNotChecked || r.Outcome.Cause == outcome.Crashed
 	}
 	shown := r.Outcome
 	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable) {

@@ -27,6 +27,9 @@ type Result struct {
 	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and
 	// without server logs.
 	Timeline *timeline.Timeline
+
+	// asksAboutHealth is false if the selected rules were decided whatever the health of the cluster.
+	asksAboutHealth bool
 }
 
 // Check assesses the cluster's health, runs the selected rules, and plans the remediation.
@@ -38,18 +41,20 @@ func Check(s *evidence.Capture, selected []*lint.Rule, options analyze.Options) 
 type Checker struct {
 	Health *health.Status
 	engine *analyze.Checker
+	rules  []*lint.Rule
 }
 
 // NewChecker assesses the captured cluster. It ignores options.Target.
 func NewChecker(s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Checker {
 	status := health.Assess(s)
-	return &Checker{status, analyze.NewChecker(s.Snapshot, model{status}, selected, options)}
+	return &Checker{status, analyze.NewChecker(s.Snapshot, model{status}, selected, options), selected}
 }
 
 // Check is like the function Check, with target as Options.Target.
 func (c *Checker) Check(target cluster.Release) *Result {
 	r := &Result{Result: *c.engine.Check(target), Capture: c.Health.Evidence().Capture, Health: c.Health}
 	r.IsDataRiskSuppressed = r.suppressesDataRisk()
+	r.asksAboutHealth = asksAboutHealth(c.rules, r.RuleResults)
 	r.plan()
 	r.Verdict = r.conclude()
 	r.Decide(Criteria{})

@@ -33,19 +33,15 @@ type Checks struct {
 // Faults maps a kind of fault to the function that reports it.
 type Faults map[health.Kind]func(*Pass, *health.Condition)
 
-// Bind implements lint.ModelChecks. It accepts only the model with which this package runs the
-// engine.
-func (c Checks) Bind(m lint.Model) (lint.Checks, bool) {
-	assessed, ok := m.(model)
-	if !ok {
-		return lint.Checks{}, false
-	}
+// Bind implements lint.ModelChecks. m must be the model with which this package runs the engine.
+func (c Checks) Bind(m lint.Model) lint.Checks {
+	assessed := m.(model)
 	checks := lint.Checks{Run: assessed.bind(c.Run), RunPartial: assessed.bind(c.RunPartial)}
 	isReported := func(fault health.Condition) bool { return c.OnFault[fault.Kind] != nil }
 	if slices.ContainsFunc(assessed.Conditions, isReported) {
 		checks.ReportFaults = assessed.bind(c.OnFault.report)
 	}
-	return checks, true
+	return checks
 }
 
 // bind returns a function that calls run with the diagnosis in m, or nil if run is nil.

@@ -114,7 +114,7 @@ func addFindingCounts(p *page.Page, r *Result) {
 		p.AddLine(tally.FormatFindings(p.MinSeverity), " · ", wording.JoinWithDots(tally.FormatGrouping(), tally.FormatRuleStates()))
 	case tally.Error+tally.Warning+tally.Note > 0:
 		p.AddLine(found, " · details: ", page.Code.Span("--all"), ", ", page.Code.Span("restate-lint explain RULE"))
-	case len(r.Findings) > 0 || r.Verdict.Label != notCheckedLabel && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
+	case len(r.Findings) > 0, !r.Verdict.isNotChecked && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
 		p.AddLine(found)
 	}
 }

@@ -38,6 +38,9 @@ type Verdict struct {
 	// are notes do not count: lint.Note means that the status is unknown or that the check is
 	// incomplete. Severity is 0 only for an all-clear.
 	Severity lint.Severity
+
+	// isNotChecked is true if the verdict only says that the nodesets were not checked, and why.
+	isNotChecked bool
 }
 
 // WithCaveats returns Text followed by Caveats.
@@ -363,6 +366,7 @@ func coverageVerdict(c analyze.Coverage) Verdict {
 	v := newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
 	if c.Unchecked != nil {
 		v = newVerdict(notCheckedLabel, c.Unchecked.Reason)
+		v.isNotChecked = true
 	}
 	v.Severity = lint.Note
 	return v

@@ -17,9 +17,8 @@ type Model interface {
 
 // ModelChecks are the checks of a rule that needs a particular model, such as diagnosis.Checks.
 type ModelChecks interface {
-	// Bind returns the functions that check the cluster of model. ok is false if model is not of
-	// the kind that they need.
-	Bind(model Model) (checks Checks, ok bool)
+	// Bind returns the functions that check the cluster of model.
+	Bind(model Model) Checks
 }
 
 // Checks are the functions that run a rule on one capture. Each may be nil.
@@ -33,13 +32,12 @@ type Checks struct {
 	RunPartial func(*Pass)
 }
 
-// ChecksFor returns the functions that run the rule with model. ok is false if the rule needs
-// another model.
-func (r *Rule) ChecksFor(model Model) (checks Checks, ok bool) {
+// ChecksFor returns the functions that run the rule with model.
+func (r *Rule) ChecksFor(model Model) Checks {
 	if r.WithModel != nil {
 		return r.WithModel.Bind(model)
 	}
-	return Checks{Run: r.Run, RunPartial: r.RunPartial}, true
+	return Checks{Run: r.Run, RunPartial: r.RunPartial}
 }
 
 // A Fault identifies a fault that a model has found. The zero value means none.

@@ -54,12 +54,10 @@ type Request struct {
 }
 
 // Check runs the rule on a capture. If the rule panics, the output has the panic message and the
-// earlier findings. The output is empty if the rule needs another model.
+// earlier findings.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, model Model, request Request) *Output {
 	pass := &Pass{Snapshot: snapshot, Model: model, rule: r, request: request}
-	if checks, ok := r.ChecksFor(model); ok {
-		pass.run(checks)
-	}
+	pass.run(r.ChecksFor(model))
 	return &pass.output
 }
 

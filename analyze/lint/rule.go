@@ -54,7 +54,7 @@ type Rule struct {
 	// It reports what the remaining evidence proves. Without a finding, the rule stays undecided.
 	RunPartial func(*Pass)
 	// WithModel replaces Run and RunPartial in a rule that needs more than the documents, such as
-	// the health of the cluster. Such a rule is undecided if the engine runs without that model.
+	// the health of the cluster.
 	WithModel ModelChecks
 }
 

@@ -18,7 +18,7 @@ type T interface {
 	Errorf(format string, arguments ...any)
 }
 
-// Check returns the result of analyze.Check, and fails the test if it violates an invariant.
+// Check returns the result of diagnosis.Check, and fails the test if it violates an invariant.
 func Check(t T, s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
 	t.Helper()
 	r := diagnosis.Check(s, selected, options)

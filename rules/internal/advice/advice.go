@@ -42,7 +42,7 @@ func Restart(sentence message.Message, nodes ...*snapshots.Node) actions.Action 
 	return actions.Action{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(references.NodeIDs(nodes)...)}
 }
 
-// NewRestart is like advise, for a restart of the given nodes, or of any node if nodes is empty.
+// NewRestart is like New, for a restart of the given nodes, or of any node if nodes is empty.
 func NewRestart(nodes []*snapshots.Node, sentence message.Template, values ...any) actions.List {
 	return actions.List{Restart(message.New(sentence, values...), nodes...)}
 }

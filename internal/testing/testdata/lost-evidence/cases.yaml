@@ -81,3 +81,13 @@
   exit: [1]
   says: ['version-skew']
   never: ['node-unreachable', 'DEGRADED']
+
+# One node did not respond to a query. Both documents are complete, and no nodeset has an absent member.
+- run: check --rule nodeset-* one-query-unanswered/capture.tar.gz
+  exit: [0]
+- run: check --rule nodeset-* --require-complete one-query-unanswered/capture.tar.gz
+  exit: [3]
+- run: check --rule nodeset-*,node-dead one-query-unanswered/capture.tar.gz
+  exit: [3]
+- run: check one-query-unanswered/capture.tar.gz
+  exit: [3]
