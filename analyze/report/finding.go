@@ -45,6 +45,8 @@ type Change struct {
 	Affected Set `json:"affected,omitzero"`
 	// IDRegisteredAgain is true if the finding is undecided because its node's id is in use again.
 	IDRegisteredAgain bool `json:"id_registered_again,omitempty"`
+	// NodeName is the name that the finding's node had in the earlier state.
+	NodeName text.Untrusted `json:"node_name,omitempty"`
 }
 
 // A Subject identifies a part of the cluster. See lint.Subject.

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // A Difference lists the changes between two states of a cluster.
@@ -59,7 +60,26 @@ func Compare(before, after *State) *Difference {
 	c.Events = slices.DeleteFunc(c.Events, func(e Event) bool {
 		return c.isFromOlderDocument(e) || c.isUnprovenImprovement(e)
 	})
+	c.addNodeNames()
 	return c.Difference
+}
+
+// addNodeNames sets NodeName in the events and the changed findings.
+func (c *comparer) addNodeNames() {
+	nameOf := func(id cluster.NodeID) text.Untrusted { return cmp.Or(c.before.NodeName(id), c.after.NodeName(id)) }
+	for _, e := range c.Events {
+		if e.Kind != "node" {
+			continue
+		}
+		for _, change := range e.Entities {
+			change.NodeName = nameOf(cluster.NodeID(change.ID))
+		}
+	}
+	for i := range c.Findings {
+		if change := &c.Findings[i]; change.Subject.Node != nil {
+			change.NodeName = c.before.NodeName(*change.Subject.Node)
+		}
+	}
 }
 
 // canShowRepair reports whether the later state can be evidence that anything got better.
@@ -74,6 +94,9 @@ func (c *comparer) isUnprovenImprovement(e Event) bool {
 		return false
 	}
 	if !c.canShowRepair() {
+		return true
+	}
+	if e.Fact == DataFact && len(c.FindingsOfKind(FindingSealedEmpty)) > 0 {
 		return true
 	}
 	// The later state alone counts the copies of a server that may not have them.

@@ -126,6 +126,11 @@ func replacedNodes(before, after *State) []cluster.NodeID {
 // absentMemberRules report the segments that reference a removed, disabled or unknown node.
 var absentMemberRules = []string{"nodeset-removed-node", "nodeset-unknown-node"}
 
+// isAboutAbsentMember reports whether r is a finding of absentMemberRules about one node.
+func (r Record) isAboutAbsentMember() bool {
+	return r.Subject.Node != nil && slices.Contains(absentMemberRules, r.Rule)
+}
+
 // isIDRegisteredAgain reports whether f, a finding of the earlier state, is about a server that was
 // absent or was replaced, and whose id is registered in the later state. Restate counts the present
 // server as a member of the old segments, and the metadata does not show whether it has their
@@ -140,7 +145,7 @@ func (c *comparer) isIDRegisteredAgain(f *Record) bool {
 	}
 	// A disabled node never gave up its id, so enabling it is a repair.
 	wasDisabled := cluster.StorageState(c.before.nodeFacts(id)["storage"].Text).HoldsNoData()
-	return slices.Contains(absentMemberRules, f.Rule) && !wasDisabled && c.after.nodeFacts(id) != nil
+	return f.isAboutAbsentMember() && !wasDisabled && c.after.nodeFacts(id) != nil
 }
 
 // withoutTrimmed returns set without the segments that the state shows to be trimmed.

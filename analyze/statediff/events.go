@@ -31,6 +31,9 @@ type FactChange struct {
 	ID     uint32            `json:"-"`
 	Before analyze.FactValue `json:"before"`
 	After  analyze.FactValue `json:"after"`
+	// NodeName is the name of a node, from the earlier state if that has it, so that a removed node
+	// keeps its name. It is empty for other entities.
+	NodeName text.Untrusted `json:"node_name,omitempty"`
 }
 
 // A Significance classifies an event by how unusual it is.
@@ -98,6 +101,7 @@ var factSpecs = []factSpec{
 	{"log", "nodes of segment", SignificanceManual, func(level int, before, after analyze.FactValue) string {
 		return "segment edited: " + describeNodeMove(level, before, after)
 	}},
+	{"log", EmptySegmentFact, SignificanceManual, describeEmptySegment},
 	{"log", "trim point", SignificanceRoutine, describeIncreaseOnly("trimmed")},
 	{"log", "head lsn", SignificanceRoutine, describeCounter("trimmed", "trim point went backwards")},
 	{"partition", existenceFact, SignificanceDurable, describeExistence("created", "removed")},

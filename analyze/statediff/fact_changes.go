@@ -48,6 +48,7 @@ func (c *comparer) compareFacts() {
 	for _, id := range slices.Sorted(maps.Keys(c.before.Chains)) {
 		changes[edits] = append(changes[edits], editedSegments(c.before.Chains[id], c.after.Chains[id])...)
 	}
+	c.addEmptySegments(changes)
 	c.Events = changes.events(countByKind)
 	slices.Sort(c.NoLongerCaptured)
 	c.NoLongerCaptured = slices.Compact(c.NoLongerCaptured)
@@ -134,7 +135,10 @@ func editedSegments(before, after *snapshots.Log) []*FactChange {
 		}
 		if was != lastOld || now != lastNew {
 			lastOld, lastNew = was, now
-			change = &FactChange{log.Name, log.ID, analyze.NodeSetValue(was.Nodeset), analyze.NodeSetValue(now.Nodeset)}
+			change = &FactChange{
+				Entity: log.Name, ID: log.ID,
+				Before: analyze.NodeSetValue(was.Nodeset), After: analyze.NodeSetValue(now.Nodeset),
+			}
 		}
 		if !change.Before.Equal(change.After) {
 			changes = append(changes, change)

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // A ChangeKind classifies how a finding differs between two states.
@@ -21,6 +22,9 @@ const (
 	FindingNewlyVisible ChangeKind = "newly-visible"
 	// FindingDowngraded is less severe than before, or newly suppressed.
 	FindingDowngraded ChangeKind = "downgraded"
+	// FindingSealedEmpty is about segments with an absent member that were not trimmed, but sealed as
+	// empty and replaced. Any records of them are lost, but they may really have been empty.
+	FindingSealedEmpty ChangeKind = "sealed-empty"
 	// FindingUndecided is no longer reported, but the later state is no evidence of a repair.
 	FindingUndecided ChangeKind = "undecided"
 	// FindingSuperseded is no longer reported, but a more severe problem may have replaced it.
@@ -31,13 +35,14 @@ const (
 // ChangeKinds lists every ChangeKind in display order.
 var ChangeKinds = []ChangeKind{
 	FindingNew, FindingEscalated, FindingNewlyVisible, FindingDowngraded,
-	FindingUndecided, FindingSuperseded, FindingResolved,
+	FindingSealedEmpty, FindingUndecided, FindingSuperseded, FindingResolved,
 }
 
 var changeKindLabels = map[ChangeKind]string{
 	FindingEscalated:    "more severe",
 	FindingNewlyVisible: "newly visible",
 	FindingDowngraded:   "less severe",
+	FindingSealedEmpty:  "sealed as empty (records may be lost)",
 }
 
 // Label returns the kind as it appears in text output, such as "more severe".
@@ -45,7 +50,7 @@ func (k ChangeKind) Label() string { return cmp.Or(changeKindLabels[k], string(k
 
 // IsDisappearance reports whether the kind describes a finding that only the earlier state has.
 func (k ChangeKind) IsDisappearance() bool {
-	return k == FindingUndecided || k == FindingSuperseded || k == FindingResolved
+	return k == FindingSealedEmpty || k == FindingUndecided || k == FindingSuperseded || k == FindingResolved
 }
 
 // A FindingChange is a finding that occurs in only one of two states, or in both with different
@@ -59,6 +64,9 @@ type FindingChange struct {
 	// IDRegisteredAgain is true if the finding is undecided because its node's id is registered
 	// again, possibly by a server that lacks the records.
 	IDRegisteredAgain bool
+	// NodeName is the name that the finding's node has in the earlier state, or empty. In the later
+	// state, the node may be removed, or another server may have its id.
+	NodeName text.Untrusted
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,
@@ -163,8 +171,14 @@ func (c *comparer) addDisappeared(list []disappearance) {
 	}
 	loss := c.evidenceLoss()
 	regressions := c.regressions()
+	empty := c.sealedAsEmpty()
 	var decided []disappearance
 	for _, f := range list {
+		if f.gone.Unit == lint.SegmentUnit {
+			replaced := empty.Intersect(f.gone)
+			c.add(FindingSealedEmpty, f.Record, f.gone.Intersect(replaced))
+			f.gone = f.gone.Without(replaced)
+		}
 		if !c.canShowRepair() || c.lacksEvidenceFor(f.Record, loss) {
 			c.add(FindingUndecided, f.Record, f.gone)
 			continue
@@ -172,7 +186,8 @@ func (c *comparer) addDisappeared(list []disappearance) {
 		if c.isIDRegisteredAgain(&f.Record) {
 			doubtful := c.after.withoutTrimmed(f.gone.Without(regressions.mayHide(f)))
 			if part, ok := f.part(doubtful); ok {
-				c.Findings = append(c.Findings, FindingChange{FindingUndecided, part, true})
+				change := FindingChange{Kind: FindingUndecided, Record: part, IDRegisteredAgain: true}
+				c.Findings = append(c.Findings, change)
 			}
 			f.gone = f.gone.Without(doubtful)
 		}

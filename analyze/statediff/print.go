@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // Printable formats the events and changed findings between two cluster states, without the
@@ -37,6 +40,7 @@ var changeKindTitles = map[ChangeKind]string{
 	FindingEscalated:    "More severe than before",
 	FindingNewlyVisible: "Newly visible: the earlier capture lacked the evidence",
 	FindingDowngraded:   "Less severe than before, or now suppressed",
+	FindingSealedEmpty:  "Sealed as empty, not trimmed: records may be lost",
 	FindingUndecided:    "Undecided: the evidence is no longer captured",
 	FindingSuperseded:   "No longer reported, but possibly hidden by a worse problem",
 	FindingResolved:     "Resolved",
@@ -59,8 +63,7 @@ func AddDifference(p *page.Page, d *Difference) {
 	var rows [][2]string
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Significance != SignificanceGrowth {
-			who, what := describeEvent(e)
-			rows = append(rows, [2]string{who, what})
+			rows = append(rows, eventRows(p, e)...)
 		}
 	}
 	p.AddPairsSection("Cluster changes", rows)
@@ -77,6 +80,7 @@ func AddDifference(p *page.Page, d *Difference) {
 			addChangedFindings(p, list, c.Kind, records)
 		}
 	}
+	addAbsentNodes(p, d)
 	if len(d.NoLongerCaptured) > 0 {
 		p.AddBlankLine()
 		p.AddLabelled(0, "No longer captured:", describeUncaptured(d.NoLongerCaptured))
@@ -85,6 +89,70 @@ func AddDifference(p *page.Page, d *Difference) {
 	if slices.ContainsFunc(d.Findings, needsRepair) {
 		p.AddParagraph(report.PlanPointer)
 	}
+}
+
+// NodeLabel returns a node as "restate-3 (N4)", or as "N4" if name is empty or only repeats the id.
+func NodeLabel(id cluster.NodeID, name text.Untrusted) string {
+	if name == "" || strings.EqualFold(string(name), id.String()) {
+		return id.String()
+	}
+	return name.String() + " (" + id.String() + ")"
+}
+
+// addAbsentNodes names the absent members that the changed findings know only by their ids. The
+// operator has to know whose disk to keep.
+func addAbsentNodes(p *page.Page, d *Difference) {
+	var labels []string
+	for _, c := range d.Findings {
+		if !c.isAboutAbsentMember() || c.Kind == FindingResolved {
+			continue
+		}
+		if label := NodeLabel(*c.Subject.Node, c.NodeName); label != c.Subject.Node.String() {
+			labels = append(labels, label)
+		}
+	}
+	if len(labels) > 0 {
+		p.AddBlankLine()
+		p.AddLabelled(0, "Absent nodes:", strings.Join(p.TruncateList(lists.SortedUnion(labels, nil), MaxNamesShown), ", "))
+	}
+}
+
+// eventRows returns the rows of an event. Each node that joined or was removed has a row with its name.
+func eventRows(p *page.Page, e *Event) [][2]string {
+	fitsPage := len(e.Entities) <= MaxNamesShown || p.ShowAll
+	if e.Kind == "node" && e.Fact == existenceFact && fitsPage {
+		return lists.Map(e.Entities, func(node *FactChange) [2]string {
+			return [2]string{NodeLabel(cluster.NodeID(node.ID), node.NodeName), e.Description}
+		})
+	}
+	subject, description := describeEvent(e)
+	return [][2]string{{subject, description}}
+}
+
+// addEmptySegments lists the segments of the records, which were sealed as empty.
+func addEmptySegments(p *page.Page, records []Record) {
+	var lines []string
+	for _, r := range records {
+		if !r.isAboutAbsentMember() {
+			continue
+		}
+		var segments []string
+		for _, gone := range r.Affected.Ranges {
+			ids := cluster.NewLogletID(gone.Log, cluster.SegmentIndex(gone.First)).String()
+			if gone.Last > gone.First {
+				ids += " to " + cluster.NewLogletID(gone.Log, cluster.SegmentIndex(gone.Last)).String()
+			}
+			segments = append(segments, ids)
+		}
+		lines = append(lines, fmt.Sprintf("%v was absent from %s %s [%s]", *r.Subject.Node,
+			wording.Plural(r.Affected.Len(), "segment", "segments"),
+			strings.Join(p.TruncateList(segments, MaxNamesShown), ", "), r.Rule))
+	}
+	for _, line := range p.TruncateList(lines, MaxNamesShown) {
+		p.AddIndented(2, line)
+	}
+	p.AddIndented(2, "Such a segment may really have been empty. If not, the log has lost its records. "+
+		"Keep the disks of its absent members.")
 }
 
 // describeUncaptured puts Difference.NoLongerCaptured into words: "logs; the liveness and release
@@ -114,6 +182,10 @@ func describeUncaptured(keys []string) string {
 // addChangedFindings adds the findings with one kind of change. Resolved and
 // superseded findings are listed without positions.
 func addChangedFindings(p *page.Page, list *report.ProblemList, kind ChangeKind, records []Record) {
+	if kind == FindingSealedEmpty {
+		addEmptySegments(p, records)
+		return
+	}
 	findings, stored := SplitRecords(records)
 	for _, record := range stored {
 		addRecord(p, &record)
@@ -186,7 +258,7 @@ func ChangesJSON(changes []FindingChange) []report.Change {
 	return lists.Map(changes, func(c FindingChange) report.Change {
 		converted := report.Change{
 			Kind: string(c.Kind), Rule: c.Rule, Fingerprint: c.Fingerprint, Severity: c.Severity,
-			Affected: report.NewSet(c.Affected), IDRegisteredAgain: c.IDRegisteredAgain,
+			Affected: report.NewSet(c.Affected), IDRegisteredAgain: c.IDRegisteredAgain, NodeName: c.NodeName,
 		}
 		if c.Finding != nil {
 			converted.Title = c.Finding.Title

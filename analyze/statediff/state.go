@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // A State is a comparable summary of a checked cluster.
@@ -24,6 +25,9 @@ type State struct {
 	Documents []documents.Kind
 	// PartialTables lists the SQL tables among Documents that lack the rows of some nodes.
 	PartialTables []documents.Kind
+	// OpenSegments has the base LSN of each open segment with an absent member. If the segment leaves
+	// its chain, that LSN tells whether it was trimmed or sealed as empty.
+	OpenSegments map[cluster.LogletID]cluster.LSN
 
 	// The remaining fields are nil for a state from a golden file.
 
@@ -36,6 +40,8 @@ type State struct {
 	outcomes map[string]analyze.RuleResult
 	// untrimmed is the set of the segments that may still hold records.
 	untrimmed *lint.Set
+	// logs is the log metadata, or nil unless it is complete.
+	logs *snapshots.Logs
 }
 
 // Versions holds the versions of the two main documents. A version is 0 if it is unknown.
@@ -72,6 +78,10 @@ func StateOf(r *analyze.Result) *State {
 	if s.Logs != nil {
 		state.Versions.Logs = s.Logs.Document.Version
 		state.untrimmed = new(untrimmedSegments(s.Logs))
+	}
+	if s.IsFullyCaptured(documents.BifrostConfig) {
+		state.logs = s.Logs
+		state.OpenSegments = state.openSegments()
 	}
 	state.Documents = capturedKinds(s)
 	state.PartialTables = lists.Filter(state.Documents, func(kind documents.Kind) bool {
@@ -153,6 +163,11 @@ func (state *State) IsKnownAbsent(e analyze.Entity) bool {
 // nodeFacts returns the facts of a node, or nil if it is not registered.
 func (state *State) nodeFacts(id cluster.NodeID) analyze.Facts {
 	return state.Facts[analyze.NumberedEntity("node", id)]
+}
+
+// NodeName returns the name of a registered node, or "" if the state does not have it.
+func (state *State) NodeName(id cluster.NodeID) text.Untrusted {
+	return text.Untrusted(state.nodeFacts(id)["name"].Text)
 }
 
 // mayHaveDocument reports whether the capture had a document of the given kind. Without a list of

@@ -1,0 +1,147 @@
+package statediff
+
+import (
+	"maps"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// Restate seals the open segment of a log at the tail that the responding members report. If they
+// have no record, the next segment replaces it at the same base LSN. Records that only absent
+// members stored are then lost, and the metadata keeps no trace of them. Measured with Restate
+// 1.7.12: one stale member sealed three segments as empty, which lost 31 acknowledged writes.
+
+// absentMemberSegments returns the segments that the findings report for an absent member.
+func (state *State) absentMemberSegments() lint.Set {
+	var sets []lint.Set
+	for _, f := range state.Findings {
+		if f.isAboutAbsentMember() && f.Affected.Unit == lint.SegmentUnit {
+			sets = append(sets, f.Affected)
+		}
+	}
+	return lint.Union(sets...)
+}
+
+// openSegments returns the value of State.OpenSegments.
+func (state *State) openSegments() map[cluster.LogletID]cluster.LSN {
+	open := make(map[cluster.LogletID]cluster.LSN)
+	for _, r := range state.absentMemberSegments().Ranges {
+		log := state.logs.Get(r.Log)
+		if log == nil {
+			continue
+		}
+		if tail := log.Tail(); tail != nil && tail.Placement != nil && uint32(tail.Index) == r.Last {
+			open[cluster.NewLogletID(log.ID, tail.Index)] = tail.BaseLSN
+		}
+	}
+	return open
+}
+
+// sealedAsEmpty returns the segments that had an absent member in the earlier state, and that left
+// their chains without a trim.
+func (c *comparer) sealedAsEmpty() lint.Set {
+	exposed := c.before.absentMemberSegments()
+	if exposed.IsZero() || !c.canShowRepair() {
+		return lint.Set{}
+	}
+	var replaced []lint.Range
+	for log := range c.after.logs.All() {
+		replaced = append(replaced, skippedIndexes(log)...)
+	}
+	for id, base := range c.before.OpenSegments {
+		if isReplaced(c.after.logs.Get(id.Log()), id.Index(), base) {
+			replaced = append(replaced, lint.SegmentRange(id, 0))
+		}
+	}
+	return exposed.Intersect(lint.NewSet(lint.SegmentUnit, replaced...))
+}
+
+// oldestLSN is the base LSN of a log that was never trimmed.
+const oldestLSN = 1
+
+// skippedIndexes returns the segments that the chain of log lacks, although no trim can have
+// removed them: a trim removes only the start of a chain.
+func skippedIndexes(log *snapshots.Log) []lint.Range {
+	var skipped []lint.Range
+	var next uint64 // the index that follows the previous segment
+	if head := log.Head(); head != nil && head.BaseLSN > oldestLSN {
+		next = uint64(head.Index)
+		if head.Kind == snapshots.SealMarker { // it may repeat the index of a trimmed segment
+			next++
+		}
+	}
+	for i := range log.Segments {
+		segment := &log.Segments[i]
+		end := uint64(segment.Index)
+		if segment.Kind == snapshots.SealMarker { // it has the index of the segment that it sealed
+			end++
+		}
+		if next < end {
+			skipped = append(skipped, lint.Range{Log: log.ID, First: uint32(next), Last: uint32(end - 1)})
+		}
+		next = max(next, uint64(segment.Index)+1)
+	}
+	return skipped
+}
+
+// isReplaced reports whether a later segment or a seal marker stands in the place of the segment
+// with the given index and base LSN. log may be nil.
+func isReplaced(log *snapshots.Log, index cluster.SegmentIndex, base cluster.LSN) bool {
+	if log == nil {
+		return false
+	}
+	return slices.ContainsFunc(log.Segments, func(segment snapshots.Segment) bool {
+		isSuccessor := segment.Index > index || segment.Kind == snapshots.SealMarker
+		return isSuccessor && segment.BaseLSN == base
+	})
+}
+
+// EmptySegmentFact is the fact of the event for logs whose open segment was sealed as empty, while
+// a member of it was removed too early between the same two states. The order of the two is
+// unknown. FactChange.Before has the index of the segment as its Number, and FactChange.After has
+// those members as its Nodes. For a member that was absent before, see FindingSealedEmpty.
+const EmptySegmentFact = "empty segment"
+
+// addEmptySegments adds the changes of EmptySegmentFact.
+func (c *comparer) addEmptySegments(changes factChanges) {
+	wasAbsent, isAbsent := c.before.absentMembers(), c.after.absentMembers()
+	if len(isAbsent) == 0 {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.before.Chains)) {
+		tail := c.before.Chains[id].Tail()
+		if tail == nil || tail.Placement == nil || !isReplaced(c.after.logs.Get(id), tail.Index, tail.BaseLSN) {
+			continue
+		}
+		left := lists.Filter(tail.Placement.Nodeset, func(n cluster.NodeID) bool { return isAbsent[n] && !wasAbsent[n] })
+		if len(left) > 0 {
+			segment := analyze.FactValue{Text: cluster.NewLogletID(id, tail.Index).String(), Number: uint64(tail.Index)}
+			changes.add(analyze.NumberedEntity("log", id), EmptySegmentFact, segment, analyze.NodeSetValue(left))
+		}
+	}
+}
+
+// absentMembers returns the set of the absent nodes that nodesets reference.
+func (state *State) absentMembers() map[cluster.NodeID]bool {
+	absent := make(map[cluster.NodeID]bool)
+	for _, f := range state.Findings {
+		if f.isAboutAbsentMember() && f.Severity > lint.Note {
+			absent[*f.Subject.Node] = true
+		}
+	}
+	return absent
+}
+
+func describeEmptySegment(level int, _, after analyze.FactValue) string {
+	members := "a member"
+	if level == 0 {
+		members = wording.Join(after.Nodes, " or ")
+	}
+	return "a segment was sealed as empty. If " + members + " was absent by then, records may be lost"
+}
