@@ -141,7 +141,10 @@ var fleetHeader = []string{"CAPTURE", "AVAILABILITY", "DATA", "ERRORS", "CAUSE"}
 // cells returns the values of the columns in fleetHeader.
 func (row fleetRow) cells() []string {
 	data := string(row.data)
-	if row.data == health.AtRisk {
+	switch row.data {
+	case health.Safe:
+		data = "no loss detected"
+	case health.AtRisk:
 		data = "at risk" + wording.If(row.isRiskSuppressed, " (suppressed)")
 	}
 	errors := wording.If(row.isRead, wording.GroupDigits(row.errors))
