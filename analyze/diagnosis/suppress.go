@@ -34,8 +34,7 @@ func (r *Result) suppresses(fault *health.Condition) bool {
 // reportsMemberOf reports whether fault is about nodeset members that lack their copies, and f says
 // that one of them is absent or has lost its data.
 func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
-	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing ||
-		fault.Kind == health.UnknownMembers
+	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing
 	lacksCopies := f.IsAboutMember() || f.Rule == "log-server-data-loss"
 	return isAboutMembers && lacksCopies && f.Subject.Node != nil && slices.Contains(fault.Nodes, *f.Subject.Node)
 }
@@ -59,7 +58,7 @@ func (r *Result) isSilentAbout(fault *health.Condition) bool {
 func (r *Result) suppressesDataRisk() (hasRisk bool) {
 	for i := range r.Health.Conditions {
 		c := &r.Health.Conditions[i]
-		if c.Kind.Topic() == lint.TopicData && c.Kind != health.DisksNeeded && c.Kind != health.UnknownMembers {
+		if c.Kind.Topic() == lint.TopicData && c.Kind != health.DisksNeeded {
 			if !r.suppresses(c) {
 				return false
 			}

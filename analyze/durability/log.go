@@ -156,11 +156,10 @@ func lastLocalLSN(log *snapshots.Log, trimPoint cluster.LSN) cluster.LSN {
 }
 
 // IsMarkedLost reports whether the nodes configuration shows that a node's copies of records are
-// lost or no longer readable. It is false for a node that was never registered, which lost nothing.
+// lost or no longer readable. That includes an unknown member, whose entry was erased.
 func (m *Model) IsMarkedLost(id cluster.NodeID) bool {
 	if m.capture.Nodes == nil {
 		return false
 	}
-	member := m.capture.Nodes.Member(id)
-	return member.Class != cluster.Unknown && member.IsLost()
+	return m.capture.Nodes.Member(id).IsLost()
 }

@@ -37,7 +37,7 @@ func (m *Model) MayLackCopies(segment *snapshots.Segment) bool {
 func MayHaveNoCopy(segment *snapshots.Segment, members []cluster.Member) bool {
 	lost := make([]cluster.Member, 0, 8)
 	for _, member := range members {
-		if member.IsLost() && member.Class != cluster.Unknown { // a node that was never registered lost nothing
+		if member.IsLost() {
 			lost = append(lost, member)
 		}
 	}

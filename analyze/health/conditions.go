@@ -32,8 +32,8 @@ type Condition struct {
 	// condition in favour of a more urgent one.
 	Text message.Message `json:"text,omitempty"`
 
-	// DamagedLogs have an untrimmed segment with a member that is UnderReplicated or one of the
-	// UnknownMembers. For OpenLogs, the open segment is among these.
+	// DamagedLogs have an untrimmed segment with a member that is UnderReplicated.
+	// For OpenLogs, the open segment is among these.
 	DamagedLogs, OpenLogs []cluster.LogID `json:"-"`
 	// Defects are those of StoreDefective or DocumentUndecodable.
 	Defects []integrity.StoreDefect `json:"-"`
@@ -133,10 +133,7 @@ const (
 const (
 	// UnderReplicated means that the copies of some records on Nodes are missing.
 	UnderReplicated Kind = "under-replicated"
-	// UnknownMembers means that nodesets reference Nodes, which were never registered. No records were
-	// lost, but only a trim removes the references.
-	UnknownMembers Kind = "unknown-members"
-	RecordsLost    Kind = "records-lost"
+	RecordsLost     Kind = "records-lost"
 	// LastCopiesMissing means that some records may have had all their copies on Nodes, which lost them.
 	LastCopiesMissing Kind = "last-copies-missing"
 	// LocalLogsLeft means that Partitions moved away from the node that stores their logs.
@@ -312,7 +309,6 @@ var kindTable = slices.Concat([]kindTraits{
 
 	{kind: UnderReplicated, topic: lint.TopicData, sentence: sayUnderReplicated},
 	{kind: LastCopiesMissing, topic: lint.TopicData, sentence: say("Some records may have no copy left without {nodes}.")},
-	{kind: UnknownMembers, topic: lint.TopicData},
 	{kind: RecordsLost, topic: lint.TopicData, isFault: true,
 		sentence: sayRecordsLost},
 	{kind: LocalLogsLeft, topic: lint.TopicData, isFault: true,

@@ -143,7 +143,6 @@ func (st *Status) addMissingCopies(copies *logCopies) {
 		st.addIfAny(Condition{Kind: LastCopiesMissing, Nodes: c.Nodes})
 	}
 	st.addIfAny(c)
-	st.addIfAny(copies.unknown.condition(UnknownMembers))
 	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
 }
 

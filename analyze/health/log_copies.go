@@ -13,8 +13,8 @@ import (
 type logCopies struct {
 	// logs are the stored logs, or the nodes' cached copy of a log that cannot be decoded.
 	logs []*snapshots.Log
-	// lost is for the members that lost copies, and unknown for those that were never registered.
-	lost, unknown  absentMembers
+	// lost is for the members that lost copies.
+	lost           absentMembers
 	hasUndecodable bool
 	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all copies.
 	mayHaveNoCopy bool
@@ -47,7 +47,7 @@ func (m *absentMembers) condition(kind Kind) Condition {
 }
 
 func findLogCopies(e *sim.ClusterEvidence) *logCopies {
-	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unknown: absentMembers{nodes: nodeSet{}}}
+	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}}
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
@@ -80,9 +80,7 @@ func (c *logCopies) addLog(e *sim.ClusterEvidence, log *snapshots.Log) {
 			c.members = model.MembersInto(c.members, &segment)
 			c.mayHaveNoCopy = c.mayHaveNoCopy || end-1 > archived && durability.MayHaveNoCopy(&segment, c.members)
 			for _, member := range c.members {
-				if member.Class == cluster.Unknown {
-					c.unknown.add(member.Node, log, i)
-				} else if member.IsLost() {
+				if member.IsLost() {
 					c.lost.add(member.Node, log, i)
 				}
 			}

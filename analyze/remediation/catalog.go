@@ -27,16 +27,15 @@ const (
 	destinationQuery       = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
 	peerQuery              = "restatectl --address {} sql 'SELECT plain_node_id, state FROM nodes'"
 	trimCommand            = "restatectl snapshots create{partition args} --trim-log"
+	describeLogsCommand    = "restatectl logs describe --all"
 	probeCommand           = "restatectl --address {} status"
 	killHungInstruction    = "If its process runs and does not respond, kill it."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	returningIDInstruction = "Peers refuse a returning id at first: restart {it|each} until a peer shows it as alive, which can take several restarts."
-	fromOldDiskInstruction = "{nodes} from {its old disk|their old disks}, with the old configuration and " +
-		"force-node-id = {}. " + returningIDInstruction
-	checkCaptureCommand = "restate-lint capture | sh | restate-lint check -"
-	surveyHint          = "`restate-lint whatif --survey` shows the downtime."
-	removableCommand    = "restate-lint capture | sh | restate-lint removable {ids} -"
+	checkCaptureCommand    = "restate-lint capture | sh | restate-lint check -"
+	surveyHint             = "`restate-lint whatif --survey` shows the downtime."
+	removableCommand       = "restate-lint capture | sh | restate-lint removable {ids} -"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -689,17 +688,73 @@ var catalog = []definition{
 
 		requires: requires(metadataIsWritable), effect: usesOldDisks,
 	},
-	// StartRemovedNode applies to the removed Args.Nodes: see OwnDiskActions. Measured with Restate
-	// 1.8.1: it restored all writes after snapshots and trims had failed.
+	// StartRemovedNode applies to the absent Args.Nodes, whose disks only sealed segments need. Measured
+	// with Restate 1.8.1: it restored all writes after snapshots and trims had failed.
 	{
 		kind: actions.StartRemovedNode, phase: phaseUseOldDisks,
-		do: "Start " + fromOldDiskInstruction,
+		do: "Start {nodes} from {its old disk|their old disks}, with the old configuration and force-node-id = {}. " +
+			returningIDInstruction,
 		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes. " +
 			"Before you remove the {node|nodes} again, ask `restate-lint removable {ids}`.",
 		verifiesAtPeer: true,
 
-		vary: varyStartRemovedNode, requires: requires(metadataIsWritable, oldNamesAreFree),
+		vary: varyNodeNumbers, requires: requires(metadataIsWritable, idsAreNoSequencers, oldNamesAreFree),
 		effect: effects(usesOldDisks, leavesOutcomeOpen),
+	},
+
+	// MarkDisksReadable lets Args.Nodes, which are disabled or marked as emptied, join a cold start.
+	{
+		kind: actions.MarkDisksReadable, phase: phaseColdStart,
+		do: "Make the old {disk|disks} of {nodes} count again, but start no node yet. " +
+			"Leave out any node whose disk is gone.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		requires: requires(metadataIsWritable), effect: confirms,
+	},
+	// The next five actions are the steps of coldStart, which describes their arguments.
+	{
+		kind: actions.StopCluster, phase: phaseColdStart, isFixed: true,
+		do: "Export the log metadata, if the metadata store responds. " +
+			"Then stop every node, all at the same time, and let none restart by itself.",
+		command:    "restatectl metadata get --key bifrost_config",
+		outputFile: "bifrost_config.saved",
+		warning: "This causes downtime: all partitions are unavailable until the worker role is back. " +
+			"Do not start a node that is down, or reconfigure a log: either can lose acknowledged writes.",
+
+		takesDown: stopsCluster,
+	},
+	{
+		kind: actions.BackUpCluster, phase: phaseColdStart, isFixed: true, isPassive: true,
+		do: "Copy every data directory, including {that|those} of {nodes}. " +
+			"Also copy the metadata store and the snapshot repository: only all copies together can undo a mistake.",
+	},
+	{
+		kind: actions.StartWithoutWorkers, phase: phaseColdStart, isFixed: true, startsNodes: true,
+		do: "Take worker out of the roles of every node, and start all that have another role. " +
+			"Start {nodes} from {its old disk|their old disks}, with the old node-name and force-node-id = {}, " +
+			"and also without the worker role.",
+		warning: "Never use an empty disk. Until the worker role is back, reconfigure no log and follow no other report.",
+
+		vary: varyStartWithoutWorkers, effect: leavesOutcomeOpen,
+	},
+	{
+		kind: actions.PassGeneration, phase: phaseColdStart, isFixed: true,
+		do: "Restart {nodes}, still without the worker role, until {its|each} generation is above that of " +
+			"the old sequencer: {}. This command shows the generations.",
+		command: "restatectl nodes list",
+		warning: "At the old generation, a node begins its open segments anew, which loses acknowledged writes.",
+
+		vary: varyGenerations,
+	},
+	{
+		kind: actions.RestoreWorkerRole, phase: phaseColdStart, isFixed: true,
+		check: "Check that every node that you started is alive. " +
+			"If not, repair it first: records that only missing nodes have can be lost for good.",
+		checkCommand: "restatectl sql 'SELECT plain_node_id, state FROM nodes'",
+		do:           "Give the worker role back to the nodes that had it, and restart them.",
+		verification: verifyAllHaveLeaders,
 	},
 
 	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
@@ -810,7 +865,7 @@ var catalog = []definition{
 		do: "Keep {nodes} stopped, and remove {this id|these ids}. " +
 			"{It has|They have} no log records, and probably {holds the name of a removed node|hold the names of removed nodes}.",
 		command: "restatectl nodes remove --nodes {ids}",
-		warning: "Keep the {volume|volumes}: the next step needs {it|them}.",
+		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
 
 		requires: requires(metadataIsWritable, votesAreRemoved), effect: confirms,
 	},
@@ -1212,22 +1267,71 @@ var catalog = []definition{
 		requires: requires(metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs, onlyMembersHaveRecords,
 			trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
 		effect: effects(createsSnapshots, trimsLogs), isDone: areLogsTrimmed, isPerLog: true, vary: varyTrim,
-		then: restartIfTrimFails,
+		then: ifTrimFails,
 	},
-	// RestartAndTrim follows TrimLogs, with the same arguments, if a segment has no write quorum
-	// without its absent members. Measured with Restate 1.7.12 and 1.8.1: three trims failed, the
-	// first one after a rolling restart succeeded, and no acknowledged write was lost. Two runs still
-	// failed: see docs/outages.md.
+	// SnapshotForStandIn and the next six actions replace the absent Args.Nodes for one trim: see
+	// standInProcedure.
 	{
-		kind: actions.RestartAndTrim, phase: phaseTrim,
-		do: `If the trim keeps failing with "trim loglet operation failed", restart all nodes gracefully, ` +
-			"one at a time. Then repeat the trim until the finding is gone. If it still fails after a second " +
-			"rolling restart, stop, and keep all disks and snapshots. Restarts may not help if the log lacks records.",
+		kind: actions.SnapshotForStandIn, phase: phaseTrim, isFixed: true,
+		check: "Check that all partitions serve, and that only sealed segments name {any}. " +
+			"If not, or if no segment does any more, skip the stand-in and check a new capture.",
+		checkCommand: "restatectl partitions list; " + describeLogsCommand,
+		do:           "Create snapshots that cover those segments, so that an empty stand-in can confirm their trim.",
+		command:      "restatectl snapshots create",
+		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those segments. " +
+			"Repeat, with traffic, and start no stand-in until it does.",
+
+		requires: requires(clusterServes, onlyOldSegmentsRemain), procedure: standInProcedure,
+	},
+	{
+		kind: actions.StartStandIn, phase: phaseTrim, isFixed: true,
+		do: "Start a stand-in for {|each of }{nodes}, with an empty disk, a new node-name, only the log-server role, " +
+			"the old location if any, and force-node-id = {}. " + returningIDInstruction,
+		verifiesAtPeer: true,
+
+		vary: varyNodeNumbers, hidesDamage: true,
+	},
+	{
+		kind: actions.TrimWithStandIn, phase: phaseTrim, isFixed: true,
+		do: "Trim the logs. Stop after three attempts, and go on with the next step: " +
+			"a trim that is stuck also reports success.",
+		command:      trimCommand,
+		verification: "`" + describeLogsCommand + "` no longer lists the old segments.",
+	},
+	{
+		kind: actions.DrainStandIn, phase: phaseTrim, isFixed: true,
+		do:      "Keep new log segments off the stand-{in|ins}.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+	},
+	{
+		kind: actions.MoveOffStandIn, phase: phaseTrim, isFixed: true,
+		do:           "Give the logs a new segment, because any of them may have selected {any} meanwhile.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+	},
+	{
+		kind: actions.TrimAfterStandIn, phase: phaseTrim, isFixed: true,
+		do: "Trim again, with traffic, until no segment names {any}. " +
+			"Stop after three attempts, plus one for each snapshot that a partition retains.",
 		command:      trimCommand,
 		verification: verifySnapshotted,
-
-		requires: append(requires(captureIsFull, logsSurviveRestarts), restartPreconditions...),
-		effect:   confirms, isDone: waitsForEndOfOutage, takesDown: restartsNodes,
+	},
+	{
+		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true,
+		check: "Check that no segment names {any}. If one does, the trim is stuck: stop here, " +
+			"keep the stand-{in|ins} running, and read \"If the trim is stuck\" in docs/outages.md.",
+		checkCommand: describeLogsCommand,
+		do:           "Stop the stand-{in|ins}, and remove {it|them}.",
+		command:      "restatectl nodes remove --nodes {ids}",
+	},
+	// AcceptReference applies to the absent Args.Nodes instead: see hasNoSurvivingRecord.
+	{
+		kind: actions.AcceptReference, phase: phaseTrim, isPassive: true,
+		do: "If segments still name {any}, start no stand-in: no remaining member has a record of one of them, " +
+			"so its trim would be stuck. Once snapshots cover these segments, no new replica reads them. " +
+			"The reference then means that the log cannot be trimmed and keeps growing. " +
+			"To accept that, add a suppression with the rule nodeset-* and the entity {any} to .restate-lint.yaml.",
+		warning: "Keep the snapshots, and give no new server the id of {any}.",
 	},
 	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
 	{

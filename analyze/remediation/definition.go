@@ -26,6 +26,7 @@ const (
 	phaseStartNodes                             // start the nodes that are down and have their data
 	phaseBackUp                                 // copy disks that may hold the only records
 	phaseUseOldDisks                            // bring back the disks of removed and emptied nodes
+	phaseColdStart                              // the fixed procedure that replaces all other starts
 	phaseSnapshotBeforeRestart                  // protect partitions that have no usable snapshot
 	phaseRepairNodes                            // repair running nodes, which may take a restart
 	phaseResumeWrites                           // end the backoff of sequencers
@@ -72,11 +73,15 @@ type definition struct {
 	// isDone, if not nil, reports whether the effect already holds, so that no step is needed.
 	// Otherwise that is the case after a step of the same action that covers the arguments.
 	isDone func(*model, message.Args) bool
+	// procedure, if not nil, returns the rest of the fixed procedure that the action begins.
+	procedure func(*model, message.Args) actions.List
 	// then, if not nil, returns the actions that complete the action.
 	then           func(*model, message.Args) actions.List
 	takesDown      downtimeKind
 	forbidsRestart restartScope
 
+	// isFixed is true for a step of a fixed procedure, whose preconditions are checked as a whole.
+	isFixed bool
 	// isGeneral is true if the action supplies the wording.
 	isGeneral bool
 	// isIndependent is described at AreIndependent.
@@ -110,6 +115,7 @@ const (
 	restartsNodes downtimeKind = iota + 1 // Args.Nodes, or any node if that is empty, one at a time
 	stopsNodes                            // Args.Nodes, permanently
 	stopsWorkers                          // all workers at the same time
+	stopsCluster                          // all nodes at the same time
 )
 
 // A restartScope identifies the nodes that must not restart until a step is done. An action with
@@ -147,7 +153,13 @@ func ActionKinds() (kinds []actions.Kind) {
 // ChangesCluster reports whether the action trims, deletes, restarts, forces a state, or changes the
 // membership, the replication or the snapshot destination. The planner checks the preconditions of
 // these actions.
-func ChangesCluster(kind actions.Kind) bool { return len(definitionOf(kind).requires) > 0 }
+func ChangesCluster(kind actions.Kind) bool {
+	a := definitionOf(kind)
+	if a.isFixed {
+		return !a.isPassive
+	}
+	return len(a.requires) > 0
+}
 
 // instantiate returns the step for an action of this kind, in the cluster m.
 func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
@@ -194,7 +206,9 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile).String())
 	}
 	step.Command = step.Command.SparingInputs(m.snapshot().Snapshot)
-	step.HidesDamage = a.hidesDamage && len(m.segmentsOn(args.Nodes)) > 0
+	if a.hidesDamage { // a fixed procedure is for the case that the trims so far have failed
+		step.HidesDamage = a.isFixed || len(m.segmentsOn(args.Nodes)) > 0
+	}
 	if step.HidesDamage {
 		step.Warning = step.Warning.Append(message.New(
 			"Afterwards a report may look healthy, although copies are missing until the logs are trimmed."))
@@ -216,6 +230,8 @@ func (a *definition) downtime(m *model, nodes []cluster.NodeID) actions.Downtime
 		return restartOf(nodes...)
 	case stopsNodes:
 		return actions.Downtime{Nodes: nodes, Permanent: true}
+	case stopsCluster:
+		return actions.Downtime{AnyNode: true, Permanent: true, Together: true}
 	case stopsWorkers:
 		workers := m.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
 		return actions.Downtime{Nodes: nodeIDs(workers), Permanent: true, Together: true}

@@ -37,6 +37,8 @@ type simulator struct {
 	unsealable []health.LogPlacement
 	// missing caches the result of missingMembers in the same way.
 	missing []cluster.NodeID
+	// isColdStartNeeded caches the result of needsColdStart in the same way.
+	isColdStartNeeded *bool
 }
 
 // A clusterState is the cluster at one point of a list of steps.
@@ -176,7 +178,9 @@ func (m *model) simulateDowntime(step *actions.Step) {
 	if !step.Downtime.IsZero() && m.isAssessed() {
 		state := m.stateAfter(m.progress)
 		step.Interruption = m.interruption(state, step.Downtime)
-		step.Warning = step.Warning.Append(m.warning(state, step))
+		if !definitionOf(step.Action).isFixed { // a fixed procedure states the downtime of all its steps
+			step.Warning = step.Warning.Append(m.warning(state, step))
+		}
 	}
 }
 

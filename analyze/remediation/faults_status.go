@@ -72,7 +72,6 @@ var remedies = map[health.Kind][]remedy{
 	health.ReplicasUnready:       {(*triage).repairUnreadyReplicas, (*triage).snapshotIfUnknown},
 
 	health.UnderReplicated: {(*triage).retireSegments},
-	health.UnknownMembers:  {(*triage).retireSegments},
 	health.PossiblyWiped:   {(*triage).checkPossiblyWipedNodes},
 	health.LocalLogsLeft:   {(*triage).preserveLocalLogs},
 	health.RecordsLost:     {(*triage).protectPartitions},

@@ -251,8 +251,8 @@ func TestPlan_RestartsOnlyForSealedSegments(t *testing.T) {
 		isFull        bool
 		want          actions.Kind
 	}{
-		"removed":             {working, removed, sealed, true, actions.RestartAndTrim},
-		"a worker has the id": {working, takenID, sealed, true, actions.RestartAndTrim},
+		"removed":             {working, removed, sealed, true, actions.SnapshotForStandIn},
+		"a worker has the id": {working, takenID, sealed, true, actions.SnapshotForStandIn},
 		"two documents":       {working, removed, sealed, false, actions.CheckFullCapture},
 		"no tombstone":        {working, unknown, sealed, false, actions.CheckFullCapture},
 		"open segment":        {removed, removed, []toySegment{{1, 2, nodes{1, 2, 3}, nil}}, true, actions.NoKnownRepair},
@@ -260,7 +260,7 @@ func TestPlan_RestartsOnlyForSealedSegments(t *testing.T) {
 		c := toyCluster{logs: [][]toySegment{test.log}, sequencer: 3}
 		c.states = [8]string{1: working, test.second, test.third, working, working, working, working}
 		planned := actionsOf(c.check(t, t, test.isFull).Steps)
-		for _, kind := range []actions.Kind{actions.RestartAndTrim, actions.CheckFullCapture, actions.NoKnownRepair} {
+		for _, kind := range []actions.Kind{actions.SnapshotForStandIn, actions.CheckFullCapture, actions.NoKnownRepair} {
 			if slices.Contains(planned, kind) != (kind == test.want) {
 				t.Errorf("%s: the plan is %v, want %s", name, planned, test.want)
 			}

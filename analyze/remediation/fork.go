@@ -12,7 +12,7 @@ import (
 )
 
 // This file has the only fork of a plan. A capture does not show whether the disk of a dead, emptied
-// or removed node still exists. The first branch brings back those that do, and asks for a new
+// or absent node still exists. The first branch brings back those that do, and asks for a new
 // capture. Only the second branch, in which all of them are gone, may give up records.
 
 // mustForkAt reports whether the step for action depends on a disk that the plan has not asked about.
@@ -21,7 +21,9 @@ func (r *run) mustForkAt(action *actions.Action) bool {
 	switch {
 	case r.branch != "":
 		return false
-	case a.phase == phaseUseOldDisks:
+	case m.needsColdStart():
+		return !mayPrecedeColdStart(action)
+	case a.phase == phaseUseOldDisks, a.kind == actions.SnapshotForStandIn, a.kind == actions.AcceptReference:
 		return true
 	case a.kind == actions.ReplaceLostNode: // its own condition suffices if no other disk is in question
 		return len(m.oldDiskActions()) > 0 && m.mayHoldRecords(action.Args.Nodes...)
@@ -53,12 +55,12 @@ func (r *run) planFork() (kept *run) {
 
 	kept = r.clone()
 	kept.enterBranch(actions.DiskKept, owners)
-	kept.queue = filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
-	for _, action := range usingDisks {
-		kept.enqueue(action, goals, -1)
+	if r.model.needsColdStart() {
+		kept.planColdStart(owners, goals)
+	} else {
+		kept.queue = filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
+		kept.planStarts(usingDisks, goals)
 	}
-	kept.queue = kept.model.expect(kept.queue, diskOwners(r.model.oldDiskActions())...) // they need more than a start
-	kept.planQueue()
 	kept.end(goals)
 
 	r.enterBranch(actions.DiskLost, owners)
@@ -68,6 +70,15 @@ func (r *run) planFork() (kept *run) {
 	r.admitRemainingOutage()
 	r.end(goals)
 	return kept
+}
+
+// planStarts adds the steps that bring back disks while the cluster runs, and those of the queue.
+func (r *run) planStarts(usingDisks actions.List, goals []int) {
+	for _, action := range usingDisks {
+		r.enqueue(action, goals, -1)
+	}
+	r.queue = r.model.expect(r.queue, diskOwners(r.model.oldDiskActions())...) // they need more than a start
+	r.planQueue()
 }
 
 // planBeforeFork adds the steps that are more urgent than the old disks, and the same whether or not
@@ -159,14 +170,14 @@ func (m *model) deadLogServers() []cluster.NodeID {
 }
 
 // oldDiskActions returns the actions that bring back the disks of the nodeset members that cannot
-// simply be started: those that were removed, disabled or renamed, or that started without their data.
+// simply be started: those that are absent, disabled or renamed, or that started without their data.
 func (m *model) oldDiskActions() actions.List {
-	var removed, emptied, disabled []cluster.NodeID
+	var absent, emptied, disabled []cluster.NodeID
 	var renames actions.List
 	for _, id := range m.missingMembers() {
 		switch node := m.nodes().Get(id); {
-		case m.nodes().Class(id).MayBeRemoved():
-			removed = append(removed, id)
+		case m.isAbsent(id):
+			absent = append(absent, id)
 		case node == nil:
 		case node.StorageState.HasLostData():
 			emptied = append(emptied, id)
@@ -179,7 +190,7 @@ func (m *model) oldDiskActions() actions.List {
 	return slices.Concat(renames,
 		actions.RestoreOldDisk.UnlessEmpty(message.Nodes(emptied...)),
 		actions.EnableLogServerReads.UnlessEmpty(message.Nodes(disabled...)),
-		actions.StartRemovedNode.UnlessEmpty(message.Nodes(removed...)))
+		actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...)))
 }
 
 // oldNamesAreFree requires that no server on the volume of a removed node has registered under a new

@@ -168,7 +168,7 @@ func simulatePlan(t rapid.TB, s *evidence.Capture, assumedDown ...cluster.NodeID
 			isConclusive = false
 		case step.Action == actions.CheckAgain: // the next report repairs what the assumed failures did not cause
 			before := health.Assess(s)
-			hasOtherFaults := before.Service == health.Outage || before.Has(health.UnknownMembers) || before.Has(health.UnderReplicated)
+			hasOtherFaults := before.Service == health.Outage || before.Has(health.UnderReplicated)
 			if len(assumedDown) > 0 && hasOtherFaults {
 				isConclusive = false
 			}

@@ -482,6 +482,14 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	r.done = append(r.done, doneStep{&placedStep{Step: step}, action.Action, before, prerequisites, action.follows})
 }
 
+// applyProcedure adds one step for each action of a fixed procedure, in its order. None is merged with
+// another action, or left out. follows is as in a queuedAction.
+func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
+	for _, action := range procedure {
+		r.apply(queuedAction{Action: action, goals: goals, follows: follows}, nil)
+	}
+}
+
 // complete adds the steps that directly follow the last one, which carried out action. If that step
 // has emptied servers, it also queues the trim of every log that names them.
 func (r *run) complete(action queuedAction, depth int) {
@@ -490,6 +498,9 @@ func (r *run) complete(action queuedAction, depth int) {
 	if emptied := excluding(r.model.mayStartEmpty, step.before.mayStartEmpty); r.model.mayHoldRecords(emptied...) {
 		logs := r.model.segmentsOn(emptied).Logs()
 		r.enqueue(retire.TrimAction(r.model.snapshot().Snapshot, logs...), action.goals, last)
+	}
+	if procedure := definitionOf(action.Kind).procedure; procedure != nil {
+		r.applyProcedure(procedure(&step.before, action.Args), action.goals, last)
 	}
 	then := definitionOf(action.Kind).then
 	if then == nil {

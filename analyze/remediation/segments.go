@@ -18,7 +18,7 @@ import (
 // This file has the preconditions for sealing and trimming segments that have lost members.
 
 // trimHasWriteQuorums requires a write quorum in each segment of Args.Logs, or else all members that
-// can still return. A segment that lacks only absent members is left to RestartAndTrim.
+// can still return. A segment that lacks only absent members is left to ifTrimFails.
 var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
 	func(m *model) []health.LogPlacement { return m.status.SegmentsWithoutWriteQuorum() },
 	func(m *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
@@ -27,28 +27,6 @@ var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, bec
 		}
 		return s.HasWriteQuorum(segment.Placement) == sim.No && slices.ContainsFunc(segment.Placement.Nodeset, canReturn)
 	})
-
-// restartIfTrimFails returns the action that follows the trim of Args.Logs if one of their segments
-// has no write quorum, and otherwise nil.
-func restartIfTrimFails(m *model, args message.Args) actions.List {
-	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
-		hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(segment.Placement) }
-		if includes(args.Logs, []cluster.LogID{segment.Log}) && m.logScenarios().Worst(hasQuorum) == sim.No {
-			return actions.List{actions.RestartAndTrim.For(args)}
-		}
-	}
-	return nil
-}
-
-// waitsForEndOfOutage leaves an action that cannot end an outage to a later report.
-func waitsForEndOfOutage(m *model, _ message.Args) bool { return m.hasOutage() }
-
-// logsSurviveRestarts requires that every open segment can be sealed, because the restart of its
-// sequencer ends it.
-var logsSurviveRestarts = &precondition{
-	holds:    func(m *model, _ message.Args) sim.Tristate { return logsCanBeSealed.holds(m, message.Args{}) },
-	obstacle: says("If the trim keeps failing, do not restart the nodes: a log that cannot be sealed would stop."),
-}
 
 const sealObstacle = "{Log names} must not be reconfigured, because too few members are left to seal the open segment."
 
@@ -150,13 +128,6 @@ func quorumPrecondition(
 	return p
 }
 
-// captureIsFull requires a capture of the running cluster, for a step that the metadata cannot justify.
-var captureIsFull = &precondition{
-	holds:     func(m *model, _ message.Args) sim.Tristate { return yesIf(isFullCapture(m.status)) },
-	establish: byAction(actions.CheckFullCapture),
-	obstacle:  says("The repair needs a full capture."),
-}
-
 // isFullCapture reports whether the input has the state of the replicas, or a capture tried to get it.
 func isFullCapture(status *health.Status) bool {
 	s := status.Evidence().Capture
@@ -192,14 +163,14 @@ func (p precondition) forAllLogs() *precondition {
 }
 
 // snapshotsCanCoverLogs requires that the partitions of Args.Logs can get past the records that only
-// removed nodes had. Measured with Restate 1.8.1: otherwise no snapshot succeeds, however often it is tried.
-var snapshotsCanCoverLogs = logsPrecondition("{Log names} cannot be trimmed, because no replica gets past the records of the removed nodes.",
+// absent nodes had. Measured with Restate 1.8.1: otherwise no snapshot succeeds, however often it is tried.
+var snapshotsCanCoverLogs = logsPrecondition("{Log names} cannot be trimmed, because no replica gets past the records of the absent nodes.",
 	func(m *model) []cluster.LogID {
 		if len(m.repaired) > 0 {
 			return nil // a node that is back may have the records, or a replica
 		}
 		e := m.status.Evidence()
-		return m.logsWhere(func(p *durability.Partition) bool { return waitsForRemovedNodes(e, p) })
+		return m.logsWhere(func(p *durability.Partition) bool { return waitsForAbsentNodes(e, p) })
 	})
 
 // onlyMembersHaveRecords requires that no sealed segment of Args.Logs has an emptied server as its only
@@ -229,7 +200,7 @@ func (m *model) logsWhere(match func(*durability.Partition) bool) (ids []cluster
 }
 
 // OwnDiskActions returns the actions that come first if a snapshot and a trim may not be enough to
-// repair the removal of nodes, because a segment has no write quorum or no copy of some records without
+// repair the absence of nodes, because a segment has no write quorum or no copy of some records without
 // them. The nodes start from their old disks. If those are gone, the repair depends on a full capture.
 func OwnDiskActions(status *health.Status) actions.List {
 	e := status.Evidence()
@@ -243,27 +214,27 @@ func OwnDiskActions(status *health.Status) actions.List {
 	for _, p := range e.Durability.Partitions() {
 		members = append(members, soleHolders(e, p)...)
 	}
-	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(removedAmong(e, sortedUnique(members))...))
+	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(absentAmong(e, sortedUnique(members))...))
 	if (len(list) > 0 || status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost)) && !isFullCapture(status) {
 		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
 	}
 	return list
 }
 
-// formerDisks returns the nodeset members that were removed, or whose ids other servers took, unless
+// formerDisks returns the nodeset members that are absent, or whose ids other servers took, unless
 // the plan has already asked whether their disks exist.
 func (m *model) formerDisks() []cluster.NodeID {
 	ids := filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
-		return m.nodes().Class(id).MayBeRemoved() || m.hasTakenID(id)
+		return m.nodes().Class(id).IsAbsent() || m.hasTakenID(id)
 	})
 	return excluding(ids, m.disksInQuestion)
 }
 
-// soleHolders returns, with repeats, the removed nodes without which p may be unable to read a record.
+// soleHolders returns, with repeats, the absent nodes without which p may be unable to read a record.
 // An active replica has all records of the sealed segments.
 func soleHolders(e *sim.ClusterEvidence, p *durability.Partition) (ids []cluster.NodeID) {
 	if len(e.Capture.Live.ProcessorsOf(p.ID)) > 0 && e.PartitionState(p.ID).IsStranded() {
-		if absent := e.PartitionState(p.ID).Stranded[0].Absent; len(removedAmong(e, absent)) == len(absent) {
+		if absent := e.PartitionState(p.ID).Stranded[0].Absent; len(absentAmong(e, absent)) == len(absent) {
 			ids = slices.Clone(absent)
 		}
 	}
@@ -277,15 +248,15 @@ func soleHolders(e *sim.ClusterEvidence, p *durability.Partition) (ids []cluster
 		segment := &p.Log.Segments[i]
 		if lostEnough(*segment) && (p.Log.IsOpen(i) || !hasActiveReplica(e, p)) &&
 			durability.MayHaveNoCopy(segment, e.Durability.Members(segment)) {
-			ids = append(ids, removedAmong(e, segment.Placement.Nodeset)...)
+			ids = append(ids, absentAmong(e, segment.Placement.Nodeset)...)
 		}
 	}
 	return ids
 }
 
-// waitsForRemovedNodes reports whether p has replicas, none of which has caught up with a log whose
-// records may be only on removed nodes.
-func waitsForRemovedNodes(e *sim.ClusterEvidence, p *durability.Partition) bool {
+// waitsForAbsentNodes reports whether p has replicas, none of which has caught up with a log whose
+// records may be only on absent nodes.
+func waitsForAbsentNodes(e *sim.ClusterEvidence, p *durability.Partition) bool {
 	return len(e.Capture.Live.ProcessorsOf(p.ID)) > 0 && !hasActiveReplica(e, p) && len(soleHolders(e, p)) > 0
 }
 
@@ -293,8 +264,8 @@ func hasActiveReplica(e *sim.ClusterEvidence, p *durability.Partition) bool {
 	return slices.ContainsFunc(e.Capture.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool { return p.IsActiveOn(r.Node.ID) })
 }
 
-func removedAmong(e *sim.ClusterEvidence, ids []cluster.NodeID) []cluster.NodeID {
-	return filter(ids, func(id cluster.NodeID) bool { return e.EffectiveNodes.Class(id).MayBeRemoved() })
+func absentAmong(e *sim.ClusterEvidence, ids []cluster.NodeID) []cluster.NodeID {
+	return filter(ids, func(id cluster.NodeID) bool { return e.EffectiveNodes.Class(id).IsAbsent() })
 }
 
 // takenIDsAreUnreferenced requires that no segment means an earlier log server with the id of one of

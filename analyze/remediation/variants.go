@@ -177,12 +177,6 @@ func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Me
 	return nil
 }
 
-// formatNodeNumbers returns the values for force-node-id: "4", or "4 and 5 respectively".
-func formatNodeNumbers(ids []cluster.NodeID) string {
-	numbers := lists.Map(ids, func(id cluster.NodeID) uint32 { return uint32(id) })
-	return wording.JoinAnd(numbers) + wording.If(len(ids) > 1, " respectively")
-}
-
 // varyMetadataRole covers the voters that cannot register their roles without a quorum, and the
 // migrated store that metadata cannot rule out.
 func varyMetadataRole(a *definition, m *model, _ *message.Args) message.Message {
@@ -202,7 +196,7 @@ func varyMetadataRole(a *definition, m *model, _ *message.Args) message.Message 
 func warnOfMissingCopies(a *definition, m *model, args *message.Args) message.Message {
 	if former := m.formerDisks(); len(former) > 0 {
 		a.warning, args.Nodes = "Until the logs are trimmed, keep any old disk of {nodes}, and remove no log server.", former
-	} else if len(m.status.NodesWith(health.UnderReplicated, health.UnknownMembers, health.PossiblyWiped)) > 0 ||
+	} else if len(m.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)) > 0 ||
 		slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
 		a.warning = "Until the logs are trimmed, remove no log server."
 	}
@@ -214,14 +208,14 @@ func varyTrim(a *definition, m *model, args *message.Args) message.Message {
 	if hasLogs(args) && len(args.Logs) < m.snapshot().Logs.Len() {
 		a.do = "Create snapshots and trim {log names}."
 	}
-	mayFail := restartIfTrimFails(m, *args) != nil
+	mayFail := len(m.blockedSegments(args.Logs)) > 0
 	// A report does not show all segments that an emptied server lacks, and a drain has no finding.
 	stores := &m.status.Evidence().Durability.LogStores
 	hasNoFinding := len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 	warnOfMissingCopies(a, m, args)
 	switch {
 	case mayFail:
-		return message.New("Try up to three times, with traffic, until the finding is gone from a new report.")
+		return message.New("Run this twice, with traffic. The trim may fail, because old segments have no write quorum.")
 	case hasNoFinding:
 		return message.New("Repeat, with traffic, until `restatectl logs describe --all` no longer lists the old segments.")
 	}
@@ -245,13 +239,10 @@ func varyCheckAgain(a *definition, m *model, args *message.Args) message.Message
 	return message.New("If the same steps come back although you have done them, ask Restate's developers.")
 }
 
-// varyStartRemovedNode fills in the ids, and spares the step if a simple start may be enough.
-func varyStartRemovedNode(a *definition, m *model, args *message.Args) message.Message {
-	args.Text = formatNodeNumbers(args.Nodes)
-	if started := excluding(m.repaired, m.restoredDisks); len(started) > 0 {
-		args.OtherNodes = started
-		a.do = "Only if {other nodes} did not come back: start " + fromOldDiskInstruction
-	}
+// varyNodeNumbers fills in the values for force-node-id: "4", or "4 and 5 respectively".
+func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Message {
+	numbers := lists.Map(args.Nodes, func(id cluster.NodeID) uint32 { return uint32(id) })
+	args.Text = wording.JoinAnd(numbers) + wording.If(len(numbers) > 1, " respectively")
 	return nil
 }
 

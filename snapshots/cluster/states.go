@@ -20,7 +20,7 @@ const (
 	// treats it as a disabled node: it silently drops out of every nodeset.
 	Removed
 	// Unknown is the class of an id that has no entry in the nodes configuration, because the node
-	// joined after the capture or never existed. Restate treats it as a provisioning node without a
+	// joined after the capture or was erased. Restate treats it as a provisioning node without a
 	// location: it stays in the nodeset, but accepts no writes and never responds.
 	Unknown
 	// Unlisted is the class of an id that a list of the registered nodes lacks. Such a list, as in the

@@ -107,7 +107,8 @@ func (r *replay) checked(step *actions.Step, check actions.Check) bool {
 
 // trimFallbacks are the actions that say what to do if a trim fails.
 var trimFallbacks = []actions.Kind{
-	actions.RestartAndTrim, actions.CheckFullCapture, actions.CaptureAgain, actions.NoKnownRepair,
+	actions.SnapshotForStandIn, actions.AcceptReference,
+	actions.CheckFullCapture, actions.CaptureAgain, actions.NoKnownRepair,
 }
 
 // objections returns the reasons why step cannot succeed, or does harm of which it does not warn.

@@ -1,0 +1,196 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file has the cold start: the fixed procedure that brings back an absent node whose disk an open
+// segment needs. Plain starts lose acknowledged writes in two ways (Restate 1.7.12 and 1.8.1). A member
+// that missed records can seal the segment short, because removed members do not count for a seal.
+// And an absent id returns at generation 1, so it can become the sequencer of its old segment again,
+// and begin it anew. Workers set off both, so none runs until all disks are back.
+
+// coldStart returns the procedure. absent are the ids that return, down the registered nodes that do
+// not run, and sequencers the generations that must be passed.
+func coldStart(absent, down []cluster.NodeID, sequencers []cluster.GenerationalNodeID) actions.List {
+	toPass := message.Args{Generations: sequencers}
+	for _, sequencer := range sequencers {
+		toPass.Nodes = append(toPass.Nodes, sequencer.ID)
+	}
+	return slices.Concat(
+		actions.List{
+			{Kind: actions.StopCluster},
+			actions.BackUpCluster.For(message.Nodes(absent...)),
+			actions.StartWithoutWorkers.For(message.Args{Nodes: absent, OtherNodes: down}),
+		},
+		actions.PassGeneration.UnlessEmpty(toPass),
+		actionsOf(actions.RestoreWorkerRole),
+	)
+}
+
+// planColdStart adds the cold start, as the only way in which the branch brings back the disks of
+// owners. If it is not safe, the branch gets one step that says why.
+func (r *run) planColdStart(owners []cluster.NodeID, goals []int) {
+	absent, down := split(owners, r.model.isAbsent)
+	attempt := r.clone()
+	if obstacle := attempt.prepareColdStart(down, goals); obstacle != nil {
+		refusal := message.Nodes(absent...).Format("No safe way is known to bring back {nodes}.").Append(obstacle)
+		warning := message.New("Start no node and reconfigure no log: either can lose acknowledged writes.")
+		r.applyProcedure(actions.List{{Kind: actions.NoKnownRepair, Do: refusal, Warning: warning}}, goals, -1)
+		return
+	}
+	*r = *attempt
+	r.applyProcedure(coldStart(absent, down, r.model.sequencersToPass(absent)), goals, -1)
+}
+
+// prepareColdStart adds the changes of the nodes configuration without which a node could not start
+// from its old disk. It returns nil, or a sentence that rules out the cold start.
+func (r *run) prepareColdStart(down []cluster.NodeID, goals []int) (obstacle message.Message) {
+	m := &r.model
+	outOfService := filter(down, func(id cluster.NodeID) bool { return m.nodes().Member(id).State.IsOutOfService() })
+	changes := slices.Concat(
+		actions.ReleaseNodeName.UnlessEmpty(message.Nodes(m.nodesOnRetainedVolumes()...)),
+		actions.MarkDisksReadable.UnlessEmpty(message.Nodes(outOfService...)))
+	isUrgent := func(action actions.Action) bool { return mayPrecedeColdStart(&action) }
+	switch {
+	case len(m.deadEnds) > 0, slices.ContainsFunc(m.restartHazards(nil), isUrgent):
+		return message.New("All nodes would have to restart, which is not safe until the metadata is repaired.")
+	case snapshotsMatchLogs.holds(m, message.Args{}) == sim.No:
+		return snapshotsMatchLogs.obstacle(m, message.Args{})
+	case len(changes) > 0 && metadataIsWritable.holds(m, message.Args{}) == sim.No:
+		return message.New("The nodes configuration would have to change first, and the metadata store has no quorum.")
+	}
+	for _, change := range changes {
+		if unrepaired := r.place(queuedAction{Action: change, goals: goals, follows: -1}, 0); unrepaired != nil {
+			return unrepaired.Do
+		}
+	}
+	return nil
+}
+
+// mayPrecedeColdStart reports whether the action keeps its place in a plan that needs a cold start. It
+// must not start or reconnect a log server or a worker, or cause a seal.
+func mayPrecedeColdStart(action *actions.Action) bool {
+	a := definitionOf(action.Kind)
+	switch a.kind {
+	case actions.RecaptureNodes, actions.RestoreMetadataStore, actions.ProbeOtherServers:
+		return true
+	case actions.NoKnownRepair:
+		return action.Risk == actions.RiskRestart
+	}
+	return a.phase == phasePreserve || a.isIndependent || a.isExclusive
+}
+
+// needsColdStart reports whether an open segment of the capture needs the disk of an absent member.
+func (m *model) needsColdStart() bool {
+	if m.isColdStartNeeded == nil {
+		m.isColdStartNeeded = new(m.isAssessed() && slices.ContainsFunc(allLogs(m.snapshot()), m.needsAbsentDisk))
+	}
+	return *m.isColdStartNeeded
+}
+
+// needsAbsentDisk reports whether the open segment of a log has an absent member, and cannot be sealed
+// safely without it. A seal is safe if it succeeds, and the members that take no part in it cannot have
+// been the write quorum of a record.
+func (m *model) needsAbsentDisk(log cluster.LogID) bool {
+	e := m.status.Evidence()
+	tail := e.TailSegment(log)
+	placement := tail.Placement
+	if placement == nil || placement.MemberCounts.Lost == 0 || placement.MemberCounts.Undetermined > 0 {
+		return false
+	}
+	if placement.Replication.Copies() == 0 || !slices.ContainsFunc(placement.Nodeset, m.isAbsentMember) {
+		return false
+	}
+	// While its sequencer takes writes, it knows the tail, and members that are down can simply start.
+	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
+	isTailKnown := m.status.IsUp(tail.Sequencer.ID) && !e.IsSequencerGone(log) &&
+		m.status.Scenarios.Worst(isWritable) == sim.Yes
+	missing := filter(e.Durability.Members(tail), func(member cluster.Member) bool {
+		isAway := m.status.IsUnresponsive(member.Node) || m.status.IsImpaired(member.Node)
+		isMissed := isAway && !isTailKnown
+		return member.IsLost() || isMissed
+	})
+	if cluster.MayBeWriteQuorum(missing, placement.Replication) {
+		return true
+	}
+	canSeal := func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log).Reconfigure }
+	return !isTailKnown && m.status.Scenarios.Worst(canSeal) != sim.Yes
+}
+
+func (m *model) isAbsent(id cluster.NodeID) bool { return m.nodes().Class(id).IsAbsent() }
+
+// isAbsentMember reports whether id is absent, and a member of a segment with records.
+func (m *model) isAbsentMember(id cluster.NodeID) bool {
+	return m.isAbsent(id) && has(m.missingMembers(), id)
+}
+
+// sequencersToPass returns, by ascending node, the highest sequencer of an open segment that a later
+// start of its node could repeat. That applies to the returning ids, which must be in ascending order,
+// and to registered nodes whose generations an older nodes configuration has set back.
+func (m *model) sequencersToPass(returning []cluster.NodeID) (sequencers []cluster.GenerationalNodeID) {
+	highest := make(map[cluster.NodeID]uint32)
+	for _, log := range allLogs(m.snapshot()) {
+		sequencer := m.status.Evidence().TailSegment(log).Sequencer
+		node := m.status.Evidence().Node(sequencer.ID)
+		isSetBack := node != nil && node.Generation.Generation < sequencer.Generation
+		if isSetBack || has(returning, sequencer.ID) {
+			highest[sequencer.ID] = max(highest[sequencer.ID], sequencer.Generation)
+		}
+	}
+	for id, generation := range lists.SortedEntries(highest) {
+		sequencers = append(sequencers, cluster.GenerationalNodeID{ID: id, Generation: generation})
+	}
+	return sequencers
+}
+
+// idsAreNoSequencers requires that no open segment names one of the absent Args.Nodes as its sequencer,
+// so that they can return while workers run.
+var idsAreNoSequencers = &precondition{
+	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.logsSequencedBy(args.Nodes)) == 0) },
+	establish: func(m *model, args message.Args) actions.List {
+		return actions.MoveLogWrites.UnlessEmpty(message.Logs(m.logsSequencedBy(args.Nodes)...))
+	},
+	obstacle: says("{nodes} must not start while an open segment names {it|one of them} as its sequencer."),
+}
+
+func (m *model) logsSequencedBy(ids []cluster.NodeID) []cluster.LogID {
+	return m.logsWithOpenSegment(func(open *snapshots.Segment) bool { return has(ids, open.Sequencer.ID) })
+}
+
+// logsWithOpenSegment returns, in ascending order, the logs that no step has moved, and that end with a
+// replicated segment for which match is true.
+func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []cluster.LogID {
+	return filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
+		tail := m.status.Evidence().TailSegment(id)
+		return tail.Placement != nil && !has(m.movedLogs, id) && match(tail)
+	})
+}
+
+// varyStartWithoutWorkers fills in the ids, and names the nodes that were down or impaired.
+func varyStartWithoutWorkers(a *definition, m *model, args *message.Args) (addition message.Message) {
+	varyNodeNumbers(a, m, args)
+	if hasOtherNodes(args) {
+		addition = message.Nodes(args.OtherNodes...).Format(
+			"Start {nodes} last, with {its|their} own data and node-name, unless the metadata quorum needs {it|them}.")
+	}
+	if impaired := excluding(m.status.Impaired, m.nodesOnRetainedVolumes()); len(impaired) > 0 {
+		addition = addition.Append(message.Nodes(impaired...).Format(
+			"Before any node starts, repair the reported {fault|faults} of {nodes}."))
+	}
+	return addition
+}
+
+// varyGenerations lists all generations, because the operator must not miss one.
+func varyGenerations(_ *definition, _ *model, args *message.Args) message.Message {
+	args.Text = wording.Join(args.Generations, ", ")
+	return nil
+}
