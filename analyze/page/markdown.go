@@ -54,12 +54,7 @@ func markdownBlock(b *Block) (lines []string) {
 			if heading := actions.Heading(b.Steps, i); heading != "" {
 				lines = append(lines, "", markdownInline(Join(Bold.Span(heading)), "**"), "")
 			}
-			label := b.LabelOf(i)
-			if parts.Precondition != "" {
-				parts.Precondition = wording.JoinNonEmpty(" ", label, parts.Precondition)
-				label = "Then:"
-			}
-			parts.Do = wording.JoinNonEmpty(" ", label, wording.Capitalize(parts.Do))
+			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), wording.Capitalize(parts.Do))
 			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
 		}
 		return lines
@@ -112,7 +107,7 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 }
 
 // markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
-// for each part. The warning precedes the command.
+// for each part. The precondition and the warning precede the command.
 func markdownStep(mark string, step actions.StepText) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
@@ -126,10 +121,9 @@ func markdownStep(mark string, step actions.StepText) (lines []string) {
 			mark = strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Precondition, escapeMarkdown(step.Precondition))
-	add(step.PreconditionCommand, "Run:")
-	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
 	add(step.Do, escapeMarkdown(step.Do))
+	add(step.Precondition, "**First:** "+escapeMarkdown(step.Precondition))
+	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
 	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
 	add(step.Command, "Run:")
 	add(step.Command, fencedCodeBlock(step.Command)...)

@@ -159,7 +159,7 @@ func (s *terminalWriter) writeStatusRows(list []StatusRow) {
 const StepLabelWidth = len("Warning: ")
 
 // writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
-// The warning precedes the command, which is never wrapped.
+// The precondition and the warning precede the command, which is never wrapped.
 func (s *terminalWriter) writeStep(prefix, instructionLabel string, step actions.StepText) {
 	// nextLine returns the start of the next line. Only the first line has the step's number.
 	nextLine := func(style Style, label string) string {
@@ -167,15 +167,14 @@ func (s *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 		prefix = blankPrefix(prefix)
 		return start
 	}
-	if step.Precondition != "" {
-		s.writeWrapped(nextLine(Plain, instructionLabel), step.Precondition)
-		instructionLabel = "Then:"
-	}
-	if step.PreconditionCommand != "" {
-		s.writeLine(nextLine(Plain, "Run:") + s.Palette.paint(Bold, step.PreconditionCommand))
-	}
 	if step.Do != "" {
 		s.writeWrapped(nextLine(Plain, instructionLabel), wording.Capitalize(step.Do))
+	}
+	if step.Precondition != "" {
+		s.writeWrapped(nextLine(Amber, "First:"), step.Precondition)
+	}
+	if step.PreconditionCommand != "" {
+		s.writeLine(prefix + PadRight("", StepLabelWidth) + s.Palette.paint(Bold, step.PreconditionCommand))
 	}
 	if step.Warning != "" {
 		s.writeWrapped(nextLine(Red, "Warning:"), step.Warning)

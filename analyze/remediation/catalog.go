@@ -15,8 +15,8 @@ const (
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
 // fail, so the operator has to read their output.
 const (
-	verifyReconfigured   = "It prints no ERROR. It exits with 0 even if it fails."
-	verifySnapshotted    = `It prints "Snapshot created" for each partition. It exits with 0 even if it fails.`
+	verifyReconfigured   = "The output has no ERROR. The command exits with 0 even if it fails."
+	verifySnapshotted    = `Look for "Snapshot created" for each partition. The command exits with 0 even if it fails.`
 	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
 )
@@ -989,7 +989,7 @@ var catalog = []definition{
 	{
 		kind: actions.RepeatRequest, phase: phaseReopenLogs, isPassive: true,
 		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
-		verification: "It prints no error and no \"partial results\".",
+		verification: "The output has no error and no \"partial results\".",
 	},
 	// CheckFullCapture applies when the metadata alone does not show which repair is safe.
 	{

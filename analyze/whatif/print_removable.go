@@ -134,9 +134,9 @@ func addNodeRemoval(p *page.Page, n *NodeRemoval, joint bool) {
 	if p.ShowAll || n.Class != cluster.Registered && n.Verdict != RemovedTooEarly {
 		p.AddIndented(2, strings.Join(facts, " · "))
 	}
-	blockersTitle, stepsTitle := "Blockers:", "Steps to remove the node"
+	blockersTitle := "Blockers:"
 	if n.Verdict == RemovedTooEarly {
-		blockersTitle, stepsTitle = "Remaining references:", "Remediation"
+		blockersTitle = "Remaining references:"
 	}
 	addBlockers(p, blockersTitle, n.Blockers)
 	// that restatectl refuses a blocked node too is no news, and an absent node needs no removal
@@ -148,7 +148,7 @@ func addNodeRemoval(p *page.Page, n *NodeRemoval, joint bool) {
 	}
 	if !joint {
 		addRemovalWarning(p, n.RemainingRisk)
-		p.AddStepsSection(stepsTitle, n.Steps)
+		p.AddStepsSection("Remediation", n.Steps)
 	}
 }
 
@@ -185,7 +185,7 @@ func addJointRemoval(p *page.Page, t *JointRemoval) {
 	p.AddSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict)
 	addBlockers(p, "Blockers:", t.Blockers)
 	addRemovalWarning(p, t.RemainingRisk)
-	p.AddStepsSection("Steps to remove the nodes", t.Steps)
+	p.AddStepsSection("Remediation", t.Steps)
 }
 
 // describeRestatectlOutcome returns the predicted outcome of "restatectl nodes remove" as a short

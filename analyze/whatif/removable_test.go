@@ -245,7 +245,8 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 		t.Errorf("got %+v", removal)
 	}
 	want := []string{
-		"# Check that all nodes are up. If not, stop here and check a full capture.", "restatectl status", "# Then: Stop N4.",
+		"# Stop N4.",
+		"# First: Check that all nodes are up. If not, stop here and check a full capture.", "restatectl status",
 		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.", "restatectl nodes remove --nodes N4"}
 	if !slices.Equal(stepLines(removal), want) {
 		t.Errorf("got %q", stepLines(removal))
