@@ -361,6 +361,7 @@ var catalog = []definition{
 			"Then ask Restate's developers whether foreign records have reached the logs: no tested repair is known for that.",
 		warning: "Keep all disks and snapshots. Create no snapshot and trim no log: either would make foreign data permanent.",
 
+		requires: requires(livenessIsKnown), effect: leavesOutcomeOpen, takesDown: stopsNodesTogether,
 		isExclusive: true,
 	},
 	// KeepOneCluster applies when servers that were meant to form one cluster may have provisioned
@@ -517,7 +518,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: sealPreconditions, effect: movesLogs,
+		vary: varyReconfigure, requires: sealPreconditions, effect: movesLogs,
 	},
 	// UnfreezeLeadership applies to Args.Partitions, whose leader election is frozen.
 	{
@@ -669,7 +670,7 @@ var catalog = []definition{
 	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
 	{
 		kind: actions.RestoreOldDisk, phase: phaseUseOldDisks,
-		do:      "Reattach the {disk|disks} of {nodes}, run the command below, and start the {node|nodes}.",
+		do:      "Reattach the {disk|disks} of {nodes}, make {it|them} read-write, and then start the {node|nodes}.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    actions.RiskCommand,
@@ -680,7 +681,7 @@ var catalog = []definition{
 	// intact.
 	{
 		kind: actions.EnableLogServerReads, phase: phaseUseOldDisks,
-		do: "Run the command below, then start {nodes} with {its|their} existing data {directory|directories}. " +
+		do: "Make {nodes} read-only, then start {it|them} with {its|their} existing data {directory|directories}. " +
 			"Keep the {node|nodes} until the logs are trimmed.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
@@ -895,7 +896,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: sealPreconditions, effect: movesLogs,
+		vary: varyReconfigure, requires: sealPreconditions, effect: movesLogs,
 	},
 
 	// CopyDataDirs applies when the nodes that are down may fail to start.
@@ -921,6 +922,13 @@ var catalog = []definition{
 		do:      "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. This command prints the steps.",
 		command: removableCommand,
 	},
+	// RemoveOutdatedNode applies to Args.Nodes, which are down and unneeded: see isTooOldToReturn.
+	{
+		kind: actions.RemoveOutdatedNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
+		do: "Remove {nodes}: nothing depends on {it|them}, and {its|their} release is too old to rejoin this cluster. " +
+			"This command prints the steps.",
+		command: removableCommand,
+	},
 	// RemoveDisabledNode applies to Args.Nodes, which are down and cannot start because their log
 	// servers are disabled.
 	{
@@ -932,7 +940,7 @@ var catalog = []definition{
 	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
 	{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
-		do:             "Run the command below, then start {nodes} with the same node-name and an empty data directory.",
+		do:             "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty data directory.",
 		command:        allowEmptyDiskCommand,
 		warning:        "Only if the old disk is permanently lost. A record is then lost too, unless a running node has a copy.",
 		verifiesAtPeer: true,
@@ -982,7 +990,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: sealPreconditions, effect: movesLogs,
+		vary: varyReconfigure, requires: sealPreconditions, effect: movesLogs,
 	},
 	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown. It precedes
 	// the drains and trims, which the missing evidence might forbid.
@@ -1122,7 +1130,7 @@ var catalog = []definition{
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
 		vary: varyReplicateLogs, requires: requires(metadataIsWritable, localLogsAreInPlace, writableLogsCanBeSealed),
-		effect: matchesLogServers, isSingular: true,
+		effect: setsLogReplication, isSingular: true,
 	},
 	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
 	{
@@ -1131,7 +1139,7 @@ var catalog = []definition{
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: "`restatectl logs list` soon shows the new replication for each log.",
 
-		requires: requires(metadataIsWritable, writableLogsCanBeSealed, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
+		requires: requires(metadataIsWritable, logsCanBeSealed, logServersSuffice, workersSuffice, partitionsCanBeRebuilt),
 		effect:   effects(changesLogReplication, matchesWorkers), isSingular: true,
 	},
 	// RaisePartitionReplication sets the partition replication to Args.Replication.
@@ -1244,7 +1252,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		vary:     instructionIf(hasLogs, "Give {log names} a new segment."),
+		vary:     varyMoveLogWrites,
 		requires: sealPreconditions, effect: movesLogs, isDone: areLogsMoved, isPerLog: true,
 	},
 
@@ -1390,7 +1398,7 @@ var catalog = []definition{
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 
-		requires: sealPreconditions, effect: movesLogs,
+		vary: varyReconfigure, requires: sealPreconditions, effect: movesLogs,
 	},
 
 	// AwaitActiveReplicas applies to Args.Partitions, whose new replicas have not caught up.

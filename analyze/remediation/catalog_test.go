@@ -73,10 +73,10 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
 	exempt := []actions.Kind{actions.ConfigurePeerAddresses, actions.JoinCluster,
 		actions.KeepOneCluster, actions.StopUnjoinedServer,
-		actions.AddMetadataAddresses, actions.StopForeignNodes, actions.StartRemovedNode}
+		actions.AddMetadataAddresses, actions.StartRemovedNode}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
-		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && want != (a.takesDown != 0) {
+		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && !a.isFixed && want != (a.takesDown != 0) {
 			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.kind, a.takesDown, a.do)
 		}
 	}
@@ -87,6 +87,9 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|nodes remove|reconfigure|unfreeze|unpin|compact)`)
 	for _, a := range catalog {
+		if a.isFixed { // a fixed procedure is checked as a whole
+			continue
+		}
 		if (a.takesDown != 0 || changes.MatchString(string(a.command))) && (len(a.requires) == 0 || a.effect == nil) {
 			t.Errorf("action %s has %d preconditions, and an effect: %t", a.kind, len(a.requires), a.effect != nil)
 		}

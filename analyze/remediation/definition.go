@@ -112,10 +112,11 @@ type definition struct {
 type downtimeKind int
 
 const (
-	restartsNodes downtimeKind = iota + 1 // Args.Nodes, or any node if that is empty, one at a time
-	stopsNodes                            // Args.Nodes, permanently
-	stopsWorkers                          // all workers at the same time
-	stopsCluster                          // all nodes at the same time
+	restartsNodes      downtimeKind = iota + 1 // Args.Nodes, or any node if that is empty, one at a time
+	stopsNodes                                 // Args.Nodes, permanently
+	stopsNodesTogether                         // Args.Nodes at the same time
+	stopsWorkers                               // all workers at the same time
+	stopsCluster                               // all nodes at the same time
 )
 
 // A restartScope identifies the nodes that must not restart until a step is done. An action with
@@ -230,6 +231,8 @@ func (a *definition) downtime(m *model, nodes []cluster.NodeID) actions.Downtime
 		return restartOf(nodes...)
 	case stopsNodes:
 		return actions.Downtime{Nodes: nodes, Permanent: true}
+	case stopsNodesTogether:
+		return actions.Downtime{Nodes: nodes, Permanent: true, Together: true}
 	case stopsCluster:
 		return actions.Downtime{AnyNode: true, Permanent: true, Together: true}
 	case stopsWorkers:

@@ -15,10 +15,12 @@ import (
 // result. The next report plans the rest, from facts.
 
 // canWait reports whether an action is left to the next report, because the steps so far may have
-// ended the outage.
+// ended the outage, or have stopped the workers.
 func (r *run) canWait(action *queuedAction) bool {
 	a, m := definitionOf(action.Kind), &r.model
 	switch {
+	case m.hasDone(actions.StopWorkers): // other steps would need the workers, or start them
+		return a.phase != phasePreserve && !a.isIndependent && a.kind != actions.NoKnownRepair
 	case !m.hasOutage() || r.branch == actions.DiskKept || a.isFallback:
 		return false
 	case a.kind == actions.NoKnownRepair:

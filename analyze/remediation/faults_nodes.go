@@ -173,6 +173,7 @@ func (p *triage) handleUnstartableNodes() (list actions.List) {
 		list = append(list, RenameActions(original, p.status.RenamedNode(original))...)
 	}
 	list = append(list, actions.ReplaceRetainedVolume.UnlessEmpty(message.Nodes(p.missing.onRetainedVolume...))...)
+	list = append(list, actions.RemoveOutdatedNode.UnlessEmpty(message.Nodes(p.missing.outdated...))...)
 	return append(list, actions.RemoveLeftoverNode.UnlessEmpty(message.Nodes(p.missing.leftover...))...)
 }
 
@@ -198,7 +199,7 @@ func (p *triage) startNodes() actions.List {
 		list = append(list, actions.StartNodes.UnlessEmpty(startOrder)...)
 		slices.SortFunc(list, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
 		list[0].KeepRunning = p.nodesToKeepRunning()
-		return append(list, actions.ReplaceLostNode.For(message.Nodes(startable...)))
+		return append(list, actions.ReplaceLostNode.UnlessEmpty(message.Nodes(excluding(startable, p.unneeded)...))...)
 	}
 	// startOrder.OtherNodes may be unable to join alone.
 	if sufficient := filter(startOrder.Nodes, p.endsOutageAlone); len(sufficient) > 0 {

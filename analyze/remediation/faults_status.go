@@ -109,6 +109,8 @@ type triage struct {
 	evidence *sim.ClusterEvidence
 	snapshot *evidence.Capture
 	missing  missingNodes
+	// unneeded is the result of UnneededNodes.
+	unneeded []cluster.NodeID
 }
 
 // missingNodes classifies the unresponsive nodes that the cluster depends on by their remedy.
@@ -122,6 +124,8 @@ type missingNodes struct {
 	onRetainedVolume []cluster.NodeID
 	// beingRemoved were drained by the operator, who is not going to start them again.
 	beingRemoved []cluster.NodeID
+	// outdated are among unneeded, and their release is too old for the cluster.
+	outdated []cluster.NodeID
 	// withData are all others: the union of the four lists below.
 	withData []cluster.NodeID
 	// disabled cannot start, because their log servers are disabled.
@@ -139,6 +143,7 @@ func newTriage(status *health.Status) *triage {
 	if !status.IsAssessed() {
 		return p
 	}
+	p.unneeded = UnneededNodes(status)
 	p.missing.dataLost = status.NodesWith(health.NodesLostData)
 	down := status.NodesWith(health.NodesDown)
 	p.missing.onRetainedVolume = onRetainedVolumes(status, down)
@@ -151,6 +156,10 @@ func newTriage(status *health.Status) *triage {
 		// an outage or a blocked trim may need the node back
 		if status.Service == health.Degraded && len(status.UntrimmableLogs()) == 0 && node.Lifecycle() == snapshots.Drained {
 			m.beingRemoved = append(m.beingRemoved, id)
+			continue
+		}
+		if has(p.unneeded, id) && isTooOldToReturn(status, node) {
+			m.outdated = append(m.outdated, id)
 			continue
 		}
 		m.withData = append(m.withData, id)

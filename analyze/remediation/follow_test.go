@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
@@ -124,7 +125,7 @@ func (c *toyCluster) check(t *testing.T, failures invariant.T, isFull bool) *dia
 
 // unusedDisks returns those of ids that do not work, and whose old disks exist.
 func (c *toyCluster) unusedDisks(ids []cluster.NodeID) []cluster.NodeID {
-	return slices.DeleteFunc(c.with(ids, stopped, removed, dataLoss, disabled), func(id cluster.NodeID) bool {
+	return slices.DeleteFunc(c.with(ids, stopped, removed, unknown, dataLoss, disabled), func(id cluster.NodeID) bool {
 		return c.isDiskGone[id]
 	})
 }
@@ -133,6 +134,9 @@ func (c *toyCluster) unusedDisks(ids []cluster.NodeID) []cluster.NodeID {
 func (c *toyCluster) branchOf(steps []actions.Step) []actions.Step {
 	skipped := actions.DiskKept
 	for _, step := range steps {
+		if step.Branch == actions.DiskKept && step.Action == actions.NoKnownRepair {
+			return nil
+		}
 		if step.Branch == actions.DiskKept && len(c.unusedDisks(slices.Concat(step.Args.Nodes, step.Args.OtherNodes))) > 0 {
 			skipped = actions.DiskLost
 		}
@@ -145,7 +149,7 @@ func (c *toyCluster) take(step actions.Step) (harm string) {
 	switch nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes); step.Action {
 	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited:
 		c.set(c.with(c.unusedDisks(nodes), stopped), working)
-	case actions.StartRemovedNode, actions.RestoreOldDisk, actions.EnableLogServerReads:
+	case actions.StartRemovedNode, actions.StartWithoutWorkers, actions.RestoreOldDisk, actions.EnableLogServerReads:
 		nodes = c.unusedDisks(nodes)
 		c.set(nodes, working)
 		for _, log := range c.logs {
@@ -164,6 +168,10 @@ func (c *toyCluster) take(step actions.Step) (harm string) {
 		case strings.Contains(step.Command.String(), "logs reconfigure"):
 			if len(c.with(open.nodeset, dataLoss, provisioning, stopped, unknown, takenID)) >= open.copies {
 				return fmt.Sprintf("stops log %d, which has no f-majority", id)
+			}
+			mayHaveLastCopy := len(open.lacking)+len(c.with(open.nodeset, stopped)) >= open.copies
+			if mayHaveLastCopy && len(c.unusedDisks(c.with(open.nodeset, removed, unknown))) > 0 {
+				return fmt.Sprintf("seals log %d without a disk that may have its last records", id)
 			}
 			c.logs[id] = append(log, toySegment{open.index + 1, 2, []cluster.NodeID{5, 6, 7}, nil})
 		case step.Action == actions.TrimLogs:
@@ -241,29 +249,52 @@ func TestPlan_UsesEveryDiskAndDoesNoHarm(t *testing.T) {
 	})
 }
 
-// N3 is absent, and a segment has no write quorum without it.
-func TestPlan_RestartsOnlyForSealedSegments(t *testing.T) {
+// The states are those of N1 to N3. Of the procedures, a plan must have exactly those in want.
+func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 	type nodes = []cluster.NodeID
+	type states = [3]string
+	type kinds = []actions.Kind
+	const (
+		cold    = actions.StopCluster
+		pass    = actions.PassGeneration
+		mark    = actions.MarkDisksReadable
+		plain   = actions.StartRemovedNode
+		standIn = actions.StartStandIn
+		accept  = actions.AcceptReference
+	)
+	open := []toySegment{{1, 2, nodes{1, 2, 3}, nil}}
+	wide := []toySegment{{1, 2, nodes{1, 2, 3, 4}, nil}}
 	sealed := []toySegment{{0, 3, nodes{1, 2, 3}, nil}, {1, 2, nodes{5, 6, 7}, nil}}
 	for name, test := range map[string]struct {
-		second, third string
-		log           []toySegment
-		isFull        bool
-		want          actions.Kind
+		states    states
+		log       []toySegment
+		sequencer cluster.NodeID
+		isFull    bool
+		want      kinds
 	}{
-		"removed":             {working, removed, sealed, true, actions.SnapshotForStandIn},
-		"a worker has the id": {working, takenID, sealed, true, actions.SnapshotForStandIn},
-		"two documents":       {working, removed, sealed, false, actions.CheckFullCapture},
-		"no tombstone":        {working, unknown, sealed, false, actions.CheckFullCapture},
-		"open segment":        {removed, removed, []toySegment{{1, 2, nodes{1, 2, 3}, nil}}, true, actions.NoKnownRepair},
+		"safe seal":              {states{working, working, removed}, open, 3, true, nil},
+		"two removed":            {states{working, removed, removed}, open, 3, true, kinds{cold, pass}},
+		"two erased, documents":  {states{working, unknown, unknown}, open, 3, false, kinds{cold, pass}},
+		"removed and down":       {states{working, stopped, removed}, open, 2, true, kinds{cold}},
+		"removed and disabled":   {states{working, disabled, removed}, open, 2, true, kinds{mark, cold}},
+		"down, sequencer writes": {states{working, stopped, removed}, wide, 5, true, kinds{plain}},
+		"sealed":                 {states{working, working, removed}, sealed, 5, true, kinds{plain, standIn}},
+		"sealed, open sequencer": {states{working, working, removed}, sealed, 3, true, kinds{plain, standIn}},
+		"sealed, erased":         {states{working, working, unknown}, sealed, 5, true, kinds{plain, standIn}},
+		"sealed, documents":      {states{working, working, removed}, sealed, 5, false, kinds{plain}},
+		"sealed, id taken":       {states{working, working, takenID}, sealed, 5, true, nil},
+		"sealed, member down":    {states{working, stopped, removed}, sealed, 5, true, kinds{plain}},
+		"sealed, no survivor":    {states{removed, unknown, removed}, sealed, 5, true, kinds{plain, accept}},
 	} {
-		c := toyCluster{logs: [][]toySegment{test.log}, sequencer: 3}
-		c.states = [8]string{1: working, test.second, test.third, working, working, working, working}
+		c := toyCluster{logs: [][]toySegment{test.log}, sequencer: test.sequencer}
+		c.states = [8]string{4: working, working, working, working}
+		copy(c.states[1:], test.states[:])
 		planned := actionsOf(c.check(t, t, test.isFull).Steps)
-		for _, kind := range []actions.Kind{actions.SnapshotForStandIn, actions.CheckFullCapture, actions.NoKnownRepair} {
-			if slices.Contains(planned, kind) != (kind == test.want) {
-				t.Errorf("%s: the plan is %v, want %s", name, planned, test.want)
-			}
+		isProcedure := func(kind actions.Kind) bool {
+			return slices.Contains(kinds{cold, pass, mark, plain, standIn, accept}, kind)
+		}
+		if !slices.Equal(lists.Filter(planned, isProcedure), test.want) {
+			t.Errorf("%s: the plan is %v, want %v", name, planned, test.want)
 		}
 	}
 }

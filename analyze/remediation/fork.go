@@ -19,7 +19,7 @@ import (
 func (r *run) mustForkAt(action *actions.Action) bool {
 	a, m := definitionOf(action.Kind), &r.model
 	switch {
-	case r.branch != "":
+	case r.branch != "", m.hasDone(actions.StopWorkers):
 		return false
 	case m.needsColdStart():
 		return !mayPrecedeColdStart(action)

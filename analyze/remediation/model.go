@@ -46,6 +46,8 @@ type model struct {
 	joinedMetadata []cluster.NodeID
 	// drainedWorkers are the workers that were told to give up their partitions.
 	drainedWorkers []cluster.NodeID
+	// logReplication is the default replication that a step has set, or zero.
+	logReplication cluster.Replication
 	// hasLogServers and hasWorkers are true once a step has matched the number of nodes and the
 	// replication of the logs, or of the partitions.
 	hasLogServers, hasWorkers bool
@@ -229,11 +231,20 @@ func movesLogs(m *model, args message.Args) {
 
 func matchesLogServers(m *model, _ message.Args) { m.hasLogServers, m.movedLogs = true, nil }
 
+func setsLogReplication(m *model, args message.Args) {
+	m.logReplication = args.Replication
+	matchesLogServers(m, args)
+}
+
 // changesLogReplication is the effect of a new default, Args.Replication. Measured with Restate 1.8.1:
-// the logs move to such segments by themselves within seconds.
+// the logs move to such segments by themselves within seconds, unless that is turned off.
 func changesLogReplication(m *model, args message.Args) {
 	blocked := logsCanBeSealed.blockedLogs(m, message.Args{})
-	matchesLogServers(m, args)
+	setsLogReplication(m, args)
+	isSet := func(s *evidence.Setting) bool { return s.Value == "true" }
+	if slices.ContainsFunc(m.snapshot().Live.SettingsOf("bifrost.disable-auto-improvement"), isSet) {
+		return
+	}
 	movesLogs(m, message.Logs(filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
 		placement := m.status.Evidence().TailSegment(id).Placement
 		return !has(blocked, id) && (placement == nil || placement.Replication != args.Replication)

@@ -43,7 +43,7 @@ var repairActions = []actions.Kind{
 var openEndedActions = []actions.Kind{
 	actions.ProbeNodes, actions.RestoreNetwork, actions.DiagnosePartitionStart,
 	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.StartPossiblePeers,
-	actions.StartRemovedNode,
+	actions.StartRemovedNode, actions.StartWithoutWorkers,
 	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName,
 	actions.RestoreMetadataStore, actions.CreateMissingSnapshots, actions.RestoreOldDisk, actions.LowerLogReplication,
 	actions.UnfreezeLeadership, actions.EnableLogServerReads, actions.KillInvocation,
@@ -302,7 +302,7 @@ func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
 	status := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar")))
 	for _, hasUnknownMembers := range []bool{false, true} {
 		if hasUnknownMembers {
-			status.Conditions = append(status.Conditions, health.Condition{Kind: health.UnknownMembers, Nodes: []cluster.NodeID{9}})
+			status.Conditions = append(status.Conditions, health.Condition{Kind: health.UnderReplicated, Nodes: []cluster.NodeID{9}})
 		}
 		trim := findStep(remediation.Steps(status), actions.TrimLogs)
 		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {

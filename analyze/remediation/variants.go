@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A variant adapts an action to the cluster m and to the arguments of one step. a and args are
@@ -44,18 +46,63 @@ func varyStartAny(_ *definition, _ *model, args *message.Args) message.Message {
 	return others.Format("Then start {nodes}.")
 }
 
+// varyMoveLogWrites is varyReconfigure, and names the logs.
+func varyMoveLogWrites(a *definition, m *model, args *message.Args) message.Message {
+	if hasLogs(args) {
+		a.do = "Give {log names} a new segment."
+	}
+	return varyReconfigure(a, m, args)
+}
+
+// varyReconfigure passes the default replication to `logs reconfigure` if an open segment has another.
+// Without the option, restatectl 1.7.12 copies the replication of that segment.
+func varyReconfigure(a *definition, m *model, args *message.Args) message.Message {
+	args.Replication = cmp.Or(m.logReplication, m.snapshot().Logs.ReplicatedProvider().Replication)
+	outdated := m.logsWithOpenSegment(func(open *snapshots.Segment) bool {
+		return open.Placement.Replication != args.Replication
+	})
+	isSelected := func(id cluster.LogID) bool { return !hasLogs(args) || has(args.Logs, id) }
+	if args.Replication.Copies() > 0 && slices.ContainsFunc(outdated, isSelected) {
+		a.command += " --replication {replication}"
+	}
+	return nil
+}
+
 func hasNoNodes(args *message.Args) bool      { return len(args.Nodes) == 0 }
 func hasSeveralNodes(args *message.Args) bool { return len(args.Nodes) > 1 }
 func hasOtherNodes(args *message.Args) bool   { return len(args.OtherNodes) > 0 }
 func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
 
-// varyStart orders two groups of nodes, and does not forbid an empty disk to a log server that
-// has no records.
+// varyStart orders two groups of nodes, offers to remove those that nothing needs, and claims no
+// records for nodes that have none.
 func varyStart(a *definition, m *model, args *message.Args) message.Message {
 	if hasOtherNodes(args) {
 		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories. If one exits, read its server log."
 	}
 	all := union(args.Nodes, args.OtherNodes)
+	if !slices.ContainsFunc(all, m.mayStoreLogs) {
+		a.warning = "Never use an empty data directory."
+	}
+	unneeded := filter(UnneededNodes(m.status), func(id cluster.NodeID) bool { return has(all, id) })
+	addition := allowEmptyStarts(a, m, all)
+	if len(unneeded) == 0 {
+		return addition
+	}
+	if len(unneeded) == len(all) {
+		a.warning = ""
+	}
+	return addition.Append(message.Nodes(unneeded...).Format(
+		"Nothing depends on {nodes}, so you may remove {it|them} instead: ask `restate-lint removable {ids}`."))
+}
+
+// mayStoreLogs reports whether the disk of a node may have log records.
+func (m *model) mayStoreLogs(id cluster.NodeID) bool {
+	return !m.nodes().Member(id).WasNeverLogServer() || !m.snapshot().IsFullyCaptured(documents.BifrostConfig) ||
+		len(m.localSegments()) > 0
+}
+
+// allowEmptyStarts does not forbid an empty disk to those of all that are log servers without records.
+func allowEmptyStarts(a *definition, m *model, all []cluster.NodeID) message.Message {
 	mayBeEmpty := filter(all, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		if !isUnprovisionedLogServer(node) {

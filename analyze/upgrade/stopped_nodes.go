@@ -4,10 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 // unneededNodesID is the id of the warning about stopped nodes that the change leaves out.
@@ -17,19 +16,14 @@ const unneededNodesID = "unneeded-node-down"
 // without. No log, partition or metadata quorum depends on such a node, and the cluster either
 // tolerates a further failure or would gain nothing from the node's roles.
 func (e *evaluator) findUnneededNodes() []cluster.NodeID {
-	down := e.status.Unresponsive
 	running := e.Nodes.Registered(func(n *snapshots.Node) bool { return e.status.IsUp(n.ID) })
-	if len(down) == 0 || len(running) == 0 || e.status.Service == health.Outage ||
-		!e.IsFullyCaptured(documents.BifrostConfig) || !e.IsFullyCaptured(documents.EpochMetadata) {
+	if len(running) == 0 {
 		return nil
 	}
-	references := noderefs.ForNodes(e.Capture.Snapshot, down...)
-	return slices.DeleteFunc(slices.Clone(down), func(id cluster.NodeID) bool {
+	return slices.DeleteFunc(remediation.UnusedDownNodes(e.status), func(id cluster.NodeID) bool {
 		node := e.status.Evidence().Node(id).Node
-		isInUse := node.IsMetadataMember() || references.Lookup(id).IsInUse() || references.UndecodableSegments > 0 ||
-			len(references.LocalSegments) > 0 && node.HasRole(cluster.RoleWorker)
-		return isInUse || e.mayHaveFailedInChange(node, running) ||
-			e.status.FaultTolerance != health.ToleratesAnyNode && addsRedundancy(node, running)
+		isMissed := e.status.FaultTolerance != health.ToleratesAnyNode && addsRedundancy(node, running)
+		return isMissed || e.mayHaveFailedInChange(node, running)
 	})
 }
 

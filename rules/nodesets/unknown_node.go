@@ -65,7 +65,8 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 		reportAbsentMember(pass, refs, says, f)
 		return
 	}
-	f.Why = "The unknown member never responds, so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
+	f.Why = "The unknown member may have records, and never responds, so the segment tolerates one failure fewer. " +
+		idReuseWarning(refs.ID)
 	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, f))
 }
 

@@ -109,6 +109,7 @@ const (
 	RemoveLeftoverNode        Kind = "remove-leftover-node"
 	RemoveMetadataMember      Kind = "remove-metadata-member"
 	RemoveNodes               Kind = "remove-nodes"
+	RemoveOutdatedNode        Kind = "remove-outdated-node"
 	RemoveReplacedNode        Kind = "remove-replaced-node"
 	RemoveStandIn             Kind = "remove-stand-in"
 	RenewGeneration           Kind = "renew-generation"

@@ -52,7 +52,8 @@ func checkDisksComeFirst(st *health.Status, steps []actions.Step) (violations []
 			violations = append(violations, fmt.Sprintf("step %d gives up records before a disk returns", step.Number))
 		}
 		for _, id := range unusedDisks(st) {
-			if step.Branch != actions.DiskLost || !earlier.didFor(id, diskActions...) {
+			wasConsidered := earlier.didFor(id, diskActions...) || earlier.did(actions.NoKnownRepair)
+			if step.Branch != actions.DiskLost || !wasConsidered {
 				violations = append(violations,
 					fmt.Sprintf("step %d (%s) gives up records without trying the disk of %v", step.Number, step.Action, id))
 			}
@@ -79,15 +80,14 @@ func hasRecords(st *health.Status, ids []cluster.NodeID, done []actions.Step) bo
 	return false
 }
 
-// unusedDisks returns the nodeset members that are down, removed or out of service.
-func unusedDisks(st *health.Status) (ids []cluster.NodeID) {
-	nodes := st.Evidence().EffectiveNodes
-	for node := range nodes.All() {
-		member := nodes.Member(node.ID)
-		isUnused := member.Class == cluster.Removed || member.State.IsOutOfService() || st.IsUnresponsive(node.ID)
-		if isUnused && !member.WasNeverLogServer() && hasRecords(st, []cluster.NodeID{node.ID}, nil) {
-			ids = append(ids, node.ID)
-		}
-	}
-	return ids
+// unusedDisks returns the nodeset members that are down, absent or out of service.
+func unusedDisks(st *health.Status) []cluster.NodeID {
+	index := noderefs.Find(st.Evidence().Capture.Snapshot, func(id cluster.NodeID) bool {
+		member := st.Evidence().EffectiveNodes.Member(id)
+		isUnused := member.Class.IsAbsent() || member.State.IsOutOfService() || st.IsUnresponsive(id)
+		return isUnused && !member.WasNeverLogServer()
+	})
+	return slices.DeleteFunc(index.ReferencedNodes(), func(id cluster.NodeID) bool {
+		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) == 0
+	})
 }

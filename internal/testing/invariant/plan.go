@@ -61,7 +61,8 @@ var actionIDs = remediation.ActionKinds()
 // a model of its own, which knows only conditions that are necessary for a step to succeed, and
 // shares no code with the planner.
 func CheckSteps(st *health.Status, steps []actions.Step) (violations []string) {
-	violations = slices.Concat(checkActions(steps), checkFork(steps), checkDisksComeFirst(st, steps))
+	violations = slices.Concat(checkActions(steps), checkFork(steps), checkDisksComeFirst(st, steps),
+		checkColdStart(st, steps), checkStandIn(st, steps))
 	for i, step := range steps {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
@@ -118,6 +119,9 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 			reasons = append(reasons, reason)
 		}
 	}
+	needsWorkers := step.Action == actions.AwaitNewLeaders || remediation.ChangesCluster(step.Action) ||
+		slices.Contains(diskActions, step.Action)
+	objectIf(needsWorkers && r.did(actions.StopWorkers), "follows the stop of all workers")
 	e := r.Evidence()
 	nodes := e.Capture.EffectiveMetadata().Nodes
 	for _, other := range slices.Concat(r.before, r.after) {
@@ -182,7 +186,7 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 		return false
 	}
 	isLost := func(m cluster.Member) bool {
-		return (m.Class.MayBeRemoved() || m.Class == cluster.Unknown || m.State.HasLostData() || m.State.HoldsNoData()) &&
+		return (m.Class.IsAbsent() || m.State.HasLostData() || m.State.HoldsNoData()) &&
 			!r.didFor(m.Node, actions.StartRemovedNode, actions.StartEmpty, actions.RecreateLostNode,
 				actions.RestoreOldDisk, actions.EnableLogServerReads)
 	}

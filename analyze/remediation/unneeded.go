@@ -1,0 +1,80 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// UnusedDownNodes returns, in ascending order, the nodes that are down, and of which the capture shows
+// that no log, partition or metadata quorum uses them. It returns nil during an outage.
+func UnusedDownNodes(status *health.Status) []cluster.NodeID {
+	e := status.Evidence()
+	isComplete := e.Capture.IsFullyCaptured(documents.BifrostConfig) && e.Capture.IsFullyCaptured(documents.EpochMetadata)
+	if len(status.Unresponsive) == 0 || status.Service == health.Outage || !isComplete {
+		return nil
+	}
+	references := noderefs.ForNodes(e.Capture.Snapshot, status.Unresponsive...)
+	return filter(status.Unresponsive, func(id cluster.NodeID) bool {
+		node := e.Node(id)
+		if node == nil || node.IsMetadataMember() || references.UndecodableSegments > 0 {
+			return false
+		}
+		mayHaveLocalLog := len(references.LocalSegments) > 0 && node.HasRole(cluster.RoleWorker)
+		return !mayHaveLocalLog && !references.Lookup(id).IsInUse()
+	})
+}
+
+// UnneededNodes returns those of UnusedDownNodes that the cluster can do without for good: it keeps
+// their roles and enough capacity, and can rebuild every partition. The operator may start or remove them.
+func UnneededNodes(status *health.Status) []cluster.NodeID {
+	e := status.Evidence()
+	unused := filter(UnusedDownNodes(status), func(id cluster.NodeID) bool {
+		return !e.Node(id).StorageState.IsActive() && !hasLastRole(status, e.Node(id).Node)
+	})
+	if len(unused) == 0 || status.Inconclusive || status.LacksEvidence(health.ClaimRemovable) {
+		return nil
+	}
+	logServers, workers := RemovalShortages(status, unused...)
+	needsOldStore := slices.ContainsFunc(e.Durability.Partitions(), func(p *durability.Partition) bool {
+		isInactive := func(id cluster.NodeID) bool { return status.IsUp(id) && !p.IsActiveOn(id) }
+		return p.CanRebuild() != sim.Yes || slices.ContainsFunc(e.PartitionState(p.ID).Replicas, isInactive)
+	})
+	isNeeded := map[cluster.Role]bool{
+		cluster.RoleLogServer: logServers != nil,
+		cluster.RoleWorker:    workers != nil || needsOldStore,
+	}
+	return filter(unused, func(id cluster.NodeID) bool {
+		return !slices.ContainsFunc(e.Node(id).Roles, func(role cluster.Role) bool { return isNeeded[role] })
+	})
+}
+
+// hasLastRole reports whether node has a role that no running node has.
+func hasLastRole(status *health.Status, node *snapshots.Node) bool {
+	return slices.ContainsFunc(node.Roles, func(role cluster.Role) bool {
+		return !isAnyRunning(status, func(other *snapshots.Node) bool { return other.HasRole(role) })
+	})
+}
+
+// isTooOldToReturn reports whether a running node is more than one minor release ahead of node.
+// Restate 1.8.1 refused a data directory of 1.6.2, and the replica of a 1.6.2 node did not start beside it.
+func isTooOldToReturn(status *health.Status, node *snapshots.Node) bool {
+	return !node.Release.IsZero() && isAnyRunning(status, func(other *snapshots.Node) bool {
+		return other.Release.Major == node.Release.Major && other.Release.Minor > node.Release.Minor+1
+	})
+}
+
+func isAnyRunning(status *health.Status, match func(*snapshots.Node) bool) bool {
+	for node := range status.Evidence().EffectiveNodes.All() {
+		if match(node) && status.IsUp(node.ID) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,143 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// The fixed procedures, as they were measured.
+var (
+	coldStart = []actions.Kind{
+		actions.StopCluster, actions.BackUpCluster, actions.StartWithoutWorkers, actions.PassGeneration,
+		actions.RestoreWorkerRole, actions.CheckAgain,
+	}
+	standIn = []actions.Kind{
+		actions.TrimLogs, actions.SnapshotForStandIn, actions.StartStandIn, actions.TrimWithStandIn,
+		actions.DrainStandIn, actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
+	}
+)
+
+// checkColdStart applies to an operator who still has the old disks. If the plan has a cold start, or a
+// seal could drop records, no step may start a server or seal a log before it, and only a new capture
+// follows it. In any plan, no id returns beside workers while it is the sequencer of an open segment.
+func checkColdStart(st *health.Status, steps []actions.Step) (violations []string) {
+	if !st.IsAssessed() {
+		return nil
+	}
+	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskLost })
+	kinds := kindsOf(steps)
+	start := slices.Index(kinds, actions.StopCluster)
+	mustWait := start >= 0 || maySealShort(st)
+	for i, step := range steps {
+		mustWait = mustWait && i != start
+		if mustWait && startsOrSeals(step) {
+			violations = append(violations, fmt.Sprintf("step %d (%s) precedes the cold start", step.Number, step.Action))
+		}
+		if step.Action != actions.StartRemovedNode && step.Action != actions.StartWithoutWorkers {
+			continue
+		}
+		for _, open := range openSegments(st, steps[:i]) {
+			if slices.Contains(step.Args.Nodes, open.Sequencer.ID) && !passes(steps[i:], open.Sequencer) {
+				violations = append(violations, fmt.Sprintf("step %d revives the sequencer %v", step.Number, open.Sequencer))
+			}
+		}
+	}
+	want := lists.Filter(coldStart, func(kind actions.Kind) bool {
+		return kind != actions.PassGeneration || slices.Contains(kinds, kind)
+	})
+	if start >= 0 && !slices.Equal(kinds[start:], want) {
+		violations = append(violations, fmt.Sprint("the cold start is ", kinds[start:]))
+	}
+	return violations
+}
+
+// maySealShort reports whether an open segment has an absent member, and lacks as many members as a
+// record has copies. Members that are down count if the log has stopped.
+func maySealShort(st *health.Status) bool {
+	e := st.Evidence()
+	for log := range e.Capture.Logs.All() {
+		placement := e.TailSegment(log.ID).Placement
+		if placement == nil || placement.MemberCounts.Undetermined > 0 || placement.Replication.Node == 0 {
+			continue
+		}
+		members := e.EffectiveNodes.Members(lists.SortedUnion(placement.Nodeset))
+		absent := len(lists.Filter(members, func(m cluster.Member) bool { return m.Class.IsAbsent() }))
+		down := len(lists.Filter(members, func(m cluster.Member) bool {
+			return st.IsUnresponsive(m.Node) && st.Logs.State(log.ID) == health.Unavailable
+		}))
+		if absent > 0 && absent+down >= placement.Replication.Copies() {
+			return true
+		}
+	}
+	return false
+}
+
+func startsOrSeals(step actions.Step) bool {
+	command := step.Command.String()
+	seals := strings.Contains(command, "logs reconfigure") || strings.Contains(command, "config set")
+	restarts := !step.Downtime.IsZero() && !step.Downtime.Permanent
+	kind := string(step.Action)
+	addsServer := strings.HasPrefix(kind, "start-") || strings.HasPrefix(kind, "add-")
+	starts := addsServer || slices.Contains(diskActions, step.Action)
+	return seals || restarts || starts
+}
+
+// passes reports whether one of steps takes the node of sequencer beyond that generation.
+func passes(steps []actions.Step, sequencer cluster.GenerationalNodeID) bool {
+	return slices.ContainsFunc(steps, func(step actions.Step) bool {
+		return slices.ContainsFunc(step.Args.Generations, func(passed cluster.GenerationalNodeID) bool {
+			return passed.ID == sequencer.ID && passed.Generation >= sequencer.Generation
+		})
+	})
+}
+
+// openSegments returns the replicated segments of the capture that are still open after the steps done.
+func openSegments(st *health.Status, done []actions.Step) (open []*snapshots.Segment) {
+	for log := range st.Evidence().Capture.Logs.All() {
+		moves := func(step actions.Step) bool {
+			command := step.Command.String()
+			reconfigures := strings.Contains(command, "logs reconfigure") && slices.Contains(step.Args.Logs, log.ID)
+			return reconfigures || strings.Contains(command, "--log-replication")
+		}
+		if tail := st.Evidence().TailSegment(log.ID); tail.Placement != nil && !slices.ContainsFunc(done, moves) {
+			open = append(open, tail)
+		}
+	}
+	return open
+}
+
+// checkStandIn requires that a stand-in starts only within its whole procedure, for a lost disk, in a
+// cluster that was seen serving, and with an id that no open segment names.
+func checkStandIn(st *health.Status, steps []actions.Step) (violations []string) {
+	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskKept })
+	kinds := kindsOf(steps)
+	i := slices.Index(kinds, actions.StartStandIn)
+	if i < 0 {
+		return nil
+	}
+	rest := kinds[max(0, i-slices.Index(standIn, actions.StartStandIn)):]
+	if len(rest) < len(standIn) || !slices.Equal(rest[:len(standIn)], standIn) {
+		violations = append(violations, fmt.Sprint("the procedure of the stand-in is ", rest))
+	}
+	if steps[i].Branch != actions.DiskLost || !isWorking(st) || st.Basis == health.MetadataOnly {
+		violations = append(violations, "a stand-in needs a lost disk and a cluster that serves")
+	}
+	isStandIn := func(id cluster.NodeID) bool { return slices.Contains(steps[i].Args.Nodes, id) }
+	for _, open := range openSegments(st, steps[:i]) {
+		if isStandIn(open.Sequencer.ID) || slices.ContainsFunc(open.Placement.Nodeset, isStandIn) {
+			violations = append(violations, fmt.Sprintf("the open segment %v names a stand-in", open.Loglet))
+		}
+	}
+	return violations
+}
+
+func kindsOf(steps []actions.Step) []actions.Kind {
+	return lists.Map(steps, func(step actions.Step) actions.Kind { return step.Action })
+}
