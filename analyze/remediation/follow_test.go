@@ -277,7 +277,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		"two erased, documents":  {states{working, unknown, unknown}, open, 3, false, kinds{cold, pass}},
 		"removed and down":       {states{working, stopped, removed}, open, 2, true, kinds{cold}},
 		"removed and disabled":   {states{working, disabled, removed}, open, 2, true, kinds{mark, cold}},
-		"down, sequencer writes": {states{working, stopped, removed}, wide, 5, true, kinds{plain}},
+		"down, sequencer writes": {states{working, stopped, removed}, wide, 5, true, nil},
 		"sealed":                 {states{working, working, removed}, sealed, 5, true, kinds{plain, standIn}},
 		"sealed, open sequencer": {states{working, working, removed}, sealed, 3, true, kinds{plain, standIn}},
 		"sealed, erased":         {states{working, working, unknown}, sealed, 5, true, kinds{plain, standIn}},

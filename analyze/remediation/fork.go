@@ -135,7 +135,7 @@ func (m *model) hasUntriedDisks() bool {
 }
 
 // missingMembers returns, in ascending order, the members of segments with records that were down in
-// the capture, or had lost their copies.
+// the capture, or had lost their copies, and the absent members that block a trim.
 func (m *model) missingMembers() []cluster.NodeID {
 	if m.missing != nil || !m.isAssessed() {
 		return m.missing
@@ -149,6 +149,14 @@ func (m *model) missingMembers() []cluster.NodeID {
 			m.missing = append(m.missing, id)
 		}
 	}
+	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
+		m.missing = append(m.missing, m.absentMembers(segment.Placement)...)
+	}
+	for _, log := range allLogs(m.snapshot()) { // the nodes may know later segments than the store
+		m.missing = append(m.missing, m.absentMembers(m.status.Evidence().TailSegment(log).Placement)...)
+	}
+	slices.Sort(m.missing)
+	m.missing = slices.Compact(m.missing)
 	return m.missing
 }
 

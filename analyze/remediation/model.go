@@ -241,8 +241,7 @@ func setsLogReplication(m *model, args message.Args) {
 func changesLogReplication(m *model, args message.Args) {
 	blocked := logsCanBeSealed.blockedLogs(m, message.Args{})
 	setsLogReplication(m, args)
-	isSet := func(s *evidence.Setting) bool { return s.Value == "true" }
-	if slices.ContainsFunc(m.snapshot().Live.SettingsOf("bifrost.disable-auto-improvement"), isSet) {
+	if len(m.snapshot().Live.EnabledSettings("bifrost.disable-auto-improvement")) > 0 {
 		return
 	}
 	movesLogs(m, message.Logs(filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {

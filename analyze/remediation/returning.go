@@ -97,17 +97,18 @@ func (m *model) needsColdStart() bool {
 	return *m.isColdStartNeeded
 }
 
-// needsAbsentDisk reports whether the open segment of a log has an absent member, and cannot be sealed
-// safely without it. A seal is safe if it succeeds, and the members that take no part in it cannot have
-// been the write quorum of a record.
+// needsAbsentDisk reports whether the open segment of a log names an absent node with records, and
+// cannot be sealed safely. A seal is safe if it succeeds, and the members that take no part in it
+// cannot have been the write quorum of a record.
 func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 	e := m.status.Evidence()
 	tail := e.TailSegment(log)
 	placement := tail.Placement
-	if placement == nil || placement.MemberCounts.Lost == 0 || placement.MemberCounts.Undetermined > 0 {
+	if placement == nil || placement.Replication.Copies() == 0 || placement.MemberCounts.Undetermined > 0 {
 		return false
 	}
-	if placement.Replication.Copies() == 0 || !slices.ContainsFunc(placement.Nodeset, m.isAbsentMember) {
+	maySequencerReturn := m.isAbsent(tail.Sequencer.ID) && has(m.missingMembers(), tail.Sequencer.ID)
+	if !maySequencerReturn && len(m.absentMembers(placement)) == 0 {
 		return false
 	}
 	// While its sequencer takes writes, it knows the tail, and members that are down can simply start.
@@ -115,7 +116,7 @@ func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 	isTailKnown := m.status.IsUp(tail.Sequencer.ID) && !e.IsSequencerGone(log) &&
 		m.status.Scenarios.Worst(isWritable) == sim.Yes
 	missing := filter(e.Durability.Members(tail), func(member cluster.Member) bool {
-		isAway := m.status.IsUnresponsive(member.Node) || m.status.IsImpaired(member.Node)
+		isAway := !m.status.IsUp(member.Node) || m.status.IsImpaired(member.Node)
 		isMissed := isAway && !isTailKnown
 		return member.IsLost() || isMissed
 	})
@@ -128,9 +129,12 @@ func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 
 func (m *model) isAbsent(id cluster.NodeID) bool { return m.nodes().Class(id).IsAbsent() }
 
-// isAbsentMember reports whether id is absent, and a member of a segment with records.
-func (m *model) isAbsentMember(id cluster.NodeID) bool {
-	return m.isAbsent(id) && has(m.missingMembers(), id)
+// absentMembers returns the absent nodes in the nodeset of placement, which may be nil.
+func (m *model) absentMembers(placement *snapshots.Placement) []cluster.NodeID {
+	if placement == nil || placement.MemberCounts.Lost == 0 {
+		return nil
+	}
+	return filter(placement.Nodeset, m.isAbsent)
 }
 
 // sequencersToPass returns, by ascending node, the highest sequencer of an open segment that a later
@@ -185,6 +189,10 @@ func varyStartWithoutWorkers(a *definition, m *model, args *message.Args) (addit
 	if impaired := excluding(m.status.Impaired, m.nodesOnRetainedVolumes()); len(impaired) > 0 {
 		addition = addition.Append(message.Nodes(impaired...).Format(
 			"Before any node starts, repair the reported {fault|faults} of {nodes}."))
+	}
+	if voters := newTriage(m.status).votersWithoutRole(); len(voters) > 0 {
+		addition = addition.Append(message.Nodes(voters...).Format(
+			"Give the metadata-server role back to {nodes}, and to any other voter that lacks it."))
 	}
 	return addition
 }

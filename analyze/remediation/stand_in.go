@@ -15,7 +15,7 @@ import (
 
 // This file has the fixed procedure for sealed segments that cannot be trimmed without an absent node
 // whose disk is gone. A stand-in, which is an empty log server with that id, confirms the trim and is
-// then removed. Measured with Restate 1.7.12 and 1.8.1: see docs/outages.md.
+// then removed. See docs/contributing/absent-nodes.md for the measurements.
 
 // standInProcedure returns the steps that follow SnapshotForStandIn, which has their preconditions.
 // Any log may select a stand-in for a new segment, so they apply to all logs.
@@ -51,7 +51,7 @@ func ifTrimFails(m *model, args message.Args) actions.List {
 	for _, segment := range m.blockedSegments(args.Logs) {
 		members = append(members, segment.Placement.Nodeset...)
 	}
-	absent := filter(sortedUnique(members), m.isAbsentMember)
+	absent := filter(sortedUnique(members), m.isAbsent)
 	switch {
 	case len(members) == 0 || m.hasOutage():
 		return nil

@@ -55,6 +55,9 @@ func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status
 		return // the stored nodes configuration was not captured
 	}
 	for _, node := range answer.Nodes {
+		if slices.Contains(remediation.UnneededNodes(status), node.Node) && node.Verdict == whatif.RemovalBlocked {
+			t.Errorf("the plan says that nothing depends on %s, which has the blockers %v", node.Node, node.Blockers)
+		}
 		without := health.Assess(s, node.Node)
 		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
 			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable

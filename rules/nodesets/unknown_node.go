@@ -73,7 +73,7 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 // withUnknownNodeActions returns f with the actions of the unknown node of refs.
 func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
 	s := pass.Snapshot
-	if mayHaveJoinedLater(s, refs.ID) {
+	if mayHaveJoinedLater(s) {
 		f.Why += " The node may also have joined after the nodes configuration was captured."
 		f.Actions = actions.List{advice.RecaptureNodes}
 	}
@@ -85,11 +85,11 @@ func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Fin
 	return f
 }
 
-// mayHaveJoinedLater reports whether the node id may have joined after the nodes configuration was
-// exported. Restate assigns ids in ascending order, and each join raises the document's version.
-func mayHaveJoinedLater(s *snapshots.Snapshot, id cluster.NodeID) bool {
+// mayHaveJoinedLater reports whether a node may have joined after the nodes configuration was exported.
+// Each join raises the document's version. With force-node-id, the new id need not be the highest.
+func mayHaveJoinedLater(s *snapshots.Snapshot) bool {
 	document := s.Document(documents.NodesConfig)
-	if document == nil || id <= s.Nodes.MaxID() {
+	if document == nil {
 		return false
 	}
 	inUse := s.Origin.NodesVersionInUse // 0 if unknown

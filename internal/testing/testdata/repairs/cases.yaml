@@ -45,13 +45,14 @@
 - run: check trim-needs-write-quorum-before.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, trim-logs, restart-and-trim, check-again]
+    'captures.0.plan.#(branch=="disk-kept")#.action': [start-removed-node, check-again]
+    captures.0.plan.4.action: start-stand-in
     captures.0.plan.0.args.nodes: [N3]
 - run: check trim-needs-write-quorum.tar.gz
   exit: [0]
   json:
     'captures.0.findings.#(rule=="log-trim-blocked").steps.0': 1
-    captures.0.plan.3.action: restart-and-trim
+    captures.0.plan.4.action: start-stand-in
     'captures.0.findings.#(why%"*next trim removes*")': null
 - run: removable N3 trim-needs-write-quorum.tar.gz
   exit: [1]
@@ -63,9 +64,8 @@
 - run: check sequencer-removed-from-write-quorum.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action':
-      - start-removed-node
-      - check-again
+    'captures.0.plan.#(branch=="disk-kept").action': stop-cluster
+    'captures.0.plan.#(branch=="disk-lost")#.action':
       - trim-logs
       - no-known-repair
 
@@ -107,7 +107,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#(action=="recreate-lost-node").args.nodes': [N4]
-    captures.0.plan.1.action: start-removed-node
+    captures.0.plan.2.action: start-without-workers
     'captures.0.plan.#(branch=="disk-lost").action': recreate-lost-node
     'captures.0.plan.#(stage=="repair")#|#(action=="restart-nodes")': null
     'captures.0.plan.#(stage=="repair")#|#(action=="no-known-repair")': null
@@ -118,7 +118,7 @@
   exit: [1]
   json:
     captures.0.health.logs.unknown: [2, 3]
-    captures.0.plan.1.action: start-removed-node
+    captures.0.plan.2.action: start-without-workers
     'captures.0.plan.#(branch=="disk-lost").action': recreate-lost-node
 
 # N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost
@@ -126,7 +126,8 @@
 - run: check two-members-removed.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, await-partitions-moved, trim-logs, no-known-repair, no-known-repair]
+    'captures.0.plan.#(branch=="disk-kept").action': stop-cluster
+    'captures.0.plan.#(branch=="disk-lost")#.action': [await-partitions-moved, trim-logs, no-known-repair, no-known-repair]
 
 # The upgrade follows only if a new capture shows that the repair has worked.
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
@@ -274,13 +275,13 @@
 - run: check empty-start-before-old-disk.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-kept")#.action': [start-nodes, start-removed-node, check-again]
+    'captures.0.plan.#(action=="start-without-workers").args': {nodes: [N4], other_nodes: [N3]}
     'captures.0.plan.#(action=="recreate-lost-node").branch': disk-lost
   says: ['If the old disk of [^:]*N3[^:]* or [^:]*N4']
 - run: removable N3 empty-start-before-old-disk.tar.gz
   exit: [1]
   json:
-    nodes.0.steps.1.action: start-removed-node
+    nodes.0.steps.2.action: start-without-workers
 
 # `nodes list --extra` showed the returning N2 as Alive while its peers refused it. Port 21010 is N1.
 - run: check alive-is-the-nodes-own-word.tar.gz
@@ -314,13 +315,15 @@
 - run: check stand-in-for-a-starting-node.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role, check-again]
+    'captures.0.plan.#(branch=="disk-lost")#.action': [restore-metadata-role, check-again]
+    'captures.0.plan.#(do%"*metadata-server role back*").action': start-without-workers
 
 # Two of five nodes were removed. One trim cleared every nodeset, although one had no write quorum.
 - run: check trim-works-without-stand-in.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-lost")#.action': [trim-logs, restart-and-trim, check-again]
+    'captures.0.plan.#(branch=="disk-lost").action': trim-logs
+  says: ['skip the stand-in']
 
 # The remaining disks have the only copies of what is left.
 - run: check no-repair-keeps-no-disks.tar.gz

@@ -134,12 +134,12 @@
   exit: [1]
   says: [inferred, no-snapshot-interval]
 
-# The only fault is an unknown member. Without its finding, a step would have no reason.
+# The only fault is an unknown member. It may have records, so skipping its rule gives no all-clear.
 - run: check --skip nodeset-unknown-node ../../../../snapshots/examples/removed-node/before
   edit: [{files: bifrost_config.json, replace: '(nodeset\\":\[)', with: '${1}9,'}]
   exit: [0]
-  says: [NO PROBLEMS FOUND]
-  never: [Remediation, restatectl]
+  json:
+    captures.0.health.data: at-risk
 
 # N3 runs on an older copy of its disk, and N1 is down. The plan ends early, but a trim would hide the loss.
 - run: check ../maintenance/captures.tar.zst/rolled-back/1-one-dead

@@ -1,0 +1,117 @@
+# N2 was stopped, and then N3 and N4 were killed and removed. Starting N2 first lost 31 acknowledged writes.
+- run: check stale-node-starts-before-removed-disk.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch!="disk-lost")#.action': &cold-start
+      [stop-cluster, back-up-cluster, start-without-workers, pass-generation, restore-worker-role, check-again]
+    captures.0.plan.0.action: stop-cluster
+    captures.0.plan.2.args: {nodes: [N3, N4], other_nodes: [N2]}
+  says: ['force-node-id = 3 and 4', 'worker out of the roles', 'Copy every data directory', 'causes downtime']
+
+# N2:1 and N3:1 came back with the worker role, and began their open segments anew. 6 writes were lost.
+- run: check returning-id-is-the-sequencer.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch!="disk-lost")#.action': *cold-start
+    captures.0.plan.3.args.generations: ['N2:1', 'N3:1']
+  says: ['generation is above']
+# An older nodes configuration can also set back the generation of a registered sequencer.
+- run: check returning-id-is-the-sequencer.tar.gz
+  edit: [{files: bifrost_config.json, replace: 'N3:1', with: 'N1:7'}]
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="pass-generation").args.generations': ['N1:7', 'N2:1']
+
+# 48 segments name N3, whose disk is gone. A rolling restart freed 12, and a stand-in all of them.
+- run: check two-restarts-do-not-free-a-long-chain.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch=="disk-kept")#.action': [start-removed-node, check-again]
+    'captures.0.plan.#(branch=="disk-lost")#.action':
+      [move-log-writes, trim-logs, snapshot-for-stand-in, start-stand-in, trim-with-stand-in, drain-stand-in,
+       move-off-stand-in, trim-after-stand-in, remove-stand-in, check-again]
+  says: ['stuck also reports success']
+# The same, if the remaining members have no record of a segment. The trim of such a segment was stuck.
+- run: check two-restarts-do-not-free-a-long-chain.tar.gz
+  edit: [{files: '*loglet_workers.json', replace: '("loglet_id":"0_1",[^}]*"local_tail":)\d+', with: '${1}1'}]
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="accept-reference").args.nodes': [N3]
+    'captures.0.plan.#(action=="start-stand-in")#': []
+
+# An older nodes configuration erased N4, which has the only copies. Its disk ended the outage, and a
+# higher replication changed nothing.
+- run: check unknown-node-has-the-only-copy.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.data: at-risk
+    'captures.0.plan.#(action=="start-without-workers").args.nodes': [N4]
+    'captures.0.plan.#(action=="raise-replication")#': []
+
+# The open segment cannot be sealed without the erased N3. Its disk ended the outage.
+- run: check erased-member-disk-not-offered.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="start-without-workers").args.nodes': [N3]
+
+# The only member of a sealed segment was erased. A new worker could apply no record.
+- run: check erased-member-called-safe.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.data: at-risk
+    'captures.0.plan.#(action=="start-removed-node").args.nodes': [N2]
+    'captures.0.plan.#(action=="accept-reference").branch': disk-lost
+- run: check erased-member-documents.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.data: at-risk
+    captures.0.plan.0.action: recapture-nodes
+
+# Both members of an empty open segment were removed. The leader could still create a snapshot.
+- run: check empty-segment-called-data-lost.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.data: at-risk
+    'captures.0.plan.#(action=="create-missing-snapshots").args.partitions': [0]
+
+# With bifrost.disable-auto-improvement, plain `logs reconfigure` opened another segment with one copy.
+- run: check reconfigure-keeps-one-copy.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.command: restatectl logs reconfigure --log-id 0 --replication 2
+# The same before the default is raised.
+- run: check reconfigure-keeps-one-copy.tar.gz
+  edit: [{files: bifrost_config.json, replace: '\{node: 2\}', with: '{node: 1}'}]
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="move-log-writes").command': restatectl logs reconfigure --log-id 0 --replication 2
+
+# The worker N4 was stopped on 1.6.2, and the others were upgraded to 1.8.1. It worked with neither release.
+- run: check forgotten-worker-must-start.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [remove-outdated-node]
+- run: removable N4 forgotten-worker-must-start.tar.gz
+  exit: [0]
+# On the release of the others, it may be started or removed.
+- run: check forgotten-worker-must-start.tar.gz
+  edit: [{files: '*.json', replace: '1\.6\.2', with: '1.8.1'}]
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [start-nodes]
+    captures.0.plan.0.warning: null
+  says: ['Nothing depends on N4']
+
+# The partition table was edited, so that partition 2 references log 41.
+- run: check missing-log-plan-contradicts.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [recapture, stop-workers, no-known-repair]
+  says: ['(?i)log 41\b']
+  never: ['\d\. Run:']
+
+# The sequencer of one segment was edited in bifrost_config. All members agree with each other.
+- run: check all-members-called-foreign.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action%"stop-*")#': []
