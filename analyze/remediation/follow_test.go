@@ -2,6 +2,7 @@ package remediation_test
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -117,10 +118,25 @@ func (c *toyCluster) check(t *testing.T, failures invariant.T, isFull bool) *dia
 			`{"replication_property":"{node: 2}","target_nodeset_size":0}}},"logs":[%s]}`, join(logs))},
 	}
 	if isFull {
+		files = append(files, txtar.File{Name: "partition_table.json", Data: c.partitionTable()})
 		files = append(files, txtar.File{Name: "sql-nodes.json", Data: []byte("[" + join(liveness) + "]")},
 			txtar.File{Name: "sql-partition_state.json", Data: []byte("[" + join(replicas) + "]")})
 	}
 	return invariant.Check(failures, testcapture.ReadArchive(t, "toy", &txtar.Archive{Files: files}), rules.All(), analyze.Options{})
+}
+
+// partitionTable returns a table with one partition for each log.
+func (c *toyCluster) partitionTable() []byte {
+	var partitions []string
+	for id := range c.logs {
+		end := uint64(id)
+		if id == len(c.logs)-1 {
+			end = math.MaxUint64
+		}
+		partitions = append(partitions, fmt.Sprintf(`[%d,{"key_range":{"start":%[1]d,"end":%d},"log_id":%[1]d}]`, id, end))
+	}
+	return fmt.Appendf(nil, `{"version":1,"num_partitions":%d,"replication":{"limit":1},"partitions":[%s]}`,
+		len(c.logs), strings.Join(partitions, ","))
 }
 
 // unusedDisks returns those of ids that do not work, and whose old disks exist.

@@ -153,7 +153,7 @@ func (m *model) missingMembers() []cluster.NodeID {
 		m.missing = append(m.missing, m.absentMembers(segment.Placement)...)
 	}
 	for _, log := range allLogs(m.snapshot()) { // the nodes may know later segments than the store
-		m.missing = append(m.missing, m.absentMembers(m.status.Evidence().TailSegment(log).Placement)...)
+		m.missing = append(m.missing, m.absentMembers(m.latestSegment(log).Placement)...)
 	}
 	slices.Sort(m.missing)
 	m.missing = slices.Compact(m.missing)

@@ -353,8 +353,8 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := stepsFor(health.Assess(s), actions.RestartWithChange.Described("Restart."), actions.StopWorkers.Described("Stop."))
-	restart, stop := findStep(steps, actions.RestartWithChange), findStep(steps, actions.StopWorkers)
+	restart := stepsFor(health.Assess(s), actions.RestartWithChange.Described("Restart."))[0]
+	stop := stepsFor(health.Assess(s), actions.StopWorkers.Described("Stop."))[0]
 	if restart.Do == nil || restart.Warning != nil || !slices.Contains(stop.Interruption.Partitions, 0) {
 		t.Errorf("the warning is %q for one node at a time, and %q for all workers together", restart.Warning, stop.Warning)
 	}
@@ -490,5 +490,14 @@ func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 		if len(d.HangingIngresses()) == 0 || (step.Do == nil) != (want == "") || !strings.HasSuffix(step.Args.Text, want) {
 			t.Errorf("%v: requests hang at %v, and the step is %q", reads, d.HangingIngresses(), step.Do)
 		}
+	}
+}
+
+func TestPlan_ExpectsNothingOfStoppedWorkers(t *testing.T) {
+	status := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar")))
+	steps := stepsFor(status, actions.Action{Kind: actions.AwaitNewLeaders}, actions.Action{Kind: actions.TrimLogs},
+		actions.StopWorkers.Described("Stop."), actions.NoKnownRepair.Described("A log is missing."))
+	if got := actionsOf(steps); !slices.Equal(got, []actions.Kind{actions.StopWorkers, actions.NoKnownRepair}) {
+		t.Errorf("the plan is %v", got)
 	}
 }

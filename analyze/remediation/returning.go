@@ -102,7 +102,7 @@ func (m *model) needsColdStart() bool {
 // cannot have been the write quorum of a record.
 func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 	e := m.status.Evidence()
-	tail := e.TailSegment(log)
+	tail := m.latestSegment(log)
 	placement := tail.Placement
 	if placement == nil || placement.Replication.Copies() == 0 || placement.MemberCounts.Undetermined > 0 {
 		return false
@@ -127,6 +127,16 @@ func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 	return !isTailKnown && m.status.Scenarios.Worst(canSeal) != sim.Yes
 }
 
+// latestSegment returns the last segment of a log. If the log moved on during the capture, either the
+// stored metadata or the nodes' cached copy can have it.
+func (m *model) latestSegment(id cluster.LogID) *snapshots.Segment {
+	inUse := m.status.Evidence().TailSegment(id)
+	if stored := m.snapshot().Logs.Get(id); stored != nil && stored.Tail() != nil && stored.Tail().Index > inUse.Index {
+		return stored.Tail()
+	}
+	return inUse
+}
+
 func (m *model) isAbsent(id cluster.NodeID) bool { return m.nodes().Class(id).IsAbsent() }
 
 // absentMembers returns the absent nodes in the nodeset of placement, which may be nil.
@@ -143,7 +153,7 @@ func (m *model) absentMembers(placement *snapshots.Placement) []cluster.NodeID {
 func (m *model) sequencersToPass(returning []cluster.NodeID) (sequencers []cluster.GenerationalNodeID) {
 	highest := make(map[cluster.NodeID]uint32)
 	for _, log := range allLogs(m.snapshot()) {
-		sequencer := m.status.Evidence().TailSegment(log).Sequencer
+		sequencer := m.latestSegment(log).Sequencer
 		node := m.status.Evidence().Node(sequencer.ID)
 		isSetBack := node != nil && node.Generation.Generation < sequencer.Generation
 		if isSetBack || has(returning, sequencer.ID) {
@@ -174,7 +184,7 @@ func (m *model) logsSequencedBy(ids []cluster.NodeID) []cluster.LogID {
 // replicated segment for which match is true.
 func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []cluster.LogID {
 	return filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
-		tail := m.status.Evidence().TailSegment(id)
+		tail := m.latestSegment(id)
 		return tail.Placement != nil && !has(m.movedLogs, id) && match(tail)
 	})
 }

@@ -63,7 +63,7 @@ func checkColdStart(st *health.Status, steps []actions.Step) (violations []strin
 func maySealShort(st *health.Status) bool {
 	e := st.Evidence()
 	for log := range e.Capture.Logs.All() {
-		placement := e.TailSegment(log.ID).Placement
+		placement := lastSegment(st, log).Placement
 		if placement == nil || placement.MemberCounts.Undetermined > 0 || placement.Replication.Node == 0 {
 			continue
 		}
@@ -106,7 +106,7 @@ func openSegments(st *health.Status, done []actions.Step) (open []*snapshots.Seg
 			reconfigures := strings.Contains(command, "logs reconfigure") && slices.Contains(step.Args.Logs, log.ID)
 			return reconfigures || strings.Contains(command, "--log-replication")
 		}
-		if tail := st.Evidence().TailSegment(log.ID); tail.Placement != nil && !slices.ContainsFunc(done, moves) {
+		if tail := lastSegment(st, log); tail.Placement != nil && !slices.ContainsFunc(done, moves) {
 			open = append(open, tail)
 		}
 	}
@@ -136,6 +136,15 @@ func checkStandIn(st *health.Status, steps []actions.Step) (violations []string)
 		}
 	}
 	return violations
+}
+
+// lastSegment returns the later of the last segments in a stored log and in the nodes' copy of it.
+func lastSegment(st *health.Status, log *snapshots.Log) *snapshots.Segment {
+	cached := st.Evidence().TailSegment(log.ID)
+	if len(log.Segments) == 0 || log.Tail().Index <= cached.Index {
+		return cached
+	}
+	return log.Tail()
 }
 
 func kindsOf(steps []actions.Step) []actions.Kind {

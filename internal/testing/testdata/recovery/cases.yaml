@@ -115,3 +115,9 @@
   exit: [1]
   json:
     'captures.0.plan.#(action%"stop-*")#': []
+
+# Log 0 moved off the removed N3 during the capture, so the nodes' cached copy shows an older open segment.
+- run: check log-moved-during-capture.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="start-stand-in").args.nodes': [N3]
