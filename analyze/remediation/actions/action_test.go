@@ -1,0 +1,48 @@
+package actions
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+)
+
+func TestUnlessEmpty_NeedsSomethingToActOn(t *testing.T) {
+	for _, args := range []message.Args{message.Nodes(1), message.Logs(0), message.Partitions(0)} {
+		if !TrimLogs.UnlessEmpty(args).Has(TrimLogs) {
+			t.Errorf("no action for %+v", args)
+		}
+	}
+	if got := TrimLogs.UnlessEmpty(message.Args{}); got != nil {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestHeading_IntroducesEachBranchOnce(t *testing.T) {
+	steps := []Step{
+		{Number: 1},
+		{Number: 2, Branch: DiskKept, When: message.New("If kept")},
+		{Number: 3, Branch: DiskKept, When: message.New("If kept")},
+		{Number: 4, Branch: DiskLost, When: message.New("If lost")},
+	}
+	for i, want := range []string{"", "If kept (steps 2-3):", "", "If lost (step 4):"} {
+		if got := Heading(steps, i); got != want {
+			t.Errorf("step %d: got %q, want %q", i+1, got, want)
+		}
+	}
+}
+
+// The lines may be pasted into a shell, so only a command may be left uncommented.
+func TestFormatSteps_CommentsOutAllButCommands(t *testing.T) {
+	prose := message.New("Prose.")
+	step := Step{
+		Do: prose, Precondition: prose, Warning: prose, Verification: prose, Branch: DiskKept, When: prose,
+		PreconditionCommand: message.New("first"), Command: message.New("second"),
+	}
+	isCommand := func(line string) bool { return !strings.HasPrefix(line, "# ") }
+	if got := lists.Filter(FormatSteps([]Step{step}, "# "), isCommand); !slices.Equal(got, []string{"first", "second"}) {
+		t.Errorf("got the commands %q", got)
+	}
+}

@@ -1,0 +1,40 @@
+package references_test
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/rules/internal/references"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
+	snapshot := testcapture.Open(t, "exports/removed-node-1.7.12/4-tombstone/metadata").Snapshot
+	segments := noderefs.ForNodes(snapshot, 4).Lookup(4).Nodesets
+	segments[0].State = noderefs.Trimmed
+
+	set := references.SegmentSet(segments)
+	notes := lists.Filter(set.Ranges, func(r lint.Range) bool { return r.Severity == lint.Note })
+	if set.Len() != 6 || !slices.Equal(notes, []lint.Range{lint.SegmentRange(segments[0].ID(), lint.Note)}) {
+		t.Errorf("got %+v", set.Ranges)
+	}
+	if worst := references.WorstSegment(segments); worst.ID() != segments[1].ID() {
+		t.Errorf("the worst segment is %v", worst)
+	}
+}
+
+// An undecodable segment may reference any node.
+func TestWhere_LeavesRuleUndecidedOnUndecodableSegment(t *testing.T) {
+	rule := &lint.Rule{Run: func(pass *lint.Pass) { references.Where(pass, func(cluster.Member) bool { return true }) }}
+	for name, isUndecided := range map[string]bool{"exports/healthy-3node-1.7.12": false, "params-not-json": true} {
+		output := rule.Check(testcapture.Open(t, name).Snapshot, nil, lint.Request{})
+		if output.Crash != "" || slices.Contains(output.MissingDocuments, documents.BifrostConfig) != isUndecided {
+			t.Errorf("%s: got %+v", name, output)
+		}
+	}
+}
