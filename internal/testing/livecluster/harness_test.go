@@ -63,8 +63,10 @@ type node struct {
 	settings             string   // additional TOML
 	fixedSettings        string   // additional TOML that no step replaces
 	advertised           string   // advertised address; empty means the bind address
+	name                 string   // node-name; empty means n1, n2, and so on
 	renamed              string   // node-name of a server that runs without force-node-id
 	roles                []string // nil means all roles
+	isWorkerSuspended    bool     // the node runs without its worker role
 	frozen               bool
 	diskLost             bool          // the data that the cluster expects on this node no longer exists
 	clockSkew            time.Duration // offset of the node's wall clock
@@ -162,6 +164,11 @@ func (n *node) address() string { return fmt.Sprintf("http://%s:%d/", n.host, n.
 
 func (n *node) hasRole(role string) bool { return n.roles == nil || slices.Contains(n.roles, role) }
 
+// rolesWithout returns the roles of the node, except for one.
+func (n *node) rolesWithout(dropped string) []string {
+	return slices.DeleteFunc(slices.Clone(allRoles), func(role string) bool { return role == dropped || !n.hasRole(role) })
+}
+
 func addresses(nodes []*node) string {
 	var addresses []string
 	for _, n := range nodes {
@@ -214,12 +221,16 @@ func (c *Cluster) replication() int { return min(len(c.nodes), 2) }
 
 func (c *Cluster) configure(id int) {
 	n := c.node(id)
-	identity := fmt.Sprintf("node-name = \"n%d\"\nforce-node-id = %[1]d", id)
+	identity := fmt.Sprintf("node-name = %q\nforce-node-id = %d", cmp.Or(n.name, fmt.Sprint("n", id)), id)
 	if n.renamed != "" {
 		identity = fmt.Sprintf("node-name = %q", n.renamed)
 	}
-	if n.roles != nil {
-		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(n.roles, `", "`))
+	roles := n.roles
+	if n.isWorkerSuspended {
+		roles = n.rolesWithout("worker")
+	}
+	if roles != nil {
+		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(roles, `", "`))
 	}
 	metadataServers := c.nodes[:c.metadataServers]
 	settings := fmt.Sprintf(`cluster-name = "live"
@@ -277,6 +288,8 @@ func (c *Cluster) Restart(id int, flags ...string) {
 	command := append(c.network.execPrefix(id), c.server, "--config-file", c.Config(id))
 	command = append(command, flags...)
 	server := guard(command[0], command[1:]...)
+	// Linux may share the CPU equally between process sessions, so a build would starve a whole cluster.
+	server.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	server.Dir, server.Stdout, server.Stderr = c.dir, log, log
 	if _, err = server.StdinPipe(); err == nil {
 		err = server.Start()

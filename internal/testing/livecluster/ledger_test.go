@@ -187,6 +187,13 @@ func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
 	return view, failed
 }
 
+// count returns the number of acknowledged writes.
+func (l *ledger) count() int {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	return len(slices.Concat(l.acknowledged[:]...))
+}
+
 // longestPause returns the longest time after since for which a partition waited for its next
 // acknowledgement.
 func (l *ledger) longestPause(since time.Time) (longest time.Duration) {

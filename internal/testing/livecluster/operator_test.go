@@ -44,6 +44,10 @@ type operator struct {
 	mustProgress bool
 	// mayTrimFail is true while the plan has a step for a trim that keeps failing.
 	mayTrimFail bool
+	// stopped are the nodes that ran until the cold start.
+	stopped []int
+	// blocked are the segments that need a stand-in. It is empty if that procedure is skipped.
+	blocked []segment
 	// captureFlags are passed to restate-lint capture.
 	captureFlags []string
 	// previousServer is the server binary from before a downgrade.
@@ -161,7 +165,9 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			entry.Expected.Verdict, question = recording.Clear, check
 		}
 		previous = changes
-		op.mayTrimFail = slices.ContainsFunc(plan, func(s recording.Step) bool { return s.Action == actions.RestartAndTrim })
+		op.mayTrimFail = slices.ContainsFunc(plan, func(s recording.Step) bool {
+			return s.Action == actions.SnapshotForStandIn || s.Action == actions.AcceptReference
+		})
 		for _, step := range plan {
 			op.hasDocumentsOnly = op.hasDocumentsOnly && !strings.HasPrefix(step.Command, "restate-lint capture")
 			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence
@@ -209,16 +215,13 @@ func (op *operator) hasUnusedDisk(id int) bool {
 // respond must have all their writes.
 func (op *operator) take(step recording.Step) recording.Step {
 	op.logf("   %s %v %s", step.Action, step.Nodes(), step.Command)
-	before := op.manualState()
-	if step.Action == actions.RestartAndTrim {
-		began := time.Now()
-		op.ledger.watch(func() { op.execute(step) })
-		step.PauseSeconds = int(op.ledger.longestPause(began).Round(time.Second).Seconds())
+	if standInSteps[step.Action] != nil {
+		step = op.takeStandInStep(step)
 	} else {
+		before := op.manualState()
 		op.execute(step)
+		step.WasNeedless = step.IsManual() && op.manualState() == before
 	}
-	isManual := step.IsManual() || step.Action == actions.RestartAndTrim
-	step.WasNeedless = isManual && op.manualState() == before
 	if !step.IsCheck() && op.ledger != nil {
 		_, _ = op.ledger.offer(), op.ledger.verify() // the outage may not be over
 	}
@@ -236,6 +239,7 @@ func (op *operator) verifyRebuild() {
 		}
 	})
 	op.Eventually("read after a rebuild", op.ledger.verify)
+	op.logf("all %d writes are present after a rebuild", op.ledger.count())
 	op.settle()
 }
 

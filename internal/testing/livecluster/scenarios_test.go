@@ -232,6 +232,26 @@ var scenarios = []scenario{
 		op.awaitRow("nodes WHERE name = 'n4'")
 	}},
 
+	// Absent nodes that need a fixed procedure.
+	{
+		name:  "stale-node-starts-before-removed-disk",
+		start: startsWithRoles("1.7.12", allRoles, allRoles, allRoles, logServerRoles, logServerRoles, logServerRoles),
+		setUp: (*operator).leaveStaleMember, run: repairsDirectly("nodeset-removed-node"),
+	},
+	{
+		name:  "returning-id-is-the-sequencer",
+		start: startsWithRoles("1.8.1", controlRoles, dataRoles, dataRoles),
+		setUp: (*operator).removeSequencers, run: repairsDirectly("nodeset-removed-node"),
+	},
+	{
+		name: "unknown-node-has-the-only-copy", nodes: 4, release: "1.7.12",
+		setUp: (*operator).eraseOnlyCopy, run: repairsDirectly("nodeset-unknown-node"),
+	},
+	{
+		name: "removed-from-long-chains", nodes: 3,
+		setUp: (*operator).removeFromLongChains, run: repairsDirectly("nodeset-removed-node"),
+	},
+
 	// Removed nodes, beginning with the two documents.
 	{name: "documents-two-copies", nodes: 4, run: repairsFromDocuments, setUp: func(op *operator) { op.retire(4, false) }},
 	{name: "documents-one-copy-disk-kept", nodes: 3, run: repairsFromDocuments, setUp: func(op *operator) {

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -70,7 +71,7 @@ func listen(t testing.TB, host string, handler http.Handler) *httptest.Server {
 // response within 30 s.
 func (c *Cluster) Load(keys int) (failed []string) {
 	var (
-		nodes   = c.running()
+		nodes   = slices.DeleteFunc(c.running(), func(n *node) bool { return !n.hasRole("http-ingress") })
 		sending sync.WaitGroup
 		lock    sync.Mutex
 		turns   = make(chan struct{}, 8)

@@ -22,8 +22,7 @@ import (
 
 // dropRole restarts a node with all roles but one.
 func (op *operator) dropRole(id int, role string) {
-	roles := []string{"admin", "http-ingress", "log-server", "metadata-server", "worker"}
-	op.node(id).roles = slices.DeleteFunc(roles, func(other string) bool { return other == role })
+	op.node(id).roles = op.node(id).rolesWithout(role)
 	op.reconfigure(id)
 	// The killed process still counts as alive, and the new one may exit before it has registered: see
 	// findings/restate-exits-on-a-wrong-metadata-address.sh.
@@ -67,7 +66,9 @@ func (op *operator) forceOut(id int) {
 func (op *operator) forceRemoval(id int) {
 	name := fmt.Sprint("N", id)
 	op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes " + name)
-	op.mustRun("nodes set-worker-state --worker-state disabled --force --nodes " + name)
+	if op.node(id).hasRole("worker") {
+		op.mustRun("nodes set-worker-state --worker-state disabled --force --nodes " + name)
+	}
 	op.mustRun("nodes remove --nodes " + name)
 }
 
@@ -104,8 +105,16 @@ func (op *operator) grow() {
 // restartTogether stops all running nodes gracefully, calls change for each of them, and starts
 // them again.
 func (op *operator) restartTogether(change func(id int)) {
-	var stopped []int
-	for id := 1; id <= len(op.nodes); id++ {
+	for _, id := range op.stopTogether() {
+		change(id)
+		op.configure(id)
+		op.Restart(id)
+	}
+}
+
+// stopTogether stops all running nodes gracefully and at the same time, and returns their ids.
+func (op *operator) stopTogether() (stopped []int) {
+	for _, id := range op.nodeIDs() {
 		if op.hasProcess(id) {
 			stopped = append(stopped, id)
 			_ = op.node(id).server.Process.Signal(syscall.SIGTERM)
@@ -114,11 +123,7 @@ func (op *operator) restartTogether(change func(id int)) {
 	for _, id := range stopped {
 		op.WaitExited(id)
 	}
-	for _, id := range stopped {
-		change(id)
-		op.configure(id)
-		op.Restart(id)
-	}
+	return stopped
 }
 
 // growChains gives each log more segments than log-not-trimmed allows.
@@ -196,12 +201,23 @@ func (op *operator) eraseNode() {
 	op.mustRun("metadata-server remove-node N4")
 	op.Kill(4)
 	op.lost[4] = true
-	entries := gjson.Get(op.must("metadata", "get", "--key", "nodes_config"), "nodes.#.0").Array()
-	index := slices.IndexFunc(entries, func(id gjson.Result) bool { return id.Int() == 4 })
-	patch, _ := json.Marshal([]map[string]string{
-		{"op": "remove", "path": fmt.Sprint("/nodes/", index)}, {"op": "remove", "path": "/name_lookup/n4"},
+	op.erase(4)
+}
+
+// erase deletes a stopped node from the nodes configuration without a tombstone.
+func (op *operator) erase(id int) {
+	name := fmt.Sprint("n", id)
+	op.Eventually("erase the node", func() error { // a concurrent update may reorder the entries
+		entries := gjson.Get(op.mustRun("metadata get --key nodes_config"), "nodes.#.0").Array()
+		index := slices.IndexFunc(entries, func(entry gjson.Result) bool { return entry.Int() == int64(id) })
+		patch, _ := json.Marshal([]map[string]any{
+			{"op": "test", "path": fmt.Sprintf("/nodes/%d/0", index), "value": id},
+			{"op": "remove", "path": fmt.Sprint("/nodes/", index)},
+			{"op": "remove", "path": "/name_lookup/" + name},
+		})
+		_, err := op.try("metadata", "patch", "--key", "nodes_config", "--patch", string(patch))
+		return err
 	})
-	op.must("metadata", "patch", "--key", "nodes_config", "--patch", string(patch))
 }
 
 // trimBeyondSnapshot trims records of log 1 that its snapshot lacks.
@@ -430,14 +446,9 @@ func (op *operator) returnEmpty() {
 
 // sealedSegmentsOn returns the loglet ids of the sealed segments that have a node in their nodesets.
 func (op *operator) sealedSegmentsOn(id int) (loglets []uint64) {
-	isNode := func(member gjson.Result) bool { return member.Int() == int64(id) }
-	for _, chain := range gjson.Get(op.must("metadata", "get", "--key", "bifrost_config"), "logs.#.1.chain").Array() {
-		segments := chain.Array()
-		for _, segment := range segments[:len(segments)-1] {
-			params := gjson.Parse(segment.Get("1.params").String())
-			if slices.ContainsFunc(params.Get("nodeset").Array(), isNode) {
-				loglets = append(loglets, params.Get("loglet_id").Uint())
-			}
+	for _, s := range op.segmentsOn(id) {
+		if !s.isOpen {
+			loglets = append(loglets, s.Loglet)
 		}
 	}
 	return loglets

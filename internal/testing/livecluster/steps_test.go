@@ -31,10 +31,11 @@ func (op *operator) execute(step recording.Step) {
 	}
 	switch {
 	case step.Action == actions.TrimLogs && op.mayTrimFail:
-		op.tryTrim(step, 3)
+		op.trimAgain(step)
+		op.trimAgain(step)
 		return
-	case step.Action == actions.RestartAndTrim:
-		op.restartAndTrim(step)
+	case coldStartSteps[step.Action] != nil:
+		coldStartSteps[step.Action](op, step)
 		return
 	}
 	isKnown := op.workBeforeCommand(step)
@@ -81,7 +82,7 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
 	case actions.StartRemovedNode:
 		for _, id := range step.Nodes() {
-			if op.hasUnusedDisk(id) {
+			if id <= len(op.nodes) && op.hasUnusedDisk(id) {
 				op.node(id).renamed = ""
 				op.reconfigure(id)
 				op.restartUntilAlive(id)
@@ -215,26 +216,6 @@ func (op *operator) isTrimmed(step recording.Step) bool {
 		count := strings.Count(output, " segments shown")
 		return count > 0 && strings.Count(output, "\n1/1 segments") == count
 	})
-}
-
-// tryTrim repeats a trim until it has worked, at most the given number of times.
-func (op *operator) tryTrim(step recording.Step, times int) {
-	for ; times > 0 && !op.isTrimmed(step); times-- {
-		op.trimAgain(step)
-	}
-}
-
-// restartAndTrim alternates rolling restarts and trims, until the old segments are gone.
-func (op *operator) restartAndTrim(step recording.Step) {
-	for round := 0; !op.isTrimmed(step); round++ {
-		if round == 2 {
-			productFault("the trim still fails after %d rolling restarts", round)
-		}
-		op.logf("      rolling restart %d", round+1)
-		op.restartAllGracefully(op.repository)
-		op.settle()
-		op.tryTrim(step, 5)
-	}
 }
 
 // trimAgain sends some traffic, and runs the command of a step that trims. isTrimmed shows the result.

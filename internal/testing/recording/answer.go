@@ -83,7 +83,8 @@ func (a *Answer) addCapture(c *diagnosis.ResultJSON) {
 	byID := make(map[int]Step)
 	for _, s := range c.Plan {
 		step := Step{Action: actions.Kind(s.Action), Command: s.Command, Branch: actions.Branch(s.Branch), Checks: s.Checks}
-		step.Args = StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes}
+		step.Args = StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes, Generations: s.Args.Generations}
+		step.PreconditionCommand = s.PreconditionCommand
 		if s.Args.Replication != (cluster.Replication{}) {
 			step.Args.Replication = s.Args.Replication.String()
 		}

@@ -91,6 +91,33 @@ func TestReplay_FailsOnlyOnChangesThatMatter(t *testing.T) {
 	}
 }
 
+func TestReplay_FailsOnOtherGeneration(t *testing.T) {
+	r := read(t, "returning-id-is-the-sequencer")[:1]
+	for _, step := range r[0].Taken {
+		if step.Action == actions.PassGeneration {
+			step.Args.Generations[0].Generation++
+		}
+	}
+	if err := r.Replay(); !errors.Is(err, ErrPlanChanged) {
+		t.Errorf("got %v, want %v", err, ErrPlanChanged)
+	}
+}
+
+// Restate sometimes repairs a state by itself. A recording of such a run must not replace one of these.
+func TestRecordings_CompleteFixedProcedures(t *testing.T) {
+	for name, last := range map[string]actions.Kind{
+		"stale-node-starts-before-removed-disk": actions.RestoreWorkerRole,
+		"returning-id-is-the-sequencer":         actions.RestoreWorkerRole,
+		"unknown-node-has-the-only-copy":        actions.RestoreWorkerRole,
+		"removed-from-long-chains":              actions.RemoveStandIn,
+	} {
+		isLast := func(step Step) bool { return step.Action == last && !step.WasNeedless }
+		if !slices.ContainsFunc(read(t, name), func(e *Entry) bool { return slices.ContainsFunc(e.Taken, isLast) }) {
+			t.Errorf("in %s, the operator did not carry out %s", name, last)
+		}
+	}
+}
+
 func TestReplay_FailsOnSwappedCaptures(t *testing.T) {
 	r := read(t, "two-killed")
 	outage, healthy := r[0], r[len(r)-1]

@@ -18,19 +18,22 @@ type Step struct {
 	Args    StepArgs       `json:"args,omitzero"`
 	Branch  actions.Branch `json:"branch,omitempty"`
 	Checks  []string       `json:"checks,omitempty"`
-	// WasNeedless is true in a recording if the condition of a manual step did not hold, so that the
+	// PreconditionCommand shows whether the step applies. A recording does not keep it.
+	PreconditionCommand string `json:"-"`
+	// WasNeedless is true in a recording if the condition of a step did not hold, so that the
 	// operator did nothing. Such a step does not prove its action.
 	WasNeedless bool `json:"needless,omitempty"`
 	// PauseSeconds is the longest time for which a partition acknowledged no write during the step. It
-	// is measured only for restart-and-trim.
+	// is measured only for the steps with a stand-in.
 	PauseSeconds int `json:"pause_seconds,omitempty"`
 }
 
 // StepArgs are the arguments that the operator needs for the manual part of a step.
 type StepArgs struct {
-	Nodes       []cluster.NodeID `json:"nodes,omitempty"`
-	OtherNodes  []cluster.NodeID `json:"other_nodes,omitempty"`
-	Replication string           `json:"replication,omitempty"`
+	Nodes       []cluster.NodeID             `json:"nodes,omitempty"`
+	OtherNodes  []cluster.NodeID             `json:"other_nodes,omitempty"`
+	Generations []cluster.GenerationalNodeID `json:"generations,omitempty"`
+	Replication string                       `json:"replication,omitempty"`
 }
 
 // Nodes returns the numbers of all nodes that the step applies to.
@@ -75,13 +78,13 @@ func (s Step) IsCheck() bool {
 func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
 
 // Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
-// its action and nodes. It omits checks and immediate repeats.
+// its action, nodes and generations. It omits checks and immediate repeats.
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {
 			changes = append(changes, step.Command)
 		} else if !step.IsCheck() {
-			changes = append(changes, fmt.Sprintf("%s %v", step.Action, step.Nodes()))
+			changes = append(changes, fmt.Sprintf("%s %v %v", step.Action, step.Nodes(), step.Args.Generations))
 		}
 	}
 	return slices.Compact(changes)
@@ -132,7 +135,7 @@ func (s Situation) applies(step Step) bool {
 	switch step.Action {
 	case actions.ReplaceLostNode, actions.AddMetadataAddresses:
 		return isLost
-	case actions.EnableLogServerReads, actions.RestoreOldDisk, actions.StartRemovedNode:
+	case actions.EnableLogServerReads, actions.MarkDisksReadable, actions.RestoreOldDisk, actions.StartRemovedNode:
 		return !s.IsDiskLost || s.usesKeptDisk(step)
 	}
 	return true
