@@ -23,11 +23,13 @@ const (
 
 // Instructions and commands that are used more than once.
 const (
-	statusCommand          = "restatectl status"
-	destinationQuery       = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
-	peerQuery              = "restatectl --address {} sql 'SELECT plain_node_id, state FROM nodes'"
-	trimCommand            = "restatectl snapshots create{partition args} --trim-log"
-	describeLogsCommand    = "restatectl logs describe --all"
+	statusCommand       = "restatectl status"
+	destinationQuery    = `restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"`
+	peerQuery           = "restatectl --address {} sql 'SELECT plain_node_id, state FROM nodes'"
+	trimCommand         = "restatectl snapshots create{partition args} --trim-log"
+	describeLogsCommand = "restatectl logs describe --all"
+	// listNodesetsCommand also shows removed members, which describeLogsCommand omits.
+	listNodesetsCommand    = "restatectl sql 'SELECT log_id, base_lsn, nodeset FROM logs ORDER BY 1, 2'"
 	probeCommand           = "restatectl --address {} status"
 	killHungInstruction    = "If its process runs and does not respond, kill it."
 	killInvocationCommand  = "restate invocations kill "
@@ -1281,10 +1283,10 @@ var catalog = []definition{
 	// standInProcedure.
 	{
 		kind: actions.SnapshotForStandIn, phase: phaseTrim, isFixed: true,
-		check: "Check that all partitions serve, and that only sealed segments name {any}. " +
+		check: "Check that all partitions serve, and that no log's last segment names {any}. " +
 			"If not, or if no segment does any more, skip the stand-in and check a new capture.",
-		checkCommand: "restatectl partitions list; " + describeLogsCommand,
-		do:           "Create snapshots that cover those segments, so that an empty stand-in can confirm their trim.",
+		checkCommand: "restatectl partitions list; " + listNodesetsCommand,
+		do:           "Create snapshots that cover the old segments, so that an empty stand-in can confirm their trim.",
 		command:      "restatectl snapshots create",
 		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those segments. " +
 			"Repeat, with traffic, and start no stand-in until it does.",
@@ -1328,7 +1330,7 @@ var catalog = []definition{
 		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true,
 		check: "Check that no segment names {any}. If one does, the trim is stuck: stop here, " +
 			"keep the stand-{in|ins} running, and read \"If the trim is stuck\" in docs/outages.md.",
-		checkCommand: describeLogsCommand,
+		checkCommand: listNodesetsCommand,
 		do:           "Stop the stand-{in|ins}, and remove {it|them}.",
 		command:      "restatectl nodes remove --nodes {ids}",
 	},
