@@ -27,6 +27,8 @@ func (s *Server) NodeNames() (NodeNames, error) {
 	switch {
 	case c == nil:
 		return NodeNames{}, errors.New("is not a workload")
+	case c.IsAutoscaled:
+		return NodeNames{}, errors.New("has an autoscaler, which overrides its number of replicas")
 	case !c.hasReplicaCount:
 		return NodeNames{}, errors.New("has no valid number of replicas")
 	case c.isOptional:

@@ -71,6 +71,9 @@ type Container struct {
 	// explicitly or by default.
 	AdvertisesPodIP bool
 
+	// IsAutoscaled is true if an autoscaler in the manifest overrides Replicas.
+	IsAutoscaled bool
+
 	// runsScript is true if another program starts the server. It can override any setting.
 	runsScript bool
 	// hasReplicaCount is false if Replicas is only a guess.
@@ -324,4 +327,13 @@ func (s *Server) HasKnownDefaults() bool {
 // Only the definition of a container can show that, because a file does not show the environment.
 func (s *Server) UsesDefault(setting string) bool {
 	return !s.Has(setting) && s.Container != nil && !s.Container.HasExternalSettings && s.HasKnownDefaults()
+}
+
+// Hides reports whether the server may take the value of setting from a source that the manifest
+// names, but does not contain, such as a secret.
+func (s *Server) Hides(setting string) bool {
+	if entry, isSet := s.entries[setting]; isSet {
+		return entry.value == nil
+	}
+	return s.Container != nil && s.Container.HasExternalSettings
 }
