@@ -9,11 +9,11 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Release is a version of Restate, ordered as semantic versions are. The zero value stands for a
-// release that is not known.
+// Release is a version of Restate, ordered by Compare. The zero value stands for a release that the
+// input does not show.
 type Release struct {
 	Major, Minor, Patch int
-	// Pre is the pre-release identifier, such as "rc.1" or "dev", or "" for a final release.
+	// Pre is the suffix, such as "rc.1", "dev" or "hotfix.3", or "" for a final release.
 	Pre string
 }
 
@@ -44,15 +44,42 @@ func (release Release) IsZero() bool {
 }
 
 // Compare returns a number below, at or above 0 as the release is older than, equal to or newer
-// than the other. A pre-release is older than its release; a release that is not known is older
-// than all others.
+// than the other. A pre-release is older than its release, and a hotfix is newer, unlike in
+// semantic versioning. The zero Release is older than all others.
 func (release Release) Compare(other Release) int {
 	numbers := cmp.Or(cmp.Compare(release.Major, other.Major), cmp.Compare(release.Minor, other.Minor),
 		cmp.Compare(release.Patch, other.Patch))
 	if numbers != 0 || release.Pre == other.Pre {
 		return numbers
 	}
+	switch {
+	case release.IsHotfix() && !other.IsHotfix():
+		return 1
+	case other.IsHotfix() && !release.IsHotfix():
+		return -1
+	}
 	return semver.Compare("v"+release.String(), "v"+other.String())
+}
+
+// IsHotfix reports whether the release is a hotfix, such as 1.8.1-hotfix.3: a final release plus
+// chosen fixes, which need not include those of earlier hotfixes. Source: docs/dev/hotfix.md in
+// Restate's repository.
+func (release Release) IsHotfix() bool { return strings.HasPrefix(release.Pre, "hotfix") }
+
+// Base returns the release that a hotfix was built on, and any other release unchanged.
+func (release Release) Base() Release {
+	if release.IsHotfix() {
+		release.Pre = ""
+	}
+	return release
+}
+
+// NewestKnownRelease returns the newest release of Restate that restate-lint was tested with.
+func NewestKnownRelease() Release { return Release{Major: 1, Minor: 8, Patch: 1} }
+
+// IsNewerThanKnown reports whether the release comes after NewestKnownRelease and its hotfixes.
+func (release Release) IsNewerThanKnown() bool {
+	return release.Base().Compare(NewestKnownRelease()) > 0
 }
 
 // String formats the release as ParseRelease accepts it.

@@ -20,7 +20,7 @@ func TestParseRelease(t *testing.T) {
 func TestReleaseCompare(t *testing.T) {
 	ascending := []string{
 		"0.0.0-unknown", "1.0.0-1", "1.0.0-2", "1.0.0-10", "1.0.0-rc", "1.0.0-rc.1", "1.0.0-rc.2", "1.0.0-rc.10", "1.0.0-rc.a", "1.0.0",
-		"1.2.9", "1.2.10", "1.10.0", "2.0.0",
+		"1.0.0-hotfix.2", "1.0.0-hotfix.10", "1.0.1-dev", "1.2.9", "1.2.10", "1.10.0", "2.0.0",
 	}
 	for i, left := range ascending {
 		for j, right := range ascending {
@@ -59,3 +59,15 @@ func mustParseRelease(t *testing.T, input string) cluster.Release {
 }
 
 func sign(number int) int { return min(max(number, -1), 1) }
+
+func TestIsNewerThanKnown_BeginsWithTheNextPatch(t *testing.T) {
+	known := cluster.NewestKnownRelease()
+	hotfix := known
+	hotfix.Pre = "hotfix.3"
+	next := cluster.Release{Major: known.Major, Minor: known.Minor, Patch: known.Patch + 1, Pre: "dev"}
+	for release, want := range map[cluster.Release]bool{{}: false, known: false, hotfix: false, next: true} {
+		if got := release.IsNewerThanKnown(); got != want {
+			t.Errorf("%v: got %v", release, got)
+		}
+	}
+}

@@ -64,7 +64,7 @@ func (l Limit) IsDocumented() bool { return !l.since.IsZero() }
 // decides.
 func (l Limit) Support(target cluster.Release) Support {
 	switch {
-	case target.Compare(l.since) < 0, target.Compare(l.failure.release) <= 0:
+	case target.Compare(l.since) < 0, target.Base().Compare(l.failure.release) <= 0:
 		return Unsupported
 	case !l.works.IsZero() && target.Compare(l.works) >= 0, l.IsDocumented() && l.failure.release.Compare(l.since) < 0:
 		return Supported
@@ -94,7 +94,7 @@ func (l Limit) Evidence(target cluster.Release) string {
 	switch {
 	case !l.IsDocumented():
 		return measurement
-	case target.Compare(l.failure.release) > 0:
+	case target.Base().Compare(l.failure.release) > 0:
 		return l.source + "; not measured"
 	}
 	return measurement + "; " + l.source
@@ -199,7 +199,7 @@ func optionRows(option string, running cluster.Release) table {
 	rows := measured().where(func(r *row) bool { return r.isAbout(option) && r.hasRun() })
 	for _, closer := range []table{
 		rows.where(func(r *row) bool { return IsSameMinor(r.release, running) }),
-		rows.where(func(r *row) bool { return r.release == running }),
+		rows.where(func(r *row) bool { return r.release == running.Base() }),
 	} {
 		if len(closer) > 0 {
 			rows = closer
@@ -237,6 +237,7 @@ func UpgradeFailure(option string, from, to cluster.Release) string {
 // StartFailure describes the measured failure of release itself to run when option is first
 // enabled. It returns "" if there was none, or if the option's prerequisites failed without it.
 func StartFailure(option string, release cluster.Release) string {
+	release = release.Base()
 	failed := measured().where(func(r *row) bool { return r.release == release && !r.hasRun() })
 	for _, r := range failed.where(func(r *row) bool { return r.isAbout(option) }) {
 		isPrerequisite := func(other *row) bool { return slices.Equal(other.options, r.options[:len(r.options)-1]) }

@@ -20,7 +20,7 @@ var knownReleases = []Minor{
 	{Release(5, 3), Release(4, 0), Release(4, 0)},
 	{Release(6, 2), Release(5, 0), Release(5, 0)},
 	{Release(7, 14), Release(6, 0), Release(6, 0)},
-	{Release(8, 1), Release(7, 3), Release(7, 3)},
+	{cluster.NewestKnownRelease(), Release(7, 3), Release(7, 3)},
 }
 
 // KnownReleases returns the known minor releases in ascending order.
@@ -46,12 +46,12 @@ func Lookup(r cluster.Release) Minor {
 func IsKnown(r cluster.Release) bool { return Lookup(r) != Minor{} }
 
 // JudgedAs returns the release whose facts apply to r: the newest known patch if r is a newer patch
-// of a known minor release, and otherwise r itself.
+// of a known minor release, the base of a hotfix, and otherwise r itself.
 func JudgedAs(r cluster.Release) cluster.Release {
 	if latest := Lookup(r).LatestPatch; !latest.IsZero() && r.Compare(latest) > 0 {
 		return latest
 	}
-	return r
+	return r.Base()
 }
 
 // NextRelease returns the release that a node on from must run next on its way to the newer release
@@ -77,7 +77,7 @@ func NextRelease(from, to cluster.Release) cluster.Release {
 // its newest known patch, or patch 0 if none is known. "latest" means the newest known release.
 func ParseTarget(text string) (cluster.Release, error) {
 	if text == "latest" {
-		return knownReleases[len(knownReleases)-1].LatestPatch, nil
+		return cluster.NewestKnownRelease(), nil
 	}
 	digits := strings.TrimPrefix(text, "v")
 	short := strings.Count(digits, ".") == 1
@@ -100,7 +100,7 @@ func ParseKnownTarget(text string) (cluster.Release, error) {
 	if err == nil && !IsKnown(target) {
 		oldest := knownReleases[0].LatestPatch
 		err = fmt.Errorf("this version of restate-lint does not know Restate %s. It knows %d.%d to %v",
-			strings.TrimPrefix(text, "v"), oldest.Major, oldest.Minor, knownReleases[len(knownReleases)-1].LatestPatch)
+			strings.TrimPrefix(text, "v"), oldest.Major, oldest.Minor, cluster.NewestKnownRelease())
 	}
 	return target, err
 }

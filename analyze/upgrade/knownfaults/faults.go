@@ -54,15 +54,19 @@ func OfMixedReleases() []*Fault {
 func (f *Fault) ID() string { return cmp.Or(f.Name, "issue-"+f.Issue) }
 
 // Affects reports whether release is in the range of the fault. The zero release stands for Restate
-// 1.5 or older, whose nodes do not report their release.
+// 1.5 or older, whose nodes do not report their release. A hotfix has the faults of its release.
 func (f *Fault) Affects(release cluster.Release) bool {
 	return release.Compare(f.Since) >= 0 && (f.Fixed.IsZero() || release.Compare(f.Fixed) < 0)
 }
 
-// Title describes the fault of an affected release in one sentence, without the full stop.
+// Title describes the fault of an affected release in one sentence, without the full stop. A
+// release that is newer than all known ones may have a fix, so the fault only may apply.
 func (f *Fault) Title(release cluster.Release) string {
 	if release.IsZero() {
 		return fmt.Sprintf(f.titleFormat, "Restate 1.5 or older")
+	}
+	if release.IsNewerThanKnown() {
+		return fmt.Sprintf("A known fault may apply to Restate %v: %s", release, f.Title(cluster.NewestKnownRelease()))
 	}
 	return fmt.Sprintf(f.titleFormat, "Restate "+release.String())
 }

@@ -118,7 +118,7 @@ func TestedRange() (oldest, newest cluster.Release) {
 // nearest older or newer tested release does.
 func (s *Setting) IsReadBy(release cluster.Release) bool {
 	tested := loadCatalog().releases
-	i, found := slices.BinarySearchFunc(tested, release, cluster.Release.Compare)
+	i, found := slices.BinarySearchFunc(tested, release.Base(), cluster.Release.Compare)
 	before, after := tested[max(i-1, 0)], tested[min(i, len(tested)-1)]
 	if found {
 		before = after
