@@ -61,11 +61,19 @@ func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
 	case s.Logs != nil && !s.IsFullyCaptured(documents.BifrostConfig):
 		return &Unchecked{outcome.FailedExport, "the input may not list all log segments"}
 	case s.Nodes == nil || s.Logs == nil:
-		return whyUncheckedWithoutDocument(s)
+		return cmp.Or(whyUncheckedWithoutDocument(s), whyNotUnderstood(s))
 	case s.Logs.Len() == 0 && !s.HasNoPartitions(): // each partition has a log, and no log is ever deleted
 		return &Unchecked{outcome.FailedExport, "bifrost_config lists no log"}
 	}
-	return nil
+	return whyNotUnderstood(s)
+}
+
+// whyNotUnderstood returns the first value of s whose meaning is unknown, or nil.
+func whyNotUnderstood(s *snapshots.Snapshot) *Unchecked {
+	if len(s.UnknownValues) == 0 {
+		return nil
+	}
+	return &Unchecked{outcome.NotUnderstood, s.UnknownValues[0].Reason}
 }
 
 // WhyClusterUnchecked is like WhyUnchecked, for a question about the cluster as a whole. Neither
@@ -93,7 +101,7 @@ func whyUncheckedWithoutDocument(s *snapshots.Snapshot) *Unchecked {
 	case !verified:
 		return &Unchecked{outcome.PartialExport, reasonMissingDocument}
 	case unverified:
-		return &Unchecked{outcome.PartialExport, "the pasted output does not list all nodes"}
+		return &Unchecked{outcome.PartialExport, "the pasted output does not list all nodes with their states"}
 	case s.Logs == nil && s.Partial.LacksNodesets:
 		return &Unchecked{outcome.PartialExport, "the pasted output omits some log segments"}
 	case s.Origin.ShowsNodesDown:

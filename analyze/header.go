@@ -24,6 +24,8 @@ type Header struct {
 	// NodeNames has the same meaning as Result.NodeNames.
 	NodeNames []NodeName `json:"node_names,omitempty"`
 
+	// NewerRelease is the result of snapshots.Snapshot.NewerRelease.
+	NewerRelease cluster.Release `json:"newer_release,omitzero"`
 	// Inventory counts the nodes, logs and partitions of the capture. Only text output shows it.
 	Inventory Inventory `json:"-"`
 }
@@ -38,6 +40,7 @@ func NewHeader(version string, s *snapshots.Snapshot) Header {
 		CapturedAt:    captureTime(s),
 		Inventory:     countInventory(s),
 		NodeNames:     ListNodeNames(s),
+		NewerRelease:  s.NewerRelease(),
 	}
 }
 
@@ -112,7 +115,7 @@ func ListNodeNames(s *snapshots.Snapshot) (names []NodeName) {
 }
 
 func countInventory(s *snapshots.Snapshot) Inventory {
-	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1, Release: s.Release()}
+	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1, Release: s.Release(), NewerRelease: s.NewerRelease()}
 	if s.Nodes != nil {
 		counts.Nodes = s.Nodes.Len()
 		for node := range s.Nodes.All() {

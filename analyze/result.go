@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -177,8 +178,17 @@ type RuleResult struct {
 	Lacked []documents.Kind
 	// Missing lists the documents that an undecided or crashed rule lacked.
 	Missing []documents.Kind
+	// Reason is a clause that says why the rule could not tell, apart from missing documents, or "".
+	Reason string
 	// Crash is the panic message of a crashed rule.
 	Crash string
+}
+
+// WhyUndecided returns the missing documents and the Reason of an undecided rule, as in "missing:
+// nodes_config".
+func (r RuleResult) WhyUndecided() string {
+	missing := wording.If(len(r.Missing) > 0, "missing: "+wording.Join(r.Missing, ", "))
+	return wording.JoinNonEmpty("; ", missing, r.Reason)
 }
 
 // An Inventory counts the nodes, logs and partitions of a capture. A count is -1 if its document
@@ -194,6 +204,8 @@ type Inventory struct {
 	ReleasesUnknown bool
 	// Release is the result of snapshots.Snapshot.Release.
 	Release cluster.ReleaseRange
+	// NewerRelease is the result of snapshots.Snapshot.NewerRelease.
+	NewerRelease cluster.Release
 }
 
 // A NodeName is the node-name of a node.

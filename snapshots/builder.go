@@ -188,6 +188,7 @@ func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	b.sortDocuments()
 	s.Size = sizeOfSources(s.Documents)
 	if !s.Origin.ExpectsMetadata() {
+		s.newestRelease = s.Origin.NewestRelease
 		return s
 	}
 	s.addMissingDocumentGaps(supplement.CompleteStore)
@@ -195,10 +196,12 @@ func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	s.fillFromCachedMetadata()
 	s.addUndecodableLogsGap()
 	s.decideRelease(supplement.MarkedReleases)
+	s.newestRelease = s.findNewestRelease()
 	if s.Nodes != nil {
 		s.Nodes.recordJoinedNodes(supplement.NodesAtEnd)
 	}
 	s.Logs.countMembers(s.Nodes)
+	s.findUnknownValues()
 	return s
 }
 

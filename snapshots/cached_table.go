@@ -35,6 +35,7 @@ func (t *CachedTable) AddNode(id cluster.GenerationalNodeID, row *text.Row, pos 
 	node := newNode(id.ID, pos)
 	node.decode(&row.Object)
 	node.Generation = id
+	node.lacksStorageState = row.Cell("storage_state").IsNull()
 	if node.MetadataServerState == "" && !node.HasRole(cluster.RoleMetadataServer) {
 		node.MetadataServerState = cluster.MetadataProvisioning
 	}

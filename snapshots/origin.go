@@ -19,6 +19,9 @@ type Origin struct {
 	// NodesVersionInUse is the highest version of the nodes configuration that a queried node was
 	// using, or 0 if no node reported one.
 	NodesVersionInUse cluster.Version
+	// NewestRelease is the newest release that a container image, a server log or a data directory
+	// shows, or the zero Release.
+	NewestRelease cluster.Release
 	// OtherKinds lists the kinds of evidence that were captured, but may have no entry in
 	// Snapshot.Documents, such as server configurations.
 	OtherKinds []documents.Kind

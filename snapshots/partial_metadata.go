@@ -51,6 +51,8 @@ func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 	switch class := s.Nodes.Class(id); {
 	case s.Nodes.Member(id).State.HoldsNoData():
 		return Disabled
+	case s.Nodes.Member(id).HasUnknownState():
+		return Unverified
 	case class == cluster.Registered:
 		return Registered
 	case class == cluster.Unlisted:

@@ -20,6 +20,27 @@ func (s *Snapshot) ReleaseOf(node *Node) cluster.ReleaseRange {
 	return cluster.Exactly(node.Release)
 }
 
+// NewerRelease returns the newest release that a node runs if that is newer than
+// cluster.NewestKnownRelease, and otherwise the zero Release. If no node records its release, it
+// judges Origin.NewestRelease.
+func (s *Snapshot) NewerRelease() cluster.Release {
+	if !s.newestRelease.IsNewerThanKnown() {
+		return cluster.Release{}
+	}
+	return s.newestRelease
+}
+
+// findNewestRelease returns the newest release in the stored and the cached nodes configuration,
+// or Origin.NewestRelease if neither records one.
+func (s *Snapshot) findNewestRelease() cluster.Release {
+	recordsRelease := func(node *Node) bool { return !node.Release.IsZero() }
+	recording := append(s.Nodes.Registered(recordsRelease), s.Cached.Nodes.Registered(recordsRelease)...)
+	if len(recording) == 0 {
+		return s.Origin.NewestRelease
+	}
+	return slices.MaxFunc(recording, func(a, b *Node) int { return a.Release.Compare(b.Release) }).Release
+}
+
 // decideRelease sets the results of Release and ReleaseOf. marked lists the releases that last used
 // the captured data directories. The oldest of them that fits the nodes configuration applies to
 // the nodes that record no release.

@@ -45,6 +45,9 @@ type Snapshot struct {
 	// Anomalies lists the values that Restate would not have written, except those in
 	// Log.Anomalies.
 	Anomalies []Anomaly
+	// UnknownValues has, for each kind of document, the first value whose meaning is unknown. A
+	// capture that has one gets no all-clear.
+	UnknownValues []UnknownValue
 	// Duplicates lists the documents that were captured more than once.
 	Duplicates []DuplicateDocument
 
@@ -54,6 +57,7 @@ type Snapshot struct {
 	cachedDocuments   map[documents.Kind]*documents.Document
 	release           cluster.ReleaseRange
 	unrecordedRelease cluster.ReleaseRange // of the nodes that record none
+	newestRelease     cluster.Release
 }
 
 // An Anomaly is a value that Restate would not have written, with the document that contains it.

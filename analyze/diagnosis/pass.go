@@ -36,12 +36,26 @@ type Faults map[health.Kind]func(*Pass, *health.Condition)
 // Bind implements lint.ModelChecks. m must be the model with which this package runs the engine.
 func (c Checks) Bind(m lint.Model) lint.Checks {
 	assessed := m.(model)
-	checks := lint.Checks{Run: assessed.bind(c.Run), RunPartial: assessed.bind(c.RunPartial)}
+	checks := lint.Checks{Run: assessed.bind(c.runIfParsed), RunPartial: assessed.bind(c.RunPartial)}
 	isReported := func(fault health.Condition) bool { return c.OnFault[fault.Kind] != nil }
 	if slices.ContainsFunc(assessed.Conditions, isReported) {
 		checks.ReportFaults = assessed.bind(c.OnFault.report)
 	}
 	return checks
+}
+
+// runIfParsed calls c.Run, if any, unless a required document has a value that did not parse.
+func (c Checks) runIfParsed(pass *Pass) {
+	if pass.RequireUnderstood() && c.Run != nil {
+		c.Run(pass)
+	}
+}
+
+// RequireEvidence marks the rule as undecided if the cluster was not assessed, or if evidence for
+// claim was lost. The absence of a fault then proves nothing.
+func (pass *Pass) RequireEvidence(claim health.Claim) {
+	pass.RequireKnown(pass.Health.IsAssessed(), "the health of the cluster could not be assessed")
+	pass.RequireKnown(!pass.Health.LacksEvidence(claim), "a request of the capture failed, or its result is partial")
 }
 
 // bind returns a function that calls run with the diagnosis in m, or nil if run is nil.

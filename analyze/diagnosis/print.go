@@ -25,6 +25,7 @@ import (
 // what could not be checked. An urgent plan precedes the findings.
 func AddResult(p *page.Page, r *Result) {
 	p.AddLine(CaptureSummary(r.ClusterName, r)).NoWrap = p.Width == 0
+	report.AddNewerRelease(p, &r.Inventory)
 	report.AddInputs(p, r.Coverage.Inputs)
 	problems, suppressed := report.VisibleProblems(p.Options, &r.Result), report.VisibleSuppressed(p.Options, r.Findings)
 	var postponed []*analyze.Problem
@@ -190,6 +191,10 @@ func addUndecidedSummary(p *page.Page, r *Result) {
 	if r.IsPartialExport() && !p.ShowAllMissingDocuments {
 		return // report.AddMissingMetadata names what matters most
 	}
+	// For a cluster, the verdict has said what is unknown.
+	if p.ShowAllMissingDocuments || r.Health.Basis == health.ConfigFilesOnly {
+		report.AddUndecidedReasons(p, &r.Result)
+	}
 	var missing, flags []string
 	for _, absent := range report.MissingDocuments(&r.Result) {
 		if kind := documents.Kind(absent.Document); p.ShowAllMissingDocuments || couldChangeVerdict(r, kind) {
@@ -277,6 +282,7 @@ func UndecidedBlocks(r *Result) []*page.Block {
 // missing evidence that could change the verdict.
 func CaveatBlocks(r *Result) []*page.Block {
 	p := &page.Page{Options: page.Options{ShowAll: true}}
+	report.AddNewerRelease(p, &r.Inventory)
 	addOutcome(p, r)
 	report.AddRuleCrashes(p, &r.Result)
 	addUnreadableSummary(p, r)

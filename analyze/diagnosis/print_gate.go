@@ -31,6 +31,7 @@ func AddGateFooter(p *page.Page, h *analyze.Header, gaps []analyze.ListedGap, in
 	}))
 	captured := wording.If(!h.CapturedAt.IsZero(), " · captured "+FormatGateTime(h.CapturedAt))
 	p.AddParagraph(report.FormatInventory(h.ClusterName, &h.Inventory), captured).NoWrap = p.Width == 0
+	report.AddNewerRelease(p, &h.Inventory)
 	report.AddLegend(p, h.NodeNames, involved)
 }
 

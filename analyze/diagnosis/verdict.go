@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -173,6 +174,9 @@ const noProblemsLabel = "NO PROBLEMS FOUND"
 // documents that the nodeset check compares.
 const notCheckedLabel = "NOT CHECKED"
 
+// partlyCheckedLabel is the label for input that passes, although it leaves some questions open.
+const partlyCheckedLabel = "PARTLY CHECKED"
+
 // conclude returns the verdict on the status and the problems of r.
 func (r *Result) conclude() Verdict {
 	status := r.Health
@@ -185,12 +189,16 @@ func (r *Result) conclude() Verdict {
 	case len(problems) > 0:
 		v = r.verdictWithProblems(problems)
 	case status.Service == health.ServiceUnknown && v.Severity == lint.Note && r.IsPartialExport() && !incomplete,
+		v.Severity == lint.Note && len(r.Snapshot.UnknownValues) > 0 && !incomplete,
 		showsNoFault(status) && r.Coverage.Unchecked != nil && !incomplete:
 		v = coverageVerdict(r.Coverage)
 	case incomplete && showsNoFault(status):
 		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
 		v.Severity, v.Caveats = lint.Note, joinSentences(conditionSentences(headlineConditions(status)))
 	case v.Severity > 0:
+	case status.Basis == health.ConfigFilesOnly && len(report.UndecidedByReason(&r.Result)) > 0:
+		v.Label = partlyCheckedLabel
+		v.Severity = lint.Note
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
 		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
@@ -363,7 +371,7 @@ func showsNoFault(status *health.Status) bool {
 // coverageVerdict returns the verdict on a partial export or an unchecked capture that shows no problem. It
 // is never an all-clear.
 func coverageVerdict(c analyze.Coverage) Verdict {
-	v := newVerdict("PARTLY CHECKED", "the nodesets that were read reference only registered nodes")
+	v := newVerdict(partlyCheckedLabel, "the nodesets that were read reference only registered nodes")
 	if c.Unchecked != nil {
 		v = newVerdict(notCheckedLabel, c.Unchecked.Reason)
 		v.isNotChecked = true

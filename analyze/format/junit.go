@@ -120,7 +120,7 @@ func junitRuleCase(r *diagnosis.Result, o *analyze.RuleResult, problems []*analy
 	case failing:
 		test.Failure = &junitProblem{problems[i].Severity.String(), problems[i].Title, junitText{text}}
 	case o.State == analyze.Undecided:
-		test.Skipped = &junitProblem{Message: "undecided, missing: " + wording.Join(o.Missing, ", ")}
+		test.Skipped = &junitProblem{Message: "undecided, " + o.WhyUndecided()}
 	case o.State == analyze.NotApplicable:
 		test.Skipped = &junitProblem{Message: "does not apply to this release of Restate, or to this cluster"}
 	case o.State == analyze.Suppressed:

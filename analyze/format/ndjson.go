@@ -75,7 +75,7 @@ func resultRows(r *diagnosis.Result) []NDJSONRow {
 				Kind:     string(undecidedNote),
 				Rule:     o.Rule,
 				Severity: o.Severity.String(),
-				Title:    "missing: " + wording.Join(o.Missing, ", "),
+				Title:    o.WhyUndecided(),
 			})
 		}
 	}

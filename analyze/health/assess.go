@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -47,6 +48,8 @@ func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Stat
 		st.LostEvidence = st.findLostEvidence()
 	case integrity.ClusterMismatch(e.Capture) != nil:
 		st.add(Condition{Kind: NotAssessed, Cause: CauseMixedClusters})
+	case e.Capture.HasUnparsedValue(documents.NodesConfig):
+		st.add(Condition{Kind: NotAssessed, Cause: causeNotUnderstood})
 	case !listed:
 		st.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
 	default:

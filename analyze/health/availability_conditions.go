@@ -100,6 +100,8 @@ func (a *assessor) addUnprovenAllClear() {
 		c.Cause = causePartitionsUnobserved
 	case a.snapshot.HasDamagedFiles():
 		c.Cause = causeDamagedCapture
+	case len(a.snapshot.UnknownValues) > 0:
+		c.Cause = causeNotUnderstood
 	case a.status.Basis == Observed && len(a.evidence.EffectivePartitions) == 0:
 		c.Cause = causePartitionsUnobserved
 	case a.status.Basis == Observed && a.hasUnknownPlacement && a.predatesReplicaSets():

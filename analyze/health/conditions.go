@@ -213,6 +213,7 @@ const (
 	causeReleaseTooOld        Cause = "release-too-old"
 	causeDamagedCapture       Cause = "damaged-capture"
 	causeTooLarge             Cause = "too-large"
+	causeNotUnderstood        Cause = "not-understood" // also of NotAssessed
 	// TooFewLogServers
 	causeNoZone Cause = "no-zone"
 	// NodesDown, whose empty cause means that the processes have exited

@@ -26,6 +26,9 @@ func (a *assessor) assessData() {
 	if restsOnNodesets && analyze.WhyUnchecked(a.snapshot.Snapshot) != nil {
 		st.worsenData(DataUnknown)
 	}
+	if len(a.snapshot.UnknownValues) > 0 {
+		st.worsenData(DataUnknown)
+	}
 	if len(copies.lost.nodes) > 0 {
 		st.worsenData(AtRisk)
 	}

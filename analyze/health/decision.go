@@ -98,7 +98,7 @@ func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
 	case objections.IsForbidden:
 		return decision(No, RestartForbidden, on(lint.TopicFault))
 	case service == ServiceUnknown, loss.LeavesUnknown(), st.PartitionsUnobserved, len(st.HangingIngresses()) > 0,
-		st.evidence.Capture.MetadataStore.IsAssumed:
+		st.evidence.Capture.MetadataStore.IsAssumed, len(st.evidence.Capture.UnknownValues) > 0:
 		return decision(Undecided, UnknownAvailability, slices.Concat(on(lint.TopicUnknown), of(IngressHangs, ExternalStoreAssumed)))
 	case lacksEvidence, objections.IsUnchecked:
 		return decision(Undecided, MissingEvidence, of(ClaimsUnknown))

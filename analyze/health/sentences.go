@@ -88,6 +88,7 @@ var sayNotAssessed = sayByCause(map[Cause]message.Template{
 	"":                  "The capture has no nodes configuration.",
 	CauseMixedClusters:  "The capture mixes documents of two clusters, so neither cluster can be assessed.",
 	causePartlyReadable: "The nodes configuration is only partly readable, so capture the cluster again.",
+	causeNotUnderstood:  "The health of the cluster is unknown.",
 	causeStoreDefective: "The cluster cannot be assessed without its nodes configuration.",
 	CauseOnlyRepository: "The capture contains only partition snapshots, which do not show the state of the cluster.",
 })
@@ -185,6 +186,8 @@ func sayAvailabilityUnknown(st *Status, c *Condition) message.Message {
 		template = partitionsUnobservedText
 	case c.Cause == causeReleaseTooOld:
 		template = "The nodesets were checked, but restate-lint judges availability only for Restate 1.4 and newer."
+	case c.Cause == causeNotUnderstood:
+		template = unknown + "the cluster is available."
 	case c.Cause == causeNoIngress:
 		template = unknown + "the cluster accepts requests: since Restate 1.5, that takes a node with the http-ingress role."
 	case c.Cause == causeDamagedCapture:

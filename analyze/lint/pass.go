@@ -31,6 +31,8 @@ type Output struct {
 	Findings []Reported
 	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
 	MissingDocuments []documents.Kind
+	// UndecidedReason is the first reason passed to Pass.MarkUndecided, or "".
+	UndecidedReason string
 	// Crash is the panic message of the rule, or empty if the rule did not panic.
 	Crash string
 	// DependsOnTarget is true if the rule called Pass.Target. Otherwise its findings are the same
@@ -147,6 +149,35 @@ func (p *Pass) MarkMissing(kind documents.Kind) {
 	if !slices.Contains(p.output.MissingDocuments, kind) {
 		p.output.MissingDocuments = append(p.output.MissingDocuments, kind)
 	}
+}
+
+// MarkUndecided records that the rule cannot tell, for another reason than a missing document.
+// reason is a clause, such as "the address of N3 is not understood". Unless the rule reports a
+// finding, its outcome is then undecided. A rule that does not apply just returns, and has passed.
+func (p *Pass) MarkUndecided(reason string) {
+	p.output.UndecidedReason = cmp.Or(p.output.UndecidedReason, reason)
+}
+
+// RequireKnown returns known. If known is false, it also calls MarkUndecided with reason.
+func (p *Pass) RequireKnown(known bool, reason string) bool {
+	if !known {
+		p.MarkUndecided(reason)
+	}
+	return known
+}
+
+// RequireUnderstood marks the rule as undecided if a document in Rule.Requires or in others has a
+// value whose meaning is unknown. It returns false if a value did not even parse, so that a
+// finding might rest on the zero value in its place.
+func (p *Pass) RequireUnderstood(others ...documents.Kind) (isParsed bool) {
+	isParsed = true
+	for _, value := range p.Snapshot.UnknownValues {
+		if slices.Contains(p.rule.Requires, value.Kind) || slices.Contains(others, value.Kind) {
+			p.MarkUndecided(value.Reason)
+			isParsed = isParsed && !value.IsUnparsed
+		}
+	}
+	return isParsed
 }
 
 // Require returns known. If known is false, it also marks the document kind as missing.

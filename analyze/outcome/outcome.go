@@ -33,6 +33,8 @@ const (
 	FailedExport Cause = "failed-export"
 	// PartialExport means that the nodes or the logs were not requested, as far as the input shows.
 	PartialExport Cause = "partial-export"
+	// NotUnderstood means that the input was read, but has a value whose meaning is unknown.
+	NotUnderstood Cause = "not-understood"
 	// NoServer means that the input is a deployment manifest in which no server was recognized.
 	NoServer Cause = "no-server"
 	// Inconclusive means that the input lacks other evidence that the question needs.

@@ -18,6 +18,21 @@ import (
 // AddInventory adds a line with the cluster's name, Restate releases and size.
 func AddInventory(p *page.Page, clusterName text.Untrusted, counts *analyze.Inventory) {
 	p.AddLine(FormatInventory(clusterName, counts))
+	AddNewerRelease(p, counts)
+}
+
+// AddNewerRelease adds the result of NewerReleaseNotice, if the capture comes from such a release.
+func AddNewerRelease(p *page.Page, counts *analyze.Inventory) {
+	if !counts.NewerRelease.IsZero() {
+		p.AddLine(NewerReleaseNotice(counts.NewerRelease))
+	}
+}
+
+// NewerReleaseNotice returns the sentence with which every command states that release is newer
+// than all known ones.
+func NewerReleaseNotice(release cluster.Release) string {
+	return fmt.Sprintf("Restate %v is newer than any release that this restate-lint knows (up to %v).",
+		release, cluster.NewestKnownRelease())
 }
 
 // maxNodeNamesShown limits the legend of node names.

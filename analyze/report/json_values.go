@@ -13,12 +13,13 @@ import (
 // NewIdentity returns the names and the time of the capture that r is about.
 func NewIdentity(r *analyze.Result) Identity {
 	return Identity{
-		Name:        r.Name,
-		Path:        r.Path,
-		Archive:     r.Archive,
-		ClusterName: r.ClusterName,
-		CapturedAt:  r.CapturedAt,
-		NodeNames:   r.NodeNames,
+		Name:         r.Name,
+		Path:         r.Path,
+		Archive:      r.Archive,
+		ClusterName:  r.ClusterName,
+		CapturedAt:   r.CapturedAt,
+		NodeNames:    r.NodeNames,
+		NewerRelease: r.Inventory.NewerRelease,
 	}
 }
 
@@ -43,7 +44,8 @@ func NewContent(r *analyze.Result, steps []Step) Content {
 	for _, o := range r.RuleResults {
 		mayHaveMoreFindings := o.Incomplete && o.Findings > 0
 		if o.State == analyze.Undecided || o.State == analyze.Crashed || mayHaveMoreFindings {
-			c.Unchecked = append(c.Unchecked, UncheckedRule{Rule: o.Rule, Missing: o.Missing, Crash: o.Crash})
+			rule := UncheckedRule{Rule: o.Rule, Missing: o.Missing, Reason: o.Reason, Crash: o.Crash}
+			c.Unchecked = append(c.Unchecked, rule)
 		}
 	}
 	return c

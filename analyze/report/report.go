@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/outcome"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -41,6 +42,8 @@ type Identity struct {
 	ClusterName text.Untrusted     `json:"cluster_name,omitempty"`
 	CapturedAt  time.Time          `json:"captured_at,omitzero"`
 	NodeNames   []analyze.NodeName `json:"node_names,omitempty"`
+	// NewerRelease is the result of snapshots.Snapshot.NewerRelease.
+	NewerRelease cluster.Release `json:"newer_release,omitzero"`
 }
 
 // Content is what the rules found in a capture, and what they could not check.
@@ -69,6 +72,8 @@ type UncheckedRule struct {
 	Rule string `json:"rule"`
 	// Missing lists the documents that the rule lacked. It is empty if the rule has findings anyway.
 	Missing []documents.Kind `json:"missing,omitempty"`
+	// Reason says why the rule could not tell, apart from missing documents.
+	Reason string `json:"reason,omitempty"`
 	// Crash is the panic message.
 	Crash string `json:"crash,omitempty"`
 }

@@ -7,6 +7,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
 )
 
 // PlanPointer stands for the plan in an answer to another question.
@@ -87,7 +89,7 @@ func AddRuleCrashes(p *page.Page, r *analyze.Result) {
 	}
 }
 
-// AddUndecidedRules lists the undecided rules, grouped by the missing document.
+// AddUndecidedRules lists the undecided rules, grouped by the missing document or the reason.
 func AddUndecidedRules(p *page.Page, r *analyze.Result) {
 	list := MissingDocuments(r)
 	width := 0
@@ -99,5 +101,29 @@ func AddUndecidedRules(p *page.Page, r *analyze.Result) {
 	}
 	for _, absent := range list {
 		p.AddField(width, absent.Document, strings.Join(absent.Rules, ", "))
+	}
+	if len(UndecidedByReason(r)) > 0 {
+		p.AddBlankLine()
+		AddUndecidedReasons(p, r)
+	}
+}
+
+// UndecidedByReason returns the undecided rules that lack no document, grouped by their reason.
+func UndecidedByReason(r *analyze.Result) [][]analyze.RuleResult {
+	undecided := lists.Filter(r.RuleResults, func(o analyze.RuleResult) bool {
+		return o.State == analyze.Undecided && len(o.Missing) == 0
+	})
+	return lists.GroupBy(undecided, func(o analyze.RuleResult) string { return o.Reason })
+}
+
+// AddUndecidedReasons adds a line for each group of UndecidedByReason. It names the rules only if
+// ShowAll or ShowAllMissingDocuments is set.
+func AddUndecidedReasons(p *page.Page, r *analyze.Result) {
+	for _, group := range UndecidedByReason(r) {
+		rules := wording.Count(len(group), "rule")
+		if p.ShowAll || p.ShowAllMissingDocuments {
+			rules = strings.Join(lists.Map(group, func(o analyze.RuleResult) string { return o.Rule }), ", ")
+		}
+		p.AddLine("Not checked: ", rules, ", because ", escape.Sanitize(group[0].Reason), ".")
 	}
 }

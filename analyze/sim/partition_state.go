@@ -183,7 +183,8 @@ func IsReplicaStartOverdue(s *evidence.Capture, id cluster.PartitionID, node clu
 
 // ReplicaProgress returns the members of a partition's replica set that are active, and those that
 // are on their way: starting, replaying the log, or on a node that started too recently to run
-// them. Replicas that are parked or overdue are in neither list.
+// them. Replicas that are parked or overdue are in neither list. Only a replica that reports the
+// status active is known to be ready.
 func (e *ClusterEvidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp []cluster.NodeID) {
 	state, processors := e.PartitionState(id), e.Capture.Live.ProcessorsOf(id)
 	if len(processors) == 0 {
@@ -196,10 +197,10 @@ func (e *ClusterEvidence) ReplicaProgress(id cluster.PartitionID) (active, catch
 				catchingUp = append(catchingUp, node)
 			}
 		case processors[i].BrokenReason != "", slices.Contains(state.OverdueReplicas, node):
-		case processors[i].ReplayStatus == cluster.ReplayStarting, processors[i].ReplayStatus == cluster.ReplayCatchingUp:
-			catchingUp = append(catchingUp, node)
-		default:
+		case processors[i].ReplayStatus == cluster.ReplayActive:
 			active = append(active, node)
+		default:
+			catchingUp = append(catchingUp, node)
 		}
 	}
 	return active, catchingUp

@@ -67,7 +67,8 @@ func Evaluate(version string, s *evidence.Capture, checks []*lint.Rule, request 
 		request: request, report: &Report{
 			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
 			ClusterName: s.ClusterName(), NodeNames: analyze.ListNodeNames(s.Snapshot),
-			Running: []ReleaseGroup{}, Steps: []actions.Step{},
+			NewerRelease: s.NewerRelease(),
+			Running:      []ReleaseGroup{}, Steps: []actions.Step{},
 		}}
 	e.unneeded = e.findUnneededNodes()
 	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })
@@ -162,7 +163,13 @@ func (e *evaluator) evaluate() {
 // checkNewerPatches warns of each release involved that is judged as an older patch.
 func (e *evaluator) checkNewerPatches() {
 	for _, release := range slices.Compact([]cluster.Release{e.request.RollbackTo, e.newest, e.request.To}) {
-		if judged := compat.JudgedAs(release); judged != release {
+		switch judged := compat.JudgedAs(release); judged {
+		case release:
+		case release.Base():
+			e.report.add(Warning, newFinding(upgradeBlockedID, newerPatchID,
+				fmt.Sprintf("Restate %v is a hotfix, and is judged as %v. Another release or hotfix may lack its "+
+					"fixes, so read its release notes.", release, judged)))
+		default:
 			e.report.add(Warning, newFinding(upgradeBlockedID, newerPatchID,
 				fmt.Sprintf("Restate %v is newer than all known patches. It is judged as %v, plus any risks that are "+
 					"already known for later patches, so read its release notes.", release, judged)))
@@ -301,6 +308,10 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 		// less severe rules could not produce a blocker
 		if o.Severity == lint.Error {
+			if o.State == analyze.Undecided && len(o.Missing) == 0 {
+				lacking := "evidence (" + o.Reason + ")"
+				unchecked[lacking] = append(unchecked[lacking], o.Rule)
+			}
 			for _, kind := range o.Missing {
 				unchecked[string(kind)] = append(unchecked[string(kind)], o.Rule)
 			}

@@ -67,6 +67,8 @@ type Report struct {
 	CapturedAt time.Time `json:"captured_at,omitzero"`
 	// NodeNames lists the nodes whose names differ from their ids.
 	NodeNames []analyze.NodeName `json:"node_names,omitempty"`
+	// NewerRelease is the result of snapshots.Snapshot.NewerRelease.
+	NewerRelease cluster.Release `json:"newer_release,omitzero"`
 	// From is the oldest release that any node may run. Running groups the nodes by release, oldest
 	// first.
 	From       cluster.Release `json:"from"`

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -160,6 +161,7 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*ev
 	if err != nil {
 		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(c.inputs[before].Name), Reason: err.Error()}}
 	}
+	c.recordNewerRelease(s.NewerRelease())
 	return s, nil
 }
 
@@ -183,6 +185,8 @@ type captureOutcome[T any] struct {
 	value   T
 	err     error
 	failure *analyze.CaptureFailure
+	// newerRelease is the result of snapshots.Snapshot.NewerRelease.
+	newerRelease cluster.Release
 }
 
 // processCapture reads a capture and calls process on it. It recovers from a panic and returns it
@@ -202,6 +206,7 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *evi
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
 		return captureOutcome[T]{failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
 	}
+	o.newerRelease = s.NewerRelease()
 	o.value, o.err = process(capture, s)
 	return o
 }
@@ -220,6 +225,7 @@ func processCaptures[T any](
 	}
 	return func(yield func(load.Capture, captureOutcome[T]) bool) {
 		for input, o := range mapInOrder(c.openInputs, process) {
+			c.recordNewerRelease(o.newerRelease)
 			if input.err != nil {
 				c.reportUnusable(input.err)
 				continue

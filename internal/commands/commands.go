@@ -47,7 +47,7 @@ func (c *invocation) run(words []string) error {
 func (c *invocation) rootCommand() *cli.Command {
 	return c.buildCommand("", commandSpec{
 		name:  Name,
-		flags: []cli.Flag{boolFlag("version", "print the version, the commit and the rule set")},
+		flags: []cli.Flag{boolFlag("version", "print the version, the commit, the rule set and the known releases of Restate")},
 		subcommands: slices.Concat(
 			inGroup("check and inspect",
 				checkCommand(), captureCommand(), describeCommand(), exportCommand(), rulesCommand(), explainCommand()),
@@ -96,6 +96,7 @@ func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Comm
 		Before:       validateFlags,
 		Action: func(context *cli.Context) error {
 			c.Context = context
+			defer c.reportNewerRelease(spec)
 			return c.runCommand(spec)
 		},
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func describeCommand() commandSpec {
-	return commandSpec{name: "describe", argsUsage: "CAPTURE [LOGLET]", run: runDescribe, flags: formatFlags(textAnd("json"),
+	return commandSpec{name: "describe", statesRelease: true, argsUsage: "CAPTURE [LOGLET]", run: runDescribe, flags: formatFlags(textAnd("json"),
 		boolFlag("documents", "show every document and store that was read, with source, version and size"),
 		boolFlag("nodes", "show the nodes"),
 		boolFlag("logs", "show the logs"),

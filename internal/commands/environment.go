@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
@@ -60,14 +61,15 @@ func isPipe(stream any) bool {
 var commit string
 
 // versionText returns the output of --version: program version, commit, Go version and platform,
-// and the rule set digest.
+// the rule set digest, and the known releases of Restate.
 func versionText() string {
 	from := commit
 	if info, ok := debug.ReadBuildInfo(); ok && from == "" {
 		from = info.Main.Version // a pseudo-version with the commit, or the module's release
 	}
-	return fmt.Sprintf("%s %s\ncommit    %s\ngo        %s %s/%s\nrule set  %s\n",
-		Name, Version, from, runtime.Version(), runtime.GOOS, runtime.GOARCH, ruleSetDigest(rules.All()))
+	return fmt.Sprintf("%s %s\ncommit    %s\ngo        %s %s/%s\nrule set  %s\nRestate   1.2 to %v\n",
+		Name, Version, from, runtime.Version(), runtime.GOOS, runtime.GOARCH, ruleSetDigest(rules.All()),
+		cluster.NewestKnownRelease())
 }
 
 // ruleSetDigest returns the number of rules and a hash of their ids and severities, such as "78,

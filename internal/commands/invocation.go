@@ -4,13 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/safefile"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
@@ -26,6 +29,9 @@ type commandSpec struct {
 	flags       []cli.Flag
 	run         func(*invocation) error
 	subcommands []commandSpec
+	// statesRelease is set if the text report on one capture says that its release is newer than all
+	// known ones.
+	statesRelease bool
 }
 
 // An invocation holds the state of one run of the program: parsed flags and arguments, inputs,
@@ -41,6 +47,8 @@ type invocation struct {
 	outputs  []*output
 	stdout   *stickyErrorWriter
 	exitCode exitCode
+	// newerRelease is the newest result of snapshots.Snapshot.NewerRelease for the captures so far.
+	newerRelease cluster.Release
 	// readProgress and progress are nil unless progress is shown; see loader.
 	readProgress *load.Progress
 	progress     *progressLine
@@ -98,6 +106,20 @@ func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) {
 	if unchecked != nil {
 		c.printError("%s: not checked: %s", displayName(name), escape.Sanitize(unchecked.Reason))
+	}
+}
+
+// recordNewerRelease raises c.newerRelease to release, which may be zero.
+func (c *invocation) recordNewerRelease(release cluster.Release) {
+	c.newerRelease = slices.MaxFunc([]cluster.Release{c.newerRelease, release}, cluster.Release.Compare)
+}
+
+// reportNewerRelease prints that some capture comes from a release that is newer than all known
+// ones, unless the report of the command has said so.
+func (c *invocation) reportNewerRelease(spec commandSpec) {
+	isStated := spec.statesRelease && len(c.inputs) == 1 && !c.IsSet("format")
+	if !c.newerRelease.IsZero() && !isStated {
+		c.printError("%s", report.NewerReleaseNotice(c.newerRelease))
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 func removableCommand() commandSpec {
-	return commandSpec{name: "removable", argsUsage: "[NODE... | MANIFEST] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
+	return commandSpec{name: "removable", statesRelease: true, argsUsage: "[NODE... | MANIFEST] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
 }
 
 // splitNodesAndPaths splits the arguments of removable, of which there is at least one, into node

@@ -21,7 +21,7 @@ func whatIfCommand() commandSpec {
 		allFlag(),
 	)
 	return commandSpec{
-		name:      "whatif",
+		name: "whatif", statesRelease: true,
 		argsUsage: "CAPTURE",
 		flags:     flags,
 		run:       func(c *invocation) error { return runWhatIf(c, replication) },

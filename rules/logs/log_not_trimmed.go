@@ -97,6 +97,7 @@ func reportStaleSnapshots(pass *diagnosis.Pass) {
 	}
 	times := lists.Map(repo.Latest, func(latest *repository.LatestSnapshot) time.Time { return latest.CreatedAt })
 	times = slices.DeleteFunc(times, time.Time.IsZero)
+	pass.RequireKnown(len(times) == len(repo.Latest), "the time of a snapshot is unknown")
 	if len(times) < 2 {
 		return
 	}

@@ -28,6 +28,7 @@ var LogSingleCopy = &lint.Rule{
 }
 
 func checkLogSingleCopy(pass *diagnosis.Pass) {
+	inspect.RequireDefaults(pass, documents.BifrostConfig)
 	var single, local, inMemory noderefs.Segments
 	for log := range pass.Snapshot.Logs.All() {
 		for i := range log.Segments {

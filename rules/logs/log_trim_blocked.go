@@ -27,9 +27,13 @@ var LogTrimBlocked = &lint.Rule{
 }
 
 func checkLogTrimBlocked(pass *diagnosis.Pass) {
+	pass.RequireEvidence(health.ClaimAvailable)
 	logs := pass.Health.UntrimmableLogs()
-	// The rule does not apply during an outage, which an unreadable log could hide.
-	if len(logs) == 0 || pass.Health.Service == health.Outage || !pass.IsComplete(documents.BifrostConfig) {
+	if len(logs) == 0 || !pass.IsComplete(documents.BifrostConfig) { // an unreadable log could hide an outage
+		return
+	}
+	if pass.Health.Service == health.Outage {
+		pass.MarkUndecided("the cluster has an outage")
 		return
 	}
 	var members []cluster.NodeID

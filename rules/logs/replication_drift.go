@@ -29,6 +29,7 @@ var ReplicationDrift = &lint.Rule{
 }
 
 func checkReplicationDrift(pass *diagnosis.Pass) {
+	inspect.RequireDefaults(pass, documents.BifrostConfig, documents.PartitionTable)
 	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
 	if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
 		pass.RequireDocuments(documents.EpochMetadata)

@@ -49,6 +49,7 @@ var ReplicationUnsatisfiable = &lint.Rule{
 }
 
 func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
+	inspect.RequireDefaults(pass, documents.BifrostConfig, documents.PartitionTable)
 	if pass.Health.Has(health.SelfProvisioned) {
 		return // the real problem is that the other nodes never joined
 	}

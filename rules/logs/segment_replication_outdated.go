@@ -26,6 +26,7 @@ var SegmentReplicationOutdated = &lint.Rule{
 }
 
 func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
+	inspect.RequireDefaults(pass, documents.BifrostConfig)
 	wanted := inspect.DefaultReplication(pass)
 	if !inspect.SelectNodeset(pass, wanted).Possible() {
 		return
@@ -35,13 +36,18 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 	var weaker, tooFew noderefs.Segments
 	byOnlyMember := make(map[cluster.NodeID]noderefs.Segments)
 	for _, partition := range pass.Health.Evidence().Durability.Partitions() {
+		if partition.Log == nil {
+			continue
+		}
 		// a node's cached copy of a log has no position in the stored document
-		if partition.Log == nil || partition.Log != pass.Snapshot.Logs.Get(partition.Log.ID) {
+		if partition.Log != pass.Snapshot.Logs.Get(partition.Log.ID) {
+			pass.MarkUndecided("the nodes use another version of the log metadata than the stored one")
 			continue
 		}
 		for i := range partition.NeededSegments() {
 			segment := noderefs.NewSegment(partition.Log, i, snapshots.TrimPoint{})
 			placement := segment.Metadata().Placement
+			pass.Require(!segment.Metadata().IsUndecodable(), documents.BifrostConfig)
 			// Other rules report open and local segments, and members that lost their copies.
 			if segment.State == noderefs.Open || placement == nil ||
 				placement.MemberCounts.Lost+placement.MemberCounts.Undetermined > 0 ||

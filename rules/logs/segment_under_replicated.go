@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/rules/internal/phrases"
@@ -28,6 +29,7 @@ var SegmentUnderReplicated = &lint.Rule{
 }
 
 func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
+	pass.RequireEvidence(health.ClaimDataSafe)
 	model := pass.Health.Evidence().Durability
 	registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
 	var weakened, lost noderefs.Segments

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -22,6 +23,9 @@ var EtcdMemberUnreachable = &lint.Rule{
 
 func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
 	record := pass.Capture.Record
+	if pass.Capture.MetadataStore.Type == evidence.Etcd {
+		pass.RequireKnown(record.MetadataStoreResponded(), "the capture records no successful request to etcd")
+	}
 	// if no read succeeded, the whole store is unavailable, which the verdict reports
 	if !record.MetadataStoreResponded() || len(record.EtcdConnectFailures) == 0 {
 		return

@@ -32,6 +32,9 @@ var MetadataCorrupt = &lint.Rule{
 	WithModel: diagnosis.Checks{Run: checkMetadataCorrupt},
 }
 
+// reasonNewerRelease says why a value that no known release would write proves no corruption.
+const reasonNewerRelease = "a value from a newer release is not understood"
+
 func checkMetadataCorrupt(pass *diagnosis.Pass) {
 	reportNodeIDZero(pass)
 	reportInvalidValues(pass)
@@ -51,13 +54,19 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 			Pos:      anomaly.Pos,
 		}
 		what := subject.Document + ": " + anomaly.Subject
-		switch anomaly.Kind {
-		case text.InvalidValue:
+		isNewer := !pass.Snapshot.NewerRelease().IsZero()
+		switch {
+		case anomaly.Kind != text.InvalidValue && anomaly.Kind != text.UnknownValue:
+			return // capture-damaged reports it
+		case isNewer:
+			pass.MarkUndecided(reasonNewerRelease)
+			return
+		case anomaly.Kind == text.InvalidValue:
 			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			f.Why = "No server can decode this document. Running servers keep using their cached older version."
 			f.Actions = actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)},
 				advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)}
-		case text.UnknownValue:
+		default:
 			f.Severity = lint.Warning
 			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
 			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
@@ -65,8 +74,6 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 				{Kind: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
 				{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)},
 			}
-		default:
-			return
 		}
 		pass.Report(f)
 	})
@@ -100,6 +107,10 @@ func reportNodeIDZero(pass *diagnosis.Pass) {
 func reportCorruptChains(pass *diagnosis.Pass) {
 	var corrupt noderefs.Segments
 	for log := range pass.Snapshot.Logs.All() {
+		if !pass.Snapshot.NewerRelease().IsZero() && !log.IsParsed() {
+			pass.MarkUndecided(reasonNewerRelease)
+			continue
+		}
 		if log != pass.Snapshot.Logs.Get(log.ID) {
 			pass.Report(corruptLogFinding(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
 		}

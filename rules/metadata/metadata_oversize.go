@@ -50,9 +50,10 @@ func checkMetadataOversize(pass *diagnosis.Pass) {
 	for _, kind := range sizeCheckedKinds {
 		d := pass.Snapshot.Document(kind)
 		if d == nil {
-			pass.Require(wasQueried(pass.Capture, kind), kind)
+			pass.Require(isKnownAbsent(pass.Capture, kind), kind)
 			continue
 		}
+		pass.Require(d.Complete, kind)
 		size, exact := pass.Capture.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
 		// of equally severe limits, MaxFunc returns the first, which is the smallest
 		limit := slices.MaxFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.severityAt(size), b.severityAt(size)) })
@@ -203,11 +204,10 @@ func oversizeFinding(pass *diagnosis.Pass, d *documents.Document, size int64, ex
 	return f
 }
 
-// wasQueried reports whether the capture has a source for the document kind, although that source
-// holds no document. The key then does not exist, like the schema registry before the first
-// deployment.
-func wasQueried(s *evidence.Capture, kind documents.Kind) bool {
-	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" })
+// isKnownAbsent reports whether the store is known to have no document of the kind, like the schema
+// registry before the first deployment.
+func isKnownAbsent(s *evidence.Capture, kind documents.Kind) bool {
+	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
 }
 
 // formatSize formats n bytes in MiB, or in KiB if they are less than half a MiB.

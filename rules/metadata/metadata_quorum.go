@@ -33,7 +33,13 @@ var MetadataQuorum = &lint.Rule{
 			health.MetadataUnavailable: reportLostQuorum,
 			health.RemovedVoters:       inspect.ForEachNode(reportRemovedVoter),
 		},
+		Run: checkMetadataQuorum,
 	},
+}
+
+func checkMetadataQuorum(pass *diagnosis.Pass) {
+	pass.RequireUnderstood(documents.StatusOutput, documents.LiveNodes)
+	pass.RequireKnown(pass.Health.Metadata.State != health.Unknown, "the state of the metadata store is unknown")
 }
 
 func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {

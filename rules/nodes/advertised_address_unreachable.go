@@ -39,7 +39,6 @@ func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 	var local []*snapshots.Node
 	readable := 0
 	for _, node := range nodes {
-		address, ok := cluster.ParseEndpoint(node.Address)
 		if strings.ContainsAny(string(node.Address), "$<>{}%") {
 			f := addressFinding(node, 0, "The address contains an unexpanded placeholder.")
 			if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
@@ -49,7 +48,9 @@ func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 			}
 			pass.Report(f)
 			continue
-		} else if !ok {
+		}
+		address, ok := inspect.Endpoint(pass, node)
+		if !ok {
 			continue
 		}
 		readable++

@@ -30,7 +30,7 @@ var DuplicateAddress = &lint.Rule{
 
 func checkDuplicateAddress(pass *diagnosis.Pass) {
 	endpointOf := func(node *snapshots.Node) cluster.Endpoint {
-		address, _ := cluster.ParseEndpoint(node.Address)
+		address, _ := inspect.Endpoint(pass, node)
 		address.Scheme = ""
 		return address
 	}

@@ -39,6 +39,7 @@ var LogServerDataLoss = &lint.Rule{
 }
 
 func checkLogServerDataLoss(pass *diagnosis.Pass) {
+	pass.RequireEvidence(health.ClaimDataSafe)
 	// The cluster does not miss these nodes: they are retired, or still run.
 	reportDataLoss(pass, pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 		isEmptied := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID] != nil

@@ -61,6 +61,7 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 	for log := range pass.Snapshot.Logs.All() {
 		for i := range log.Segments {
 			if log.Segments[i].Placement == nil {
+				pass.Require(!log.Segments[i].IsUndecodable(), documents.BifrostConfig)
 				continue
 			}
 			sequencer := log.Segments[i].Sequencer

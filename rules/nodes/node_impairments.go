@@ -50,6 +50,13 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 			}
 		}
 	}
+	requireEvidence := func(pass *diagnosis.Pass) {
+		pass.RequireEvidence(health.ClaimFaultTolerant) // which needs every probe of the nodes
+		pass.RequireUnderstood(documents.StatusOutput, documents.IngressReads)
+		if slices.Contains(kinds, health.FaultWritesRejected) {
+			pass.RequireDocuments(documents.LiveLoglets)
+		}
+	}
 	return &lint.Rule{
 		ID:        id,
 		Severity:  lint.Warning,
@@ -57,7 +64,7 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 		Requires:  []documents.Kind{documents.NodesConfig, documents.LiveNodes},
 		Urgency:   lint.Urgency{Topic: lint.TopicFault, Priority: 10},
 		Explains:  []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
-		WithModel: diagnosis.Checks{OnFault: onFault},
+		WithModel: diagnosis.Checks{OnFault: onFault, Run: requireEvidence},
 	}
 }
 

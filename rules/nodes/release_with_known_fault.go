@@ -26,9 +26,16 @@ var ReleaseWithKnownFault = &lint.Rule{
 }
 
 func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
+	pass.RequireKnown(pass.Snapshot.NewerRelease().IsZero(), "the faults of a newer release are unknown")
 	for _, bug := range knownfaults.OfReleases() {
-		affected := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return bug.Affects(node.Release) })
+		affected := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+			return bug.Affects(node.Release)
+		})
 		if len(affected) == 0 {
+			running := pass.Snapshot.Release()
+			if running.Exact().IsZero() && !running.IsBefore(bug.Since) && bug.Exposure(pass) != "" {
+				pass.MarkUndecided(reasonNoRelease)
+			}
 			continue
 		}
 		f := lint.Finding{

@@ -44,7 +44,12 @@ func checkSinglePointOfFailure(pass *diagnosis.Pass) {
 		return
 	}
 	status, nodes := pass.Health, inspect.RegisteredNodes(pass)
-	if len(nodes) < 2 || !isSettled(status) {
+	if len(nodes) < 2 {
+		return
+	}
+	pass.RequireDocuments(documents.BifrostConfig, documents.PartitionTable)
+	pass.RequireEvidence(health.ClaimFaultTolerant)
+	if !pass.RequireKnown(isSettled(status), "the cluster is not known to be healthy") {
 		return
 	}
 	if !status.Has(health.CriticalNodes) && status.RedundancyIncomplete {

@@ -29,12 +29,26 @@ var RemovedNode = &lint.Rule{
 }
 
 func checkRemovedNode(pass *lint.Pass) {
+	requireMemberStates(pass)
 	index := references.Where(pass, func(m cluster.Member) bool {
 		return m.Class.MayBeRemoved() || m.State.HoldsNoData()
 	})
 	for _, id := range index.ReferencedNodes() {
 		if refs := index.Lookup(id); len(refs.Nodesets) > 0 {
 			reportRemovedMember(pass, index, refs)
+		}
+	}
+}
+
+// requireMemberStates marks the rule as undecided if the storage state of a nodeset member is
+// unknown. That member may be disabled, or may never have been a log server.
+func requireMemberStates(pass *lint.Pass) {
+	nodes := pass.Snapshot.Nodes
+	unknown := nodes.Registered(func(node *snapshots.Node) bool { return nodes.Member(node.ID).HasUnknownState() })
+	index := references.To(pass, unknown)
+	for _, node := range unknown {
+		if len(index.Lookup(node.ID).Nodesets) > 0 {
+			pass.MarkUndecided("the storage state of " + node.String() + " is unknown")
 		}
 	}
 }

@@ -33,6 +33,7 @@ var UnknownNode = &lint.Rule{
 }
 
 func checkUnknownNode(pass *lint.Pass) {
+	requireMemberStates(pass)
 	index := references.Where(pass, func(m cluster.Member) bool {
 		return m.Class == cluster.Unknown || m.WasNeverLogServer()
 	})

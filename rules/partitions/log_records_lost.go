@@ -35,6 +35,8 @@ var LogRecordsLost = &lint.Rule{
 }
 
 func checkLogRecordsLost(pass *diagnosis.Pass) {
+	pass.RequireUnderstood(documents.LiveProcessors)
+	pass.RequireEvidence(health.ClaimDataSafe)
 	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 }
 

@@ -38,6 +38,8 @@ var PartitionNotWorking = &lint.Rule{
 }
 
 func checkPartitionNotWorking(pass *diagnosis.Pass) {
+	pass.RequireUnderstood(documents.LiveProcessors)
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 	pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
 	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 		if !isPartitionDown(pass, partition.ID) {

@@ -31,6 +31,7 @@ var PartitionWithoutLog = &lint.Rule{
 func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 	logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
 	if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || noProcessorStarted(pass.Capture.Live)) {
+		pass.Require(len(pass.Snapshot.Epochs) > 0 || table.Len() == 0, documents.EpochMetadata)
 		return // no partition has started yet
 	}
 	for partition := range table.All() {

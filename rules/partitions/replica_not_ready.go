@@ -41,6 +41,8 @@ var ReplicaNotReady = &lint.Rule{
 }
 
 func checkReplicaNotReady(pass *diagnosis.Pass) {
+	pass.RequireDocuments(documents.LiveProcessors)
+	pass.RequireUnderstood(documents.LiveProcessors)
 	s := pass.Capture
 	maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
 	hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }

@@ -119,8 +119,14 @@ func foreignSnapshotFinding(pass *diagnosis.Pass, o *repository.Origin) (says li
 // partition. Otherwise it returns the zero Finding.
 func keyRangeMismatchFinding(pass *diagnosis.Pass, stored *repository.StoredSnapshot) (says lint.Predicate, f lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
-	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
-		pass.Snapshot.HasInexactNumbers(stored.Document) || pass.Snapshot.HasInexactNumbers(pass.Snapshot.Partitions.Document) {
+	if partition == nil || !stored.HasRange {
+		return says, f
+	}
+	if partition.Start == stored.Start && partition.End == stored.End {
+		return says, f
+	}
+	if s := pass.Snapshot; s.HasInexactNumbers(stored.Document) || s.HasInexactNumbers(s.Partitions.Document) {
+		pass.MarkUndecided("key ranges were rounded")
 		return says, f
 	}
 	says.One = "has a snapshot with a different key range"
@@ -144,6 +150,7 @@ func snapshotAheadOfLogFinding(pass *diagnosis.Pass, latest *repository.LatestSn
 		return says, f
 	}
 	if pass.Capture.ChangedDuringCapture(documents.BifrostConfig) {
+		pass.MarkUndecided("the log metadata changed during the capture")
 		return says, f // the log may have got a new segment before the repository was read
 	}
 	end := log.Tail().BaseLSN

@@ -33,6 +33,9 @@ var TrimGap = &lint.Rule{
 }
 
 func checkTrimGap(pass *diagnosis.Pass) {
+	if pass.Health.IsAssessed() {
+		pass.RequireEvidence(health.ClaimDataSafe) // only the log servers show a trim within a segment
+	}
 	for _, p := range pass.Health.Evidence().Durability.Partitions() {
 		if gap := p.Trimmed; gap != nil && !p.TrimmedByDesign { // trimmed-without-snapshot covers the latter
 			pass.Require(gap.Covered != sim.Unknown, documents.SnapshotRepository)

@@ -32,7 +32,7 @@ var DeploymentAddressLocal = &lint.Rule{
 func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
 	workers := pass.Snapshot.Nodes.Registered(inspect.IsWorker)
 	isRemote := func(node *snapshots.Node) bool {
-		e, ok := cluster.ParseEndpoint(node.Address)
+		e, ok := inspect.Endpoint(pass, node)
 		return ok && !e.IsLoopback()
 	}
 	local := lists.Filter(pass.Capture.Registry.Deployments, hasHostLocalEndpoint)

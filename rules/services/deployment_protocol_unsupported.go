@@ -85,6 +85,8 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 				Command: message.New("restate deployments register URI"),
 			}}
 		case deployment.MaxProtocol >= minServiceProtocol || !release.MayHave(cluster.DiscoveryNeedsProtocolV5):
+			isSupported := deployment.MinProtocol <= highestKnownProtocol(release) && !release.IsNewerThanKnown()
+			pass.RequireKnown(isSupported, "the service protocols of the release are unknown")
 			continue
 		default:
 			f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
@@ -107,6 +109,15 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 		}
 		pass.Report(f)
 	}
+}
+
+// highestKnownProtocol returns the highest service protocol version that release is known to
+// support. The zero release stands for Restate 1.3 to 1.5.
+func highestKnownProtocol(release cluster.Release) uint64 {
+	if release.IsZero() {
+		return minServiceProtocol
+	}
+	return maxServiceProtocolByMinor[min(release.Minor, len(maxServiceProtocolByMinor)-1)]
 }
 
 // formatProtocolRange returns the service protocol versions that a deployment supports, as in "V1

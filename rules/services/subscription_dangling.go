@@ -38,7 +38,8 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 	kafkaClusters, isComplete := knownKafkaClusters(pass)
 	for i := range registry.Subscriptions {
 		subscription := &registry.Subscriptions[i]
-		if name := subscription.KafkaCluster; isComplete && name != "" && !kafkaClusters[name] {
+		isUnlisted := subscription.KafkaCluster != "" && !kafkaClusters[subscription.KafkaCluster]
+		if isUnlisted && pass.RequireKnown(isComplete, "the capture does not show all Kafka clusters") {
 			reportMissingKafkaCluster(pass, subscription)
 		}
 		service, missing := services[subscription.Service], "service "+subscription.Service.String()

@@ -26,10 +26,13 @@ var DataNotKept = &lint.Rule{
 
 func checkDataNotKept(pass *diagnosis.Pass) {
 	for _, configs := range plannedClusters(pass) {
+		nodes := countContainerNodes(configs)
 		for _, config := range configs {
 			checkDataVolume(pass, config)
+			if nodes >= 3 {
+				requireSettings(pass, config, "default-replication")
+			}
 		}
-		nodes := countContainerNodes(configs)
 		if config := lists.FindFirst(configs, provisionsSingleCopy); config != nil && nodes >= 3 {
 			pass.Report(lint.Finding{
 				Subject:  serverSubject(config, "default-replication"),
@@ -67,6 +70,8 @@ func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
 			f.Actions = advice.New(actions.EditConfiguration, "Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
 		}
 	default:
+		mayHideName := c.UnstableHostname && !config.Has("node-name") && c.HasExternalSettings
+		pass.RequireKnown(!config.Hides("base-dir") && !mayHideName, reasonHiddenSettings)
 		return
 	}
 	pass.Report(f)

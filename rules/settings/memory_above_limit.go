@@ -2,6 +2,7 @@ package settings
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
@@ -27,6 +28,8 @@ func checkMemoryAboveLimit(pass *diagnosis.Pass) {
 		limit := config.Container.MemoryLimit
 		rocksdb, given := serverconfig.ParseSize(config.FormatValue(rocksdbMemorySetting))
 		if !given && (config.Container.HasExternalSettings || config.Has(rocksdbMemorySetting)) {
+			requireSettings(pass, config, rocksdbMemorySetting)
+			pass.MarkUndecided(rocksdbMemorySetting + " is not understood")
 			continue
 		} else if !given {
 			rocksdb = 2 << 30
@@ -41,6 +44,7 @@ func checkMemoryAboveLimit(pass *diagnosis.Pass) {
 			}
 		}
 		if rocksdb <= limit/10*9 && sum <= limit {
+			pass.RequireKnown(!slices.ContainsFunc(otherMemorySettings, config.Hides), reasonHiddenSettings)
 			continue
 		}
 		f := lint.Finding{

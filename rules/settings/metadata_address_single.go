@@ -29,12 +29,14 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
 	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
 	reported := pass.Capture.Live.SettingsOf(evidence.SettingMetadataAddresses)
-	if len(members) < 2 || len(reported) == 0 {
+	if len(members) < 2 {
 		return
 	}
+	isLikeFirst := func(s *evidence.Setting) bool { return s.Hash == reported[0].Hash }
+	allAgree := len(reported) > 0 && lists.All(reported, isLikeFirst)
 	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
 		setting := liveSetting(pass, node.ID, evidence.SettingMetadataAddresses)
-		if setting == nil && !lists.All(reported, func(s *evidence.Setting) bool { return s.Hash == reported[0].Hash }) {
+		if !pass.Require(setting != nil || allAgree, documents.LiveConfig) {
 			continue
 		}
 		setting = cmp.Or(setting, reported[0])

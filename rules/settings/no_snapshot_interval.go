@@ -40,6 +40,12 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 	}
 	if s.HasOnlySettings() {
 		for _, config := range s.Configs {
+			hasInterval := config.Has(evidence.SettingSnapshotIntervalTime) ||
+				config.Has(evidence.SettingSnapshotIntervalRecords)
+			if hasInterval || config.Release().Has(cluster.DefaultSnapshotInterval) {
+				continue
+			}
+			requireSettings(pass, config, evidence.SettingSnapshotDestination, evidence.SettingSnapshotIntervalTime)
 			if !config.Mounted && settingMatches(config, evidence.SettingSnapshotDestination, bucketURLPattern) &&
 				settingMatches(config, evidence.SettingSnapshotIntervalTime, unsetPattern) &&
 				settingMatches(config, evidence.SettingSnapshotIntervalRecords, unsetPattern) {
@@ -48,6 +54,7 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 		}
 		return
 	}
+	pass.RequireDocuments(documents.LiveConfig)
 	if destinations := destinationsWithoutInterval(pass); len(destinations) > 0 {
 		nodes := lists.Map(destinations, func(s *evidence.Setting) cluster.NodeID { return s.Node })
 		f.Subject, f.Pos = lint.DocumentSubject(documents.NodesConfig, "snapshots"), destinations[0].Pos()
@@ -65,7 +72,7 @@ func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
 		records := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalRecords)
 		time := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalTime)
-		if !isWorker || records == nil || !records.IsDisabled() {
+		if !isWorker || !pass.Require(records != nil, documents.LiveConfig) || !records.IsDisabled() {
 			return false
 		} else if time == nil {
 			return pass.Require(!pass.Capture.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)

@@ -36,8 +36,11 @@ func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
 		}
 		for i, config := range configs {
 			name, shared := describeServers(config)
-			onlyItself := i != first && (len(configs) > 1 || shared || configuredCopies(config) > 1) &&
-				listsOnlyOwnAddress(config, shared, owners)
+			hasPeers := len(configs) > 1 || shared || configuredCopies(config) > 1
+			if hasPeers && i != first && !usesExternalMetadataStore(config) {
+				requireSettings(pass, config, evidence.SettingMetadataAddresses)
+			}
+			onlyItself := i != first && hasPeers && listsOnlyOwnAddress(config, shared, owners)
 			noSource := lacksMetadataSource(config)
 			if !onlyItself && !noSource || usesExternalMetadataStore(config) {
 				continue

@@ -81,6 +81,8 @@ func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 	reportDuplicateSetting(pass, all, "advertised-address", "Peers can reach only one node at this address.")
 	reportDuplicateSetting(pass, all, "force-node-id", "Only one node can join with this id.")
 	for _, config := range all {
+		requireAllSources(pass, config)
+		requireSettings(pass, config, "roles", "default-replication")
 		name, several := describeServers(config)
 		for _, at := range settingEndpoints(config, "advertised-address") {
 			if at.IsHostLocal() && len(hosts) > 1 {

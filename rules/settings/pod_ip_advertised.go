@@ -21,6 +21,16 @@ var PodIPAdvertised = &lint.Rule{
 
 func checkPodIPAdvertised(pass *diagnosis.Pass) {
 	for _, configs := range plannedClusters(pass) {
+		hasSeveralNodes := countContainerNodes(configs) > 1
+		for _, config := range configs {
+			switch {
+			case !hasSeveralNodes, config.Container == nil, usesExternalMetadataStore(config):
+			case config.Container.AdvertisesPodIP:
+				requireSettings(pass, config, "roles")
+			case !config.Has("advertised-address") && !config.Has("advertised-host"):
+				requireSettings(pass, config, "advertised-address")
+			}
+		}
 		metadataServers := lists.Filter(configs, runsMetadataServer)
 		if countContainerNodes(metadataServers) < 2 {
 			continue

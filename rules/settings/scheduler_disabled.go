@@ -35,7 +35,11 @@ func checkSchedulerDisabled(pass *diagnosis.Pass) {
 		return
 	}
 	pass.Require(s.Document(documents.LiveConfig) != nil || len(s.Configs) > 0, documents.LiveConfig)
+	if pass.Health.Basis == health.Observed {
+		pass.RequireEvidence(health.ClaimAvailable)
+	}
 	for _, config := range s.Configs {
+		pass.RequireKnown(!s.HasOnlySettings() || !config.Hides(setting), reasonHiddenSettings)
 		if config.Get(setting) == true {
 			f := disabledSchedulerFinding()
 			f.Severity, f.Title = lint.Warning, config.Spelling(setting)+" is a maintenance option that stops all invocations"

@@ -3,6 +3,7 @@ package settings
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
@@ -81,13 +82,14 @@ func configuredCopies(c *serverconfig.Server) int {
 // plannedClusters groups server configurations by the cluster that they would form. Two servers
 // belong together if they have the same cluster name, or if one file deploys both and they share a
 // metadata server address. The result is nil if the capture contains a real cluster, whose nodes
-// are the better source.
+// are the better source. An autoscaler leaves the size of a cluster, and thus the rule, undecided.
 func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
 	if !pass.Capture.HasOnlySettings() {
 		return nil
 	}
 	related := make(map[any]int)
 	for _, config := range pass.Capture.Configs {
+		pass.RequireKnown(config.Container == nil || !config.Container.IsAutoscaled, reasonAutoscaler)
 		if config.Mounted || config.Container != nil && config.Container.Replicas == 0 {
 			continue
 		}
@@ -179,3 +181,33 @@ func settingEndpoints(c *serverconfig.Server, setting string) (list []cluster.En
 func liveSetting(pass *diagnosis.Pass, id cluster.NodeID, key string) *evidence.Setting {
 	return lists.FindFirst(pass.Capture.Live.SettingsOf(key), func(s *evidence.Setting) bool { return s.Node == id })
 }
+
+// requireSettings reports whether the input shows the values of the settings for a server, or shows
+// that they have known defaults. If not, it marks the rule as undecided.
+func requireSettings(pass *diagnosis.Pass, config *serverconfig.Server, settings ...string) bool {
+	if slices.ContainsFunc(settings, config.Hides) {
+		pass.MarkUndecided(reasonHiddenSettings)
+		return false
+	}
+	return pass.RequireKnown(config.HasKnownDefaults() || lists.All(settings, config.Has), reasonUnknownSettings)
+}
+
+// requireAllSources reports whether all sources of a server's settings were read. If not, it marks
+// the rule as undecided.
+func requireAllSources(pass *diagnosis.Pass, config *serverconfig.Server) bool {
+	return pass.RequireKnown(config.Container == nil || !config.Container.HasExternalSettings, reasonHiddenSettings)
+}
+
+// requireKnownRelease reports whether the settings of release are known. If not, it marks the rule
+// as undecided.
+func requireKnownRelease(pass *diagnosis.Pass, release cluster.Release) bool {
+	oldest, _ := serverconfig.TestedRange()
+	return pass.RequireKnown(release.Compare(oldest) >= 0 && !release.IsNewerThanKnown(), reasonUnknownSettings)
+}
+
+// The reasons why a rule about settings is undecided.
+const (
+	reasonHiddenSettings  = "settings may come from a secret, a file or a script that is not in the input"
+	reasonUnknownSettings = "the settings of this release are unknown"
+	reasonAutoscaler      = "an autoscaler overrides the number of replicas"
+)

@@ -35,13 +35,13 @@ var SettingIgnored = &lint.Rule{
 }
 
 func checkSettingIgnored(pass *diagnosis.Pass) {
-	oldest, newest := serverconfig.TestedRange()
 	reported := make(map[string]bool)
 	for _, config := range pass.Capture.Configs {
 		release := releaseForConfig(pass, config)
-		if config.Mounted || release.Compare(oldest) < 0 || release.Compare(newest) > 0 {
-			continue // checked with its container, or no settings are known for the release
+		if config.Mounted || !requireKnownRelease(pass, release) {
+			continue // a mounted file is checked with its container
 		}
+		requireAllSources(pass, config)
 		for setting := range config.All() {
 			name := serverconfig.IgnoredPrefix(setting, release)
 			if name != "" && !config.IsSetInFile(setting) {
@@ -61,7 +61,7 @@ func checkSettingIgnored(pass *diagnosis.Pass) {
 // because only the file tells whether a renamed setting is written with its former name.
 func reportIgnoredLiveSettings(pass *diagnosis.Pass) {
 	s, target := pass.Capture, pass.Target()
-	if oldest, newest := serverconfig.TestedRange(); s.Live == nil || target.Compare(oldest) < 0 || target.Compare(newest) > 0 {
+	if s.Live == nil || target.IsZero() || !requireKnownRelease(pass, target) {
 		return
 	}
 	var names []string
@@ -156,8 +156,7 @@ func releaseForConfig(pass *diagnosis.Pass, config *serverconfig.Server) cluster
 		}
 	}
 	if s.Nodes == nil {
-		_, newest := serverconfig.TestedRange()
-		return newest // no cluster exists yet, so assume the newest release
+		return cluster.NewestKnownRelease() // no cluster exists yet, so assume the newest release
 	}
 	return s.Release().Exact()
 }

@@ -36,6 +36,8 @@ func checkSettingNotApplied(pass *diagnosis.Pass) {
 		}
 		differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
 		appliesTo := configScope(live, config)
+		isReported := slices.ContainsFunc(live.Settings, func(s evidence.Setting) bool { return appliesTo(s.Node) })
+		pass.Require(isReported, documents.LiveConfig)
 		for setting, value := range config.All() {
 			if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Capture, setting) {
 				continue

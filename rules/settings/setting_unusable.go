@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
@@ -48,12 +49,16 @@ func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 			continue
 		}
 		if known := serverconfig.LookupSetting(setting); config.HasInvalidValue(setting) && known.IsReadBy(release) {
+			if release.IsNewerThanKnown() {
+				reportSetting(pass, config, setting, notUnderstoodFinding(config.Spelling(setting), known))
+				continue
+			}
 			expected := cmp.Or(known.SuggestValue(value, !config.IsSetInFile(setting)), known.ExpectedValues())
 			reportSetting(pass, config, setting,
 				addStoreFallbackWarning(config, setting, lint.Finding{Title: config.Spelling(setting) + " must be " + expected, Expected: expected}))
 		}
 	}
-	if config.Container != nil && config.Container.HasExternalSettings {
+	if !requireAllSources(pass, config) || !pass.RequireKnown(!release.IsNewerThanKnown(), reasonUnknownSettings) {
 		return
 	}
 	missing := config.MissingRequired()
@@ -67,6 +72,18 @@ func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 			}
 			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
 		}
+	}
+}
+
+// notUnderstoodFinding returns the finding for a value that the known releases reject, and that a
+// newer one may accept. written is the operator's spelling of the setting.
+func notUnderstoodFinding(written string, known *serverconfig.Setting) lint.Finding {
+	return lint.Finding{
+		Severity: lint.Warning,
+		Title:    "The value of " + written + " is not understood",
+		Expected: known.ExpectedValues(),
+		Why:      "Restate " + cluster.NewestKnownRelease().String() + " rejects it, but a newer release may not.",
+		Actions:  advice.New(actions.Inspect, "Look up {} in the documentation of the release.", written),
 	}
 }
 

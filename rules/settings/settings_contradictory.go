@@ -42,6 +42,8 @@ func checkSettingsContradictory(pass *diagnosis.Pass) {
 }
 
 func checkContradictions(pass *diagnosis.Pass, config *serverconfig.Server) {
+	requireAllSources(pass, config)
+	pass.RequireKnown(config.HasKnownDefaults() && !config.Release().IsNewerThanKnown(), reasonUnknownSettings)
 	special := []contradiction{{
 		setting: findPortConflict(config), phrase: "uses a port that the server already listens on", expected: "three different ports",
 		fix: message.New("Choose a different port. By default, 5122 is for nodes, 9070 for the admin API, and 8080 for the ingress."),

@@ -34,6 +34,14 @@ var SettingsDiffer = &lint.Rule{
 func checkSettingsDiffer(pass *diagnosis.Pass) {
 	if pass.Capture.HasOnlySettings() {
 		for _, configs := range plannedClusters(pass) {
+			for _, config := range configs {
+				if _, isShared := describeServers(config); isShared || len(configs) > 1 {
+					requireSettings(pass, config, autoProvisionSetting)
+				}
+				if len(configs) > 1 {
+					requireSettings(pass, config, clusterWideSettings...)
+				}
+			}
 			compareSettings(pass, collectConfigSettings(configs))
 		}
 		return
@@ -56,7 +64,7 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 		groups := groupBySettingValue(nodes, key)
 		if key == autoProvisionSetting {
 			checkAutoProvision(pass, nodes)
-		} else if len(groups) > 1 && len(minors) < 2 {
+		} else if len(groups) > 1 && pass.RequireKnown(len(minors) < 2, "the nodes run different releases") {
 			pass.Report(lint.Finding{
 				Subject:      lint.SettingSubject(key),
 				Title:        "The nodes have different values for " + key,

@@ -13,14 +13,17 @@ type Member struct {
 }
 
 // A Defect is a reason, other than its class and its storage state, why a member does not serve its
-// copies. The nodes configuration shows only LacksRole. Package durability derives the others, for
-// each segment, from the tables and the data directories of the log servers.
+// copies. The nodes configuration shows only the first two. Package durability derives the others,
+// for each segment, from the tables and the data directories of the log servers.
 type Defect uint8
 
 // The values of Defect. The zero value means that the input shows none.
 const (
 	// LacksRole means that the node does not have the log-server role.
 	LacksRole Defect = iota + 1
+	// StateNotShown means that the SQL table nodes has no storage state for the node. It may have
+	// dropped the log-server role, or never have had it.
+	StateNotShown
 	// EmptiedDisk means that the log store was emptied, or restored from an older copy.
 	EmptiedDisk
 	// ForeignDisk means that the log store is that of another cluster, or of another history of this
@@ -73,6 +76,8 @@ func (member Member) Holding() (_ Holding, mark string) {
 		return HasNoCopies, "no records"
 	case member.Defect == LacksRole:
 		return MayHoldCopies, "no log-server role"
+	case member.Defect == StateNotShown:
+		return MayHoldCopies, "no storage state"
 	case state.IsProvisioning(): // it may start with an empty disk
 		return MayHoldCopies, string(state)
 	case state.IsActive():
@@ -80,7 +85,14 @@ func (member Member) Holding() (_ Holding, mark string) {
 	case state.Known():
 		return HoldsCopies, string(state)
 	}
-	return HoldsCopies, strconv.Quote(string(state)) // it may contain any text
+	return MayHoldCopies, strconv.Quote(string(state)) // it may contain any text
+}
+
+// HasUnknownState reports whether the member is a registered node whose storage state is not shown,
+// or is none of StorageStates.
+func (member Member) HasUnknownState() bool {
+	isKnown := member.State.Known() && member.Defect != StateNotShown
+	return member.Class == Registered && !isKnown
 }
 
 // WasNeverLogServer reports whether the member is a registered node that has never run a log

@@ -49,9 +49,9 @@ func (class *Class) UnmarshalText(text []byte) error {
 }
 
 // StorageState is the state of a node's log server. An unrecognized value, presumably from a newer
-// Restate, is preserved and treated as fully capable, so that no finding rests on a guess. The
-// caller may report the value. "" is also unrecognized: for a missing field, the parser must
-// substitute StorageProvisioning, as Restate does.
+// Restate, is preserved and treated as fully capable, so that no finding rests on a guess. It
+// rules out an all-clear: see snapshots.UnknownValue. "" is also unrecognized: for a missing field,
+// the parser must substitute StorageProvisioning, as Restate does.
 type StorageState string
 
 // The storage states of Restate 1.1 and later.

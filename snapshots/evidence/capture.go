@@ -93,6 +93,10 @@ func (s *Capture) IsUndecodable(kind documents.Kind) bool {
 	if d == nil || view != nil && view.Version >= d.Version {
 		return false
 	}
+	isRejectedByKnownRelease := view != nil && !s.Release().Oldest().IsNewerThanKnown()
+	if !s.NewerRelease().IsZero() && !isRejectedByKnownRelease {
+		return false // a newer release may decode what restate-lint cannot
+	}
 	// a newer release may write unfamiliar values, so they count only if the nodes did not adopt
 	// the document
 	isRejected := func(o snapshots.Anomaly) bool {

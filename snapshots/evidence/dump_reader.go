@@ -1,8 +1,10 @@
 package evidence
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -211,6 +213,14 @@ var (
 	replayStates = map[uint64]cluster.ReplayStatus{1: "starting", 2: "active", 3: "catching_up"}
 )
 
+// enumName returns the name of a protobuf enum value, "" if it is unset, or else its digits.
+func enumName[Word ~string](names map[uint64]Word, value uint64) Word {
+	if value == 0 {
+		return ""
+	}
+	return cmp.Or(names[value], Word(strconv.FormatUint(value, 10)))
+}
+
 // addClusterState decodes a protobuf ClusterState, the cluster controller's view of nodes and
 // partition processors, into rows of the tables nodes and partition_state. It fills only some of
 // their columns.
@@ -243,8 +253,8 @@ func (r *resultReader) addClusterState(encoded []byte, at int64) {
 				rowRef:         rowRef{document: res.Document, offset: at},
 				Partition:      cluster.PartitionID(entry.Number(1)),
 				Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
-				EffectiveMode:  runModes[status.Number(3)],
-				ReplayStatus:   replayStates[status.Number(9)],
+				EffectiveMode:  enumName(runModes, status.Number(3)),
+				ReplayStatus:   enumName(replayStates, status.Number(9)),
 				LeaderEpoch:    cluster.LeaderEpoch(status.Message(4).Number(1)),
 				LastAppliedLSN: cluster.LSN(status.Message(6).Number(1)),
 				ArchivedLSN:    cluster.LSN(status.Message(12).Number(1)),

@@ -36,7 +36,9 @@ func (r *Reader) Capture() *Capture {
 	for _, marker := range s.Markers {
 		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)
 	}
+	s.Origin.NewestRelease = s.findNewestRelease()
 	r.metadata.Finish(supplement)
+	s.findUnknownValues()
 
 	if s.Nodes != nil && s.Logs != nil {
 		s.Pasted = nil

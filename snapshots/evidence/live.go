@@ -49,6 +49,7 @@ type LiveState struct {
 	settingGroups   map[string]*settingGroup // by setting name; shared by all nodes
 	progress        Progress                 // becomes Snapshot.Progress
 	hasIngressReads bool                     // including those that progress does not keep
+	unknownRead     IngressRead              // a read whose result is none of knownReadResults, or zero
 }
 
 // emptyLiveState substitutes for a nil *LiveState in methods that accept a nil receiver.

@@ -61,6 +61,8 @@ type Observation struct {
 	membersVersion  uint64 // configuration version of MetadataMembers
 	// IsStandby is set if the target's metadata server reports that it is not a voter.
 	IsStandby bool
+	// metadataStatus is the status of the target's metadata server in lower case, or "".
+	metadataStatus string
 	// AtCaptureEnd is set for an observation made at the end of the capture.
 	AtCaptureEnd bool
 	// Uptime is the uptime of the target's process, or 0 if unknown. It may be rounded to its

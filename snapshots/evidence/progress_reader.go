@@ -127,6 +127,9 @@ func (l *LiveState) addIngressRead(c *rowCells) bool {
 		return false
 	}
 	l.hasIngressReads = true
+	if result := ReadResult(c.Cell(ingressReadColumn).LowerWord()); !slices.Contains(knownReadResults, result) {
+		l.unknownRead = IngressRead{c.rowRef, partition, node.ID, result}
+	}
 	for _, result := range []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped} {
 		if c.Cell(ingressReadColumn).Str == string(result) {
 			l.progress.reads = append(l.progress.reads, IngressRead{c.rowRef, partition, node.ID, result})

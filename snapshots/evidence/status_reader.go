@@ -57,10 +57,19 @@ func tableObservations(t *pasted.Table, document *documents.Document) (observati
 	for _, row := range t.Rows {
 		if observation, ok := parseStatusRow(t, row); ok {
 			observation.rowRef = rowRef{document: document, offset: row.Offset(nodeIDColumns...)}
+			observation.metadataStatus = strings.ToLower(text.Truncate(metadataStatusIn(row), 64))
 			observations = append(observations, observation)
 		}
 	}
 	return observations
+}
+
+// metadataStatusIn returns the status of a metadata server that row shows, or "".
+func metadataStatusIn(row pasted.Row) string {
+	if row.Cell(membersColumn) != "" {
+		return row.Cell("STATUS")
+	}
+	return row.Cell("METADATA", "META")
 }
 
 // Columns that identify a table of nodes. LAST-SEEN marks the dead nodes in `restatectl partitions

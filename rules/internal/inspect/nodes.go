@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // RegisteredNodes returns all registered nodes, which excludes removed ones.
@@ -59,4 +60,23 @@ var effectsOfMissingRoles = map[cluster.Role]string{
 	cluster.RoleHTTPIngress: "Since Restate 1.5, only nodes with this role accept requests.",
 	cluster.RoleWorker:      "No requests are processed.",
 	cluster.RoleLogServer:   "No log can get a new segment.",
+}
+
+// RequireDefaults marks the rule as undecided if a SQL table stands in for one of the documents,
+// which are the log metadata or the partition table, or if one is not understood. No table has the
+// default provider, or the configured replication.
+func RequireDefaults(pass *diagnosis.Pass, kinds ...documents.Kind) {
+	pass.RequireUnderstood(kinds...)
+	if slices.ContainsFunc(kinds, pass.Snapshot.IsFromCache) {
+		pass.MarkUndecided("the SQL tables do not show the configured replication")
+	}
+}
+
+// Endpoint parses the advertised address of node. If that fails, it marks the rule as undecided.
+func Endpoint(pass *diagnosis.Pass, node *snapshots.Node) (cluster.Endpoint, bool) {
+	endpoint, ok := cluster.ParseEndpoint(node.Address)
+	if !ok {
+		pass.MarkUndecided("the address of " + node.String() + " is not understood")
+	}
+	return endpoint, ok
 }

@@ -23,6 +23,8 @@ type Node struct {
 	// StorageState is "" if no table shows it. StorageStatePos is its position.
 	StorageState    cluster.StorageState
 	StorageStatePos text.Position
+	// hasStateColumn is set if the node is in a table that has a column for storage states.
+	hasStateColumn bool
 }
 
 // An Output accumulates the facts in tables. The zero value is empty and ready for Add.
@@ -84,6 +86,8 @@ func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
 		return o.absent[id]
 	case node.StorageState.HoldsNoData(), listed && node.StorageState == "" && o.ineffective[id]:
 		return snapshots.Disabled
+	case node.hasStateColumn && node.StorageState == "": // the cell is empty, or not understood
+		return snapshots.Unverified
 	case listed:
 		return snapshots.Registered
 	case o.hasAllNodes:
@@ -149,6 +153,8 @@ func (o *Output) addNodes(t *Table) {
 		node := o.nodes[id]
 		node.ID = id
 		columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
+		isStateColumn := func(name string) bool { return slices.Contains(columns, name) }
+		node.hasStateColumn = node.hasStateColumn || slices.ContainsFunc(t.Columns, isStateColumn)
 		if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
 			node.StorageState, node.StorageStatePos = state, t.Source.Pos(row.Offset(columns...), "")
 		}

@@ -131,3 +131,150 @@
   edit: [{files: sql-loglet_workers.json, replace: '("N2:1","loglet_id":"0_0"[^}]*?"local_tail"):4', with: '$1:3'}]
   exit: [3]
   json: {'captures.0.findings.#(rule=="log-server-data-loss").subject.node': N3}
+
+# A log server was erased, and N5 took its id without the role. The table has no storage state for N5.
+- run: check tables-pass-a-taken-id/sql-nodes.json tables-pass-a-taken-id/sql-logs.json
+  exit: [3]
+  json:
+    captures.0.outcome.cause: not-understood
+    captures.0.health.data: unknown
+    'captures.0.unchecked.#(rule=="nodeset-unknown-node").rule': nodeset-unknown-node
+
+# The secret volume has only a signing key. The three servers of apart.yaml know nothing of each other.
+- run: check manifests/apart.yaml
+  exit: [1]
+  json:
+    'captures.0.findings.#(severity=="error")#.rule': [node-finds-no-cluster, settings-differ]
+- run: removable manifests/unchanged.yaml manifests/capture.tar.gz
+  exit: [0]
+
+# With envFrom, a secret may have the addresses of the other servers, or may not.
+- run: check manifests/from-secret.yaml
+  exit: [0]
+  json:
+    captures.0.verdict.severity: note
+    'captures.0.unchecked.#(rule=="node-finds-no-cluster").rule': node-finds-no-cluster
+    'captures.0.unchecked.#(rule=="settings-differ").rule': settings-differ
+  says: [PARTLY CHECKED, may come from a secret]
+- run: check --require-complete manifests/from-secret.yaml
+  exit: [3]
+- run: check --require-complete manifests/unchanged.yaml
+  exit: [0]
+
+# kustomize renamed the service, but not the variable from which the advertised address is built.
+- run: check manifests/prefixed.yaml
+  exit: [1]
+  says: [eu-restate-0.restate-cluster]
+
+# With 3 replicas and an autoscaler that allows 2, kube-controller-manager 1.34.3 deleted restate-2.
+- run: removable manifests/scaled.yaml manifests/capture.tar.gz
+  exit: [3]
+  says: [autoscaler]
+
+# N2 is thousands of records behind, whatever its status is called, and even if it has none.
+- run: whatif --without N3 ../restarts/gate-catching-up/capture.tar.gz
+  edit:
+    - {files: '*.json', replace: catching_up, with: replaying}
+  exit: [1, 3]
+  says: [replaying]
+- run: whatif --without N3 ../restarts/gate-catching-up/capture.tar.gz
+  edit:
+    - {files: '*.json', replace: '"catching_up"', with: 'null'}
+  exit: [1, 3]
+
+# The releases after 1.8.1 in the following cases were written by hand into healthy captures.
+- run: check later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}2.0.0'}
+  exit: [0]
+  json:
+    captures.0.newer_release: 2.0.0
+  says: [Restate 2.0.0 is newer]
+- run: check --all later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}2.0.0'}
+  exit: [0]
+  says: [Restate 2.0.0 is newer, may apply]
+- run: describe later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+- run: whatif --without N1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+- run: whatif --survey later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+- run: removable N1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [1]
+  says: [Restate 1.9.0 is newer]
+- run: upgrade --to 1.9.1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [3]
+  says: [Restate 1.9.0 is newer]
+- run: diff later-release/1.8.1.tar.gz later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0, 1]
+  says: [Restate 1.9.0 is newer]
+- run: timeline later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0, 3]
+  says: [Restate 1.9.0 is newer]
+- run: redact later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.9.0'}
+  exit: [0]
+  says: [Restate 1.9.0 is newer]
+
+# Each location has a third level. That is corrupt in 1.8.1, and proves nothing about 1.9.
+- run: check later-release/prod
+  exit: [3]
+  json:
+    captures.0.outcome.cause: not-understood
+    captures.0.findings: []
+    'captures.0.unchecked.#(rule=="nodeset-removed-node")': null
+- run: check later-release/prod
+  edit:
+    - {files: '*.json', replace: '1\.9\.0', with: 1.8.1}
+  exit: [1]
+  json:
+    captures.0.findings.0.rule: metadata-corrupt
+
+# The nodesets are checked all the same.
+- run: check later-release/prod
+  edit:
+    - {files: 'bifrost*', replace: '(nodeset\\":\[)', with: '${1}9,'}
+  exit: [1]
+  json:
+    captures.0.findings.0.rule: nodeset-unknown-node
+
+# The mistyped setting may be a new one.
+- run: check --require-complete --rule setting-ignored later-release/compose.yaml
+  exit: [3]
+  json:
+    captures.0.unchecked.0.rule: setting-ignored
+
+# A hotfix comes after its release, and has its faults.
+- run: upgrade --to 1.8.1-hotfix.3 later-release/1.8.1.tar.gz
+  exit: [0]
+- run: upgrade --rollback-to 1.8.1 later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.8.1-hotfix.3'}
+  exit: [0, 3]
+- run: check --all later-release/1.8.1.tar.gz
+  edit:
+    - {files: '*.json', replace: '("binary_version": ?")1\.8\.1', with: '${1}1.8.1-hotfix.3'}
+  exit: [0]
+  json:
+    captures.0.newer_release: null
+  says: ['5587']
