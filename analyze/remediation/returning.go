@@ -118,7 +118,7 @@ func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 	missing := filter(e.Durability.Members(tail), func(member cluster.Member) bool {
 		isAway := !m.status.IsUp(member.Node) || m.status.IsImpaired(member.Node)
 		isMissed := isAway && !isTailKnown
-		return member.IsLost() || isMissed
+		return member.IsLost() || m.isAbsent(member.Node) || isMissed
 	})
 	if cluster.MayBeWriteQuorum(missing, placement.Replication) {
 		return true
@@ -137,11 +137,18 @@ func (m *model) latestSegment(id cluster.LogID) *snapshots.Segment {
 	return inUse
 }
 
-func (m *model) isAbsent(id cluster.NodeID) bool { return m.nodes().Class(id).IsAbsent() }
+// isAbsent reports whether the latest copy of the nodes configuration lacks a node.
+func (m *model) isAbsent(id cluster.NodeID) bool {
+	stored, inUse := m.snapshot().Nodes, m.nodes()
+	if stored != inUse && stored.Document.Version > inUse.Document.Version {
+		return stored.Class(id).IsAbsent()
+	}
+	return inUse.Class(id).IsAbsent()
+}
 
 // absentMembers returns the absent nodes in the nodeset of placement, which may be nil.
 func (m *model) absentMembers(placement *snapshots.Placement) []cluster.NodeID {
-	if placement == nil || placement.MemberCounts.Lost == 0 {
+	if placement == nil || !slices.ContainsFunc(placement.Nodeset, m.isAbsent) {
 		return nil
 	}
 	return filter(placement.Nodeset, m.isAbsent)
