@@ -117,7 +117,7 @@ func TestCheck_VerdictNamesRecordsWithoutCopy(t *testing.T) {
 		want    bool
 	}{
 		{1, "[1,3]", true}, {2, "[1,2,3]", false}, {2, "[1,3,4]", true}, {3, "[1,3,4]", false},
-		{1, "[1,9]", false}, // N9 may have joined after the export
+		{1, "[1,9]", true}, // an erased member may have records
 	} {
 		segment := func(index, copies int, nodeset string) string {
 			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, index, copies, nodeset)

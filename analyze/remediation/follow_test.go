@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
@@ -312,5 +313,18 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		if !slices.Equal(lists.Filter(planned, isProcedure), test.want) {
 			t.Errorf("%s: the plan is %v, want %v", name, planned, test.want)
 		}
+	}
+}
+
+// A cold start restarts every node. Where that is forbidden, the plan must not fall back on plain starts.
+func TestPlan_AdmitsThatNoColdStartIsSafe(t *testing.T) {
+	c := toyCluster{logs: [][]toySegment{{{1, 2, []cluster.NodeID{1, 2, 3}, nil}}}, sequencer: 3}
+	c.states = [8]string{1: stopped, removed, removed, working, working, working, working}
+	status := c.check(t, t, true).Health
+	noRestarts := remediation.Goal{Actions: actions.List{{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart}}}
+	steps := remediation.NewPlan(status, append(remediation.Goals(status), noRestarts)...).Steps
+	kept := actionsOf(lists.Filter(steps, func(step actions.Step) bool { return step.Branch == actions.DiskKept }))
+	if !slices.Equal(kept, []actions.Kind{actions.NoKnownRepair}) || len(invariant.CheckSteps(status, steps)) > 0 {
+		t.Errorf("the plan is %v: %v", actionsOf(steps), invariant.CheckSteps(status, steps))
 	}
 }
