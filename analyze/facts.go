@@ -52,6 +52,17 @@ func (t FactTable) Of(e Entity) Facts {
 	return t[e]
 }
 
+// CompletenessFact returns the name of the cluster's fact that MarkComplete sets, such as "nodes".
+func CompletenessFact(kind string) string { return kind + "s" }
+
+// MarkComplete records that the table lists every entity of the given kind.
+func (t FactTable) MarkComplete(kind string) { t.Of(WholeCluster).Add(CompletenessFact(kind), "all") }
+
+// IsComplete reports whether the table lists every entity of the given kind.
+func (t FactTable) IsComplete(kind string) bool {
+	return t[WholeCluster][CompletenessFact(kind)].Text != ""
+}
+
 // A FactValue is the value of one property of an entity.
 type FactValue struct {
 	// Text is the form that is displayed and stored in golden files. It is NoneText if the property

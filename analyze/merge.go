@@ -111,6 +111,7 @@ func canMerge(f *lint.Finding, plural string) bool {
 func mergeKey(f *lint.Finding, plural string) string {
 	unit, _ := f.Subject.Element()
 	words := []string{f.Rule, f.Fault.Kind, string(unit), f.Subject.WithoutElement().Key(), plural}
+	words = append(words, strconv.FormatBool(f.IsTransient))
 	for i := range f.Actions {
 		action := &f.Actions[i]
 		words = append(words, string(action.Kind))

@@ -18,12 +18,14 @@ const ClusterKey = "cluster"
 // Accept returns the accepted report with those changes applied for whose key isAccepted returns
 // true. The result has the name of the current capture. The facts of a new report are always
 // accepted. If d is discontinuous, findings go or become less severe only together with ClusterKey.
+//
+// The result keeps the accepted LinterVersion while findings or health are left to differ.
 func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	acceptsCluster := d.filter == ""
 	if d.HasClusterChanges() {
-		acceptsCluster = d.filter != OnlyGone && isAccepted(ClusterKey)
+		acceptsCluster = d.filter != OnlyResolved && isAccepted(ClusterKey)
 	}
-	next := &statediff.State{Facts: d.Accepted.Facts, Versions: d.Accepted.Versions}
+	next := &statediff.State{Facts: d.Accepted.Facts, Versions: d.Accepted.Versions, Unchecked: d.Current.Unchecked}
 	if acceptsCluster {
 		next.Facts = d.settledFacts()
 	}
@@ -47,17 +49,50 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 			return c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
 		})
 	}
+	if d.losesFeatures {
+		next.Facts = d.withFeatures(next.Facts, slices.ContainsFunc(changes, statediff.FindingChange.IsFeatureLoss))
+		changes = slices.DeleteFunc(changes, statediff.FindingChange.IsFeatureLoss)
+	}
 	next.Findings = slices.Concat(d.acceptSingleFindings(changes), d.acceptSets(changes))
 
-	// The documents are those on which the stored findings rest.
 	dropped := lists.Filter(changes, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
-	if len(dropped) >= len(d.disappeared) {
+	d.setEvidence(next, len(dropped) < len(d.disappeared))
+
+	g := &Golden{Capture: d.Current.Capture, Source: source, LinterVersion: d.Accepted.LinterVersion, State: next}
+	if d.IsNewReport || g.LinterVersion == d.Current.LinterVersion || compare(g, d.Current).LinterChange == nil {
+		g.LinterVersion = d.Current.LinterVersion
+	}
+	return g
+}
+
+// setEvidence sets the documents and the open segments on which the findings of next rest.
+// keepsOldFindings is true if next has findings that the current report lacks.
+func (d *Difference) setEvidence(next *statediff.State, keepsOldFindings bool) {
+	if !keepsOldFindings {
 		next.Documents = d.Current.Documents
 		next.PartialTables = d.Current.PartialTables
-	} else if len(d.Accepted.Documents) > 0 {
+		next.OpenSegments = d.Current.OpenSegments
+		return
+	}
+	if len(d.Accepted.Documents) > 0 {
 		next.Documents = lists.SortedUnion(d.Accepted.Documents, d.Current.Documents)
 	}
-	return &Golden{Capture: d.Current.Capture, Source: source, State: next}
+	next.OpenSegments = maps.Collect(maps.All(d.Current.OpenSegments))
+	maps.Copy(next.OpenSegments, d.Accepted.OpenSegments)
+}
+
+// withFeatures returns a copy of table with the current features if their loss is accepted, and
+// otherwise with the accepted ones. The loss is an error, which ClusterKey alone must not accept.
+func (d *Difference) withFeatures(table analyze.FactTable, acceptsLoss bool) analyze.FactTable {
+	source := d.Accepted
+	if acceptsLoss {
+		source = d.Current
+	}
+	facts := maps.Clone(table[analyze.WholeCluster])
+	facts[statediff.FeaturesFact] = source.Facts[analyze.WholeCluster][statediff.FeaturesFact]
+	table = maps.Clone(table)
+	table[analyze.WholeCluster] = facts
+	return table
 }
 
 // settledFacts returns the current facts, with the accepted value in place of each transient one.
@@ -65,8 +100,12 @@ func (d *Difference) settledFacts() analyze.FactTable {
 	if d.IsNewReport || d.IsDiscontinuous() {
 		return d.Current.Facts
 	}
+	dropsFindings := len(d.disappeared) > 0 || d.needsRewrite
 	table := maps.Clone(d.Current.Facts)
 	for entity, facts := range d.Current.Facts {
+		if entity == statediff.Health && dropsFindings {
+			continue // the accepted health may have followed from those findings
+		}
 		for name, value := range facts {
 			if accepted, ok := d.Accepted.Facts[entity][name]; ok && value.Transient {
 				table[entity] = maps.Clone(table[entity])
@@ -122,3 +161,6 @@ func (d *Difference) acceptSets(changes []statediff.FindingChange) []statediff.R
 	}
 	return findings
 }
+
+// Remaining returns the changes that are left once next, a result of Accept, is the golden file.
+func (d *Difference) Remaining(next *Golden) *Difference { return compare(next, d.Current) }

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text"
 )
 
 // A Difference describes how the current report of a capture differs from its golden file.
@@ -25,54 +26,92 @@ type Difference struct {
 	// The golden file came from a less complete capture or an older version of restate-lint. Added
 	// facts do not count as changes.
 	AddedFacts []string `json:"added_facts,omitempty"`
-	// Outdated says why a golden file should be accepted again although it may match: it names a
-	// retired or corrected rule, or ApplyFilter has removed all changes. While the file lists a finding
-	// that was resolved, that finding can return unnoticed.
+	// Outdated says why a golden file should be accepted again although it may match: it has a
+	// retired rule or a transient finding, or ApplyFilter has removed all changes. While the file lists
+	// a finding that was resolved, that finding can return unnoticed.
 	Outdated string `json:"outdated,omitempty"`
 
 	filter ChangeFilter
-	// needsRewrite is true if the file has findings of retired or corrected rules that Accepted lacks.
+	// needsRewrite is true if the file has retired rules or transient findings that Accepted lacks.
 	needsRewrite bool
 	// disappeared lists the findings that only the golden file has, whatever the filter.
 	disappeared []statediff.FindingChange
+	// losesFeatures is true if the cluster lost features, whatever the filter.
+	losesFeatures bool
+	// addedKinds has AddedFacts in the form of NoLongerCaptured.
+	addedKinds []string
 }
 
 // Compare returns the difference between the accepted and the current report. accepted is nil if
-// there is no golden file.
-func Compare(accepted, current *Golden) *Difference {
-	d := &Difference{Accepted: accepted, Current: current, IsNewReport: accepted == nil}
+// there is no golden file. The error wraps ErrUnchecked if either capture was not checked.
+func Compare(accepted, current *Golden) (*Difference, error) {
+	if err := cmp.Or(current.requireChecked(), accepted.requireChecked()); err != nil {
+		return nil, err
+	}
+	return compare(accepted, current), nil
+}
+
+// compare is Compare for callers that look at Unchecked themselves.
+func compare(accepted, current *Golden) *Difference {
+	d := &Difference{Current: current, IsNewReport: accepted == nil}
 	if d.IsNewReport {
 		d.Accepted = &Golden{State: &statediff.State{}}
 	} else {
-		d.AddedFacts = addedFacts(accepted, current)
-		d.Outdated = wording.Join(accepted.retired, "; ")
-		d.needsRewrite = len(accepted.retired) > 0
+		d.setAccepted(accepted)
+		d.setAddedFacts()
 	}
 	d.Difference = statediff.Compare(d.Accepted.State, current.State)
 	d.disappeared = lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
-	if d.isCorrection() {
-		return d.withCorrection()
-	}
+	d.losesFeatures = slices.ContainsFunc(d.Findings, statediff.FindingChange.IsFeatureLoss)
+	d.setLinterChange()
 	return d
 }
 
-// addedFacts returns the value of Difference.AddedFacts.
-func addedFacts(accepted, current *Golden) []string {
-	var added []string
-	for entity, facts := range current.Facts {
+// setAccepted sets Accepted to a copy of accepted without the findings that are still reported, but
+// as transient ones, which a golden file does not store.
+func (d *Difference) setAccepted(accepted *Golden) {
+	findings, hadTransient := accepted.WithoutTransient(d.Current.State)
+	d.Accepted = accepted.clone()
+	d.Accepted.Findings = findings
+	d.Accepted.hasOldLayout = accepted.hasOldLayout
+	d.Outdated = wording.Join(accepted.retired, "; ")
+	if hadTransient {
+		d.Outdated = cmp.Or(d.Outdated, "it has a finding that comes and goes with restarts")
+	}
+	d.needsRewrite = hadTransient || len(accepted.retired) > 0
+}
+
+// setLinterChange sets LinterChange for the present changes of d.
+func (d *Difference) setLinterChange() {
+	d.LinterChange = nil
+	before, after := d.Accepted.LinterVersion, d.Current.LinterVersion
+	conclusionsDiffer := len(d.Findings) > 0 || slices.ContainsFunc(d.Events, statediff.Event.IsAboutHealth)
+	if conclusionsDiffer && before != after && !d.IsNewReport {
+		d.LinterChange = &statediff.LinterChange{Before: text.Untrusted(before), After: text.Untrusted(after)}
+	}
+}
+
+// setAddedFacts sets AddedFacts and addedKinds.
+func (d *Difference) setAddedFacts() {
+	for entity, facts := range d.Current.Facts {
 		// A new entity is an event, and so is a setting that no longer has its default.
-		if entity.Kind == "setting" || accepted.IsKnownAbsent(entity) {
+		if entity.Kind == "setting" || d.Accepted.IsKnownAbsent(entity) {
 			continue
 		}
 		for name, value := range facts {
-			if value.Text != "" && accepted.Facts[entity][name].Text == "" {
-				added = append(added, entity.String()+": "+name)
+			isUnknownHealth := entity == statediff.Health && statediff.HealthValue(value.Text) == statediff.Unknown
+			if value.Text != "" && !isUnknownHealth && d.Accepted.Facts[entity][name].Text == "" {
+				d.AddedFacts = append(d.AddedFacts, entity.String()+": "+name)
+				d.addedKinds = append(d.addedKinds, entity.Kind+" "+name)
 			}
 		}
 	}
-	slices.SortFunc(added, compareNatural)
-	return added
+	slices.SortFunc(d.AddedFacts, compareNatural)
+	d.addedKinds = lists.SortedUnion(d.addedKinds)
 }
+
+// DescribeAddedFacts puts AddedFacts into words, such as "the replicas of partitions", or returns "".
+func (d *Difference) DescribeAddedFacts() string { return statediff.DescribeFacts(d.addedKinds) }
 
 // HasChanges reports whether the current report differs from the golden file, or there is none.
 func (d *Difference) HasChanges() bool {
@@ -96,7 +135,7 @@ func (d *Difference) Summary() string {
 	}
 	var counts []string
 	for _, kind := range statediff.ChangeKinds {
-		if n := len(d.FindingsOfKind(kind)); n > 0 {
+		if n := d.CountListed(kind); n > 0 {
 			counts = append(counts, fmt.Sprintf("%d %s", n, kind.Label()))
 		}
 	}
@@ -121,10 +160,14 @@ func (d *Difference) summarizeClusterChanges() string {
 		return "logs have vanished"
 	case d.IsOutage():
 		return "OUTAGE"
-	case len(d.Events) > 0:
+	case len(d.Events) > 0 && !lists.All(d.Events, statediff.Event.IsAboutHealth):
 		return "the cluster changed"
 	case len(d.NoLongerCaptured) > 0:
 		return "the capture is less complete"
+	case d.HealthBecameUnknown():
+		return "the health became unknown"
+	case len(d.Events) > 0:
+		return "the health changed"
 	}
 	return ""
 }
@@ -156,25 +199,26 @@ const (
 	// OnlyNew keeps the unsuppressed errors and warnings that are new, more severe, or about an id
 	// that is registered again. It keeps the cluster changes if the cluster may have got worse.
 	OnlyNew ChangeFilter = "new"
-	// OnlyGone keeps the findings that are resolved or less severe.
-	OnlyGone ChangeFilter = "gone"
+	// OnlyResolved keeps the findings that are resolved or less severe.
+	OnlyResolved ChangeFilter = "resolved"
 )
 
 // ApplyFilter removes the changes that filter does not select. It removes nothing from a new
 // report, and never hides that the difference is discontinuous.
 func (d *Difference) ApplyFilter(filter ChangeFilter) {
-	isKnownFilter := filter == OnlyNew || filter == OnlyGone
+	isKnownFilter := filter == OnlyNew || filter == OnlyResolved
 	if !isKnownFilter || d.IsNewReport || !d.HasChanges() {
 		return
 	}
 	summary := d.Summary()
 	d.filter = filter
-	if filter == OnlyGone || !d.mayHaveGotWorse() {
+	if filter == OnlyResolved || !d.mayHaveGotWorse() {
 		d.Events = []statediff.Event{}
 		d.NoLongerCaptured = []string{}
 		d.ReplacedNodes = nil
 	}
 	d.Findings = lists.Filter(d.Findings, d.selects)
+	d.setLinterChange()
 	if !d.HasChanges() {
 		d.Outdated = summary
 	}
@@ -182,7 +226,7 @@ func (d *Difference) ApplyFilter(filter ChangeFilter) {
 
 // selects reports whether the filter of d keeps the change c.
 func (d *Difference) selects(c statediff.FindingChange) bool {
-	if d.filter == OnlyGone {
+	if d.filter == OnlyResolved {
 		isBetter := c.Kind == statediff.FindingResolved || c.Kind == statediff.FindingDowngraded
 		return isBetter && !d.IsDiscontinuous()
 	}
@@ -192,5 +236,6 @@ func (d *Difference) selects(c statediff.FindingChange) bool {
 
 // mayHaveGotWorse reports whether the health of the cluster declined, or that cannot be ruled out.
 func (d *Difference) mayHaveGotWorse() bool {
-	return d.HealthGotWorse() || d.IsDiscontinuous() || len(d.NoLongerCaptured) > 0 || len(d.ReplacedNodes) > 0
+	isUnknown := d.HealthBecameUnknown() || len(d.NoLongerCaptured) > 0
+	return d.HealthGotWorse() || isUnknown || d.IsDiscontinuous() || len(d.ReplacedNodes) > 0
 }

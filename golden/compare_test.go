@@ -24,7 +24,7 @@ func exampleGolden() *golden.Golden {
 	return &golden.Golden{Capture: "dump", State: &statediff.State{
 		Versions: statediff.Versions{Nodes: 5, Logs: 7},
 		Facts: map[analyze.Entity]analyze.Facts{
-			parseEntity("cluster"):  newFacts(factTexts{"name": "c", "nodes": "2"}),
+			parseEntity("cluster"):  newFacts(factTexts{"name": "c", "nodes": "all"}),
 			parseEntity("health"):   newFacts(factTexts{"service": "degraded", "data": "safe"}),
 			parseEntity("node N2"):  newFacts(factTexts{"name": "n2", "storage": "read-write"}),
 			parseEntity("node N10"): newFacts(factTexts{"name": "n10", "storage": "read-write"}),
@@ -42,7 +42,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		name      string
 		change    func(*golden.Golden)
 		summary   string
-		new, gone bool // whether the filters OnlyNew and OnlyGone keep the change
+		new, gone bool // whether the filters OnlyNew and OnlyResolved keep the change
 	}{
 		{"nothing", func(*golden.Golden) {}, "no difference", false, false},
 		{"a finding new", func(g *golden.Golden) {
@@ -87,13 +87,13 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		}, "OUTAGE", true, false},
 		{"service better", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "available"}
-		}, "the cluster changed", false, false},
+		}, "the health changed", false, false},
 		{"data worse, but suppressed", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk", Suppressed: true}
-		}, "the cluster changed", false, false},
+		}, "the health changed", false, false},
 		{"data lost", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "lost"}
-		}, "the cluster changed", true, false},
+		}, "the health changed", true, false},
 		{"a transient value", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Transient: true}
 		}, "no difference", false, false},
@@ -109,13 +109,13 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		}, "an older export; findings: 1 undecided", true, true},
 		{"data worse", func(g *golden.Golden) {
 			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk"}
-		}, "the cluster changed", true, false},
+		}, "the health changed", true, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			compare := func(part golden.ChangeFilter) *golden.Difference {
 				current := exampleGolden()
 				test.change(current)
-				d := golden.Compare(exampleGolden(), current)
+				d := mustCompare(t, exampleGolden(), current)
 				d.ApplyFilter(part)
 				return d
 			}
@@ -123,9 +123,9 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 				t.Errorf("got %s, want %s", got, test.summary)
 			}
 			for part, want := range map[golden.ChangeFilter]bool{
-				"":              test.summary != "no difference",
-				golden.OnlyNew:  test.new,
-				golden.OnlyGone: test.gone,
+				"":                  test.summary != "no difference",
+				golden.OnlyNew:      test.new,
+				golden.OnlyResolved: test.gone,
 			} {
 				if d := compare(part); d.HasChanges() != want {
 					t.Errorf("%q: %s", part, d.Summary())
@@ -148,7 +148,6 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, true, "findings changed: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 resolved"},
-		{analyze.RuleResult{Rule: "finds", State: analyze.Crashed}, true, "findings changed: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, true, "findings changed: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
 	} {
@@ -156,7 +155,7 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 		if test.hasFacts {
 			current.Facts = exampleGolden().Facts
 		}
-		if got := golden.Compare(exampleGolden(), current).Summary(); got != test.want {
+		if got := mustCompare(t, exampleGolden(), current).Summary(); got != test.want {
 			t.Errorf("%+v: got %s, want %s", test, got, test.want)
 		}
 	}
@@ -187,18 +186,16 @@ func drawGolden(t *rapid.T, label string) *golden.Golden {
 	one := func(what string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label+" "+what) }
 	g := &golden.Golden{Capture: "a", State: &statediff.State{Facts: map[analyze.Entity]analyze.Facts{}}}
 	suppressions := rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}})
-	nodes := 0
 	for id := range 3 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s node %d", label, id)) {
 			g.Facts[parseEntity(fmt.Sprint("node N", 5*id))] = newFacts(factTexts{
 				"name":    one("name", "n", "\x1b\"\\\n\u2028"),
 				"storage": one("storage", "read-write", "gone"),
 			})
-			nodes++
 		}
 	}
 	g.Facts[parseEntity("health")] = newFacts(factTexts{"service": one("service", "available", "outage")})
-	g.Facts[parseEntity("cluster")] = newFacts(factTexts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)})
+	g.Facts[parseEntity("cluster")] = newFacts(factTexts{"name": one("cluster", "c", "d"), "nodes": "all"})
 	for i := range 6 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s finding %d", label, i)) {
 			g.Findings = append(g.Findings, statediff.Record{
@@ -265,8 +262,8 @@ func changeKeys(d *golden.Difference) (list []string) {
 func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		accepted, current := drawGolden(t, "accepted"), drawGolden(t, "current")
-		d := golden.Compare(accepted, current)
-		d.ApplyFilter(rapid.SampledFrom([]golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyGone}).Draw(t, "part"))
+		d := mustCompare(t, accepted, current)
+		d.ApplyFilter(rapid.SampledFrom([]golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyResolved}).Draw(t, "part"))
 		var taken []string
 		for _, key := range changeKeys(d) {
 			if rapid.Bool().Draw(t, "take "+key) {
@@ -278,7 +275,7 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 		if err != nil || !bytes.Equal(read.Encode(), next.Encode()) {
 			t.Fatal(err, unifiedDiff(next, read))
 		}
-		for _, c := range golden.Compare(accepted, current).Findings {
+		for _, c := range mustCompare(t, accepted, current).Findings {
 			if d.IsDiscontinuous() && slices.Contains(taken, golden.ClusterKey) && c.Kind.IsDisappearance() {
 				taken = append(taken, c.Key()) // goes with the old cluster
 			}
@@ -287,7 +284,7 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 				taken = slices.DeleteFunc(taken, func(key string) bool { return key == c.Key() }) // stays with it
 			}
 		}
-		want, left := changedElements(golden.Compare(accepted, current), taken...), changedElements(golden.Compare(read, current))
+		want, left := changedElements(mustCompare(t, accepted, current), taken...), changedElements(mustCompare(t, read, current))
 		if !slices.Equal(left, want) {
 			t.Fatalf("after accepting %v, %v remain, want %v", taken, left, want)
 		}
@@ -301,7 +298,7 @@ func TestIsNewError(t *testing.T) {
 		statediff.Record{Rule: "r", Fingerprint: "r@y", Severity: lint.Warning})
 	for accepted, want := range map[*golden.Golden]int{exampleGolden(): 2, nil: 2} {
 		errors := 0
-		d := golden.Compare(accepted, current)
+		d := mustCompare(t, accepted, current)
 		for _, c := range d.Findings {
 			if golden.IsNewError(c) {
 				errors++
@@ -325,9 +322,9 @@ func TestCompare_ListsAddedFacts(t *testing.T) {
 	// goldens omit empty values
 	current.Facts[parseEntity("node N2")]["shade"] = analyze.FactValue{}
 	current.Facts[parseEntity("queue 1")] = newFacts(factTexts{"length": "3"})
-	// the golden has a node count, so this node is an event, not an added fact
+	// the golden lists all nodes, so this node is an event, not an added fact
 	current.Facts[parseEntity("node N3")] = newFacts(factTexts{"name": "n3"})
-	if got := fmt.Sprint(golden.Compare(exampleGolden(), current).AddedFacts); got != "[node N2: colour queue 1: length]" {
+	if got := fmt.Sprint(mustCompare(t, exampleGolden(), current).AddedFacts); got != "[node N2: colour queue 1: length]" {
 		t.Errorf("added: %s", got)
 	}
 }
@@ -359,7 +356,7 @@ func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
 				accepted, current := exampleGolden(), exampleGolden()
 				accepted.Facts[statediff.Health].Add(fact, was)
 				current.Facts[statediff.Health].Add(fact, now)
-				d := golden.Compare(accepted, current)
+				d := mustCompare(t, accepted, current)
 				d.ApplyFilter(golden.OnlyNew)
 				if d.HasChanges() != (k > i) {
 					t.Errorf("%s from %s to %s: %s", fact, was, now, d.Summary())
@@ -372,7 +369,7 @@ func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
 func TestAccept_KeepsValueOfTransientFact(t *testing.T) {
 	current := exampleGolden()
 	current.Facts[statediff.Health][statediff.ServiceFact] = analyze.FactValue{Transient: true}
-	next := golden.Compare(exampleGolden(), current).Accept(func(string) bool { return true })
+	next := mustCompare(t, exampleGolden(), current).Accept(func(string) bool { return true })
 	if !bytes.Equal(next.Encode(), exampleGolden().Encode()) {
 		t.Error(unifiedDiff(exampleGolden(), next))
 	}
@@ -400,7 +397,7 @@ func TestCompare_TableThatWasPartialBeforeIsNoLoss(t *testing.T) {
 		current := golden.FromResult(&analyze.Result{RuleResults: []analyze.RuleResult{{Rule: "finds", Lacked: table}}})
 		current.Facts, current.Documents = exampleGolden().Facts, test.capturedNow
 		current.Facts[analyze.WholeCluster]["settings"] = analyze.NodeSetValue([]cluster.NodeID{test.reportingNow})
-		if d := golden.Compare(accepted, current); len(d.FindingsOfKind(test.want)) != 2 {
+		if d := mustCompare(t, accepted, current); len(d.FindingsOfKind(test.want)) != 2 {
 			t.Errorf("%+v: %s", test, d.Summary())
 		}
 	}

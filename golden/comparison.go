@@ -78,7 +78,7 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 	if err == nil {
 		r.apply(accepted) // a redaction whose placeholder is in the file counts as used
 		c.acceptedSource = accepted.Source
-		c.Difference = Compare(accepted, current)
+		c.Difference = compare(accepted, current)
 	}
 	if err == nil || c.Unchecked != nil {
 		c.decideState()
@@ -92,7 +92,7 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 		c.State, c.Problem = Unreadable, "the golden file cannot be read: "+errors.Unwrap(err).Error()
 	}
 	if c.State == Missing || errors.Is(err, ErrConflict) {
-		c.Difference = Compare(nil, current)
+		c.Difference = compare(nil, current)
 	}
 	return c
 }
@@ -112,13 +112,13 @@ func (c *Comparison) decideState() {
 	}
 }
 
-// ApplyFilter is like Difference.ApplyFilter, and updates the state. With OnlyGone, a new report
+// ApplyFilter is like Difference.ApplyFilter, and updates the state. With OnlyResolved, a new report
 // has nothing that could be accepted.
 func (c *Comparison) ApplyFilter(filter ChangeFilter) {
 	if c.State == Different {
 		c.Difference.ApplyFilter(filter)
 		c.decideState()
-	} else if c.ReadErr != nil && filter == OnlyGone {
+	} else if c.ReadErr != nil && filter == OnlyResolved {
 		c.Difference = nil
 	}
 }

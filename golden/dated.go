@@ -1,6 +1,7 @@
 package golden
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"sort"
@@ -97,7 +98,11 @@ func groupBySeries(names []string) map[string][]datedName {
 		}
 	}
 	for _, series := range all {
-		slices.SortStableFunc(series, func(a, b datedName) int { return a.time.Compare(b.time) })
+		slices.SortFunc(series, compareDated)
 	}
 	return all
+}
+
+func compareDated(a, b datedName) int {
+	return cmp.Or(a.time.Compare(b.time), compareNatural(a.name, b.name))
 }

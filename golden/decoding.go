@@ -21,7 +21,7 @@ import (
 // The versions of the file format. testdata/versions has a file of each.
 const (
 	// fileVersion is the version that Encode writes.
-	fileVersion = 5
+	fileVersion = 6
 	// firstOwnVersion is the first version with the key golden_version.
 	firstOwnVersion = 5
 	// oldestFileVersion is the first version that Decode reads. It must never be raised.
@@ -37,7 +37,9 @@ var (
 
 // fileJSON is the content of a golden file of any version.
 type fileJSON struct {
-	Version int `json:"golden_version"`
+	Version       int    `json:"golden_version"`
+	LinterVersion string `json:"linter_version"`
+	IsUnchecked   bool   `json:"unchecked"`
 	reportJSON
 
 	// Versions 3 and 4 had the version number and the outline of the JSON report.
@@ -47,13 +49,15 @@ type fileJSON struct {
 
 // reportJSON is the accepted report in a golden file.
 type reportJSON struct {
-	Name          string             `json:"name"`
-	Source        string             `json:"source"`
-	Versions      statediff.Versions `json:"min_versions"`
-	Documents     []documents.Kind   `json:"documents"`
-	PartialTables []documents.Kind   `json:"partial_tables"`
-	Facts         analyze.FactTable  `json:"facts"`
-	Findings      []findingJSON      `json:"findings"`
+	Name          string                           `json:"name"`
+	Source        string                           `json:"source"`
+	Versions      statediff.Versions               `json:"min_versions"`
+	Documents     []documents.Kind                 `json:"documents"`
+	PartialTables []documents.Kind                 `json:"partial_tables"`
+	ListsAll      []string                         `json:"lists_all"`
+	OpenSegments  map[cluster.LogletID]cluster.LSN `json:"open_segments"`
+	Facts         analyze.FactTable                `json:"facts"`
+	Findings      []findingJSON                    `json:"findings"`
 }
 
 // findingJSON is a finding in a golden file. It has either a severity, or the lines of a set.
@@ -108,12 +112,16 @@ func (file fileJSON) toGolden() (*Golden, error) {
 		}
 		report, version = file.Captures[0], file.SchemaVersion
 	}
+	if file.IsUnchecked {
+		return nil, fmt.Errorf("its capture was %w", ErrUnchecked)
+	}
 	if report.Facts == nil {
 		return nil, errors.New("it has no facts")
 	}
 	if err := expandGroups(report.Facts); err != nil {
 		return nil, err
 	}
+	fromFileLayout(report.Facts, report.ListsAll)
 	for name, value := range report.Facts[statediff.Health] {
 		value.Text, value.Suppressed = strings.CutSuffix(value.Text, suppressedSuffix)
 		report.Facts[statediff.Health][name] = value
@@ -124,11 +132,10 @@ func (file fileJSON) toGolden() (*Golden, error) {
 	}
 	g := &Golden{Capture: report.Name, Source: report.Source, State: &statediff.State{
 		Facts: report.Facts, Findings: findings, Versions: report.Versions,
-		Documents: report.Documents, PartialTables: report.PartialTables,
+		Documents: report.Documents, PartialTables: report.PartialTables, OpenSegments: report.OpenSegments,
 	}}
-	if version < fileVersion {
-		g.oldVersion = version
-	}
+	g.LinterVersion = file.LinterVersion
+	g.hasOldLayout = version < fileVersion
 	g.replaceRetiredRules()
 	return g, nil
 }

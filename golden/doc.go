@@ -12,5 +12,6 @@
 //   - A [Store] is a directory of golden files. It selects the file for a capture, and writes files.
 //
 // Golden files outlive releases. They have a version of their own, and Decode reads every version
-// since 3.
+// since 3. They also record the version of restate-lint, because a later one may reach other
+// conclusions about the same capture. The comparison then says so.
 package golden

@@ -25,7 +25,7 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 	}{
 		{"empty", "", golden.ErrMalformed, "line 1: not a golden file: unexpected end of JSON input"},
 		{"truncated", good[:len(good)/2], golden.ErrMalformed, "unexpected end of JSON input"},
-		{"a syntax error", with(`"c"`, `c`), golden.ErrMalformed, "line 7: not a golden file: invalid character 'c'"},
+		{"a syntax error", with(`"c"`, `c`), golden.ErrMalformed, "line 8: not a golden file: invalid character 'c'"},
 		{"trailing text", good + "{}", golden.ErrMalformed, "after top-level value"},
 		{"a list", "[]", golden.ErrMalformed, "it is of the type array"},
 		{"a capture", `{"version": 3, "logs": []}`, golden.ErrMalformed, "it has no valid golden_version"},
@@ -33,11 +33,11 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"a null capture", `{"schema_version": 4, "captures": [null]}`, golden.ErrMalformed, "it has no facts"},
 		{"an older schema", `{"schema_version": 1, "captures": []}`, nil, "no valid golden_version"},
 		{"a malformed rule id", with(`finds@log/2`, `A B@log/2`), golden.ErrMalformed, "is not the fingerprint"},
-		{"a newer schema", with(`"golden_version": 5`, `"golden_version": 6, "more": true`), nil, "golden_version 6 is not supported"},
+		{"a newer schema", with(`"golden_version": 6`, `"golden_version": 7, "more": true`), nil, "golden_version 7 is not supported"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
-			"line 9: contains merge conflict markers"},
+			"line 10: contains merge conflict markers"},
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
-			"line 9: contains merge conflict markers"},
+			"line 10: contains merge conflict markers"},
 		{"an unknown severity", with(`"warning"`, `"fatal"`), golden.ErrMalformed, `"fatal" is not a severity`},
 		{"no severity", with(`, "severity": "warning"`, ``), golden.ErrMalformed, "has no severity"},
 		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), golden.ErrMalformed, `"log/2" is not the fingerprint of a finding`},
@@ -84,7 +84,7 @@ func TestDecode_IgnoresWhitespace(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		if golden.Compare(exampleGolden(), g).HasChanges() || !bytes.Equal(g.Encode(), want) {
+		if mustCompare(t, exampleGolden(), g).HasChanges() || !bytes.Equal(g.Encode(), want) {
 			t.Errorf("%s: %s", name, unifiedDiff(exampleGolden(), g))
 		}
 	}
@@ -107,7 +107,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			t.Fatalf("what was read cannot be read again: %v\n%s", err, g.Encode())
 		}
-		if d := golden.Compare(g, again); d.HasChanges() || !bytes.Equal(g.Encode(), again.Encode()) {
+		if d := mustCompare(t, g, again); d.HasChanges() || !bytes.Equal(g.Encode(), again.Encode()) {
 			t.Fatal(d.Summary())
 		}
 	})

@@ -12,14 +12,22 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text/escape"
 )
 
 // Encode returns the golden file: JSON with one entity, finding or log per line. The encoding is
-// deterministic, and escapes terminal control characters.
+// deterministic, and escapes terminal control characters. The report of a capture that was not
+// checked is marked, so that Decode refuses it.
 func (g *Golden) Encode() []byte {
-	members := []string{fmt.Sprintf(`"golden_version": %d`, fileVersion), `"name": ` + quoteJSON(g.Capture)}
+	members := []string{fmt.Sprintf(`"golden_version": %d`, fileVersion)}
+	if g.LinterVersion != "" {
+		members = append(members, `"linter_version": `+quoteJSON(g.LinterVersion))
+	}
+	if g.Unchecked != nil {
+		members = append(members, `"unchecked": true`)
+	}
+	members = append(members, `"name": `+quoteJSON(g.Capture))
 	if g.Source != "" {
 		members = append(members, `"source": `+quoteJSON(g.Source))
 	}
@@ -30,15 +38,23 @@ func (g *Golden) Encode() []byte {
 	if len(g.PartialTables) > 0 {
 		members = append(members, `"partial_tables": `+encodeKinds(g.PartialTables))
 	}
+	if len(g.OpenSegments) > 0 {
+		segments := lists.Map(slices.Sorted(maps.Keys(g.OpenSegments)), func(id cluster.LogletID) string {
+			return fmt.Sprintf(`"%v": %d`, id, g.OpenSegments[id])
+		})
+		members = append(members, `"open_segments": {`+strings.Join(segments, ", ")+"}")
+	}
+	facts, listsAll := toFileLayout(g.Facts)
 	members = append(members,
-		`"facts": {`+joinLines(encodeFacts(g.Facts), "  ")+"}",
+		`"lists_all": `+encodeKinds(listsAll),
+		`"facts": {`+joinLines(encodeFacts(facts), "  ")+"}",
 		`"findings": [`+joinLines(lists.Map(uniteRecords(g.Findings), encodeFinding), "  ")+"]",
 	)
 	return []byte("{" + joinLines(members, "") + "}\n")
 }
 
-func encodeKinds(kinds []documents.Kind) string {
-	return "[" + strings.Join(lists.Map(kinds, quoteJSON[documents.Kind]), ", ") + "]"
+func encodeKinds[Kind ~string](kinds []Kind) string {
+	return "[" + strings.Join(lists.Map(kinds, quoteJSON[Kind]), ", ") + "]"
 }
 
 // joinLines returns the inside of a JSON object or array, with each item on a line of its own.
@@ -107,17 +123,15 @@ func encodeFacts(table analyze.FactTable) []string {
 // suppressedSuffix follows a state of health whose causes are all suppressed.
 const suppressedSuffix = " (suppressed)"
 
-// encodeEntity returns the facts that have a value as a JSON object on one line.
+// encodeEntity returns facts as a JSON object on one line.
 func encodeEntity(facts analyze.Facts) string {
 	var members []string
-	for _, name := range slices.Sorted(maps.Keys(facts)) {
+	for _, name := range orderedNames(facts) {
 		value := facts[name]
 		if value.Suppressed {
 			value.Text += suppressedSuffix
 		}
-		if value.Text != "" {
-			members = append(members, quoteJSON(name)+": "+quoteJSON(value.Text))
-		}
+		members = append(members, quoteJSON(name)+": "+quoteJSON(value.Text))
 	}
 	return "{" + strings.Join(members, ", ") + "}"
 }

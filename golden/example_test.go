@@ -20,7 +20,10 @@ func ExampleCompare() {
 		}
 		return golden.FromResult(&diagnosis.Check(snapshot, rules.All(), analyze.Options{}).Result)
 	}
-	difference := golden.Compare(report("before"), report("after"))
+	difference, err := golden.Compare(report("before"), report("after"))
+	if err != nil {
+		log.Fatal(err)
+	}
 	for _, event := range difference.Events {
 		fmt.Println(event.Entities[0].Entity, event.Description)
 	}

@@ -1,11 +1,15 @@
 package golden
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots/text/escape"
 )
 
 // A Golden is the stable part of one capture's report: either an accepted golden file, or a current
@@ -16,26 +20,46 @@ type Golden struct {
 	// Source is the base name of the directory in which the capture was found (see SourceOf), or
 	// empty if that is unknown. A different source is not a change.
 	Source string
+	// LinterVersion is the version of restate-lint that reached the findings and the health. It is
+	// empty for a file from before version 0.2.0. A different version is not a change.
+	LinterVersion string
 	*statediff.State
 
-	// oldVersion is the version of the decoded file if it is below fileVersion, and otherwise 0.
-	oldVersion int
+	// hasOldLayout is true if the version of the decoded file is below fileVersion.
+	hasOldLayout bool
 	// retired lists the retired rules of which the decoded file has findings.
 	retired []lint.RetiredRule
 }
 
 // FromResult reduces the result of a check to a Golden. Suppressed findings are kept, and marked.
+// If the capture was not checked, the value can be neither compared nor written: see ErrUnchecked.
 func FromResult(result *analyze.Result) *Golden {
 	g := &Golden{Capture: toValidUTF8(string(result.Name)), State: statediff.StateOf(result).DurableState()}
+	g.LinterVersion = analyze.Version
+	if input := result.InputOutcome(); input.Cause == outcome.Crashed {
+		g.Unchecked = &analyze.Unchecked{Cause: input.Cause, Reason: input.Reason}
+	}
 	for i, f := range g.Findings {
 		g.Findings[i].Fingerprint = toValidUTF8(f.Fingerprint)
 	}
 	return g
 }
 
+// ErrUnchecked is wrapped by the error for comparing or writing the report of a capture that was not
+// checked, such as a damaged export. That it has no findings proves nothing.
+var ErrUnchecked = errors.New("not checked")
+
+// requireChecked returns an error that wraps ErrUnchecked, or nil. g may be nil.
+func (g *Golden) requireChecked() error {
+	if g == nil || g.Unchecked == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w: %s", escape.Sanitize(g.Capture), ErrUnchecked, escape.Sanitize(g.Unchecked.Reason))
+}
+
 // clone returns a copy of g whose fields can be replaced. It shares their maps and slices with g.
 func (g *Golden) clone() *Golden {
-	return &Golden{Capture: g.Capture, Source: g.Source, State: new(*g.State)}
+	return &Golden{Capture: g.Capture, Source: g.Source, LinterVersion: g.LinterVersion, State: new(*g.State)}
 }
 
 // toValidUTF8 replaces invalid UTF-8, which a JSON file cannot represent, with U+FFFD.

@@ -166,7 +166,7 @@ func TestFromResult_OmitsSourcePositions(t *testing.T) {
 	moved.Gaps = []analyze.ListedGap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
 	moved.Findings = []lint.Finding{base.Findings[0]}
 	moved.Findings[0].Pos = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
-	if d := golden.Compare(golden.FromResult(&base), golden.FromResult(&moved)); d.HasChanges() {
+	if d := mustCompare(t, golden.FromResult(&base), golden.FromResult(&moved)); d.HasChanges() {
 		t.Error(d.Summary())
 	}
 }
@@ -196,7 +196,7 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := golden.Compare(accepted, current); d.HasChanges() {
+	if d := mustCompare(t, accepted, current); d.HasChanges() {
 		t.Errorf("the golden changed in a write and read round trip: %s", d.Summary())
 	}
 	other := golden.FromResult(&analyze.Result{Name: hostile})

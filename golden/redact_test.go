@@ -202,7 +202,7 @@ func TestRedactions_ApplyIsIdempotent(t *testing.T) {
 			t.Fatal("a finding was lost")
 		}
 		read, err := golden.Decode(once.Encode())
-		if err != nil || golden.Compare(read, once).HasChanges() {
+		if err != nil || mustCompare(t, read, once).HasChanges() {
 			t.Fatal(err)
 		}
 	})
@@ -220,7 +220,7 @@ func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
 	for _, match := range []string{"acme-.*", "[a-z]+", ".+"} {
 		r := mustDecodeRedactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
 		before, after := r.Apply(with("acme-one", "acme-two")), r.Apply(with("acme-two", "acme-three"))
-		d := golden.Compare(before, after)
+		d := mustCompare(t, before, after)
 		if len(d.FindingsOfKind(statediff.FindingNew)) != 1 || len(d.FindingsOfKind(statediff.FindingResolved)) != 1 {
 			t.Errorf("match %q: %s", match, d.Summary())
 		}

@@ -136,8 +136,13 @@ func (s Store) List() (names []string, err error) {
 }
 
 // Write atomically saves g as the golden of its capture, creating directories as needed. On error,
-// the previous golden is unchanged.
-func (s Store) Write(g *Golden) error { return s.writeFile(g.Capture, g.Encode()) }
+// the previous golden is unchanged. The error wraps ErrUnchecked if the capture was not checked.
+func (s Store) Write(g *Golden) error {
+	if err := g.requireChecked(); err != nil {
+		return err
+	}
+	return s.writeFile(g.Capture, g.Encode())
+}
 
 func (s Store) writeFile(name string, content []byte) error {
 	file := relativePath(name)

@@ -99,7 +99,7 @@ func TestStore_WriteListRead(t *testing.T) {
 	}
 	for _, name := range want {
 		g, err := store.Read(name)
-		if err != nil || golden.Compare(goldenNamed(name), g).HasChanges() {
+		if err != nil || mustCompare(t, goldenNamed(name), g).HasChanges() {
 			t.Error(g, err)
 		}
 	}

@@ -1,36 +1,68 @@
 package golden
 
-import "bytes"
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+	"time"
 
-// An Update is an accepted report that is ready for Store.Apply. It holds only the bytes of the
-// file, so that the updates of many captures can be validated before the first is written.
+	"restate-lint/analyze"
+	"restate-lint/internal/lists"
+)
+
+// An Update is an accepted report that is ready for Store.Apply. It holds little more than the bytes
+// of the file, so that the updates of many captures can be validated before the first is written.
 type Update struct {
 	capture string
+	// baseline names the golden file that the capture was compared with. It is empty if there was none.
+	baseline string
 	// content is nil if the capture has a golden file of its own that stays as it is.
 	content []byte
-	// isNeeded is false if the baseline of the capture already has the accepted report.
+	// transient names the facts of each entity whose values the capture did not settle.
+	transient map[analyze.Entity][]string
+	// isNeeded is false if the baseline already has the accepted report.
 	isNeeded bool
+	// err wraps ErrUnchecked if the capture was not checked.
+	err error
 }
 
-// Update returns the update that stores next, a result of d.Accept. A document version that rose is
-// no reason to write a file: the stored versions are lower bounds.
+// Update returns the update that stores next, a result of d.Accept. Another version of restate-lint
+// is no reason to write a file. Neither is a document version that rose: the stored versions are
+// lower bounds.
 func (d *Difference) Update(next *Golden) Update {
 	hasOwnFile := d.Accepted.Capture == next.Capture
-	u := Update{capture: next.Capture}
+	u := Update{capture: next.Capture, baseline: d.Accepted.Capture, err: next.requireChecked()}
 	switch {
-	case d.IsNewReport || d.needsRewrite || !covers(d.Accepted, next):
+	case d.IsNewReport || d.needsRewrite || !compare(d.Accepted, next).isCovered():
 		u.isNeeded = true
 	case hasOwnFile:
-		withOldBounds := next.clone()
-		withOldBounds.Versions = d.Accepted.Versions
-		withOldBounds.Documents = d.Accepted.Documents
-		withOldBounds.PartialTables = d.Accepted.PartialTables
-		u.isNeeded = d.Accepted.oldVersion != 0 || !bytes.Equal(withOldBounds.Encode(), d.Accepted.Encode())
+		withOldHeader := next.clone()
+		withOldHeader.LinterVersion = d.Accepted.LinterVersion
+		withOldHeader.Versions = d.Accepted.Versions
+		withOldHeader.Documents = d.Accepted.Documents
+		withOldHeader.PartialTables = d.Accepted.PartialTables
+		withOldHeader.OpenSegments = d.Accepted.OpenSegments
+		u.isNeeded = d.Accepted.hasOldLayout || !bytes.Equal(withOldHeader.Encode(), d.Accepted.Encode())
 	}
 	if u.isNeeded || !hasOwnFile {
 		u.content = next.Encode()
+		u.transient = transientFacts(d.Current.Facts)
 	}
 	return u
+}
+
+// transientFacts returns the value of Update.transient.
+func transientFacts(table analyze.FactTable) map[analyze.Entity][]string {
+	names := make(map[analyze.Entity][]string)
+	for entity, facts := range table {
+		for name, value := range facts {
+			if value.Transient {
+				names[entity] = append(names[entity], name)
+			}
+		}
+	}
+	return names
 }
 
 // Keep returns the update that accepts nothing, for a capture that matches its baseline. See
@@ -41,50 +73,112 @@ func (d *Difference) Keep() Update {
 	return u
 }
 
-// covers reports whether report matches baseline, and has no further facts.
-func covers(baseline, report *Golden) bool {
-	d := Compare(baseline, report)
-	return !d.HasChanges() && len(d.AddedFacts) == 0
-}
+// isCovered reports whether the current report matches the accepted one, and has no further facts.
+func (d *Difference) isCovered() bool { return !d.HasChanges() && len(d.AddedFacts) == 0 }
 
 // Apply writes the golden files that updates need, and returns the names of their captures as a
-// set. It stops at the first error.
+// set. It stops at the first error. If any capture was not checked, it writes nothing, and the error
+// wraps ErrUnchecked.
 //
-// A dated capture without changes needs no golden file. But it gets one if its baseline has
-// changed since the comparison, and no longer matches it.
+// Dated captures are taken in the order of time. Each gets a file only if the previous file of its
+// series, which Apply may just have written, does not cover it.
 func (s Store) Apply(updates []Update) (written map[string]bool, err error) {
-	written = make(map[string]bool)
-	var unchanged []Update
+	times := make(map[string]time.Time)
 	for _, u := range updates {
-		if u.isNeeded {
-			if err := s.writeFile(u.capture, u.content); err != nil {
-				return written, err
+		if u.err != nil {
+			return nil, u.err
+		}
+		dated, _ := parseDatedName(u.capture)
+		times[u.capture] = dated.time
+	}
+	pending := lists.Filter(updates, func(u Update) bool { return u.content != nil })
+	slices.SortStableFunc(pending, func(a, b Update) int { return times[a.capture].Compare(times[b.capture]) })
+
+	w := &updater{
+		store:     Store{Dir: s.Dir}.WithCachedBaselines(),
+		written:   make(map[string]bool),
+		coveredBy: make(map[string]string),
+	}
+	// Two names can spell the same time, so a new file can become the baseline of an earlier update.
+	for count := -1; count < len(w.written); {
+		count = len(w.written)
+		for _, u := range pending {
+			if err := w.apply(u); err != nil {
+				return w.written, err
 			}
-			written[u.capture] = true
-		} else if u.content != nil {
-			unchanged = append(unchanged, u)
 		}
 	}
-	updated := Store{Dir: s.Dir}.WithCachedBaselines()
-	var baseline *Golden // the last one read
-	for _, u := range unchanged {
-		name := updated.BaselineName(u.capture)
-		if name == u.capture {
-			continue
-		}
-		if baseline == nil || baseline.Capture != name {
-			baseline, err = s.Read(name)
-			if err != nil {
-				return written, err
-			}
-		}
-		if report, err := Decode(u.content); err == nil && !Compare(baseline, report).HasChanges() {
-			continue
-		}
-		if err := s.writeFile(u.capture, u.content); err != nil {
-			return written, err
-		}
-		written[u.capture] = true
+	return w.written, nil
+}
+
+// An updater holds the state of Store.Apply.
+type updater struct {
+	store   Store
+	written map[string]bool
+	// coveredBy has, by capture, the new or rewritten baseline that was found to cover the capture.
+	coveredBy map[string]string
+}
+
+// apply writes the file of u, unless that is done or the present baseline of u covers it.
+func (w *updater) apply(u Update) error {
+	baseline := w.store.BaselineName(u.capture)
+	switch {
+	case w.written[u.capture] || w.coveredBy[u.capture] == baseline:
+		return nil
+	case w.hasNewBaseline(u, baseline):
+		return w.rebase(u, baseline)
+	case u.isNeeded:
+		return w.write(u.capture, u.content)
 	}
-	return written, nil
+	return nil
+}
+
+// hasNewBaseline reports whether baseline is another capture's file, which u was not compared with.
+func (w *updater) hasNewBaseline(u Update, baseline string) bool {
+	isNew := baseline != u.baseline || w.written[baseline]
+	return isNew && baseline != u.capture
+}
+
+// rebase compares u with the named baseline, and writes its file if they differ.
+func (w *updater) rebase(u Update, baseline string) error {
+	accepted, err := w.store.Read(baseline)
+	if errors.Is(err, ErrConflict) {
+		return w.write(u.capture, u.content)
+	}
+	if err != nil {
+		return err
+	}
+	report, err := Decode(u.content)
+	if err != nil {
+		return err
+	}
+	for entity, names := range u.transient {
+		report.Facts[entity] = maps.Clone(report.Facts[entity]) // the members of a group share their facts
+		for _, name := range names {
+			report.Facts.Of(entity)[name] = analyze.FactValue{Transient: true}
+		}
+	}
+	d := compare(accepted, report)
+	addsFacts := u.isNeeded && len(d.AddedFacts) > 0
+	if !d.HasChanges() && !addsFacts {
+		w.coveredBy[u.capture] = baseline
+		return nil
+	}
+	report.Facts = d.settledFacts()
+	return w.write(u.capture, report.Encode())
+}
+
+// write writes the golden file of a capture, and adds it to the cached series of the store.
+func (w *updater) write(capture string, content []byte) error {
+	series := w.store.listSeries()
+	if err := w.store.writeFile(capture, content); err != nil {
+		return err
+	}
+	w.written[capture] = true
+	if dated, ok := parseDatedName(capture); ok {
+		if i, isListed := slices.BinarySearchFunc(series[dated.series], dated, compareDated); !isListed {
+			series[dated.series] = slices.Insert(series[dated.series], i, dated)
+		}
+	}
+	return nil
 }

@@ -43,13 +43,17 @@ func TestStore_ComparesAndUpgradesEveryVersion(t *testing.T) {
 		if c.State != golden.Matching {
 			t.Fatalf("version %d: %+v", version, c)
 		}
-		if got := golden.Compare(c.Accepted, removalReport(t, "2-gone")); len(got.Findings) != 2 {
+		if got := mustCompare(t, c.Accepted, removalReport(t, "2-gone")); len(got.Findings) != 2 {
 			t.Errorf("version %d, another capture: %s", version, got.Summary())
 		}
 		if _, err := store.Apply([]golden.Update{c.Update(c.Accept(func(string) bool { return true }))}); err != nil {
 			t.Fatal(err)
 		}
-		if got, _ := os.ReadFile(store.Path(current.Capture)); !bytes.Equal(got, current.Encode()) {
+		want := current.Encode()
+		if version == golden.FileVersion {
+			want = readVersion(t, version)
+		}
+		if got, _ := os.ReadFile(store.Path(current.Capture)); !bytes.Equal(got, want) {
 			t.Errorf("version %d became:\n%s", version, got)
 		}
 	}
@@ -69,7 +73,7 @@ func TestCompare_RetiredRuleNamesItsSuccessor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := golden.Compare(accepted, current)
+		d := mustCompare(t, accepted, current)
 		if d.HasChanges() || !strings.Contains(d.Outdated, test.retired+" was replaced by "+test.successor) {
 			t.Errorf("%+v: %s, %q", test, d.Summary(), d.Outdated)
 		}
@@ -95,34 +99,57 @@ func TestRuleIDs_ExistOrAreRetired(t *testing.T) {
 	}
 }
 
-func TestCompare_FalseFindingOfEarlierVersionIsNoDifference(t *testing.T) {
-	current := removalReport(t, "4-tombstone")
-	for _, test := range []struct {
-		version                  int
-		rule, severity, nameOfN5 string
-		matches                  bool
+func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
+	for name, test := range map[string]struct {
+		change       func(*golden.Golden)
+		isConclusion bool
 	}{
-		{4, "log-server-data-loss", "note", "n5", true},
-		{4, "log-server-data-loss", "note", "other", false},
-		{4, "log-server-data-loss", "error", "n5", false},
-		{4, "node-dead", "note", "n5", false},
-		{5, "log-server-data-loss", "note", "n5", false},
+		"nothing": {func(*golden.Golden) {}, false},
+		"node":    {func(g *golden.Golden) { g.Facts[parseEntity("node N2")].Add("storage", "gone") }, false},
+		"health":  {func(g *golden.Golden) { g.Facts[parseEntity("health")].Add("data", "unknown") }, true},
+		"finding": {func(g *golden.Golden) { g.Findings = nil }, true},
 	} {
-		content := strings.NewReplacer(
-			`"findings": [`, fmt.Sprintf(`"findings": [{"fingerprint": "%s@node/N1", "severity": %q},`, test.rule, test.severity),
-			`"n5"`, `"`+test.nameOfN5+`"`,
-		).Replace(string(readVersion(t, test.version)))
-		store := golden.Store{Dir: t.TempDir()}
-		if err := os.WriteFile(store.Path(current.Capture), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
+		for _, version := range []string{"", "1.0.0", "2.0.0", "3.0.0"} {
+			accepted, current := exampleGolden(), exampleGolden()
+			accepted.LinterVersion = version
+			current.LinterVersion = "2.0.0"
+			test.change(current)
+			d := mustCompare(t, throughFile(t, accepted), current)
+			want := test.isConclusion && version != current.LinterVersion
+			if got := d.LinterChange != nil; got != want {
+				t.Errorf("%s, %q: the linter is named: %v", name, version, got)
+			}
+			rest := d.Remaining(d.Accept(func(key string) bool { return key == "finds@log/2" }))
+			if got := rest.LinterChange != nil; got != want {
+				t.Errorf("%s, %q: after accepting one finding, the linter is named: %v", name, version, got)
+			}
+			next := d.Accept(acceptAll)
+			written, err := golden.Store{Dir: t.TempDir()}.Apply([]golden.Update{d.Update(next)})
+			if err != nil || written["dump"] == (name == "nothing") || next.LinterVersion != current.LinterVersion {
+				t.Errorf("%s, %q: wrote %v as version %q: %v", name, version, written, next.LinterVersion, err)
+			}
 		}
-		c := store.Compare(current, nil)
-		if c.HasChanges() == test.matches || strings.Contains(c.Outdated, test.rule) != test.matches {
-			t.Errorf("%+v: %s, %q", test, c.Summary(), c.Outdated)
-		}
-		_, err := store.Apply([]golden.Update{c.Update(c.Accept(func(string) bool { return true }))})
-		if got, _ := os.ReadFile(store.Path(current.Capture)); err != nil || !bytes.Equal(got, current.Encode()) {
-			t.Errorf("%+v: %v, the file became:\n%s", test, err, got)
-		}
+	}
+}
+
+// The file has the settings of each node in the lines of the settings, counts, and a transient note.
+func TestCompare_FullCaptureMatchesFileOfVersion5(t *testing.T) {
+	content, err := os.ReadFile("testdata/versions/5-settings.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	accepted, err := golden.Decode(content)
+	if err != nil {
+		t.Fatal(err)
+	}
+	current := goldenOfSoleCapture(t, func() ([]load.Capture, error) {
+		return load.Find(testpath.Captures("changes/restarts/after/prod.tar.gz"))
+	})
+	d := mustCompare(t, accepted, current)
+	if d.HasChanges() {
+		t.Error(d.Summary())
+	}
+	if next := d.Accept(acceptAll); !bytes.Equal(next.Encode(), current.Encode()) {
+		t.Error(unifiedDiff(current, next))
 	}
 }

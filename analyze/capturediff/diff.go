@@ -2,6 +2,7 @@ package capturediff
 
 import (
 	"slices"
+	"time"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
@@ -17,8 +18,10 @@ type Diff struct {
 	analyze.Header
 	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
 	BeforeName text.Untrusted `json:"before_name"`
-	Before     *health.Status `json:"-"`
-	After      *health.Status `json:"-"`
+	// BeforeCapturedAt is when the earlier capture began, or zero if that is unknown.
+	BeforeCapturedAt time.Time      `json:"before_captured_at,omitzero"`
+	Before           *health.Status `json:"-"`
+	After            *health.Status `json:"-"`
 	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
 	BeforeVerdict diagnosis.Verdict `json:"-"`
 	AfterVerdict  diagnosis.Verdict `json:"-"`
@@ -37,7 +40,6 @@ func NewDiff(version string, before, after *diagnosis.Result) *Diff {
 		return earlier != nil && earlier.Name != named.Name
 	})
 	d := statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))
-	addLostFeatures(d, before.Result.Snapshot, after.Result.Snapshot)
-	return &Diff{header, before.Name, before.Health, after.Health, before.Verdict, after.Verdict,
+	return &Diff{header, before.Name, before.CapturedAt, before.Health, after.Health, before.Verdict, after.Verdict,
 		describe.Services(after.Capture), d}
 }

@@ -3,12 +3,14 @@ package capturediff
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -20,7 +22,8 @@ func Printable(d *Diff) page.Answer {
 }
 
 func addDiff(p *page.Page, d *Diff) {
-	report.AddInventory(p, d.ClusterName, &d.Inventory)
+	summary := wording.JoinWithDots(report.FormatInventory(d.ClusterName, &d.Inventory), d.period())
+	p.AddLine(summary).NoWrap = p.Width == 0
 	report.AddLegend(p, d.NodeNames, d.After.Unresponsive)
 	p.AddBlankLine()
 	statediff.AddWarnings(p, d.Difference)
@@ -39,8 +42,11 @@ func addDiff(p *page.Page, d *Diff) {
 			})
 		}
 	}
-	// the change of status is already printed above
-	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "health" || len(e.Entities) == 0 })
+	verdictsShowHealth := d.BeforeVerdict.WithCaveats() != d.AfterVerdict.WithCaveats()
+	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool {
+		isShown := e.IsAboutHealth() && verdictsShowHealth
+		return isShown || len(e.Entities) == 0
+	})
 	statediff.AddDifference(p, d.Difference)
 	if !different {
 		conclusion := "No difference."
@@ -53,13 +59,27 @@ func addDiff(p *page.Page, d *Diff) {
 		}
 		p.AddParagraph(conclusion).IsHeadline = true
 	}
-	if !slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "service" }) {
+	if !different {
 		addOlderDeployments(p, d.Services)
 	}
 }
 
+// period returns the times of the two captures, or "" if neither is known.
+func (d *Diff) period() string {
+	if d.BeforeCapturedAt.IsZero() && d.CapturedAt.IsZero() {
+		return ""
+	}
+	format := func(t time.Time) string {
+		if t.IsZero() {
+			return "unknown time"
+		}
+		return t.Format("2006-01-02 15:04:05 UTC")
+	}
+	return format(d.BeforeCapturedAt) + " → " + format(d.CapturedAt)
+}
+
 // addOlderDeployments lists the current deployment of each service that also has older deployments.
-// The operator may have tried to roll back to one of them without effect.
+// If nothing changed, the operator may have tried to roll back to one of them without effect.
 func addOlderDeployments(p *page.Page, services []describe.Service) {
 	var lines []string
 	for _, service := range services {

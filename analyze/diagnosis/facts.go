@@ -25,15 +25,14 @@ func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
 	s := m.Evidence().Capture
 	diagnosed := &Result{Result: *result, Capture: s, Health: m.Status}
 	diagnosed.addHealthFacts(table.Of(statediff.Health), s)
+	diagnosed.markTransientSeals(table)
 	if nodes := s.EffectiveMetadata().Nodes; nodes != nil {
 		m.addNodeFacts(table, nodes)
 		addSettingFacts(table, s.Live)
 	}
 	addProgressFacts(table, s.Live)
 	if s.HasNoSchema() {
-		for _, name := range []string{"deployments", "services", "subscriptions"} {
-			table.Of(analyze.WholeCluster).Add(name, 0)
-		}
+		markSchemaComplete(table)
 	}
 	if s.Registry != nil {
 		addServiceFacts(table, s.Registry)
@@ -50,9 +49,11 @@ var (
 	}
 )
 
-// addHealthFacts adds availability, data safety and fault tolerance, as far as they are known.
+// addHealthFacts adds availability, data safety and fault tolerance. Fault tolerance is a fact only
+// where the nodes were observed.
 func (r *Result) addHealthFacts(facts analyze.Facts, s *evidence.Capture) {
 	add := func(name string, value statediff.HealthValue, isSuppressed bool) {
+		facts[name] = analyze.FactValue{Text: string(statediff.Unknown)}
 		if value != "" {
 			facts[name] = analyze.FactValue{Text: string(value), Suppressed: isSuppressed}
 		}
@@ -62,8 +63,14 @@ func (r *Result) addHealthFacts(facts analyze.Facts, s *evidence.Capture) {
 	if status.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // no response is an observation
 		serviceFact = statediff.ConfiguredServiceFact
 	}
-	isDegradationSuppressed := r.suppressesAll(func(k health.Kind) bool { return k.Degrades() && k.IsFault() })
+	isDegradationSuppressed := r.suppressesAll(func(k health.Kind) bool {
+		isTransient := k == health.LogsSealed && status.AreSealsTransient()
+		return k.Degrades() && k.IsFault() && !isTransient
+	})
 	add(serviceFact, serviceValues[status.Service], isDegradationSuppressed)
+	if status.IsDegradedUntilNextWrite() {
+		facts[serviceFact] = analyze.FactValue{Transient: true}
+	}
 
 	isRiskSuppressed := r.suppressesDataRisk()
 	if status.IsDataIntact() {
@@ -86,6 +93,19 @@ func (r *Result) addHealthFacts(facts analyze.Facts, s *evidence.Capture) {
 		add(statediff.ToleranceFact, statediff.ToleratesNone, isSuppressed)
 	case health.TolerancePending:
 		facts[statediff.ToleranceFact] = analyze.FactValue{Transient: true}
+	default:
+		add(statediff.ToleranceFact, statediff.Unknown, false)
+	}
+}
+
+// markTransientSeals marks the state of each log as transient if the next write reopens the log.
+func (r *Result) markTransientSeals(table analyze.FactTable) {
+	if !r.Health.AreSealsTransient() {
+		return
+	}
+	for _, id := range r.Health.Find(health.LogsSealed).Logs {
+		facts := table.Of(analyze.NumberedEntity("log", id))
+		facts["state"] = analyze.FactValue{Text: facts["state"].Text, Transient: true}
 	}
 }
 
@@ -177,7 +197,7 @@ func addSettingFacts(table analyze.FactTable, live *evidence.LiveState) {
 		}
 		table[analyze.NamedEntity("setting", key)] = facts
 	}
-	table.Of(analyze.WholeCluster)["settings"] = analyze.NodeSetValue(slices.Collect(maps.Keys(releases)))
+	table.Of(analyze.WholeCluster)[statediff.ReportingNodesFact] = analyze.NodeSetValue(slices.Collect(maps.Keys(releases)))
 }
 
 // secretText stands for a value that is secret as a whole.
@@ -208,9 +228,7 @@ func addServiceFacts(table analyze.FactTable, registry *schema.Registry) {
 		}
 		facts.Add("services", cmp.Or(strings.Join(services, " "), analyze.NoneText))
 	}
-	serviceCount := 0
 	for id, services := range registry.ServicesByDeployment() {
-		serviceCount += len(services)
 		for _, service := range services {
 			facts := table.Of(analyze.NamedEntity("service", service.Name))
 			facts.Add("deployment", fmt.Sprintf("%s, revision %d", id, service.Revision))
@@ -223,9 +241,12 @@ func addServiceFacts(table analyze.FactTable, registry *schema.Registry) {
 		}
 	}
 	if registry.Document.Complete {
-		counts := table.Of(analyze.WholeCluster)
-		counts.Add("deployments", len(registry.Deployments))
-		counts.Add("services", serviceCount)
-		counts.Add("subscriptions", len(registry.Subscriptions))
+		markSchemaComplete(table)
+	}
+}
+
+func markSchemaComplete(table analyze.FactTable) {
+	for _, kind := range []string{"deployment", "service", "subscription"} {
+		table.MarkComplete(kind)
 	}
 }

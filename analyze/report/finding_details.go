@@ -12,12 +12,6 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// PrintableFinding formats one finding with all its details, after a blank line. The source excerpt is
-// omitted if the finding has no position.
-func PrintableFinding(f *lint.Finding) page.Answer {
-	return page.NewAnswer(f, func(p *page.Page, f *lint.Finding) { addFullFindings(p, []*lint.Finding{f}) })
-}
-
 // addFullFindings adds each distinct finding with all its details.
 func addFullFindings(p *page.Page, findings []*lint.Finding) {
 	var lines map[text.Position]text.Line

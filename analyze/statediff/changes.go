@@ -32,9 +32,19 @@ type Difference struct {
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
 	NoLongerCaptured []string `json:"no_longer_captured"`
+	// LinterChange is nil unless findings or health differ, and two versions of restate-lint made the
+	// two states. Package golden sets it.
+	LinterChange *LinterChange `json:"linter_change,omitempty"`
 	// Dir is the directory of the later capture, with forward slashes, to which the positions of
 	// findings are relative. The caller sets it. It is empty if unknown, and for an archive.
 	Dir string `json:"-"`
+}
+
+// A LinterChange names the versions of restate-lint that wrote a golden file and checked a capture.
+type LinterChange struct {
+	// Before is empty if the file has no version, because it is older than that field.
+	Before text.Untrusted `json:"before"`
+	After  text.Untrusted `json:"after"`
 }
 
 // A comparer builds the Difference between two states.
@@ -47,9 +57,9 @@ type comparer struct {
 // not count as changed.
 func Compare(before, after *State) *Difference {
 	c := &comparer{Difference: &Difference{}, before: before, after: after}
-	c.compareFacts()
 	c.Unchecked = cmp.Or(after.Unchecked, before.Unchecked)
-	c.IdentityWarning = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
+	c.compareFacts()
+	c.IdentityWarning = identityWarning(before, after)
 	if c.IdentityWarning == "" {
 		c.OlderDocuments = olderDocuments(before.Versions, after.Versions)
 	}
@@ -90,7 +100,7 @@ func (c *comparer) canShowRepair() bool {
 // isUnprovenImprovement reports whether the event is an improvement of health that the later state
 // does not prove.
 func (c *comparer) isUnprovenImprovement(e Event) bool {
-	if e.healthDecline() >= 0 {
+	if !e.isHealthImprovement() {
 		return false
 	}
 	if !c.canShowRepair() {

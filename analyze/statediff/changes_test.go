@@ -289,7 +289,11 @@ func TestCompare_ReportsEditedSegmentsInOrder(t *testing.T) {
 // warn against deleting the old volume.
 func TestCompare_DetectsDifferentCluster(t *testing.T) {
 	newState := func(fingerprint, services string) *statediff.State {
-		return stateFromFacts(map[string]factTexts{"cluster": {"fingerprint": fingerprint, "services": services}})
+		facts := map[string]factTexts{"cluster": {"fingerprint": fingerprint, "services": "all"}}
+		if services != "0" {
+			facts["service Greeter"] = factTexts{"deployment": "dp_1"}
+		}
+		return stateFromFacts(facts)
 	}
 	for _, test := range []struct {
 		before, after *statediff.State

@@ -48,7 +48,8 @@ func (d *Difference) warnings() []string {
 // identityWarning returns a warning if the cluster fingerprints differ or, without both
 // fingerprints, the names do. A cluster never changes its fingerprint, but a server that starts on
 // an empty volume creates a new cluster. It returns "" if nothing indicates a different cluster.
-func identityWarning(before, after analyze.Facts) string {
+func identityWarning(earlier, later *State) string {
+	before, after := earlier.Facts[analyze.WholeCluster], later.Facts[analyze.WholeCluster]
 	oldFingerprint, newFingerprint := before["fingerprint"].Text, after["fingerprint"].Text
 	hasFingerprints := oldFingerprint != "" && newFingerprint != ""
 	switch {
@@ -56,10 +57,15 @@ func identityWarning(before, after analyze.Facts) string {
 		return "This is a different cluster: the cluster name differs."
 	case !hasFingerprints || isSameFingerprint(oldFingerprint, newFingerprint):
 		return ""
-	case after["services"].Text == "0" && before["services"].Text != "0":
+	case later.hasNoServices() && !earlier.hasNoServices():
 		return "This is a new, empty cluster. Do not delete the old volume: it holds the data of the old cluster."
 	}
 	return "This is a different cluster: the cluster fingerprint differs."
+}
+
+// hasNoServices reports whether the state proves that no service is registered.
+func (state *State) hasNoServices() bool {
+	return state.Facts.IsComplete("service") && !state.hasFact("service", "deployment")
 }
 
 // isRenamed reports whether an entity has a name in both states, and the names differ.

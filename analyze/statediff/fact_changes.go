@@ -34,16 +34,11 @@ func (c *comparer) compareFacts() {
 		countByKind[entity.Kind]++
 		if entity.Kind == "setting" {
 			c.compareSetting(entity, nodes, changes)
-		} else {
+		} else if entity != Health {
 			c.compareEntity(entity, changes)
 		}
 	}
-	// An outage is a change even if the earlier state did not observe the service.
-	service := c.after.Facts[Health][ServiceFact]
-	wasUnobserved := len(c.before.Facts) > 0 && c.before.Facts[Health][ServiceFact].Text == ""
-	if wasUnobserved && HealthValue(service.Text) == Outage {
-		changes.add(Health, ServiceFact, analyze.FactValue{Text: "unknown"}, service)
-	}
+	c.compareHealth(changes)
 	edits := factKey{"log", "nodes of segment"}
 	for _, id := range slices.Sorted(maps.Keys(c.before.Chains)) {
 		changes[edits] = append(changes[edits], editedSegments(c.before.Chains[id], c.after.Chains[id])...)
@@ -63,7 +58,7 @@ func (c *comparer) entities() []analyze.Entity {
 	return slices.Compact(entities)
 }
 
-// compareEntity compares the existence and the facts of an entity that is not a setting.
+// compareEntity compares the existence and the facts of an entity that is no setting, and not Health.
 func (c *comparer) compareEntity(entity analyze.Entity, changes factChanges) {
 	present := analyze.FactValue{Text: "there"}
 	switch {
@@ -83,7 +78,7 @@ func (c *comparer) compareEntity(entity analyze.Entity, changes factChanges) {
 		if isKnown && isChanged(name, was, now) {
 			changes.add(entity, name, was, now)
 		}
-		if !isKnown && isDurableFact(entity.Kind, name) && name != ConfiguredServiceFact {
+		if !isKnown && isDurableFact(entity.Kind, name) {
 			c.NoLongerCaptured = append(c.NoLongerCaptured, entity.Kind+" "+name)
 		}
 	}

@@ -101,6 +101,7 @@ func (state *State) AffectedSets() map[string]lint.Set {
 
 // compareFindings sets Findings. All other fields of the difference must be complete.
 func (c *comparer) compareFindings() {
+	c.addLostFeatures()
 	oldSets, newSets := c.before.AffectedSets(), c.after.AffectedSets()
 	for _, f := range c.after.Findings {
 		now := newSets[f.Identity()].Intersect(f.elements())
@@ -204,7 +205,7 @@ func (c *comparer) addDisappeared(list []disappearance) {
 
 // An evidenceLoss describes what the earlier capture had, and the later one lacks.
 type evidenceLoss struct {
-	// isLessComplete is true if any fact or any kind of document is missing.
+	// isLessComplete is true if any fact or any kind of document is missing, or health became unknown.
 	isLessComplete bool
 	// affectsRule is true for each rule that failed, or lacked such a document or a part of it.
 	affectsRule map[string]bool
@@ -212,8 +213,9 @@ type evidenceLoss struct {
 
 func (c *comparer) evidenceLoss() evidenceLoss {
 	isMissing := func(kind documents.Kind) bool { return !c.after.mayHaveDocument(kind) }
+	lacksInput := len(c.NoLongerCaptured) > 0 || slices.ContainsFunc(c.before.Documents, isMissing)
 	loss := evidenceLoss{
-		isLessComplete: len(c.NoLongerCaptured) > 0 || slices.ContainsFunc(c.before.Documents, isMissing),
+		isLessComplete: lacksInput || c.HealthBecameUnknown(),
 		affectsRule:    make(map[string]bool),
 	}
 	// A table that was partial before has lost nothing, as long as the same nodes respond.
@@ -258,7 +260,7 @@ type regressionIndex struct {
 
 func (c *comparer) regressions() regressionIndex {
 	index := regressionIndex{byEntity: make(map[analyze.Entity]lint.Severity), byUnit: make(map[lint.Unit]lint.Set)}
-	isSevereDecline := func(e Event) bool { return e.healthDecline() > 0 && e.Fact != ToleranceFact }
+	isSevereDecline := func(e Event) bool { return e.isHealthDecline() && e.Fact != ToleranceFact }
 	index.isSevere = len(c.ReplacedNodes) > 0 || slices.ContainsFunc(c.Events, isSevereDecline)
 	sets := make(map[lint.Unit][]lint.Set)
 	for _, change := range c.Findings {

@@ -38,17 +38,62 @@ const (
 	ToleratesNone    HealthValue = analyze.NoneText
 )
 
-// healthRanks orders the values of each fact. The best value has the rank 0.
+// Unknown is the value of any fact of Health that the evidence does not decide. It is a conclusion
+// like the others, and does not mean that the capture lacks anything.
+const Unknown HealthValue = "unknown"
+
+// compareHealth adds the changes of Health. NoLongerCaptured must be complete.
+func (c *comparer) compareHealth(changes factChanges) {
+	unknown := analyze.FactValue{Text: string(Unknown)}
+	for name, was := range c.before.Facts[Health] {
+		now, isConcluded := c.after.Facts[Health][name]
+		if !isConcluded {
+			if name == ConfiguredServiceFact || len(c.NoLongerCaptured) > 0 {
+				continue // another kind of capture, which does not ask this question
+			}
+			now = unknown
+		}
+		involvesUnknown := was.Equal(unknown) || now.Equal(unknown)
+		// A capture that was not checked concludes nothing, not even that health is unknown.
+		isInconclusive := involvesUnknown && c.Unchecked != nil && HealthValue(now.Text) != Outage
+		if isChanged(name, was, now) && !isInconclusive {
+			changes.add(Health, name, was, now)
+		}
+	}
+	// An outage is a change even if the earlier state did not observe the service.
+	service := c.after.Facts[Health][ServiceFact]
+	wasUnobserved := len(c.before.Facts) > 0 && c.before.Facts[Health][ServiceFact].Text == ""
+	if wasUnobserved && HealthValue(service.Text) == Outage {
+		changes.add(Health, ServiceFact, unknown, service)
+	}
+}
+
+// healthRanks orders the values of each fact. The best value and Unknown have the rank 0.
 var healthRanks = map[HealthValue]int{Degraded: 1, Outage: 2, DataAtRisk: 1, DataLost: 2, ToleratesNone: 1}
 
-// healthDecline is positive if the event is a decline of the cluster's health, negative if it is an
-// improvement, and otherwise 0.
-func (e Event) healthDecline() int {
-	if e.Kind != Health.Kind {
-		return 0
+// IsAboutHealth reports whether the event is a change of a fact of Health.
+func (e Event) IsAboutHealth() bool { return e.Kind == Health.Kind }
+
+// isHealthDecline reports whether a fact of Health is known to be worse than it was known to be.
+func (e Event) isHealthDecline() bool {
+	if !e.IsAboutHealth() {
+		return false
 	}
 	change := e.Entities[0]
-	return healthRanks[HealthValue(change.After.Text)] - healthRanks[HealthValue(change.Before.Text)]
+	return healthRanks[HealthValue(change.After.Text)] > healthRanks[HealthValue(change.Before.Text)]
+}
+
+func (e Event) makesHealthUnknown() bool {
+	return e.IsAboutHealth() && HealthValue(e.Entities[0].After.Text) == Unknown
+}
+
+func (e Event) isHealthImprovement() bool {
+	return e.IsAboutHealth() && !e.isHealthDecline() && !e.makesHealthUnknown()
+}
+
+// HealthBecameUnknown reports whether availability, data safety or fault tolerance is no longer known.
+func (d *Difference) HealthBecameUnknown() bool {
+	return slices.ContainsFunc(d.Events, Event.makesHealthUnknown)
 }
 
 // IsOutage reports whether the later state is an outage, and the earlier one is not known to be.
@@ -62,6 +107,6 @@ func (d *Difference) IsOutage() bool {
 // does not count if all findings that cause it are suppressed.
 func (d *Difference) HealthGotWorse() bool {
 	return slices.ContainsFunc(d.Events, func(e Event) bool {
-		return e.healthDecline() > 0 && !e.Entities[0].After.Suppressed
+		return e.isHealthDecline() && !e.Entities[0].After.Suppressed
 	})
 }

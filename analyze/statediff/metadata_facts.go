@@ -32,7 +32,7 @@ func addMetadataFacts(table analyze.FactTable, s *snapshots.Snapshot) {
 	}
 	if partitions := metadata.Partitions; partitions != nil {
 		if partitions.Document.Complete {
-			table.Of(analyze.WholeCluster).Add("partitions", partitions.Len())
+			table.MarkComplete("partition")
 		}
 		hasExactKeys := !s.HasInexactNumbers(partitions.Document)
 		for partition := range partitions.All() {
@@ -67,7 +67,7 @@ func addConfiguration(facts analyze.Facts, s *snapshots.Snapshot) {
 func addNodes(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
 	registered := nodes.Registered(func(*snapshots.Node) bool { return true })
 	if nodes.Document.Complete {
-		table.Of(analyze.WholeCluster).Add("nodes", len(registered))
+		table.MarkComplete("node")
 	}
 	for _, node := range registered {
 		facts := table.Of(analyze.NumberedEntity("node", node.ID))
@@ -94,7 +94,7 @@ func addNodes(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
 
 func addLogs(table analyze.FactTable, logs *snapshots.Logs) {
 	if logs.Document.Complete {
-		table.Of(analyze.WholeCluster).Add("logs", logs.Len())
+		table.MarkComplete("log")
 	}
 	for log := range logs.All() {
 		facts := table.Of(analyze.NumberedEntity("log", log.ID))

@@ -22,10 +22,30 @@ func Printable(d *Difference) page.Answer {
 	return page.NewAnswer(d, AddStandaloneDifference)
 }
 
-// AddStandaloneDifference calls AddWarnings and AddDifference.
+// AddStandaloneDifference calls AddWarnings and AddDifference, and says if the linter changed.
 func AddStandaloneDifference(p *page.Page, d *Difference) {
 	AddWarnings(p, d)
 	AddDifference(p, d)
+	if d.LinterChange == nil {
+		return
+	}
+	sentences := d.LinterChange.String()
+	if len(d.Findings) > 0 {
+		sentences += " To accept one rule, run golden accept with --key " + d.Findings[0].Rule + "."
+	}
+	if slices.ContainsFunc(d.Events, Event.IsAboutHealth) {
+		sentences += " To accept the cluster changes, run golden accept with --key cluster."
+	}
+	p.AddParagraph(sentences)
+}
+
+// String returns the sentences that name the linter as a possible cause of a difference.
+func (c *LinterChange) String() string {
+	writer := "an older version of restate-lint"
+	if c.Before != "" {
+		writer = "restate-lint " + c.Before.String()
+	}
+	return fmt.Sprintf("The linter may be the cause: %s wrote the golden file, and this is version %v.", writer, c.After)
 }
 
 // AddWarnings adds a headline if d compares different clusters or servers, or goes back in time.
@@ -53,6 +73,8 @@ func (d *Difference) sectionTitle(c FindingChange) string {
 		return "Undecided: the id is registered again, but only the node's old disk has the records"
 	case c.Kind == FindingUndecided && d.IsDiscontinuous():
 		return "Undecided: this capture does not continue the earlier one"
+	case c.Kind == FindingUndecided && len(d.NoLongerCaptured) == 0:
+		return "Undecided: no longer reported, but the evidence shows no repair"
 	}
 	return changeKindTitles[c.Kind]
 }
@@ -83,9 +105,14 @@ func AddDifference(p *page.Page, d *Difference) {
 	addAbsentNodes(p, d)
 	if len(d.NoLongerCaptured) > 0 {
 		p.AddBlankLine()
-		p.AddLabelled(0, "No longer captured:", describeUncaptured(d.NoLongerCaptured))
+		p.AddLabelled(0, "No longer captured:", DescribeFacts(d.NoLongerCaptured))
 	}
-	needsRepair := func(c FindingChange) bool { return c.IsRegression() && c.Severity > lint.Note }
+	if slices.ContainsFunc(d.Findings, FindingChange.IsFeatureLoss) {
+		p.AddParagraph(featureLossAdvice)
+	}
+	needsRepair := func(c FindingChange) bool {
+		return c.IsRegression() && c.Severity > lint.Note && !c.IsFeatureLoss()
+	}
 	if slices.ContainsFunc(d.Findings, needsRepair) {
 		p.AddParagraph(report.PlanPointer)
 	}
@@ -133,9 +160,6 @@ func eventRows(p *page.Page, e *Event) [][2]string {
 func addEmptySegments(p *page.Page, records []Record) {
 	var lines []string
 	for _, r := range records {
-		if !r.isAboutAbsentMember() {
-			continue
-		}
 		var segments []string
 		for _, gone := range r.Affected.Ranges {
 			ids := cluster.NewLogletID(gone.Log, cluster.SegmentIndex(gone.First)).String()
@@ -144,7 +168,11 @@ func addEmptySegments(p *page.Page, records []Record) {
 			}
 			segments = append(segments, ids)
 		}
-		lines = append(lines, fmt.Sprintf("%v was absent from %s %s [%s]", *r.Subject.Node,
+		subject := "No longer reported for"
+		if r.isAboutAbsentMember() {
+			subject = r.Subject.Node.String() + " was an absent member of"
+		}
+		lines = append(lines, fmt.Sprintf("%s %s %s [%s]", subject,
 			wording.Plural(r.Affected.Len(), "segment", "segments"),
 			strings.Join(p.TruncateList(segments, MaxNamesShown), ", "), r.Rule))
 	}
@@ -155,9 +183,9 @@ func addEmptySegments(p *page.Page, records []Record) {
 		"Keep the disks of its absent members.")
 }
 
-// describeUncaptured puts Difference.NoLongerCaptured into words: "logs; the liveness and release
-// of nodes".
-func describeUncaptured(keys []string) string {
+// DescribeFacts puts sorted keys, as in Difference.NoLongerCaptured, into words: "logs; the liveness
+// and release of nodes".
+func DescribeFacts(keys []string) string {
 	factsByKind := make(map[string][]string)
 	for _, key := range keys {
 		kind, fact, _ := strings.Cut(key, " ")
@@ -166,8 +194,8 @@ func describeUncaptured(keys []string) string {
 	var parts []string
 	for _, kind := range slices.Sorted(maps.Keys(factsByKind)) {
 		switch facts := factsByKind[kind]; {
-		case kind == "health":
-			parts = append(parts, "evidence of the cluster's health")
+		case kind == Health.Kind:
+			parts = append(parts, "the cluster's health")
 		case facts[0] == "":
 			parts = append(parts, kind+"s")
 		case kind == "cluster":
@@ -200,21 +228,40 @@ func addChangedFindings(p *page.Page, list *report.ProblemList, kind ChangeKind,
 	}
 }
 
-// PrintableRecord formats one finding of a state with the details that the state has, but without steps,
-// after a blank line.
-func PrintableRecord(r *Record) page.Answer {
-	if r.Finding != nil {
-		withoutSteps := *r.Finding
-		withoutSteps.Steps = nil
-		return report.PrintableFinding(&withoutSteps)
-	}
-	return page.NewAnswer(r, func(p *page.Page, r *Record) {
-		p.AddBlankLine()
-		addRecord(p, r)
-		for _, line := range p.TruncateList(r.Affected.Lines(), report.MaxRangeLinesShown) {
-			p.AddIndented(report.ProblemIndent, line)
+// changeKindMeanings explains the kinds whose titles do not say what accepting them does.
+var changeKindMeanings = map[ChangeKind]string{
+	FindingSuperseded: "The cluster got worse, which can hide this finding although nothing was repaired. " +
+		"Accepting removes it from the golden file. If it is reported again, it counts as new.",
+	FindingUndecided: "The problem may still exist. " +
+		"Accepting removes the finding from the golden file. If it is reported again, it counts as new.",
+}
+
+// PrintableChange formats the change c of d for a review, after a blank line. ruleSummary says what
+// the rule reports, for a finding that is known only from a golden file. It may be empty.
+func PrintableChange(d *Difference, c FindingChange, ruleSummary string) page.Answer {
+	return page.NewAnswer(&c, func(p *page.Page, c *FindingChange) {
+		p.AddSection(d.sectionTitle(*c))
+		addChangedFindings(p, &report.ProblemList{Page: p, OmitsSteps: true}, c.Kind, []Record{c.Record})
+		if c.Finding == nil && c.Kind != FindingSealedEmpty {
+			if ruleSummary != "" {
+				p.AddIndented(report.ProblemIndent, ruleSummary)
+			}
+			for _, line := range p.TruncateList(c.Affected.Lines(), report.MaxRangeLinesShown) {
+				p.AddIndented(report.ProblemIndent, line)
+			}
+		}
+		if meaning := changeKindMeanings[c.Kind]; meaning != "" {
+			p.AddParagraph(meaning)
 		}
 	})
+}
+
+// CountListed returns the number of entries that AddDifference lists for changes of the given kind.
+// A cause with its effects is one entry.
+func (d *Difference) CountListed(kind ChangeKind) int {
+	findings, stored := SplitRecords(d.FindingsOfKind(kind))
+	active := lists.Filter(findings, func(f lint.Finding) bool { return f.Suppressed == nil })
+	return len(stored) + len(analyze.GroupProblems(active)) + len(findings) - len(active)
 }
 
 // addRecord adds one line for a finding that is known only from a golden file.

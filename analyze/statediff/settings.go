@@ -11,13 +11,15 @@ import (
 )
 
 // UniformValueFact is the only fact of a server setting that has the same value on all nodes. Any
-// other setting has one fact for each node, such as "N1". The cluster's fact "settings" lists the
-// nodes that reported their settings.
+// other setting has one fact for each node, such as "N1".
 const UniformValueFact = "value"
+
+// ReportingNodesFact is the fact of the cluster that lists the nodes that reported their settings.
+const ReportingNodesFact = "settings"
 
 // reportingNodes returns the nodes that reported their settings.
 func (state *State) reportingNodes() []cluster.NodeID {
-	return state.Facts[analyze.WholeCluster]["settings"].Nodes
+	return state.Facts[analyze.WholeCluster][ReportingNodesFact].Nodes
 }
 
 // defaultOn returns the default of the setting in the release that the node runs. ok is false if

@@ -17,7 +17,8 @@ import (
 type State struct {
 	// Facts holds the facts of each entity. Facts that were not captured are absent.
 	Facts analyze.FactTable
-	// Findings holds the findings, suppressed or not. Those without a set have unique fingerprints.
+	// Findings holds the lasting findings, suppressed or not. Those without a set have unique
+	// fingerprints.
 	Findings []Record
 	Versions Versions
 	// Documents lists the kinds of the captured documents in sorted order. It is empty if they are
@@ -29,7 +30,7 @@ type State struct {
 	// its chain, that LSN tells whether it was trimmed or sealed as empty.
 	OpenSegments map[cluster.LogletID]cluster.LSN
 
-	// The remaining fields are nil for a state from a golden file.
+	// The remaining fields are zero for a state from a golden file.
 
 	// Unchecked is the reason why the capture was not checked, or nil.
 	Unchecked *analyze.Unchecked
@@ -42,6 +43,10 @@ type State struct {
 	untrimmed *lint.Set
 	// logs is the log metadata, or nil unless it is complete.
 	logs *snapshots.Logs
+	// transient holds the findings that Findings omits. See lint.Finding.IsTransient.
+	transient []Record
+	// featuresPos is the position of the features in the nodes configuration.
+	featuresPos text.Position
 }
 
 // Versions holds the versions of the two main documents. A version is 0 if it is unknown.
@@ -60,7 +65,11 @@ func StateOf(r *analyze.Result) *State {
 		outcomes:  make(map[string]analyze.RuleResult, len(r.RuleResults)),
 	}
 	for i := range r.Findings {
-		state.Findings = append(state.Findings, RecordOf(&r.Findings[i]))
+		if f := &r.Findings[i]; f.IsTransient && f.Severity < lint.Error {
+			state.transient = append(state.transient, RecordOf(f))
+		} else {
+			state.Findings = append(state.Findings, RecordOf(f))
+		}
 	}
 	for _, o := range r.RuleResults {
 		state.outcomes[o.Rule] = o
@@ -70,6 +79,7 @@ func StateOf(r *analyze.Result) *State {
 		return state
 	}
 	addMetadataFacts(state.Facts, s)
+	state.addFeatures(s)
 	r.Model.AddFacts(state.Facts, r)
 
 	if s.Nodes != nil {
@@ -132,8 +142,8 @@ func (state *State) DurableState() *State {
 	durable.Chains = nil
 	durable.Facts = make(analyze.FactTable)
 	for entity, facts := range state.Facts {
-		// If the number of these entities is durable, so is the existence of each.
-		if entity.Kind != "setting" && isDurableFact("cluster", countFact(entity)) {
+		// If the completeness of these entities is durable, so is the existence of each.
+		if entity.Kind != "setting" && isDurableFact("cluster", analyze.CompletenessFact(entity.Kind)) {
 			durable.Facts.Of(entity)
 		}
 		for name, value := range facts {
@@ -150,14 +160,33 @@ func (state *State) DurableState() *State {
 	return &durable
 }
 
-// countFact returns the name of the cluster's fact that counts the entities of e's kind. A state
-// has that fact only if all of them were captured.
-func countFact(e analyze.Entity) string { return e.Kind + "s" }
+// WithoutTransient returns the findings of the state without the elements that are transient in
+// later, and whether there were any. An element that was more severe stays.
+func (state *State) WithoutTransient(later *State) (findings []Record, hadAny bool) {
+	transient := (&State{Findings: later.transient}).AffectedSets()
+	for _, f := range state.Findings {
+		var same lint.Set
+		for was, is := range lint.Align(f.elements(), transient[f.Identity()]) {
+			if was != nil && is != nil && was.Severity <= is.Severity {
+				same.Append(*was)
+			}
+		}
+		if same.IsZero() {
+			findings = append(findings, f)
+			continue
+		}
+		hadAny = true
+		if rest, ok := f.part(f.elements().Without(same)); ok {
+			findings = append(findings, rest)
+		}
+	}
+	return findings, hadAny
+}
 
 // IsKnownAbsent reports whether the state proves that e does not exist: all entities of its kind
 // were captured, and e is not among them.
 func (state *State) IsKnownAbsent(e analyze.Entity) bool {
-	return state.Facts[e] == nil && state.Facts[analyze.WholeCluster][countFact(e)].Text != ""
+	return state.Facts[e] == nil && state.Facts.IsComplete(e.Kind)
 }
 
 // nodeFacts returns the facts of a node, or nil if it is not registered.
@@ -177,9 +206,9 @@ func (state *State) mayHaveDocument(kind documents.Kind) bool {
 	case len(state.Documents) > 0:
 		return slices.Contains(state.Documents, kind)
 	case kind == documents.PartitionTable:
-		return state.hasFact("cluster", "partitions")
+		return state.Facts.IsComplete("partition")
 	case kind == documents.SchemaRegistry:
-		return state.hasFact("cluster", "services")
+		return state.Facts.IsComplete("service")
 	case kind == documents.EpochMetadata:
 		return state.hasFact("partition", "policies")
 	case kind.IsLive():

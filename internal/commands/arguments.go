@@ -74,9 +74,9 @@ func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, e
 		return append(path, completionFlag), nil
 	case help && (positional == nil || command.Subcommands == nil):
 		return append(path, "--help"), nil
-	case positional == nil && command.Name == "check":
+	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, command.Name):
 		positional = []string{defaultCaptures}
-		if isPipe(c.Stdin) {
+		if isPipe(c.Stdin) && command.Name != "review" { // review reads its answers there
 			c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 		}
 	}

@@ -26,7 +26,7 @@ import (
 const Name = "restate-lint"
 
 // Version is the program version recorded in reports.
-const Version = "0.1.0"
+const Version = analyze.Version
 
 var toolInfo = analyze.Tool{Name: Name, Version: Version}
 

@@ -252,8 +252,9 @@ func TestOutputs_StaySmall(t *testing.T) {
 	}
 	runCLI(t, nil, "golden", "accept", "--no-config", "--dir", dir, capture)
 	runCLI(t, nil, "check", "--no-config", "--format", "sarif="+dir+"/sarif", "--format", "github="+dir+"/github", capture)
-	// The golden file has one line of about 55 bytes for each removed node and log.
-	for name, limit := range map[string]int{"prod.golden.json": 125_000, "sarif": 100_000, "github": 100_000} {
+	// The golden file has one line of about 55 bytes for each removed node and log, and about 15 bytes
+	// for each affected open segment.
+	for name, limit := range map[string]int{"prod.golden.json": 130_000, "sarif": 100_000, "github": 100_000} {
 		if content, err := os.ReadFile(filepath.Join(dir, name)); err != nil || len(content) > limit ||
 			!strings.Contains(string(content), "nodeset-removed-node") {
 			t.Errorf("%s has %d bytes, or lacks the finding: %v", name, len(content), err)

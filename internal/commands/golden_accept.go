@@ -26,7 +26,7 @@ func goldenAcceptCommand() commandSpec {
 		boolFlag("force", "write golden files even in CI"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
-	return commandSpec{name: "accept", argsUsage: "CAPTURE...", flags: flags, run: goldenAction(true, runGoldenAccept)}
+	return commandSpec{name: "accept", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(true, runGoldenAccept)}
 }
 
 // An accepter holds what "golden accept" will write and print. It keeps no report.
@@ -48,6 +48,8 @@ type plannedAcceptance struct {
 	capture string
 	// changes is the printed difference. It is empty if the capture matches its golden file.
 	changes string
+	// additions is the line on the facts that a matching golden file gains, or empty.
+	additions string
 	// objection is the reason why the report needs --allow-new-errors, or empty.
 	objection string
 	update    golden.Update
@@ -118,7 +120,9 @@ func (a *accepter) validate() error {
 func (a *accepter) plan(c *golden.Comparison) plannedAcceptance {
 	p := plannedAcceptance{capture: c.Capture}
 	if c.HasChanges() {
-		p.changes = formatChanges(a.style, c)
+		p.changes = formatChanges(a.style, c) + wording.If(!c.IsNewReport, "\n")
+	} else if len(c.AddedFacts) > 0 {
+		p.additions = displayName(c.Capture) + ": now also records " + c.DescribeAddedFacts() + "\n"
 	}
 	isAccepted := func(string) bool { return true }
 	if len(a.keys) > 0 {
@@ -137,12 +141,12 @@ func (a *accepter) plan(c *golden.Comparison) plannedAcceptance {
 		return p
 	}
 
-	rest := golden.Compare(next, c.Current)
+	rest := c.Remaining(next)
 	p.rest = describeUnaccepted(rest)
 	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
 	a.restNeedsConsent = a.restNeedsConsent || hasNewError || len(rest.OlderDocuments) > 0
 	if len(a.keys) > 0 {
-		skipsNewError := hasNewError && a.filter != golden.OnlyGone
+		skipsNewError := hasNewError && a.filter != golden.OnlyResolved
 		p.restFails = skipsNewError || len(rest.OlderDocuments) > 0
 	} else {
 		p.restFails = rest.IsDiscontinuous()
@@ -154,12 +158,16 @@ func (a *accepter) plan(c *golden.Comparison) plannedAcceptance {
 func (a *accepter) write() error {
 	written, err := a.store.Apply(lists.Map(a.planned, func(p plannedAcceptance) golden.Update { return p.update }))
 	hasRest := false
+	updated := a.store.WithCachedBaselines()
 	for _, p := range a.planned {
+		baseline := updated.BaselineName(p.capture)
 		switch {
 		case written[p.capture]:
-			a.print(p.changes + a.wroteLine(p.capture))
+			a.print(p.changes + p.additions + a.wroteLine(p.capture))
 		case err != nil:
 			continue
+		case written[baseline] && p.rest == "":
+			a.print(displayName(p.capture) + ": covered by the golden file of " + displayName(baseline) + "\n")
 		case p.changes != "":
 			a.print(p.changes)
 		case p.rest == "":

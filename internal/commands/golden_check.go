@@ -139,8 +139,7 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 		switch {
 		case c.State == golden.Missing || errors.Is(c.ReadErr, golden.ErrConflict):
 			if dir := run.acceptedDirOf(c.Capture); dir != "" {
-				run.printError("%s was accepted for %s; pass that path",
-					displayName(run.store.Dir+"/"), displayName(dir+"/..."))
+				run.printError("%s", run.describeAcceptedDir(dir))
 				return
 			}
 			hasNewReport = true
@@ -151,10 +150,10 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 			isDiscontinuous = isDiscontinuous || c.IsDiscontinuous()
 		}
 	}
-	// --only would accept just a part of another cluster, and --only gone nothing of a new report.
+	// --only would accept just a part of another cluster, and --only resolved nothing of a new report.
 	keepsFilter := !isDiscontinuous
 	needsConsent := run.anyNeedsConsent
-	if run.filter == golden.OnlyGone {
+	if run.filter == golden.OnlyResolved {
 		keepsFilter = keepsFilter && !hasNewReport
 		needsConsent = needsConsent && !keepsFilter
 	}
@@ -172,11 +171,23 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 		if countStdinArguments(run.Args().Slice()) == 0 { // golden review reads its answers there
 			run.printError("to review the differences, run: %s", run.suggestCommand("review", flags...))
 		}
+		run.suggestOneRule()
 		run.printError("to accept all differences, run: %s", accept)
 	case hasNewReport:
 		run.printError("to accept the current reports, run: %s", accept)
 	default:
 		run.printError("to delete golden files without a capture, run: %s", accept)
+	}
+}
+
+// suggestOneRule prints the command that accepts the first rule whose findings may differ only
+// because restate-lint changed.
+func (run *goldenRun) suggestOneRule() {
+	for _, c := range run.comparisons {
+		if c.State == golden.Different && c.LinterChange != nil && len(c.Findings) > 0 {
+			run.printError("to accept one rule, run: %s", run.suggestCommand("accept --key "+c.Findings[0].Rule))
+			return
+		}
 	}
 }
 

@@ -160,8 +160,8 @@ func TestGolden_OlderExportResolvesNothing(t *testing.T) {
 		older.writeTo(t, "prod")
 		mustExit(t, "golden accept now/prod", 0)
 		for _, command := range []string{
-			"golden check", "golden check --only new", "golden check --only gone", "diff now/prod",
-			"golden accept", "golden accept --only new", "golden accept --only gone --allow-new-errors",
+			"golden check", "golden check --only new", "golden check --only resolved", "diff now/prod",
+			"golden accept", "golden accept --only new", "golden accept --only resolved --allow-new-errors",
 		} {
 			out := mustNotWrite(t, command+" prod", 1)
 			if claimsRepair.MatchString(out) || strings.Contains(out, "joined") || !strings.Contains(out, "older export") {
@@ -196,7 +196,7 @@ func TestGolden_TrimResolvesFindingOfReturnedNode(t *testing.T) {
 	}
 	logs := `{"version": 100,"logs":[` + strings.Join(chains, ",") + "]}"
 	raiseVersions(twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}).writeTo(t, "prod")
-	if out := mustExit(t, "golden check --only gone prod", 1); !strings.Contains(out, "N4: 6 segments") {
+	if out := mustExit(t, "golden check --only resolved prod", 1); !strings.Contains(out, "N4: 6 segments") {
 		t.Error(out)
 	}
 }
@@ -253,8 +253,29 @@ func TestGoldenCheck_NamesThePathThatWasAccepted(t *testing.T) {
 	t.Chdir(t.TempDir())
 	healthy.writeTo(t, "captures/prod")
 	mustExit(t, "golden accept captures/...", 0)
+	mustNotWrite(t, "golden accept", 2)
 	out := mustExit(t, "golden check", 1)
 	if !strings.Contains(out, "was accepted for captures/...") || suggestedAccept.MatchString(out) {
 		t.Error(out)
+	}
+}
+
+func TestGolden_OneChangeOfDatedSeriesWritesOneFile(t *testing.T) {
+	healthy, removed, _ := readExports(t)
+	for _, command := range []string{"golden accept --allow-new-errors", "golden review"} {
+		t.Chdir(t.TempDir())
+		healthy.writeTo(t, "captures/prod-2026-12-01")
+		mustExit(t, "golden accept", 0)
+		for day := 3; day <= 5; day++ {
+			removed.writeTo(t, fmt.Sprint("captures/prod-2026-12-0", day))
+		}
+		var out strings.Builder
+		code := Run(strings.Fields(command), Environment{
+			Stdin: strings.NewReader("a\na\n"), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+		})
+		if code != 0 || len(readGoldens(t)) != 2 {
+			t.Errorf("%s exits with %d:\n%s", command, code, &out)
+		}
+		mustExit(t, "golden check", 0)
 	}
 }

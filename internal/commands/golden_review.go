@@ -12,14 +12,13 @@ import (
 	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text/escape"
 )
 
 func goldenReviewCommand() commandSpec {
 	flags := goldenFlags("review", boolFlag("force", "write golden files even in CI"), colorFlag())
-	return commandSpec{name: "review", argsUsage: "CAPTURE...", flags: flags, run: func(c *invocation) error {
+	return commandSpec{name: "review", argsUsage: "[CAPTURE...]", flags: flags, run: func(c *invocation) error {
 		if countStdinArguments(c.Args().Slice()) > 0 {
 			return usageErrorf("golden review reads your answers from standard input, " +
 				"so the capture cannot be -. Use golden accept")
@@ -49,7 +48,7 @@ func runGoldenReview(run *goldenRun) error {
 	a := &reviewPrompter{
 		invocation:    run.invocation,
 		input:         bufio.NewScanner(run.Stdin),
-		style:         page.Options{Palette: run.textStyle().Palette},
+		style:         run.textStyle(),
 		acceptedRules: make(map[string]bool),
 	}
 	for _, c := range run.comparisons {
@@ -57,8 +56,13 @@ func runGoldenReview(run *goldenRun) error {
 			run.print(displayName(c.Capture) + ": no differences to review\n")
 			continue
 		}
+		if again := run.compareAgain(c); again.State == golden.Matching {
+			updates = append(updates, again.Keep())
+			run.print(displayName(c.Capture) + ": covered by the golden file of " + displayName(again.Accepted.Capture) + "\n")
+			continue
+		}
 		questions := run.reviewQuestions(c)
-		accepted := a.reviewCapture(c.Capture, questions)
+		accepted := a.reviewCapture(c, questions)
 		if err := a.input.Err(); err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		}
@@ -72,12 +76,28 @@ func runGoldenReview(run *goldenRun) error {
 		if len(accepted) == 0 {
 			continue
 		}
-		if err := run.store.Write(c.Accept(func(key string) bool { return c.IsNewReport || accepted[key] })); err != nil {
+		next := c.Accept(func(key string) bool { return c.IsNewReport || accepted[key] })
+		if err := run.applyReviewed(c.Update(next)); err != nil {
 			return err
 		}
-		run.print(run.wroteLine(c.Capture))
 	}
 	// A dated capture that matched may have got another baseline.
+	return run.applyReviewed(updates...)
+}
+
+// compareAgain compares the report of c with the store as it is now. The review of an earlier capture
+// in a dated series may have accepted the same changes.
+func (run *goldenRun) compareAgain(c *golden.Comparison) *golden.Comparison {
+	if run.store.BaselineName(c.Capture) == c.Capture {
+		return c
+	}
+	again := run.store.Compare(c.Current, run.redactions)
+	again.ApplyFilter(run.filter)
+	return again
+}
+
+// applyReviewed writes the golden files that updates need, and names them.
+func (run *goldenRun) applyReviewed(updates ...golden.Update) error {
 	written, err := run.store.Apply(updates)
 	for _, capture := range slices.Sorted(maps.Keys(written)) {
 		run.print(run.wroteLine(capture))
@@ -106,9 +126,10 @@ func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
 	}
 	var questions []reviewQuestion
 	isOlder := len(c.OlderDocuments) > 0
-	if c.HasClusterChanges() && run.filter != golden.OnlyGone {
+	if c.HasClusterChanges() && run.filter != golden.OnlyResolved {
 		withoutFindings := *c.Difference.Difference
 		withoutFindings.Findings = nil
+		withoutFindings.LinterChange = nil
 		questions = append(questions, reviewQuestion{
 			key:          golden.ClusterKey,
 			title:        "cluster changes",
@@ -117,11 +138,14 @@ func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
 		})
 	}
 	for _, change := range c.Findings {
-		reason := wording.If(change.IDRegisteredAgain, ", the id is registered again")
+		var summary string
+		if rule := rules.Find(change.Rule); rule != nil {
+			summary = rule.Summary
+		}
 		questions = append(questions, reviewQuestion{
 			key:          change.Key(),
-			title:        "finding: " + change.Kind.Label() + reason,
-			details:      statediff.PrintableRecord(&change.Record),
+			title:        "finding: " + change.Kind.Label(),
+			details:      statediff.PrintableChange(c.Difference.Difference, change, summary),
 			rule:         change.Rule,
 			needsConsent: isOlder || golden.IsNewError(change),
 		})
@@ -134,7 +158,7 @@ func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
 //go:embed help/review-keys
 var reviewHelp string
 
-const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  [ar] accept rule  [A]ccept all  [q]uit  [?]: "
+const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  [ar] rule  [A]ll  [q]uit  [?]: "
 
 // A reviewPrompter shows changes one at a time and prompts the user to accept or skip each.
 type reviewPrompter struct {
@@ -146,9 +170,9 @@ type reviewPrompter struct {
 	acceptedRules        map[string]bool
 }
 
-// reviewCapture asks the questions about the named capture and returns the keys of the accepted
+// reviewCapture asks the questions about the capture of c and returns the keys of the accepted
 // changes.
-func (a *reviewPrompter) reviewCapture(name string, questions []reviewQuestion) map[string]bool {
+func (a *reviewPrompter) reviewCapture(c *golden.Comparison, questions []reviewQuestion) map[string]bool {
 	accepted := make(map[string]bool)
 	var asked []int // indices of the questions shown so far, for going back
 	for i := 0; i < len(questions); i++ {
@@ -159,7 +183,11 @@ func (a *reviewPrompter) reviewCapture(name string, questions []reviewQuestion) 
 			continue
 		}
 		if len(asked) == 0 {
-			a.print("\n== " + displayName(name) + " ==\n")
+			a.print("\n== " + displayName(c.Capture) + " ==\n")
+			if c.LinterChange != nil {
+				a.print(formatParagraph(a.style, c.LinterChange.String()))
+			}
+			a.print(formatAddedFacts(a.style, c))
 		}
 		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.title, a.style.Render(q.details)))
 		switch answer := a.readAnswer(q); {

@@ -29,9 +29,26 @@ func goldenFlags(verb string, own ...cli.Flag) []cli.Flag {
 			Value: golden.DefaultDir,
 			Usage: "keep the golden files in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
 		},
-		newEnumFlag("only", verb+" only new or more severe errors and warnings (new), "+
-			"or only resolved or less severe findings (gone)", "all", string(golden.OnlyNew), string(golden.OnlyGone)),
+		onlyFlag(verb),
 	)...)
+}
+
+// formerOnlyResolved is the value of --only that scripts from before version 0.2.0 pass.
+const formerOnlyResolved = "gone"
+
+func onlyFlag(verb string) cli.Flag {
+	flag := newEnumFlag("only", verb+" only what got worse (new), or only resolved or less severe findings",
+		"all", string(golden.OnlyNew), string(golden.OnlyResolved)).(enumFlag)
+	validate := flag.Action
+	flag.Action = func(c *cli.Context, word string) error { return validate(c, string(parseFilter(word))) }
+	return flag
+}
+
+func parseFilter(word string) golden.ChangeFilter {
+	if word == formerOnlyResolved {
+		return golden.OnlyResolved
+	}
+	return golden.ChangeFilter(word)
 }
 
 // A goldenRun holds the state of a golden subcommand: the store, and the comparison of each capture.
@@ -54,7 +71,7 @@ type goldenRun struct {
 // golden files, the action refuses to run in CI without --force.
 func goldenAction(writes bool, step func(*goldenRun) error) func(*invocation) error {
 	return func(c *invocation) error {
-		run := &goldenRun{invocation: c, filter: golden.ChangeFilter(c.String("only")), writes: writes}
+		run := &goldenRun{invocation: c, filter: parseFilter(c.String("only")), writes: writes}
 		if err := run.openStore(c.String("dir")); err != nil {
 			return err
 		}
@@ -121,6 +138,9 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	run.addUnusableInputs()
 	run.remarks = checker.reportRemarks()
 	if run.writes {
+		if err := run.checkDefaultPath(); err != nil {
+			return err
+		}
 		paths := lists.Map(run.comparisons, func(c *golden.Comparison) string { return run.store.Path(c.Capture) })
 		if err := checkOutsideCaptures(run.inputs, paths...); err != nil {
 			return err
@@ -130,6 +150,27 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		return nil
 	}
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.comparisons))
+}
+
+// checkDefaultPath returns a usage error if the default argument would give a capture a second golden
+// file, because the first was accepted under another path.
+func (run *goldenRun) checkDefaultPath() error {
+	if !slices.Equal(run.Args().Slice(), []string{defaultCaptures}) {
+		return nil
+	}
+	for _, c := range run.comparisons {
+		if c.State != golden.Missing {
+			continue
+		}
+		if dir := run.acceptedDirOf(c.Capture); dir != "" {
+			return usageErrorf("%s", run.describeAcceptedDir(dir))
+		}
+	}
+	return nil
+}
+
+func (run *goldenRun) describeAcceptedDir(dir string) string {
+	return displayName(run.store.Dir+"/") + " was accepted for " + displayName(dir+"/...") + "; pass that path"
 }
 
 // warnIfUnchecked prints why the capture of c was not checked, unless the text report on standard
@@ -223,13 +264,31 @@ func (run *goldenRun) wroteLine(capture string) string {
 // formatChanges returns, for each comparison, a summary line followed by the list of changes.
 func formatChanges(style page.Options, comparisons ...*golden.Comparison) string {
 	var text strings.Builder
-	for _, c := range comparisons {
+	for i, c := range comparisons {
+		if i > 0 && !comparisons[i-1].IsNewReport {
+			text.WriteString("\n")
+		}
 		text.WriteString(displayName(c.Capture) + ": " + c.Summary() + "\n")
 		if !c.IsNewReport {
 			text.WriteString(style.Render(statediff.Printable(c.Difference.Difference)))
+			text.WriteString(formatAddedFacts(style, c))
 		}
 	}
 	return text.String()
+}
+
+// formatAddedFacts returns a paragraph on the facts that accepting c adds to its golden file although
+// they are no difference, or "".
+func formatAddedFacts(style page.Options, c *golden.Comparison) string {
+	if len(c.AddedFacts) == 0 {
+		return ""
+	}
+	return formatParagraph(style, "Accepting also records what the golden file lacks: "+c.DescribeAddedFacts()+".")
+}
+
+// formatParagraph returns sentences after a blank line, wrapped to the width of style.
+func formatParagraph(style page.Options, sentences string) string {
+	return style.Render(page.NewAnswer(&sentences, func(p *page.Page, sentences *string) { p.AddParagraph(*sentences) }))
 }
 
 // acceptCommand returns the golden subcommand that accepts all changes, with the flags that it needs.

@@ -115,13 +115,13 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 		mustExit(rt, "golden accept before/prod", 0)
 		for _, command := range []string{
 			"check --fail-on never", "check --fail-on never --rule node-dead", "golden accept --allow-new-errors",
-			"golden accept --only gone", "golden review", "golden accept --dir first", "golden check --dir first", "diff prod",
+			"golden accept --only resolved", "golden review", "golden accept --dir first", "golden check --dir first", "diff prod",
 		} {
 			mustExit(rt, command+" prod", 3)
 		}
 		for _, command := range []string{
 			"upgrade --to 1.8", "whatif", "whatif --without N5", "whatif --replication 2", "removable", "removable N5",
-			"golden check", "golden check --only new", "golden check --only gone", "diff before/prod",
+			"golden check", "golden check --only new", "golden check --only resolved", "diff before/prod",
 		} {
 			if out := mustExit(rt, command+" prod", 1, 3); claimsRepair.MatchString(out) {
 				rt.Fatalf("%s claims a repair:\n%s", command, out)
@@ -165,7 +165,7 @@ func TestGolden_OtherClusterOrVanishedLogsResolveNothing(t *testing.T) {
 			pair[1].writeTo(t, later)
 			mustExit(t, "golden accept old/...", 0)
 			for _, command := range []string{
-				"golden accept --only gone", "golden check", "golden check --only new", "golden check --only gone", "diff old/prod-2026-12-01",
+				"golden accept --only resolved", "golden check", "golden check --only new", "golden check --only resolved", "diff old/prod-2026-12-01",
 			} {
 				if out := mustExit(t, command+" "+later, 1); claimsRepair.MatchString(out) {
 					t.Errorf("%s claims a repair:\n%s", command, out)

@@ -102,6 +102,7 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 		f.Severity, says = lint.Warning, lint.Predicate{One: "is sealed", Many: "are sealed"}
 		f.Why = "The capture does not show whether Restate can open a new segment."
 	case !stopped:
+		f.IsTransient = true
 		f.Severity = lint.Warning
 		says.One = "is sealed until the next write opens a new segment"
 		says.Many = "are sealed until the next write opens a new segment"
@@ -115,6 +116,7 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 		f.Why = "The log is sealed, and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
 	}
 	if slices.ContainsFunc(pass.Capture.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), inspect.IsAheadOfLog) {
+		f.IsTransient = false
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
 		f.Actions = actions.List{{Kind: actions.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
 	}

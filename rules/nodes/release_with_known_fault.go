@@ -48,6 +48,7 @@ func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
 			Pos:      affected[0].ReleasePos,
 			Actions:  bug.Workaround,
 		}
+		f.IsTransient = bug.IsExposureTransient
 		if !bug.Fixed.IsZero() {
 			f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
 			f.Actions = append(slices.Clip(f.Actions),

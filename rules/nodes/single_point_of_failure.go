@@ -93,7 +93,8 @@ func checkSinglePointOfFailure(pass *diagnosis.Pass) {
 
 // isSettled reports whether the layout of the cluster decides which nodes are critical, and not a fault.
 func isSettled(status *health.Status) bool {
-	return status.Service == health.ServiceAvailable && !status.MustWait() && status.Data != health.AtRisk && status.Data != health.Lost
+	isAvailable := status.Service == health.ServiceAvailable || status.IsDegradedUntilNextWrite()
+	return isAvailable && !status.MustWait() && status.Data != health.AtRisk && status.Data != health.Lost
 }
 
 func reportCriticalNodes(pass *diagnosis.Pass, fault *health.Condition) {

@@ -32,7 +32,11 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(golden.Compare(accepted, golden.FromResult(&result.Result)).Summary())
+	difference, err := golden.Compare(accepted, golden.FromResult(&result.Result))
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(difference.Summary())
 	// Output:
 	// failed
 	// nodeset-removed-node@node/N4: 6 segments of logs 0-3

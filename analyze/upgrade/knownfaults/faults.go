@@ -34,6 +34,8 @@ type Fault struct {
 	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
 	// the cluster is not exposed. It may be nil if Beside is set.
 	Exposure func(*diagnosis.Pass) string
+	// IsExposureTransient is set if restarts alone can expose a healthy cluster, or end its exposure.
+	IsExposureTransient bool
 
 	titleFormat string // %s stands for the affected release
 	observation string // the releases on which the fault was reproduced; may be empty

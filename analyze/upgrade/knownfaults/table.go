@@ -59,6 +59,7 @@ var table = []*Fault{
 				return p.ReplayStatus == cluster.ReplayStarting
 			})
 		},
+		IsExposureTransient: true,
 	},
 	{
 		Issue: "5377", Since: compat.Release(7, 8), Severity: lint.Note,
@@ -69,6 +70,7 @@ var table = []*Fault{
 			const many = 10 // a log that is trimmed regularly has fewer segments
 			return describeLogs(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })
 		},
+		IsExposureTransient: true,
 	},
 	{
 		Issue: "5416", Since: compat.Release(7, 0), Fixed: compat.Release(7, 13), Severity: lint.Note,

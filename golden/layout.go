@@ -1,0 +1,134 @@
+package golden
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// A file arranges the facts for review, so that the change of one node touches only the lines of
+// that node. Files of every version decode to the same table, so a layout is never a difference.
+
+const (
+	// ownSettingsSuffix makes the entity "node N1 settings", which exists for each node that reported
+	// its settings. It has those that are not the same on all nodes.
+	ownSettingsSuffix = " settings"
+	// existsFact stands in the line of a log or partition that has no other fact.
+	existsFact = "exists"
+	// storedFingerprintFact tells the fingerprint of the cluster from those of findings.
+	storedFingerprintFact = "cluster fingerprint"
+)
+
+// listedKinds are the kinds of entities that a file can list completely, in sorted order.
+var listedKinds = []string{"log", "node", "partition", "service"}
+
+// toFileLayout returns a copy of table as a file stores it, and the value of the key "lists_all".
+func toFileLayout(table analyze.FactTable) (stored analyze.FactTable, listsAll []string) {
+	stored = make(analyze.FactTable, len(table))
+	for entity, facts := range table {
+		own := stored.Of(entity)
+		maps.Copy(own, facts)
+		maps.DeleteFunc(own, func(_ string, value analyze.FactValue) bool { return value.Text == "" })
+		if len(own) == 0 && slices.Contains(groupedKinds, entity.Kind) {
+			own.Add(existsFact, "yes")
+		}
+	}
+	for _, kind := range listedKinds {
+		if table.IsComplete(kind) {
+			listsAll = append(listsAll, analyze.CompletenessFact(kind))
+			delete(stored[analyze.WholeCluster], analyze.CompletenessFact(kind))
+		}
+	}
+	renameFact(stored[analyze.WholeCluster], "fingerprint", storedFingerprintFact)
+	moveSettingsToNodes(stored)
+	return stored, listsAll
+}
+
+// fromFileLayout undoes toFileLayout, in place.
+func fromFileLayout(table analyze.FactTable, listsAll []string) {
+	for entity, facts := range table {
+		if slices.Contains(groupedKinds, entity.Kind) {
+			delete(facts, existsFact)
+		}
+	}
+	for _, kind := range listedKinds {
+		// Up to version 5, the cluster's line had a count for each complete list.
+		if table.IsComplete(kind) || slices.Contains(listsAll, analyze.CompletenessFact(kind)) {
+			table.MarkComplete(kind)
+		}
+	}
+	renameFact(table[analyze.WholeCluster], storedFingerprintFact, "fingerprint")
+	moveSettingsFromNodes(table)
+}
+
+func renameFact(facts analyze.Facts, from, to string) {
+	if value, ok := facts[from]; ok {
+		facts[to] = value
+		delete(facts, from)
+	}
+}
+
+func moveSettingsToNodes(table analyze.FactTable) {
+	reporting := table[analyze.WholeCluster][statediff.ReportingNodesFact]
+	if len(reporting.Nodes) == 0 || !reporting.Equal(analyze.NodeSetValue(reporting.Nodes)) {
+		return // no node reported its settings, or a redaction hides which
+	}
+	delete(table[analyze.WholeCluster], statediff.ReportingNodesFact)
+	byNode := make(map[string]analyze.Facts)
+	for _, id := range reporting.Nodes {
+		byNode[id.String()] = table.Of(analyze.NamedEntity("node", id.String()+ownSettingsSuffix))
+	}
+	for setting, values := range table {
+		if setting.Kind != "setting" {
+			continue
+		}
+		for node, value := range values {
+			if own := byNode[node]; own != nil {
+				own[setting.Name] = value
+				delete(values, node)
+			}
+		}
+		if len(values) == 0 {
+			delete(table, setting)
+		}
+	}
+}
+
+func moveSettingsFromNodes(table analyze.FactTable) {
+	var reporting []cluster.NodeID
+	for entity, settings := range table {
+		node, hasSuffix := strings.CutSuffix(entity.Name, ownSettingsSuffix)
+		if entity.Kind != "node" || !hasSuffix {
+			continue
+		}
+		id, err := cluster.ParseNodeID(node)
+		if err != nil {
+			continue
+		}
+		reporting = append(reporting, id)
+		for name, value := range settings {
+			table.Of(analyze.NamedEntity("setting", name))[id.String()] = value
+		}
+		delete(table, entity)
+	}
+	if len(reporting) > 0 {
+		table.Of(analyze.WholeCluster)[statediff.ReportingNodesFact] = analyze.NodeSetValue(reporting)
+	}
+}
+
+// leadingFacts begin a line: the name, and then the states that change when a node is drained.
+var leadingFacts = []string{"name", "storage", "worker", "metadata"}
+
+// orderedNames returns the names of facts in the order of their line.
+func orderedNames(facts analyze.Facts) []string {
+	leading := lists.Filter(leadingFacts, func(name string) bool { return facts[name].Text != "" })
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(facts)), func(name string) bool {
+		return slices.Contains(leading, name)
+	})
+	return append(leading, others...)
+}
