@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -61,11 +62,14 @@ type File struct {
 	written int64
 	// target is the path that Commit replaces by file. It is empty if file is written in place.
 	target string
+	// isUnlinked is true if file has no name, so that it vanishes however the process ends.
+	isUnlinked bool
 }
 
 // Create begins to write the file name, a path that the user chose explicitly. Readers see the
 // previous content until Commit replaces it atomically. An existing file keeps its mode, and must
-// be writable; a new file gets permissions.
+// be writable; a new file gets permissions. A process that is killed before Commit leaves no file
+// behind, except on Windows.
 //
 // If name is a symlink, device or named pipe, such as /dev/stdout, or a file in a directory that is
 // not writable, it is written in place.
@@ -79,7 +83,7 @@ func Create(name string, permissions fs.FileMode) (*File, error) {
 		return nil, errReadOnly
 	}
 	dir, _ := filepath.Split(name)
-	file, err := os.OpenFile(dir+temporaryName(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, permissions)
+	file, err := os.OpenFile(dir+temporaryName(), os.O_RDWR|os.O_CREATE|os.O_EXCL, permissions)
 	if exists && errors.Is(err, fs.ErrPermission) {
 		return createInPlace(name, permissions)
 	} else if err != nil {
@@ -92,6 +96,7 @@ func Create(name string, permissions fs.FileMode) (*File, error) {
 			return nil, err
 		}
 	}
+	f.isUnlinked = os.Remove(file.Name()) == nil // Windows does not remove an open file
 	return f, nil
 }
 
@@ -121,13 +126,32 @@ func (f *File) Commit() (err error) {
 		}
 		return cmp.Or(err, f.file.Close())
 	}
-	if err = f.file.Close(); err == nil {
+	if f.isUnlinked {
+		err = f.restoreName()
+	}
+	err = cmp.Or(err, f.file.Close())
+	if err == nil {
 		err = os.Rename(f.file.Name(), f.target)
 	}
 	if err != nil {
 		f.Discard()
 	}
 	return err
+}
+
+// restoreName copies the unlinked file to its former name, with its mode.
+func (f *File) restoreName() error {
+	info, err := f.file.Stat()
+	if err != nil {
+		return err
+	}
+	named, err := os.OpenFile(f.file.Name(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
+	if err != nil {
+		return err
+	}
+	_ = named.Chmod(info.Mode().Perm()) // undoes the umask; some file systems have no modes
+	_, err = io.Copy(named, io.NewSectionReader(f.file, 0, f.written))
+	return cmp.Or(err, named.Close())
 }
 
 // Discard closes the file, and keeps its previous content unless that was overwritten in place.

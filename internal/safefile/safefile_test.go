@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -117,5 +118,24 @@ func TestWrite_RefusesSocket(t *testing.T) {
 	}
 	if info, err := os.Lstat(filepath.Join(dir, "socket")); err != nil || info.Mode().IsRegular() {
 		t.Errorf("it was replaced: %v", err)
+	}
+}
+
+// A signal or a closed pipe ends the process without Commit or Discard.
+func TestCreate_LeavesNothingBeforeCommit(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not remove an open file")
+	}
+	dir := t.TempDir()
+	file, err := safefile.Create(filepath.Join(dir, "report"), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Discard()
+	if _, err := file.Write([]byte("half")); err != nil {
+		t.Fatal(err)
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
+		t.Errorf("the directory has %v: %v", entries, err)
 	}
 }
