@@ -212,6 +212,7 @@ func addUndecidedSummary(p *page.Page, r *Result) {
 	case len(missing) > 0:
 		p.AddLine("Not checked: rules that need ", strings.Join(p.TruncateList(missing, maxDocumentsShown), ", "), ".")
 		p.AddLine("To capture the missing input, run: ", command).NoWrap = p.Width == 0
+	case health.HasUnparsedTopology(r.Capture): // live state would not help
 	case lacksLiveState(r) && len(r.Documents) > 0:
 		p.AddLine("Checked the metadata only. For live state, run: ", command).NoWrap = p.Width == 0
 	}

@@ -48,7 +48,7 @@ func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Stat
 		st.LostEvidence = st.findLostEvidence()
 	case integrity.ClusterMismatch(e.Capture) != nil:
 		st.add(Condition{Kind: NotAssessed, Cause: CauseMixedClusters})
-	case e.Capture.HasUnparsedValue(documents.NodesConfig):
+	case HasUnparsedTopology(e.Capture):
 		st.add(Condition{Kind: NotAssessed, Cause: causeNotUnderstood})
 	case !listed:
 		st.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
@@ -61,6 +61,14 @@ func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Stat
 	st.conclude()
 	st.Inconclusive = st.isInconclusive()
 	return st
+}
+
+// HasUnparsedTopology reports whether a newer release wrote a value about nodes, logs or partitions
+// that did not parse. A simulation would take it for an absent zone, replica or replication.
+func HasUnparsedTopology(s *evidence.Capture) bool {
+	return slices.ContainsFunc([]documents.Kind{
+		documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata,
+	}, s.HasUnparsedValue)
 }
 
 // newAssessor returns the assessor for a capture with a complete nodes configuration. It records in

@@ -88,7 +88,7 @@ var sayNotAssessed = sayByCause(map[Cause]message.Template{
 	"":                  "The capture has no nodes configuration.",
 	CauseMixedClusters:  "The capture mixes documents of two clusters, so neither cluster can be assessed.",
 	causePartlyReadable: "The nodes configuration is only partly readable, so capture the cluster again.",
-	causeNotUnderstood:  "The health of the cluster is unknown.",
+	causeNotUnderstood:  "A value in the metadata is not understood, so the cluster cannot be assessed.",
 	causeStoreDefective: "The cluster cannot be assessed without its nodes configuration.",
 	CauseOnlyRepository: "The capture contains only partition snapshots, which do not show the state of the cluster.",
 })

@@ -170,7 +170,7 @@ func (r *removalChecker) recordMissingEvidence() {
 		r.undecided.Add("metadata store", "no member has the metadata-server role, and the capture does not show whether the metadata "+
 			"was migrated to an external store", documents.LiveConfig)
 	}
-	r.canSimulate = r.canSimulate && !s.HasUnparsedValue(documents.NodesConfig)
+	r.canSimulate = r.canSimulate && !health.HasUnparsedTopology(s)
 	if integrity.ClusterMismatch(s) != nil {
 		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -109,9 +108,11 @@ func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) 
 	}
 }
 
-// recordNewerRelease raises c.newerRelease to release, which may be zero.
+// recordNewerRelease raises c.newerRelease to release, if that is newer than all known ones.
 func (c *invocation) recordNewerRelease(release cluster.Release) {
-	c.newerRelease = slices.MaxFunc([]cluster.Release{c.newerRelease, release}, cluster.Release.Compare)
+	if release.IsNewerThanKnown() && release.Compare(c.newerRelease) > 0 {
+		c.newerRelease = release
+	}
 }
 
 // reportNewerRelease prints that some capture comes from a release that is newer than all known

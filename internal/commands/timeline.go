@@ -49,6 +49,11 @@ func runTimeline(c *invocation) error {
 		}
 	}
 	c.inputs = timelineInputs(paths)
+	for _, log := range logs {
+		for _, process := range log.Processes {
+			c.recordNewerRelease(process.Release)
+		}
+	}
 	timelines := timeline.NewPerCluster(logs, captures...)
 	if len(timelines) == 0 {
 		if len(c.unusable) == 0 {
