@@ -23,8 +23,10 @@ var EtcdMemberUnreachable = &lint.Rule{
 
 func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
 	record := pass.Capture.Record
-	if pass.Capture.MetadataStore.Type == evidence.Etcd {
-		pass.RequireKnown(record.MetadataStoreResponded(), "the capture records no successful request to etcd")
+	store := pass.Capture.MetadataStore
+	isOfUnknownType := store.IsExternal && store.Type == ""
+	if store.Type == evidence.Etcd || isOfUnknownType {
+		pass.RequireKnown(record.MetadataStoreResponded(), "the capture records no successful request to the store")
 	}
 	// if no read succeeded, the whole store is unavailable, which the verdict reports
 	if !record.MetadataStoreResponded() || len(record.EtcdConnectFailures) == 0 {
