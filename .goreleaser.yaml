@@ -31,12 +31,6 @@ archives:
         strip_parent: true
         info: *info
 
-# A scratch image with only the binary.
-dockers_v2:
-  - images: ['ghcr.io/{{ tolower (envOrDefault "GITHUB_REPOSITORY" "owner/restate-lint") }}']
-    tags: ["{{ .Version }}", latest]
-    dockerfile: .ci/Dockerfile
-
 checksum:
   name_template: checksums.txt
   algorithm: sha256

@@ -4,19 +4,47 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 5 * * *"
 permissions:
   contents: read
-  security-events: write # for SARIF
 
 jobs:
+  export:
+    if: github.event_name == 'schedule'
+    runs-on: self-hosted # a runner that has restatectl, and reaches the cluster
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    outputs:
+      commit: ${{ steps.commit.outputs.commit }}
+    steps:
+      - uses: actions/checkout@v5
+      - name: Export the metadata
+        run: sh export-metadata.sh http://HOST:5122 captures/prod
+      - name: Commit the export
+        id: commit
+        run: |
+          git config user.name "github-actions[bot]"
+          git config user.email "github-actions[bot]@users.noreply.github.com"
+          git add captures
+          git diff --cached --quiet || git commit --message "captures: export prod"
+          git push
+          echo "commit=$(git rev-parse HEAD)" >> "$GITHUB_OUTPUT"
+
+  # A push with the workflow's token starts no new run, so this run checks the export.
   check:
+    needs: export
+    if: ${{ !cancelled() && needs.export.result != 'failure' }}
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
+        with:
+          ref: ${{ needs.export.outputs.commit || github.sha }}
       - uses: actions/checkout@v5
         with:
           repository: OWNER/restate-lint # a private repository also needs a token
-          ref: main # a commit hash pins the version
+          ref: COMMIT # a full commit hash: another version may report other findings
           path: .restate-lint
       - uses: actions/setup-go@v6
         with:
@@ -24,18 +52,10 @@ jobs:
           cache-dependency-path: .restate-lint/go.sum
 
       - name: Check the captures
-        id: check
         uses: ./.restate-lint/.github/actions/check
         with:
           captures: captures/...
           arguments: --fail-on=never # the golden files decide whether the job fails
-          sarif: restate-lint.sarif
-      - name: Upload the findings to code scanning
-        if: always() && steps.check.outputs.sarif != ''
-        uses: github/codeql-action/upload-sarif@v4
-        with:
-          sarif_file: ${{ steps.check.outputs.sarif }}
-          category: restate-lint
 
       - name: Compare captures with their golden files
         id: golden

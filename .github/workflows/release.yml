@@ -5,7 +5,6 @@ on:
     tags: ["v*"]
 permissions:
   contents: write
-  packages: write # for the image
 
 jobs:
   release:
@@ -19,12 +18,6 @@ jobs:
         with:
           go-version-file: go.mod
       - run: .ci/run tests
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
-        with:
-          registry: ghcr.io
-          username: ${{ github.actor }}
-          password: ${{ github.token }}
       - run: go run github.com/goreleaser/goreleaser/v2@v2.15.1 release --clean
         env:
           GITHUB_TOKEN: ${{ github.token }}

@@ -127,3 +127,29 @@ tests:
         exp_alerts:
           - exp_labels: {cluster_name: a, state: outage, severity: critical}
             exp_annotations: {summary: "The Restate cluster has an outage.", nodes: "N2 (restate-1), N3"}
+  - name: all pods are gone, so that their names do not resolve
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{cluster="a", cluster_name="a", state="available"}', values: '1x4 stale'}
+      - {series: 'restate_lint_complete{cluster="a", cluster_name="a"}', values: '1x4 stale'}
+      - {series: 'restate_lint_service{cluster="a", state="unknown"}', values: '_x5 1x20'}
+      - {series: 'restate_lint_service{cluster="a", state="outage"}', values: '_x5 0x20'}
+      - {series: 'restate_lint_complete{cluster="a"}', values: '_x5 0x20'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: RestateOutage
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: RestateOutage
+        exp_alerts:
+          - exp_labels: {cluster: a, state: unknown, severity: critical}
+            exp_annotations: {summary: "The Restate cluster has an outage.", nodes: ""}
+  - name: a cluster responds, but a failed request leaves its state unknown
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{cluster_name="a", state="unknown"}', values: '1x5'}
+      - {series: 'restate_lint_complete{cluster_name="a"}', values: '0x5'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RestateOutage
+        exp_alerts: []

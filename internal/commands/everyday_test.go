@@ -131,6 +131,10 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 			has:   []string{`_service{cluster_name="orders",state="available"} 0`, `rule="nodeset-unknown-node",level="error"} 1`},
 			lacks: []string{"restate_lint_partitions", "restate_lint_capture_timestamp_seconds"},
 		},
+		// the series on which alerts_test.yml bases its cluster without pods
+		testpath.Captures("restarts/names-do-not-resolve/capture.tar.gz"): {
+			has: []string{`_service{state="unknown"} 1`, "restate_lint_complete 0"},
+		},
 		"absent.tar": {has: []string{"restate_lint_complete 0"}, lacks: []string{"restate_lint_service", "timestamp"}},
 	} {
 		_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", capture)

@@ -226,10 +226,6 @@ func TestRelease_ProvidesArchivesThatActionDownloads(t *testing.T) {
 			Algorithm    string
 		}
 		Changelog struct{ Use, Sort string }
-		DockersV2 []struct {
-			Images, Tags []string
-			Dockerfile   string
-		} `yaml:"dockers_v2"`
 	}
 	readStrictYAML(t, ".goreleaser.yaml", &release)
 	build, archive := release.Builds[0], release.Archives[0]
