@@ -82,6 +82,8 @@ type Block struct {
 	NoWrap bool
 	// WrapsLastColumn is set for a table whose last column has prose, which a terminal may wrap.
 	WrapsLastColumn bool
+	// IsProse is like WrapsLastColumn, but the table is wrapped like a paragraph, also in a file.
+	IsProse bool
 	// IsExcerptOfPlan is true if Steps are those of one finding. A step that is not in the numbered
 	// plan of the report then gets a dash instead of a number.
 	IsExcerptOfPlan bool

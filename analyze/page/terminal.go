@@ -32,6 +32,11 @@ func (s *terminalWriter) writeBlock(b *Block) {
 		prefix += PadRight(s.colourize(b.Label), b.LabelWidth) + " "
 	}
 	switch {
+	case b.Kind == TableBlock && b.IsProse:
+		table := &terminalWriter{Options: s.Options}
+		table.Width = s.lineWidth()
+		table.writeTable(b.Header, b.Rows, true)
+		s.Write(table.Bytes())
 	case b.Kind == TableBlock:
 		s.writeTable(b.Header, b.Rows, b.WrapsLastColumn)
 	case b.Kind == StatusBlock:

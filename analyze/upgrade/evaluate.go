@@ -148,6 +148,8 @@ func (e *evaluator) evaluate() {
 	} else {
 		e.evaluateUpgrade()
 	}
+	e.mergeDataRisk()
+	e.addPrecautionSteps()
 	analyze.AssignFingerprints(e.report.lintFindings()...)
 	e.plan()
 	switch {
@@ -356,7 +358,7 @@ func (e *evaluator) evaluateUpgrade() {
 	e.checkCompleteness()
 	e.schedule(remediation.Repair, (*Finding).preventsGo)
 	switch {
-	case e.isComplete(): // no node restarts, so the warnings do not apply
+	case e.report.isComplete(): // no node restarts, so the warnings do not apply
 		e.report.Findings = slices.DeleteFunc(e.report.Findings, func(f Finding) bool {
 			return f.Class == Warning && f.Gate != newerPatchID && f.Gate != unneededNodesID
 		})
@@ -448,29 +450,17 @@ func (e *evaluator) addChange(stage remediation.Stage, list ...actions.Action) {
 // plan has the engine plan the change together with the findings, each in its stage.
 func (e *evaluator) plan() {
 	var list diagnosis.GoalList
-	var stages []remediation.Stage // of each goal in list
 	for _, goal := range e.changes {
 		list.Add(goal)
-		stages = append(stages, goal.Stage)
 	}
 	for i := range e.report.Findings {
 		f := &e.report.Findings[i]
 		for _, goal := range append(slices.Clip(f.goals), remediation.Goal{Actions: f.Actions}) {
 			goal.Stage = f.stage
 			list.Add(goal, &f.Finding)
-			stages = append(stages, goal.Stage)
 		}
 	}
-	plan := list.Plan(e.status)
-	e.report.Steps = plan.Steps
-	e.report.stageOfStep = make(map[int]remediation.Stage)
-	for i, stage := range stages {
-		for _, step := range plan.Part(i) { // which includes the steps of earlier stages that it needs
-			if other, isKnown := e.report.stageOfStep[step.Number]; !isKnown || stage < other {
-				e.report.stageOfStep[step.Number] = stage
-			}
-		}
-	}
+	e.report.Steps = list.Plan(e.status).Steps
 	// the loop does not pause for a check between the stop and the start of a node
 	if slices.ContainsFunc(e.report.Steps, func(step actions.Step) bool { return step.Action == actions.CheckVqueues }) {
 		e.report.RestartLoop = nil
@@ -485,7 +475,7 @@ func (e *evaluator) evaluateRollback() {
 	e.checkKnownFaults(target)
 	e.checkCompleteness()
 	e.schedule(remediation.Repair, (*Finding).preventsGo)
-	if !e.report.has(Blocker) && !e.report.has(Unknown) && !e.isComplete() {
+	if !e.report.has(Blocker) && !e.report.has(Unknown) && !e.report.isComplete() {
 		e.schedule(remediation.Prepare, func(f *Finding) bool { return f.Class == Warning })
 		e.addChange(remediation.Change, e.vqueuesActions(target)...)
 		e.addRestartStep(target)
@@ -613,8 +603,8 @@ func (e *evaluator) oldestCompatibleRelease(target, newest cluster.Release) (old
 }
 
 // rollbackOutlook describes whether the cluster could return to the release that it runs and, if it
-// could not or has already upgraded, to the previous minor release. It returns "" if there is no such
-// release.
+// could not or has already upgraded, to the previous minor release. Request.RollbackTo takes
+// precedence. It returns "" if there is no such release.
 func (e *evaluator) rollbackOutlook() string {
 	to := e.request.To
 	if slices.ContainsFunc(e.features, func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }) {
@@ -622,9 +612,10 @@ func (e *evaluator) rollbackOutlook() string {
 	}
 	previous := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
 	target := cmp.Or(e.from.Exact(), compat.Lookup(e.oldest).LatestPatch)
-	if e.isComplete() {
+	if e.report.isComplete() {
 		target = previous
 	}
+	target = cmp.Or(e.request.RollbackTo, target)
 	if target.IsZero() {
 		return ""
 	}
@@ -653,7 +644,7 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 	outlook = fmt.Sprintf("possible to %v%s", target, rollbackConditions[e.request.To.Minor])
 	latest := compat.Lookup(target).LatestPatch
 	if slices.ContainsFunc(knownfaults.OfReleases(), func(f *knownfaults.Fault) bool { return f.Affects(target) && !f.Affects(latest) }) {
-		outlook += fmt.Sprintf("; %v has fewer known faults", latest)
+		outlook += fmt.Sprintf(". Restate %v has fewer known faults", latest)
 	}
 	return outlook, true
 }

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -43,14 +44,17 @@ type Finding struct {
 	Gate string
 	// Source names the document or the measurement on which the gate rests. It may be empty.
 	Source string
-	// Issue is the number of a known fault in Restate's tracker. It may be empty.
-	Issue string
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
-	// precaution is what the operator must keep in mind while the nodes restart, and downtime is what
-	// the change interrupts. Either replaces the title of a warning in the default text report.
-	precaution, downtime string
+	// fault is the known fault that the finding is about, or nil.
+	fault *knownfaults.Fault
+	// precaution is what the operator must avoid while the nodes restart, or nil. A step states it.
+	precaution *knownfaults.Precaution
+	// downtime is what the change interrupts. It replaces the title in the default text report.
+	downtime string
+	// caveats say whether data is lost, if the finding is the reason why data is at risk.
+	caveats string
 
 	goals         []remediation.Goal // those that check makes for the same fault; Actions adds to them
 	stage         remediation.Stage
@@ -75,9 +79,6 @@ func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 &&
 // isWeakness reports whether f is a rule's finding that the change does not make worse.
 func (f *Finding) isWeakness() bool { return f.Gate == "" && f.isOptional }
 
-// isKnownFault reports whether f is about a known fault of a release.
-func (f *Finding) isKnownFault() bool { return f.Rule == knownFaultID }
-
 // preventsGo reports whether f is a blocker or an unknown.
 func (f *Finding) preventsGo() bool { return f.Class == Blocker || f.Class == Unknown }
 
@@ -85,6 +86,9 @@ func (f *Finding) preventsGo() bool { return f.Class == Blocker || f.Class == Un
 func (r *Report) ofClass(wanted ...Class) []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !slices.Contains(wanted, f.Class) })
 }
+
+// isComplete reports whether the capture shows that no node has to restart.
+func (r *Report) isComplete() bool { return len(r.Remaining) == 0 && len(r.Done) > 0 }
 
 // has reports whether a finding has the given class.
 func (r *Report) has(class Class) bool {

@@ -4,6 +4,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -16,11 +17,12 @@ const (
 // compactSchemaID is the id of the gate for a schema registry in the encoding of Restate 1.8.
 const compactSchemaID = "schema-in-bilrost"
 
-// rollbackConditions has a clause for each minor release 1.x, keyed by x, that is printed after the
+// rollbackConditions has the text for each minor release 1.x, keyed by x, that is printed after the
 // release to which it can be rolled back.
 var rollbackConditions = map[int]string{
 	7: " unless features of 1.7 are in use",
-	8: ", but needs a change of settings at that time",
+	8: ". Once a partition has migrated, the rollback needs experimental-enable-vqueues = true on all nodes, " +
+		"and with scopes also experimental-enable-scoped-virtual-objects = true",
 }
 
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
@@ -61,7 +63,8 @@ type gate struct {
 	// empty if the detector always decides, or if listUncapturedUsages names the missing evidence.
 	question string
 	// precaution and downtime are those of the Finding.
-	precaution, downtime string
+	precaution *knownfaults.Precaution
+	downtime   string
 	// for a rollback gate, nil means that the only remedy is to stay on the release since
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
@@ -107,7 +110,8 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
-		downtime: "Each partition that has not migrated to vqueues yet is unavailable once, while it migrates.",
+		downtime: "Each partition is unavailable once, while it migrates to vqueues, the invocation queues of 1.8, " +
+			"unless it has done so already.",
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
 			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
@@ -116,15 +120,19 @@ var upgradeGates = []gate{
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
 			Do: message.New("Count the stored invocations, which determine how long the migration to vqueues takes. " +
-				"If a partition has more than 10 million, upgrade in two stages, as --all explains."),
+				"If a partition has more than 10 million, upgrade in two stages: " +
+				"see `restate-lint explain upgrade-caveat`."),
 			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
 		}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
-		precaution: "Make no state change through the admin API: the migration drops those that are pending.",
-		message:    "The migration drops state changes from the admin API that are pending, so make none until the upgrade is complete.",
+		precaution: &knownfaults.Precaution{
+			Rule:   knownfaults.EditNoState,
+			Reason: "Until the upgrade is complete, the migration drops pending state changes.",
+		},
+		message: "The migration drops state changes from the admin API that are pending, so make none until the upgrade is complete.",
 		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
 			"and repeat the state change for each object that is named.")}},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",

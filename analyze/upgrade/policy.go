@@ -6,10 +6,12 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -25,6 +27,9 @@ import (
 // It demands more because every node restarts, and because a rollback may become impossible: no
 // needed node may be down, none may be impaired, and no leadership may be frozen.
 
+// healthGate is the Gate of the finding about the status of the cluster.
+const healthGate = "health"
+
 // restartObstacles returns the obstacles to stopping each node on its own.
 func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
 	var budget sim.Budget
@@ -39,7 +44,7 @@ func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
 // have findings of their own, which checkRules reports.
 func (e *evaluator) checkClusterStatus() {
 	now, verdict := e.status, diagnosis.StatusVerdict(e.status)
-	item := newFinding(upgradeBlockedID, "health", verdict.Text())
+	item := newFinding(upgradeBlockedID, healthGate, verdict.Text())
 	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {
 		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
@@ -85,6 +90,30 @@ func (e *evaluator) checkClusterStatus() {
 		e.report.add(Warning, item)
 	}
 	e.checkFrozenLeaders()
+}
+
+// mergeDataRisk avoids two blockers for one fault. If the status of the cluster blocks the change
+// only because data is at risk, the blocker of the rule that has the cause replaces that of the status.
+func (e *evaluator) mergeDataRisk() {
+	findings := e.report.Findings
+	status := slices.IndexFunc(findings, func(f Finding) bool { return f.Class == Blocker && f.Gate == healthGate })
+	if status < 0 || e.status.Service != health.ServiceAvailable || e.status.Data != health.AtRisk {
+		return
+	}
+	cause := slices.IndexFunc(findings, func(f Finding) bool {
+		if f.Class != Blocker || f.Gate != "" {
+			return false
+		}
+		return f.IsAboutMember() || e.report.checked.UrgencyOf(&f.Finding).Topic == lint.TopicData
+	})
+	verdict := diagnosis.StatusVerdict(e.status)
+	risk := "Data is at risk. " + wording.Capitalize(verdict.Explanation)
+	if cause < 0 {
+		findings[status].Title = risk
+		return
+	}
+	findings[cause].caveats = wording.JoinNonEmpty(" ", risk, verdict.Caveats)
+	e.report.Findings = slices.Delete(findings, status, status+1) // the cause has the same goals
 }
 
 // checkFrozenLeaders blocks the restarts while the leadership of a partition is frozen.

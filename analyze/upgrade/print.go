@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
@@ -16,8 +15,8 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// Printable formats an upgrade report: the verdict, and then either what to do before, during and
-// after the change, or what prevents it.
+// Printable formats an upgrade report: the verdict, and then either the steps of the change, or
+// what prevents it.
 // Call r.Locate first, so that positions have line numbers.
 func Printable(r *Report) page.Answer {
 	return page.NewAnswer(r, addUpgrade).WithJSON(func() any { return upgradeJSON(r) })
@@ -79,14 +78,36 @@ func upgradeVerdict(r *Report) page.RichText {
 	case !r.RollbackTo.IsZero():
 		change += " with a possible rollback to " + r.RollbackTo.String()
 	}
-	switch r.Verdict {
-	case VerdictNoGo:
+	hasOneTarget := r.To.IsZero() || r.RollbackTo.IsZero()
+	switch {
+	case r.isComplete() && r.Verdict == VerdictGo:
+		return page.Join(page.Green.Span("DONE"), ": ", describeCompletion(r, subject), ".")
+	case r.isComplete() && r.Verdict == VerdictNoGo && hasOneTarget:
+		return page.Join(page.Red.Span("NO-GO"), ": ", describeCompletion(r, subject), ", but a blocker remains.")
+	case r.Verdict == VerdictNoGo:
 		return page.Join(page.Red.Span("NO-GO"), ": ", subject, " cannot ", change, ".")
-	case VerdictUnknown:
+	case r.Verdict == VerdictUnknown:
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
 	scope := wording.If(r.has(Undecided), ", as far as the capture shows")
 	return page.Join(page.Green.Span("GO"), ": ", subject, " can ", change, scope, ".")
+}
+
+// describeCompletion returns a clause that says that no node of subject has to restart.
+func describeCompletion(r *Report, subject string) string {
+	target := cmp.Or(r.To, r.RollbackTo)
+	nodes := "all nodes"
+	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Gate == unneededNodesID }) {
+		nodes = "all needed nodes"
+	}
+	clause := nodes + " of " + subject + " already run " + target.String()
+	switch {
+	case lists.All(r.Done, func(n Node) bool { return n.Release.Compare(target) == 0 }):
+		return clause
+	case r.To.IsZero():
+		return clause + " or older"
+	}
+	return clause + " or newer"
 }
 
 func addUpgradeDetails(p *page.Page, r *Report) {
@@ -94,9 +115,6 @@ func addUpgradeDetails(p *page.Page, r *Report) {
 		addProcedure(p, r)
 	} else {
 		addObstacles(p, r)
-	}
-	if r.Verdict == VerdictGo || p.ShowAll {
-		addRollback(p, r)
 	}
 	if r.Verdict != VerdictNoGo || p.ShowAll {
 		addUncheckedGates(p, r.ofClass(Undecided))
@@ -115,75 +133,81 @@ func addObstacles(p *page.Page, r *Report) {
 		item.Steps = nil
 		addUpgradeItem(p, page.Amber.Span("unknown"), item)
 	}
-	p.AddStepsSection("Steps", r.Steps)
-	if p.ShowAll && r.has(Warning) {
+	p.AddStepsSection("Remediation", r.Steps)
+	if !p.ShowAll {
+		return
+	}
+	addWarnings(p, r.ofClass(Warning))
+	if r.RollbackOutlook != "" {
 		p.AddBlankLine()
-		addWarnings(p, r.ofClass(Warning))
+		addRollback(p, r)
 	}
 }
 
-// addProcedure adds the body of a "go": what it costs, and what to do before, during and after the
-// restarts. Each warning precedes the steps that it concerns.
+// addProcedure adds the body of a "go": what it costs, its steps, and the faults and warnings that
+// no step states. ShowAll prints each fault and warning with its evidence instead.
 func addProcedure(p *page.Page, r *Report) {
-	if len(r.Steps) == 0 {
-		target := cmp.Or(r.To, r.RollbackTo)
-		beyond := ""
-		if slices.ContainsFunc(r.Done, func(n Node) bool { return n.Release.Minor != target.Minor }) {
-			beyond = cmp.Or(wording.If(r.To.IsZero(), " or older"), " or newer")
-		}
-		p.AddParagraph("All nodes already run ", target.String(), beyond, ".")
-	}
-	var warnings []Finding
-	var precautions []string
+	var faults, warnings []Finding
 	for _, item := range r.ofClass(Warning) {
 		if item.downtime != "" {
 			p.AddLabelled(0, "Downtime:", item.downtime)
 		}
-		if item.precaution != "" {
-			precautions = append(precautions, item.precaution)
-		}
-		isSaidElsewhere := item.downtime != "" || item.precaution != "" || item.repeatsStep()
-		if p.ShowAll || !isSaidElsewhere {
+		hasOwnSteps := slices.ContainsFunc(item.Steps, func(step actions.Step) bool { return step.Number == 0 })
+		switch {
+		case p.ShowAll:
+			warnings = append(warnings, item)
+		case item.downtime != "", item.precaution != nil && !hasOwnSteps, item.repeatsStep():
+		case item.fault != nil:
+			faults = append(faults, item)
+		default:
 			warnings = append(warnings, item)
 		}
 	}
 	if r.SaferRelease != "" {
-		p.AddLabelled(0, "Safer:", r.SaferRelease)
+		p.AddLabelled(0, "Safer:", r.SaferRelease).LabelWidth = len("Downtime:")
 	}
-
-	before := r.stepsIn(remediation.Repair, remediation.Prepare)
-	if len(warnings)+len(before) > 0 {
-		p.AddSection("Before")
-		addWarnings(p, warnings)
-		addSteps(p, before)
+	addRollback(p, r)
+	unread := wording.JoinNonEmpty(" and ",
+		wording.If(len(faults) > 0, wording.Count(len(faults), "known fault")),
+		wording.If(len(warnings) > 0, wording.Count(len(warnings), "warning")))
+	if unread != "" && len(r.Steps) > 0 {
+		p.AddLine("Before you start, read the ", unread, " below the steps.")
 	}
-	during := r.stepsIn(remediation.Change)
-	if len(precautions)+len(during) > 0 {
-		p.AddSection("During")
-		for _, precaution := range precautions {
-			p.AddItem(itemIndent, len("warning "), page.Amber.Span("warning"), precaution)
-		}
-		addSteps(p, during)
-	}
-	p.AddStepsSection("After", r.stepsIn(remediation.FollowUp))
+	p.AddStepsSection("Remediation", r.Steps)
+	addKnownFaults(p, faults)
+	addWarnings(p, warnings)
 }
 
-// itemIndent is the indentation of findings and steps, in columns.
+// itemIndent is the indentation of findings, in columns.
 const itemIndent = 2
 
-// stepsIn returns the numbered steps of the given stages.
-func (r *Report) stepsIn(stages ...remediation.Stage) []actions.Step {
-	return lists.Filter(r.Steps, func(step actions.Step) bool { return slices.Contains(stages, r.stageOfStep[step.Number]) })
-}
-
-func addSteps(p *page.Page, steps []actions.Step) {
-	if len(steps) > 0 {
-		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: itemIndent, Steps: steps, Numbered: true})
+// addKnownFaults adds a table with the effect and the workaround of each known fault.
+func addKnownFaults(p *page.Page, faults []Finding) {
+	if len(faults) == 0 {
+		return
 	}
+	var rows [][]string
+	for _, item := range faults {
+		issue := "-"
+		if item.fault.Issue != "" {
+			issue = "#" + item.fault.Issue
+		}
+		rows = append(rows, []string{issue, item.Title})
+		for _, step := range item.Steps {
+			for i, line := range step.LabelledLines() {
+				rows = append(rows, []string{"", wording.If(i == 0, "Workaround: ") + line})
+			}
+		}
+	}
+	p.AddSection("Known faults of Restate")
+	p.AddBlock(page.Block{Kind: page.TableBlock, Header: []string{"ISSUE", "FAULT"}, Rows: rows, IsProse: true})
 }
 
 // addWarnings adds each warning with those of its steps that are no part of the plan.
 func addWarnings(p *page.Page, warnings []Finding) {
+	if len(warnings) > 0 {
+		p.AddSection("Warnings")
+	}
 	for _, item := range warnings {
 		item.Steps = lists.Filter(item.Steps, func(step actions.Step) bool { return step.Number == 0 })
 		addUpgradeItem(p, page.Amber.Span("warning"), item)
@@ -195,10 +219,8 @@ func addRollback(p *page.Page, r *Report) {
 	if r.RollbackOutlook == "" {
 		return
 	}
-	p.AddSection("Rollback")
-	p.AddIndented(itemIndent, wording.Capitalize(strings.TrimSuffix(r.RollbackOutlook, ".")), ".")
-	p.AddIndented(itemIndent, "Before any rollback, check a new capture: ",
-		page.Code.Span("restate-lint upgrade --rollback-to RELEASE CAPTURE"))
+	p.AddLabelled(0, "Rollback:", wording.Capitalize(strings.TrimSuffix(r.RollbackOutlook, ".")),
+		". Before any rollback, check a new capture with ", page.Code.Span("--rollback-to"), ".")
 }
 
 // addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked input
@@ -246,10 +268,11 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	isDetailed := p.ShowAll || item.Class != Warning
 	if item.Gate == "" {
 		p.AddItem(itemIndent, width, word, item.Title, report.RuleTag(&item.Finding))
-	} else if item.isKnownFault() && !isDetailed {
-		p.AddItem(itemIndent, width, word, item.Title, wording.If(item.Issue != "", " (Restate issue #"+item.Issue+")"))
 	} else {
 		p.AddItem(itemIndent, width, word, item.Title, " ", wording.If(p.ShowAll, item.Why))
+	}
+	if item.caveats != "" {
+		p.AddIndented(indent, item.caveats)
 	}
 	if item.isWeakness() && !isDetailed {
 		return // its repair is no part of the change

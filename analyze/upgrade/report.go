@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -100,8 +99,7 @@ type Report struct {
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
 
-	stageOfStep map[int]remediation.Stage // by the number of the step
-	checked     *diagnosis.Result         // the result of the lint rules for the running releases
+	checked *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // A Node is a registered node and the release that it runs.

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -58,9 +59,6 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 	})
 }
 
-// isComplete reports whether the capture shows that no node has to restart.
-func (e *evaluator) isComplete() bool { return len(e.report.Remaining) == 0 && len(e.members) > 0 }
-
 // lastRole returns the role that causes a known fault on the way to target if it runs a newer
 // release than the workers, or "" if there is none.
 func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
@@ -98,12 +96,16 @@ func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Rele
 // checkKnownFaults warns of the known faults of target to which the cluster is exposed, and of
 // those of the mixed releases on the way. Call planRestarts first.
 func (e *evaluator) checkKnownFaults(target cluster.Release) {
-	if e.isComplete() {
+	if e.report.isComplete() {
 		return
 	}
 	reported := make(map[string]bool)
 	warn := func(fault *knownfaults.Fault, release cluster.Release, item Finding) {
-		item.Rule, item.Gate, item.Source, item.Issue = knownFaultID, fault.ID(), fault.Source(), fault.Issue
+		item.Rule = knownFaultID
+		item.Gate = fault.ID()
+		item.Source = fault.Source()
+		item.fault = fault
+		item.precaution = fault.Precaution
 		item.Title, item.Why = fault.Title(release)+".", fault.Why
 		if len(item.Actions) == 0 { // without a workaround, only the explanation shows what to watch for
 			item.Title, item.Why = item.Title+" "+item.Why, ""
@@ -143,8 +145,7 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		if exposure, _ := e.exposure(fault); len(workers) > 0 && exposure != "" {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
 			warn(fault, workers[0].Release, Finding{
-				Finding:    lint.Finding{Observed: observed, Actions: fault.Workaround},
-				precaution: precautionAgainst(fault, workers[0].Release),
+				Finding:    lint.Finding{Observed: observed},
 				isOptional: true,
 			})
 		}
@@ -165,13 +166,24 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 	return observed, output.MissingDocuments
 }
 
-// precautionAgainst returns what to keep in mind about a fault of mixed releases while workers run
-// release.
-func precautionAgainst(fault *knownfaults.Fault, release cluster.Release) string {
-	if len(fault.Workaround) > 0 {
-		return fault.Workaround[0].Do.String()
+// addPrecautionSteps adds one step before the restarts for each rule that the operator must keep
+// meanwhile, with all its reasons. It adds none if the plan restarts no node.
+func (e *evaluator) addPrecautionSteps() {
+	if len(e.changes) == 0 {
+		return
 	}
-	return fault.Title(release) + wording.If(fault.Issue != "", " (Restate issue #"+fault.Issue+")") + ". " + fault.Why
+	findings := lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil })
+	var list actions.List
+	for _, group := range lists.GroupBy(findings, func(f Finding) message.Template { return f.precaution.Rule }) {
+		action := actions.Inspect.Described(group[0].precaution.Rule)
+		for _, finding := range group {
+			action.Do = action.Do.Append(message.New(finding.precaution.Reason))
+		}
+		list = append(list, action)
+	}
+	if len(list) > 0 {
+		e.changes = slices.Insert(e.changes, 0, remediation.Goal{Actions: list, Stage: remediation.Change})
+	}
 }
 
 // adviseSaferRelease sets Report.SaferRelease if the fault loses writes, and another target or an

@@ -340,9 +340,9 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 // previous minor release. A blocked upgrade has no outlook.
 func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	for _, c := range []struct{ running, feature, to, want string }{
-		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12, but"},
+		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12. Once"},
 		// a feature that 1.7.3 does not support
-		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12, but"},
+		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12. Once"},
 		{"1.8.1", "preflight_signal_recording", "1.8",
 			"not possible to 1.7.14. Restate 1.7.14 does not support the partition feature preflight"},
 		{"1.6.0", "journal_v2", "1.6", "possible to 1.6.0"},
@@ -552,7 +552,7 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		"patched-faults-1.7.12/09-bifrost-bad-index":             {"metadata-corrupt"},
 		"patched-faults-1.7.12/14-nodes_config-name_lookup":      {"node-name-conflict"},
 		"impossible-replication-1.7.12/1-after-config-set":       {"health"},
-		"removed-node-1.7.12/4-tombstone":                        {"health", "nodeset-removed-node"},
+		"removed-node-1.7.12/4-tombstone":                        {"nodeset-removed-node"},
 		"storage-dataloss-1.7.12/3-data-loss-state":              {"health", "log-server-data-loss"},
 		"placement-policies-1.7.12/1-policies":                   {"leadership-frozen"},
 		"healthy-3node-1.7.12":                                   nil,

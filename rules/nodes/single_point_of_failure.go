@@ -180,10 +180,14 @@ func causeOfDowntime(pass *diagnosis.Pass) string {
 	case len(status.Evidence().PossibleVoters()) > 0:
 		causes = append(causes, "nodes without the metadata-server role may count toward the metadata quorum")
 	default:
-		causes = append(causes, "the metadata store has only "+wording.Count(status.Metadata.Alive, "voter"))
+		causes = append(causes, "the metadata store has only "+wording.Count(status.Metadata.Alive, "voter")+
+			nameIdleNodes(pass, (*snapshots.Node).CanJoinMetadataStore, func(*snapshots.Node) string { return "no voter" }))
 	}
 	if logs := logsWithoutSpareMembers(status); len(logs) > 0 {
-		causes = append(causes, wording.NounWithIDs("log", logs)+" cannot spare a log server")
+		isIdle := func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleLogServer) && !n.StorageState.IsActive() }
+		state := func(n *snapshots.Node) string { return string(n.StorageState) }
+		causes = append(causes, wording.NounWithIDs("log", logs)+" cannot spare a log server"+
+			nameIdleNodes(pass, isIdle, state))
 	}
 	for _, role := range []cluster.Role{cluster.RoleHTTPIngress, cluster.RoleWorker} {
 		holders := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(role) })
@@ -193,9 +197,23 @@ func causeOfDowntime(pass *diagnosis.Pass) string {
 	}
 	if len(causes) == 0 && len(status.Partitions.NoRedundancy) > 0 {
 		partitions := wording.NounWithIDs("partition", status.Partitions.NoRedundancy)
-		causes = append(causes, "no other node is known to be able to take over "+partitions)
+		isIdle := func(n *snapshots.Node) bool { return inspect.IsWorker(n) && n.WorkerState.IsLeaving() }
+		state := func(n *snapshots.Node) string { return string(n.WorkerState) }
+		causes = append(causes, "no other node is known to be able to take over "+partitions+
+			nameIdleNodes(pass, isIdle, state))
 	}
 	return wording.If(len(causes) > 0, ". The cluster lacks redundancy: "+strings.Join(causes, "; "))
+}
+
+// nameIdleNodes returns a remark such as " (N3 is read-only)" on the registered nodes that add no
+// redundancy because of their state, or "" if isIdle holds for none.
+func nameIdleNodes(pass *diagnosis.Pass, isIdle func(*snapshots.Node) bool, state func(*snapshots.Node) string) string {
+	idle := pass.Snapshot.Nodes.Registered(isIdle)
+	if len(idle) == 0 {
+		return ""
+	}
+	clauses := lists.Map(idle, func(n *snapshots.Node) string { return n.String() + " is " + state(n) })
+	return wording.Parenthesize(wording.JoinAnd(clauses))
 }
 
 // describeRollingRestart returns a title that states the worst effect of restarting the critical

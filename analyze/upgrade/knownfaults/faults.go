@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
@@ -31,6 +32,8 @@ type Fault struct {
 	Why string
 	// Workaround lists the actions that help while an affected release runs.
 	Workaround actions.List
+	// Precaution avoids the fault from the first restart on. It may be nil.
+	Precaution *Precaution
 	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
 	// the cluster is not exposed. It may be nil if Beside is set.
 	Exposure func(*diagnosis.Pass) string
@@ -40,6 +43,18 @@ type Fault struct {
 	titleFormat string // %s stands for the affected release
 	observation string // the releases on which the fault was reproduced; may be empty
 }
+
+// A Precaution is something that the operator must avoid while the nodes restart.
+type Precaution struct {
+	// Rule is the instruction. Precautions with the same rule share one step.
+	Rule message.Template
+	// Reason states the harm, and how long it can occur if Rule does not.
+	Reason message.Template
+}
+
+// EditNoState is the rule against manual changes to the state of objects.
+const EditNoState message.Template = "Stop editing state, both with `restate state edit`, `patch` or `clear`, " +
+	"and through the admin API."
 
 // OfReleases returns the faults that a release has by itself.
 func OfReleases() []*Fault {

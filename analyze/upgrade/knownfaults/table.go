@@ -18,6 +18,12 @@ func advice(sentence message.Template) actions.List {
 	return actions.List{actions.ManageServices.Described(sentence)}
 }
 
+var againstLostWrites = &Precaution{
+	Rule: EditNoState,
+	Reason: "While a worker runs a release from 1.7.0 to 1.7.12, " +
+		"an edit can undo acknowledged writes (Restate issue #5416).",
+}
+
 var table = []*Fault{
 	{
 		Issue: "4371", Since: compat.Release(6, 0), Fixed: compat.Release(6, 1), Severity: lint.Warning,
@@ -78,6 +84,7 @@ var table = []*Fault{
 		titleFormat: "On %s, replicas can miss manual changes to object state: do not edit state",
 		Why:         "A replica that missed the change applies it when it becomes the leader, over later acknowledged writes.",
 		Workaround:  advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
+		Precaution:  againstLostWrites,
 		Exposure: func(pass *diagnosis.Pass) string {
 			return describeProcessors(pass, "replicas with vqueues: ", func(p evidence.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
@@ -131,7 +138,7 @@ var table = []*Fault{
 		},
 	},
 
-	// The faults of mixed releases. A workaround states the harm too, because it replaces the warning.
+	// The faults of mixed releases.
 	{
 		Name: "sql-filters", Since: compat.Release(6, 0), Fixed: compat.Release(7, 0),
 		Beside: compat.Release(7, 0), BesideRole: cluster.RoleAdmin,
@@ -144,7 +151,10 @@ var table = []*Fault{
 		Beside: cluster.ConcurrencyRules.Since(), BesideRole: cluster.RoleAdmin,
 		titleFormat: "Workers on %s cannot decode concurrency rules in the log",
 		Why:         "A replica that has to replay a rule does not start.",
-		Workaround:  advice("Set no concurrency rule while a worker runs Restate 1.6: a replica that has to replay it does not start."),
+		Precaution: &Precaution{
+			Rule:   "Set no concurrency rule while a worker runs Restate 1.6.",
+			Reason: "A replica that has to replay the rule does not start.",
+		},
 		observation: "observed with 1.6.2 and 1.7.12",
 	},
 	{
@@ -153,8 +163,7 @@ var table = []*Fault{
 		Beside:      cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "Acknowledged writes can be lost if object state is edited while %s follows a leader on 1.8",
 		Why:         "The follower applies the state change when it becomes the leader, over later writes. Restate 1.7.13 has a fix.",
-		Workaround: advice("Do not use restate state edit, patch or clear while a worker runs a release from 1.7.0 to 1.7.12: " +
-			"acknowledged writes can be lost (Restate issue #5416)."),
+		Precaution:  againstLostWrites,
 		observation: "observed with 1.7.12 and 1.8.1",
 	},
 	{
@@ -169,7 +178,10 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleHTTPIngress,
 		titleFormat: "An ingress on 1.8 accepts scoped calls for workers on %s",
 		Why:         "After the migration to vqueues, such a scope ignores its limit, and its objects have lost their lock.",
-		Workaround:  advice("Start using scopes only when all workers run Restate 1.8, or they lose their limits and locks."),
+		Precaution: &Precaution{
+			Rule:   "Do not start using scopes until all workers run Restate 1.8.",
+			Reason: "The scopes would lose their limits and locks.",
+		},
 		Exposure:    describePendingMigration,
 		observation: "observed with 1.7.12 and 1.8.1",
 	},

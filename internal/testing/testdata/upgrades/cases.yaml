@@ -185,8 +185,8 @@
 - run: upgrade --to 1.8.1 fix-and-pause/capture.tar.gz
   exit: [0]
   says: &decision
-    - '(?s)^GO: .*\nDowntime: [^\n]*migrates.*\nSafer: [^\n]*1\.7\.13.*\nBefore\n.*\nDuring\n.*\nAfter\n.*\nRollback\n'
-    - '(?s)\nDuring\n.*Do not use restate state edit.*\d\. .*Restart .*\nAfter\n'
+    - '(?s)^GO: .*\nDowntime: [^\n]*migrates.*\nSafer: [^\n]*1\.7\.13.*\nRollback: .*\nRemediation\n'
+    - '(?s)\d\. Stop editing state.*pending state changes.*#5416.*\d\. Restart .*\d\. Search the server logs'
     - delayed calls that fall due within one second
 - run: upgrade --to 1.8.1 fix-and-pause/documents
   exit: [0]
@@ -194,15 +194,41 @@
   json: {'findings.#(gate=="known-faults").class': undecided}
   never: [AVAILABLE, tolerates]
 
+# The rollback plan is written before the upgrade, so its setting must be known by then.
+- run: upgrade --to 1.8.1 --rollback-to 1.7.12 fix-and-pause/capture.tar.gz
+  exit: [0]
+  says:
+    - 'Rollback: Possible to 1\.7\.12\.[^:]*experimental-enable-vqueues = true'
+    - '(?s)\n ISSUE FAULT\n.*#5587 .*Workaround: .*Warning: This setting makes a rollback'
+  never: ['(?s)Stop editing.*Stop editing']
+- run: upgrade --to 1.8.1 --rollback-to 1.7.14 fix-and-pause/capture.tar.gz
+  exit: [0]
+  says: ['Rollback: Possible to 1\.7\.14']
+
+# One fault is one blocker.
+- run: upgrade --to 1.8.1 ../exports/removed-node-1.7.12/4-tombstone
+  exit: [1]
+  json: {'findings.#(class=="blocker")#.rule': [nodeset-removed-node]}
+  says: [Data is at risk, No record is known to be lost]
+
+# An upgrade is not done while a node is down.
+- run: upgrade --to 1.8.1 ../restarts/gate-node-down/capture.tar.gz
+  exit: [1]
+  says: ['^NO-GO: all nodes .* run 1\.8\.1, but']
+
 # A no-go ends after its blockers and their repair.
 - run: upgrade --to 1.8.1 fix-and-pause/documents
   edit: [{files: nodes_config.json, replace: '1\.7\.12', with: 1.6.2}]
   exit: [1]
   json: {'plan.#(stage!="separate")#|#(action=="restart-with-change")': null}
   says: [Upgrade to Restate 1.7.14 first]
-  never: [warning, During, Rollback, Not checked]
+  never: [warning, Stop editing, Rollback, Not checked]
 
-# The cause of a downtime is named.
+# The cause of a downtime is named, also if it is a node that could take more work.
+- run: upgrade --to 1.8.1 fix-and-pause/documents
+  edit: [{files: nodes_config.json, replace: '(?s)^(.*?)"member"', with: '${1}"standby"'}]
+  exit: [0]
+  says: ['Downtime: Restarting .*', 'only 2 voters \(N\d is no voter\)']
 - run: upgrade --to 1.8.1 fix-and-pause/documents
   edit: [{files: bifrost_config.json, replace: '(node\\":|node: )2', with: '${1}3'}]
   exit: [0]
