@@ -157,12 +157,17 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*ev
 	} else if found != 1 {
 		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
 	}
-	s, err := load.Read(c.inputs[before])
+	return c.readCapture(c.inputs[before])
+}
+
+// readCapture reads a capture that was found. The error is an *inputError.
+func (c *invocation) readCapture(found load.Capture) (*evidence.Capture, error) {
+	capture, err := load.Read(found)
 	if err != nil {
-		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(c.inputs[before].Name), Reason: err.Error()}}
+		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(found.Name), Reason: err.Error()}}
 	}
-	c.recordNewerRelease(s.NewerRelease())
-	return s, nil
+	c.recordNewerRelease(capture.NewerRelease())
+	return capture, nil
 }
 
 // analysisError converts an error from analyzing s into the command's result: an input error if the

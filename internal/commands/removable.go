@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -16,27 +17,6 @@ import (
 
 func removableCommand() commandSpec {
 	return commandSpec{name: "removable", statesRelease: true, argsUsage: "[NODE... | MANIFEST] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
-}
-
-// splitNodesAndPaths splits the arguments of removable, of which there is at least one, into node
-// selectors and the paths of the capture. The capture is the last argument, or the first if only
-// that one exists. It extends over adjacent loose files, but not over directories, because a data
-// directory is often named after its node.
-func splitNodesAndPaths(arguments []string) (nodes, paths []string) {
-	isFile := func(argument string) bool { return isPathArgument(argument) && !isDir(argument) }
-	last := len(arguments) - 1
-	if last > 0 && pathExists(arguments[0]) && !isPathArgument(arguments[last]) {
-		end := 1
-		for isFile(arguments[0]) && isFile(arguments[end]) {
-			end++
-		}
-		return arguments[end:], arguments[:end]
-	}
-	start := last
-	for start > 0 && isFile(arguments[last]) && isFile(arguments[start-1]) {
-		start--
-	}
-	return arguments[:start], arguments[start:]
 }
 
 func runRemovable(c *invocation) error {
@@ -51,55 +31,111 @@ func runRemovable(c *invocation) error {
 		return usageErrorf("missing CAPTURE argument. To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
 	}
-	if i := slices.IndexFunc(arguments, isManifestPath); i >= 0 && last > 0 {
-		return runScaleDown(c, arguments[i], slices.Concat(arguments[:i], arguments[i+1:]))
-	}
-	nodes, paths := splitNodesAndPaths(arguments)
-	selectors, err := parseNodeSelectors("NODE", nodes)
+	input, err := c.loadRemovalInput(arguments)
 	if err != nil {
 		return err
 	}
-	s, err := c.loadCapture("one capture", paths...)
+	if input.manifest != nil {
+		return runScaleDown(c, input)
+	}
+	selectors, err := parseNodeSelectors("NODE", input.nodes)
 	if err != nil {
 		return err
 	}
-	answer, err := whatif.NewRemovalReport(Version, s, selectors)
+	answer, err := whatif.NewRemovalReport(Version, input.capture, selectors)
 	if err != nil {
-		return analysisError(s, "", err)
+		return analysisError(input.capture, "", err)
 	}
-	return c.writeRemovalReport(s, answer, len(selectors) > 0)
+	return c.writeRemovalReport(input.capture, answer, len(selectors) > 0)
 }
 
-// isManifestPath reports whether an argument names a compose file or a Kubernetes manifest.
-// No capture is a YAML file.
-func isManifestPath(argument string) bool {
-	extension := strings.ToLower(filepath.Ext(argument))
-	return (extension == ".yaml" || extension == ".yml") && !isDir(argument)
+// A removalInput is what the arguments of removable name.
+type removalInput struct {
+	nodes    []string          // selectors, not yet parsed
+	manifest *evidence.Capture // may be nil
+	capture  *evidence.Capture
 }
 
-// runScaleDown implements removable for the nodes that a manifest no longer starts. others are the
-// remaining arguments.
-func runScaleDown(c *invocation, manifestPath string, others []string) error {
-	nodes, paths := splitNodesAndPaths(others)
-	if len(nodes) > 0 || slices.ContainsFunc(paths, isManifestPath) {
-		return usageErrorf("removable takes either nodes or one manifest, and then one capture")
-	}
-	manifest, err := c.loadCapture("one manifest", manifestPath)
+var errRemovalArguments = usageErrorf("removable takes either nodes or one manifest, and one capture. " +
+	"Only metadata documents and SQL tables are combined into one capture")
+
+// loadRemovalInput reads the files among arguments, and tells the manifest from the capture by
+// their content. It reads each file once, because the file may be a pipe.
+func (c *invocation) loadRemovalInput(arguments []string) (*removalInput, error) {
+	failures, err := c.findCaptures(lists.Filter(arguments, isFileArgument)...)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	if len(failures) > 0 {
+		return nil, &exitError{code: exitUnreadable}
+	}
+	input := &removalInput{nodes: slices.DeleteFunc(slices.Clone(arguments), isFileArgument)}
+	for _, found := range c.inputs {
+		content, err := c.readCapture(found)
+		if err != nil {
+			return nil, err
+		}
+		role := &input.capture
+		if len(arguments) > 1 && isManifest(content) {
+			role = &input.manifest
+		}
+		if *role != nil {
+			return nil, errRemovalArguments
+		}
+		*role = content
+	}
+	if input.capture != nil {
+		return input, nil
+	}
+	if len(input.nodes) == 0 {
+		return nil, errRemovalArguments
+	}
+	var path string
+	input.nodes, path = cutCapturePath(input.nodes)
+	input.capture, err = c.loadCapture("one capture", path)
+	return input, err
+}
+
+// isFileArgument reports whether an argument of removable is a file or standard input. A missing
+// file counts if it has a usual extension, so that the error is about the file and not about a node.
+func isFileArgument(argument string) bool {
+	if isPathArgument(argument) {
+		return !isDir(argument)
+	}
+	isNodeList := strings.HasPrefix(argument, "@")
+	return !isNodeList && slices.Contains([]string{".json", ".yaml", ".yml"}, filepath.Ext(argument))
+}
+
+// isManifest reports whether content is a compose file or a Kubernetes manifest, without metadata.
+func isManifest(content *evidence.Capture) bool {
+	return len(content.DeploymentFiles) > 0 && len(content.Documents) == 0
+}
+
+// cutCapturePath splits one or more arguments into node selectors and the path of the capture. That
+// is the last argument, or the first if only that one exists. Any other directory is a selector,
+// because a data directory is often named after its node.
+func cutCapturePath(arguments []string) (nodes []string, path string) {
+	last := len(arguments) - 1
+	if pathExists(arguments[0]) && !pathExists(arguments[last]) {
+		return arguments[1:], arguments[0]
+	}
+	return arguments[:last], arguments[last]
+}
+
+// runScaleDown implements removable for the nodes that a manifest no longer starts.
+func runScaleDown(c *invocation, input *removalInput) error {
+	if len(input.nodes) > 0 {
+		return errRemovalArguments
+	}
+	manifest := input.manifest
 	if len(manifest.Configs) == 0 && slices.ContainsFunc(manifest.DeploymentFiles, serverconfig.IsChartValues) {
 		return &inputError{noServerFailure(manifest)}
 	}
-	s, err := c.loadCapture("one capture", paths...)
+	answer, err := whatif.NewScaleDownReport(Version, input.capture, manifest)
 	if err != nil {
-		return err
+		return analysisError(input.capture, "", err)
 	}
-	answer, err := whatif.NewScaleDownReport(Version, s, manifest)
-	if err != nil {
-		return analysisError(s, "", err)
-	}
-	return c.writeRemovalReport(s, answer, true)
+	return c.writeRemovalReport(input.capture, answer, true)
 }
 
 // writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes
