@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze"
@@ -8,6 +9,9 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 )
 
 // Criteria extend those of the engine by demands on the health of the cluster.
@@ -27,6 +31,37 @@ func (r *Result) Decide(criteria Criteria) {
 		parts = append(parts, r.faultToleranceOutcome())
 	}
 	r.Outcome = outcome.Combine(parts...)
+	if criteria.RequireComplete && r.Outcome.Cause == outcome.Inconclusive {
+		r.Verdict = r.verdictOnIncompleteCheck()
+	}
+}
+
+// verdictOnIncompleteCheck returns the verdict on a capture that does not meet
+// Criteria.RequireComplete. A verdict that would read as a pass gives way to what is required.
+func (r *Result) verdictOnIncompleteCheck() Verdict {
+	before := r.Verdict
+	readsAsPass := before.Severity == 0 || before.Severity == lint.Warning
+	if !readsAsPass || before.isNotChecked || !showsNoFault(r.Health) {
+		return before
+	}
+	var missing []string
+	for _, absent := range report.MissingDocuments(&r.Result) {
+		missing = append(missing, cmp.Or(optionalDocumentNames[documents.Kind(absent.Document)], absent.Document))
+	}
+	demand := r.Outcome.Reason
+	if len(missing) > 0 {
+		demand = "a complete check is required, which also needs " + wording.JoinAnd(missing)
+	}
+	verdict := newVerdict(notCheckedLabel, demand)
+	verdict.isNotChecked = true
+	verdict.namesMissingInput = len(missing) > 0
+	verdict.Severity = max(before.Severity, lint.Note)
+	verdict.Details = before.Details
+	verdict.Caveats = "As far as checked: " + before.WithCaveats()
+	if before.Severity == 0 && isAssumedAvailable(r.Health) && !r.Health.Has(health.ExternalStoreAssumed) {
+		verdict.Caveats = wording.JoinNonEmpty(" ", "The rules that had their input found no problem.", before.Caveats)
+	}
+	return verdict
 }
 
 // HasFailingOutage reports whether an outage fails the capture. It counts as an error.

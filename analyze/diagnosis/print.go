@@ -210,7 +210,10 @@ func addUndecidedSummary(p *page.Page, r *Result) {
 	}
 	switch {
 	case len(missing) > 0:
-		p.AddLine("Not checked: rules that need ", strings.Join(p.TruncateList(missing, maxDocumentsShown), ", "), ".")
+		if !r.Verdict.namesMissingInput {
+			names := strings.Join(p.TruncateList(missing, maxDocumentsShown), ", ")
+			p.AddLine("Not checked: rules that need ", names, ".")
+		}
 		p.AddLine("To capture the missing input, run: ", command).NoWrap = p.Width == 0
 	case health.HasUnparsedTopology(r.Capture): // live state would not help
 	case lacksLiveState(r) && len(r.Documents) > 0:

@@ -42,6 +42,8 @@ type Verdict struct {
 
 	// isNotChecked is true if the verdict only says that the nodesets were not checked, and why.
 	isNotChecked bool
+	// namesMissingInput is set if Explanation lists the documents that rules lacked.
+	namesMissingInput bool
 }
 
 // WithCaveats returns Text followed by Caveats.

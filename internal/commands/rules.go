@@ -5,8 +5,11 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
@@ -50,9 +53,36 @@ func runExplain(c *invocation) error {
 	case !c.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
-	matched, err := matchRules(all, strings.Split(strings.Join(c.Args().Slice(), ","), ","))
+	patterns, blockers := resolveIDs(strings.Split(strings.Join(c.Args().Slice(), ","), ","))
+	matched, err := matchRules(all, patterns)
 	if err != nil {
 		return usageErrors("", err)
 	}
-	return c.writeAnswer(ruledocs.Printable(matched...))
+	return c.writeAnswer(page.Answer{BuildPage: func(p *page.Page) {
+		ruledocs.Printable(matched...).BuildPage(p)
+		for _, kind := range blockers {
+			if len(p.Blocks) > 0 {
+				p.AddBlankLine()
+			}
+			whatif.AddBlockerDoc(p, kind)
+		}
+	}})
+}
+
+// resolveIDs sorts ids, as reports print them, into patterns of rules and the blockers of removable.
+// A fingerprint stands for its rule, and a retired rule for its successors.
+func resolveIDs(ids []string) (patterns []string, blockers []whatif.BlockerKind) {
+	for _, printed := range ids {
+		id, _, _ := strings.Cut(printed, "@")
+		retired, isRetired := lint.FindRetired(id)
+		switch kind := whatif.BlockerKind(id); {
+		case isRetired:
+			patterns = append(patterns, retired.Successors...)
+		case slices.Contains(whatif.BlockerKinds(), kind):
+			blockers = append(blockers, kind)
+		default:
+			patterns = append(patterns, id)
+		}
+	}
+	return patterns, blockers
 }

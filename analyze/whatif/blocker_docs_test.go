@@ -1,0 +1,35 @@
+package whatif_test
+
+import (
+	"encoding/json"
+	"os"
+	"regexp"
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/rules"
+)
+
+// Each blocker that a report may have must be documented, under an id that no rule has.
+func TestBlockerKinds_MatchSchema(t *testing.T) {
+	schema, err := os.ReadFile(testpath.Module("analyze/format/removable.schema.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	enum := regexp.MustCompile(`\[[^\[\]]*"nodeset-sealed"[^\[\]]*\]`).Find(schema)
+	var want []whatif.BlockerKind
+	if err := json.Unmarshal(enum, &want); err != nil {
+		t.Fatal(err)
+	}
+	slices.Sort(want)
+	if got := whatif.BlockerKinds(); !slices.Equal(got, want) {
+		t.Errorf("documented are %v, want %v", got, want)
+	}
+	for _, kind := range want {
+		if rules.Find(string(kind)) != nil {
+			t.Errorf("%s is also a rule", kind)
+		}
+	}
+}
