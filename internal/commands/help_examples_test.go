@@ -81,6 +81,7 @@ func helpExamples(t *testing.T, file string) (examples []string) {
 	}
 	_, paragraph, _ := strings.Cut(string(text), "\nexamples:\n")
 	paragraph, _, _ = strings.Cut(paragraph, "\n\n")
+	paragraph = strings.ReplaceAll(paragraph, "\\\n", "")
 	for line := range strings.Lines(paragraph) {
 		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") {
 			examples = append(examples, line)
