@@ -119,7 +119,7 @@ var (
 	allClearTexts = []string{
 		"AVAILABLE:", "AVAILABLE**", `AVAILABLE"`, "AVAILABLE, but", "AVAILABLE on ", ">Available</span>",
 		"NO PROBLEMS FOUND", "No problems found", "no problems found", "ASSUMED AVAILABLE", "Assumed available", "assumed available",
-		"nothing found",
+		"no findings",
 	}
 	alarmPattern = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
 )

@@ -69,6 +69,22 @@ func assessDataLoss(status *health.Status) dataLoss {
 	return loss
 }
 
+// replicasHaveLostRecords reports whether logs have lost records, and a running replica is known to
+// have applied all of them. It is false if another condition may mean a loss.
+func replicasHaveLostRecords(status *health.Status) bool {
+	hasOtherLoss := slices.ContainsFunc(status.Conditions, func(c health.Condition) bool {
+		return c.Kind != health.RecordsLost && dataRisks[c.Kind].loss != lossNotSeen
+	})
+	if !status.Has(health.RecordsLost) || hasOtherLoss || status.Inconclusive {
+		return false
+	}
+	isRunning := func(id cluster.NodeID) bool { return !status.IsUnresponsive(id) }
+	return lists.All(status.DataRisks, func(risk health.DataRisk) bool {
+		partition := status.Evidence().Durability.Partition(risk.Partition)
+		return risk.Cause == health.RecordsMissing && slices.ContainsFunc(partition.Missing.Holders, isRunning)
+	})
+}
+
 // possibleRecordHolders returns ids without the nodes that are known to be in no nodeset of an
 // untrimmed segment.
 func possibleRecordHolders(s *snapshots.Snapshot, ids []cluster.NodeID) []cluster.NodeID {
@@ -100,6 +116,8 @@ func describeDataLoss(status *health.Status) string {
 		down = possibleRecordHolders(status.Evidence().Capture.Snapshot, down)
 	}
 	switch loss := assessDataLoss(status); {
+	case replicasHaveLostRecords(status):
+		return "Running replicas still have the state that the lost records produced."
 	case loss == lossStated:
 		return ""
 	case loss == lossUnknown:

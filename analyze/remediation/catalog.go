@@ -230,7 +230,7 @@ var catalog = []definition{
 	// the other documents.
 	{
 		kind: actions.RecaptureNodes, phase: phaseInvestigate, isPassive: true,
-		do: "The nodes may have changed since nodes_config was exported, so check a full capture and follow its report. " +
+		do: "Check a full capture and follow its report, because nodes_config may be stale. " +
 			"If you cannot, export nodes_config again and recheck before you go on.",
 		command: checkCaptureCommand,
 

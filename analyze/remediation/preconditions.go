@@ -72,9 +72,6 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
 			clause = "no further node is down"
 		}
-		if isSeal {
-			clause += ", or this step can stop a log"
-		}
 		clauses, commands = append(clauses, clause), append(commands, statusCommand)
 	}
 	otherwise := message.Template("If not, stop here and check a full capture.")
@@ -88,6 +85,9 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 		}
 	}
 	sentences = message.New("Check that {}. "+otherwise, strings.Join(clauses, ", and that "))
+	if isSeal {
+		sentences = sentences.Append(message.New("With a node down, this step can stop a log."))
+	}
 	return sentences, message.Verbatim(strings.Join(commands, "; "))
 }
 

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -361,8 +362,8 @@ func varyJoin(a *definition, m *model, _ *message.Args) message.Message {
 	return nil
 }
 
-// varyLowerReplication says how to undo the step, and warns if the copies are no longer spread over
-// zones.
+// varyLowerReplication names the old and the new replication, and warns if the copies are no longer
+// spread over zones.
 func varyLowerReplication(a *definition, m *model, args *message.Args) message.Message {
 	before := m.snapshot().Logs.ReplicatedProvider().Replication
 	if table := m.snapshot().Partitions; a.kind == actions.LowerPartitionReplication && table != nil {
@@ -380,7 +381,13 @@ func varyLowerReplication(a *definition, m *model, args *message.Args) message.M
 		a.warning = "The new replication may spread the copies over fewer zones."
 		return nil
 	}
-	return message.Args{Replication: before}.Format("Once there are enough nodes, restore it with `" + a.command + "`.")
+	subject := "log"
+	if a.kind == actions.LowerPartitionReplication {
+		subject = "partition"
+	}
+	a.do = "Lower the {}."
+	args.Text = fmt.Sprintf("%s replication from %v to %v", subject, before, args.Replication)
+	return message.New("Once there are enough nodes, set it back to {} in the same way.", before)
 }
 
 // mayRejectNodesets reports whether, with the captured log replication, Restate can select a nodeset

@@ -70,9 +70,9 @@ func (t *Tally) FormatFindings(show lint.Severity) (found page.RichText) {
 	case suppressed != "":
 		return page.Join(suppressed)
 	case t.hasUnreadable || len(t.Failures) > 0:
-		return page.Join("nothing found in what could be read")
+		return page.Join("no findings in what could be read")
 	}
-	return page.Join(page.Green.Span("nothing found"))
+	return page.Join(page.Green.Span("no findings"))
 }
 
 // FormatSuppressed returns "2 suppressed findings, 1 partly suppressed finding", or "" for none.

@@ -118,7 +118,8 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 	if slices.ContainsFunc(pass.Capture.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), inspect.IsAheadOfLog) {
 		f.IsTransient = false
 		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
-		f.Actions = actions.List{{Kind: actions.Inspect, Command: message.New("restate-lint explain partition-not-working")}}
+		f.Actions = advice.Inspect("Read what to do about a partition that is ahead of its log.",
+			"restate-lint explain partition-not-working")
 	}
 	return says, f
 }

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
@@ -98,6 +99,12 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 	}
 	if len(writers) > 1 {
 		f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
+		switch logs := single.Logs(); {
+		case len(logs) == 0:
+			f.Title = "New segments will store only one copy of each record"
+		case len(logs) < pass.Snapshot.Logs.Len():
+			f.Title = "Each new record of " + wording.NounWithIDs("log", logs) + " has only one copy"
+		}
 		byDefault := inspect.DefaultReplication(pass).Copies() == 1
 		if byDefault {
 			f.Actions = actions.List{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}

@@ -103,9 +103,8 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 		return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
 	})
 	if n := len(closed); n > 0 {
-		f.Title = "No log is writable: "
-		if n < logs.Len() || !pass.IsComplete(documents.BifrostConfig) {
-			f.Title = fmt.Sprintf("%d of %s %s not writable: ", n, wording.Count(logs.Len(), "log"), wording.Plural(n, "is", "are"))
+		if n == logs.Len() && pass.IsComplete(documents.BifrostConfig) {
+			f.Title = "No log is writable: "
 		}
 		f.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
 		f.AddEvidence(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)

@@ -55,7 +55,7 @@ func checkCaptureDamaged(pass *diagnosis.Pass) {
 			Expected: anomaly.Expected,
 			Why:      "restatectl does not print such text. The file was edited or is damaged.",
 			Pos:      anomaly.Pos,
-			Actions:  actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)}},
+			Actions:  actions.List{advice.ExportAgain(anomaly.Document)},
 		}
 		if anomaly.Kind == text.DuplicateKey {
 			f.Title += ": " + anomaly.Value
@@ -76,7 +76,7 @@ func checkCaptureDamaged(pass *diagnosis.Pass) {
 			Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
 				"Findings about key ranges and fingerprints may be wrong.",
 			Pos:     first.Pos,
-			Actions: actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(document)}},
+			Actions: actions.List{advice.ExportAgain(document)},
 		})
 	}
 }

@@ -64,7 +64,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 		case anomaly.Kind == text.InvalidValue:
 			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			f.Why = "No server can decode this document. Running servers keep using their cached older version."
-			f.Actions = actions.List{{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)},
+			f.Actions = actions.List{advice.ExportAgain(anomaly.Document),
 				advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)}
 		default:
 			f.Severity = lint.Warning
@@ -72,7 +72,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
 			f.Actions = actions.List{
 				{Kind: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
-				{Kind: actions.Recapture, Command: advice.RecaptureCommand(anomaly.Document)},
+				advice.ExportAgain(anomaly.Document),
 			}
 		}
 		pass.Report(f)

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots"
@@ -53,7 +54,8 @@ func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 		Expected: "a quorum of members that respond",
 		Why:      "No cluster metadata can be changed. If a partition leader fails now, it is not replaced.",
 		Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
-		Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restatectl metadata-server list-servers")}},
+		Actions: advice.Inspect("Check which metadata servers respond.",
+			"restatectl metadata-server list-servers"),
 	}
 	if len(members) > 0 {
 		f.Pos = members[0].MetadataServerStatePos

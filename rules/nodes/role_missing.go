@@ -45,7 +45,7 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 			Expected: fmt.Sprintf("nodes with the %s role", role),
 			Why:      inspect.EffectOfMissingRole(role),
 			Pos:      nodes[0].RolesPos,
-			Actions:  advice.NewRestart(nil, "Add {} to the roles of some nodes and restart them.", role),
+			Actions:  advice.NewRestart(nil, "Add the role {} to one or more nodes, and restart them.", role),
 		})
 	}
 }

@@ -60,8 +60,8 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {
 		f.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."
 		says := lint.Predicate{
-			One:  "has a reused id and was never a log server",
-			Many: "have reused ids and were never log servers",
+			One:  "was a log server until a node without that role reused its id",
+			Many: "were log servers until nodes without that role reused their ids",
 		}
 		reportAbsentMember(pass, refs, says, f)
 		return

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots"
@@ -81,7 +82,7 @@ func reportHolesAndOverlaps(pass *diagnosis.Pass, ranges []*snapshots.Partition)
 	switch {
 	case furthest == nil:
 		f := keyHoleFinding(0, math.MaxUint64, "across the whole key space")
-		f.Title = "No partition owns any key"
+		f.Title = "No key belongs to a partition"
 		f.Subject, f.Pos = lint.DocumentSubject(documents.PartitionTable, ""), lint.DocumentPos(pass.Snapshot.Partitions.Document)
 		holes = append(holes, f)
 	case furthest.End < math.MaxUint64:
@@ -112,8 +113,9 @@ func reportWithTableRepair(pass *diagnosis.Pass, findings ...lint.Finding) {
 }
 
 func keyHoleFinding(first, last uint64, where string) lint.Finding {
+	keys := wording.Capitalize(formatKeyCount(first, last, "some of the keys"))
 	return lint.Finding{
-		Title:    "No partition owns " + formatKeyCount(first, last, "some of the keys"),
+		Title:    keys + " belong" + wording.If(first == last, "s") + " to no partition",
 		Observed: fmt.Sprintf("a gap %s, from %d to %d", where, first, last),
 		Expected: "a partition for every key",
 		Why:      "Requests for these keys fail.",

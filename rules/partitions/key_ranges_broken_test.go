@@ -46,7 +46,7 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 		}
 		var hole, overlap bool
 		for _, f := range invariant.Check(t, s, selected, analyze.Options{}).Findings {
-			hole = hole || strings.HasPrefix(f.Title, "No partition owns")
+			hole = hole || strings.Contains(f.Title, " belong")
 			overlap = overlap || strings.Contains(f.Title, "both own")
 		}
 		if want := slices.Contains(owners[:], 0); hole != want {

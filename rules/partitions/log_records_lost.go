@@ -48,6 +48,16 @@ func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
 	}
 	if gap := p.Missing; gap != nil && gap.Covered != sim.Yes {
 		f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
+		says = lint.Predicate{
+			One:  "cannot get a new replica: old records are missing from its log",
+			Many: "cannot get new replicas: old records are missing from their logs",
+		}
+		if gap.Covered != sim.No {
+			says = lint.Predicate{
+				One:  "lacks old records in its log, and no snapshot is known to cover them",
+				Many: "lack old records in their logs, and no snapshot is known to cover them",
+			}
+		}
 		f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
 		next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
 		if next < 0 {

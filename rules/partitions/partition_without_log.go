@@ -37,13 +37,21 @@ func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 	for partition := range table.All() {
 		// an unreadable log may be the missing one
 		if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !hasLoggedStartFailure(pass, partition) {
-			pass.ReportAs(lint.Predicate{One: "has no log", Many: "have no log"}, lint.Finding{
+			says := lint.Predicate{
+				One:  fmt.Sprintf("points to log %d, which does not exist", partition.Log),
+				Many: "point to logs that do not exist",
+			}
+			pass.ReportAs(says, lint.Finding{
 				Subject:  lint.Subject{Partition: &partition.ID},
 				Observed: fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
 				Expected: "a log for every partition",
 				Why:      "All requests to the partition hang.",
 				Pos:      partition.Pos,
-				Actions:  actions.List{{Kind: actions.Recapture, Command: advice.MetadataGetCommand(documents.BifrostConfig)}, stopWorkers(pass), advice.Unrepairable("The log metadata lacks the log of a partition.")},
+				Actions: actions.List{
+					advice.Refresh(documents.BifrostConfig),
+					stopWorkers(pass),
+					advice.Unrepairable("The log metadata lacks the log of a partition."),
+				},
 			})
 		}
 	}
@@ -97,13 +105,12 @@ func reportOrphanedLogs(pass *diagnosis.Pass) {
 	pass.Report(lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
-		Title: fmt.Sprintf("%s to no partition: %s",
-			wording.CountWithVerb(len(orphans), "log", "belongs", "belong"), wording.JoinAnd(orphans)),
+		Title:    "No partition uses " + wording.NounWithIDs("log", orphans),
 		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
 		Expected: "a partition for every log",
 		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
 		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
-		Actions:  actions.List{{Kind: actions.Recapture, Command: advice.MetadataGetCommand(documents.PartitionTable)}},
+		Actions:  actions.List{advice.Refresh(documents.PartitionTable)},
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
@@ -59,7 +58,8 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 			Expected: "a registered service and handler",
 			Why:      "The topic's records are not delivered.",
 			Pos:      subscription.Pos,
-			Actions:  actions.List{{Kind: actions.Inspect, Command: message.New("restate subscriptions list")}},
+			Actions: advice.Inspect("Look up the source and the sink of the subscription.",
+				"restate subscriptions list"),
 		})
 	}
 }

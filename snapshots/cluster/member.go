@@ -67,7 +67,7 @@ func (member Member) Holding() (_ Holding, mark string) {
 	case state.HasLostData(), state.HoldsNoData():
 		return LostCopies, string(state)
 	case member.WasNeverLogServer():
-		return LostCopies, "never a log server"
+		return LostCopies, "id taken by another node"
 	case member.Defect == ForeignDisk:
 		return LostCopies, "foreign disk"
 	case member.Defect == EmptiedDisk:

@@ -129,9 +129,8 @@ func CheckFindingComplete(t *testing.T, f lint.Finding) {
 	}
 	for i := range f.Steps {
 		switch step := f.Steps[i].Text(); {
-		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") ||
-			step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
-			t.Errorf("%s: a step is a command or a sentence: %+v", f.Fingerprint, step)
+		case !strings.HasSuffix(step.Do, "."), strings.ToUpper(step.Do[:1]) != step.Do[:1]:
+			t.Errorf("%s: a step must state its action in a sentence: %+v", f.Fingerprint, step)
 		case step.Command != "" && !strings.HasPrefix(step.Command, "restate") && !strings.HasPrefix(step.Command, "etcdctl "):
 			t.Errorf("%s: not a command: %q", f.Fingerprint, step.Command)
 		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"),

@@ -47,6 +47,25 @@ func NewRestart(nodes []*snapshots.Node, sentence message.Template, values ...an
 	return actions.List{Restart(message.New(sentence, values...), nodes...)}
 }
 
+// ExportAgain returns the action that repeats the export of a document that may be damaged.
+func ExportAgain(document *documents.Document) actions.Action {
+	action := actions.Recapture.Described("Export {} again, to rule out a damaged export.", document.Key())
+	action.Command = RecaptureCommand(document)
+	return action
+}
+
+// Refresh returns the action that repeats the export of a stored document that may be stale.
+func Refresh(kind documents.Kind) actions.Action {
+	action := actions.Recapture.Described("Export {} again, to rule out a stale export.", kind)
+	action.Command = MetadataGetCommand(kind)
+	return action
+}
+
+// Inspect returns the action that runs a read-only command. The sentence says what to look for.
+func Inspect(sentence, command message.Template) actions.List {
+	return actions.List{{Kind: actions.Inspect, Do: message.New(sentence), Command: message.New(command)}}
+}
+
 // RecaptureCommand returns the restatectl command that captures the document d again.
 func RecaptureCommand(d *documents.Document) message.Message {
 	if table, ok := d.Kind.Table(); ok {

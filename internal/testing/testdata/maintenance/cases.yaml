@@ -501,7 +501,7 @@
 - run: check --all --target-version 1.8.1 captures.tar.zst/settings/destination-without-interval
   exit: [0, 1]
   says: ['snapshot-interval']
-  never: ['nothing found|no (problems|findings)']
+  never: ['no (problems|findings)']
 
 # A running cluster with the same settings.
 - run: check --all captures.tar.zst/single/destination-without-interval

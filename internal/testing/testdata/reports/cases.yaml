@@ -17,7 +17,7 @@
   json:
     'captures.0.plan.#(stage=="repair")#': []
   says: ['DATA AT RISK \(SUPPRESSED\)', '1 suppressed finding']
-  never: ['nothing found', 'trim-log']
+  never: ['no findings', 'trim-log']
 - run: check --config suppress-n4.yaml --format prometheus ../exports/removed-node-1.7.12/4-tombstone/metadata
   exit: [0]
   says: ['_data.*"at-risk"} 0', '_data.*"safe"} 0', '_data.*"suppressed"} 1']
