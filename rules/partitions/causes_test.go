@@ -18,7 +18,7 @@ func TestRules_NameCauseOfVariant(t *testing.T) {
 		{PolicyFrozen, "policy-frozen/frozen-on-a-dead-node", "empty replica set", []string{`"replica_set":[1]`, `"replica_set":[]`}},
 		{PolicyFrozen, "policy-frozen/frozen-on-a-dead-node", "there is no leader", []string{`{"partition_id":1,"node_id":[2,1]}`, "null"}},
 		{PartitionNotWorking, "partition-not-working/ahead-of-log", "parked: disk_failure", []string{"ahead_of_log", "disk_failure"}},
-		{KeyRangesBroken, "key-ranges-broken/one-partition", "No partition owns any key", []string{
+		{KeyRangesBroken, "key-ranges-broken/one-partition", "No key belongs to a partition", []string{
 			`"start":0,"end":18446744073709551615`, `"start":1,"end":0`,
 		}},
 		{TrimGap, "trim-gap/different-destinations", "newer than the log", []string{

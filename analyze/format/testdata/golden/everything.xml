@@ -45,7 +45,7 @@ error: N4 was removed, but 6 log segments still need it
   </testsuite>
   <testsuite name="small" tests="8" failures="1" errors="3" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. No record is known to be lost, but some may have too few copies. Give log 0 a new segment. First: Check that all nodes are up, or this step can stop a log. If not, stop here and check a full capture. restatectl status Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: The output has no ERROR. The command exits with 0 even if it fails.]]></system-out>
+      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. No record is known to be lost, but some may have too few copies. Give log 0 a new segment. First: Check that all nodes are up. If not, stop here and check a full capture. With a node down, this step can stop a log. restatectl status Warning: Until the logs are trimmed, keep any old disk of N4, and remove no log server. Run: restatectl logs reconfigure --log-id 0 Verify: The output has no ERROR. The command exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="small" name="capture">
       <error type="not checked" message="the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3"><![CDATA[the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3]]></error>

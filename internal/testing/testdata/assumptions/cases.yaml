@@ -36,7 +36,7 @@
     'captures.0.findings.#(rule=="role-missing").subject.part': http-ingress
 - run: upgrade --to 1.6 no-ingress-on-1.5/capture.tar.gz
   exit: [1]
-  says: [Add http-ingress]
+  says: [Add the role http-ingress]
 - run: check compose-without-ingress/compose.yaml
   exit: [1]
   says: [No node has the http-ingress role]

@@ -301,7 +301,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(branch=="disk-lost")#.action': [lower-partition-replication, await-partitions-moved, check-again]
-  says: ['restore it with `restatectl config set --partition-replication 2`']
+  says: ['set it back to \{node: 2\}']
   never: [NO FULL REPAIR]
 
 # N5 exits on the volume of the removed N3, and the capture has no server log. An empty volume worked.

@@ -82,7 +82,7 @@
   json:
     'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
     restart_loop.0: set -e
-  says: ['\AGO', 'Possible to 1\.7\.12', 'acknowledged writes can be lost', 'can fire a timer', 'unavailable once, while it migrates', 'Not checked']
+  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once, while it migrates', 'Not checked']
   never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
 - run: upgrade --all --to 1.8.1 ../exports/healthy-3node-1.7.12
   exit: [0]

@@ -78,12 +78,12 @@
   says: ['Restart N1 with Restate 1\.7\.12']
 - run: upgrade --to 1.8.1 captures.tar.zst/skew-advice-skips-a-release/old-node
   exit: [1]
-  says: ['(?s)blocker.*Steps.*Restate 1\.7\.14 first']
+  says: ['(?s)blocker.*Remediation.*Restate 1\.7\.14 first']
 
 # The migration dropped a state change that waited for a locked object.
 - run: upgrade --to 1.8.1 captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
-  says: ['Make no state change', 'backing-off', '(?s)Restart N1.*Ignoring inboxed state mutation']
+  says: ['drops pending state changes', 'backing-off', '(?s)Restart N1.*Ignoring inboxed state mutation']
   never: ['concurrent-invocations-limit applies', 'judged as']
 - run: upgrade --to 1.8.2 captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
@@ -151,7 +151,7 @@
 - run: upgrade --rollback-to 1.7.12 captures.tar.zst/migrated/capture
   exit: [0]
   says: ['has migrated partitions', 'do not edit state', 'Choose 1\.7\.13', '#5416']
-  never: ['using scopes only']
+  never: ['using scopes until']
 - run: upgrade --rollback-to 1.7.13 captures.tar.zst/migrated/capture
   exit: [0]
   never: ['#5416']
@@ -162,7 +162,7 @@
   says: ['warning Each record has only one copy', 'causes downtime']
 - run: upgrade --to 1.8.1 captures.tar.zst/single-copy/halfway
   exit: [0]
-  says: ['Restart N2, N3 and N4', '#5416', 'using scopes only']
+  says: ['Restart N2, N3 and N4', '#5416', 'using scopes until']
   never: ['\d\. Start a third node']
 
 # 1.7.4 ran on partition stores that 1.8.1 had created.
