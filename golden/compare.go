@@ -27,8 +27,8 @@ type Difference struct {
 	// facts do not count as changes.
 	AddedFacts []string `json:"added_facts,omitempty"`
 	// Outdated says why a golden file should be accepted again although it may match: it has a
-	// retired rule or a transient finding, or ApplyFilter has removed all changes. While the file lists
-	// a finding that was resolved, that finding can return unnoticed.
+	// retired rule or a transient finding, or ApplyFilter has removed all changes. While the file
+	// lists a finding that was resolved, that finding can return unnoticed.
 	Outdated string `json:"outdated,omitempty"`
 
 	filter ChangeFilter
@@ -110,7 +110,8 @@ func (d *Difference) setAddedFacts() {
 	d.addedKinds = lists.SortedUnion(d.addedKinds)
 }
 
-// DescribeAddedFacts puts AddedFacts into words, such as "the replicas of partitions", or returns "".
+// DescribeAddedFacts puts AddedFacts into words, such as "the replicas of partitions", or returns
+// "".
 func (d *Difference) DescribeAddedFacts() string { return statediff.DescribeFacts(d.addedKinds) }
 
 // HasChanges reports whether the current report differs from the golden file, or there is none.

@@ -284,7 +284,8 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 				taken = slices.DeleteFunc(taken, func(key string) bool { return key == c.Key() }) // stays with it
 			}
 		}
-		want, left := changedElements(mustCompare(t, accepted, current), taken...), changedElements(mustCompare(t, read, current))
+		want := changedElements(mustCompare(t, accepted, current), taken...)
+		left := changedElements(mustCompare(t, read, current))
 		if !slices.Equal(left, want) {
 			t.Fatalf("after accepting %v, %v remain, want %v", taken, left, want)
 		}
@@ -324,7 +325,8 @@ func TestCompare_ListsAddedFacts(t *testing.T) {
 	current.Facts[parseEntity("queue 1")] = newFacts(factTexts{"length": "3"})
 	// the golden lists all nodes, so this node is an event, not an added fact
 	current.Facts[parseEntity("node N3")] = newFacts(factTexts{"name": "n3"})
-	if got := fmt.Sprint(mustCompare(t, exampleGolden(), current).AddedFacts); got != "[node N2: colour queue 1: length]" {
+	got := fmt.Sprint(mustCompare(t, exampleGolden(), current).AddedFacts)
+	if got != "[node N2: colour queue 1: length]" {
 		t.Errorf("added: %s", got)
 	}
 }

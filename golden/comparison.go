@@ -112,8 +112,8 @@ func (c *Comparison) decideState() {
 	}
 }
 
-// ApplyFilter is like Difference.ApplyFilter, and updates the state. With OnlyResolved, a new report
-// has nothing that could be accepted.
+// ApplyFilter is like Difference.ApplyFilter, and updates the state. With OnlyResolved, a new
+// report has nothing that could be accepted.
 func (c *Comparison) ApplyFilter(filter ChangeFilter) {
 	if c.State == Different {
 		c.Difference.ApplyFilter(filter)

@@ -45,8 +45,8 @@ func FromResult(result *analyze.Result) *Golden {
 	return g
 }
 
-// ErrUnchecked is wrapped by the error for comparing or writing the report of a capture that was not
-// checked, such as a damaged export. That it has no findings proves nothing.
+// ErrUnchecked is wrapped by the error for comparing or writing the report of a capture that was
+// not checked, such as a damaged export. That it has no findings proves nothing.
 var ErrUnchecked = errors.New("not checked")
 
 // requireChecked returns an error that wraps ErrUnchecked, or nil. g may be nil.

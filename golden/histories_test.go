@@ -104,7 +104,8 @@ func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 	}
 }
 
-// exportWithChain checks an export with the nodes of the step of the example removed-node, and one log.
+// exportWithChain checks an export with the nodes of the step of the example removed-node, and one
+// log.
 func exportWithChain(t *testing.T, step string, chain ...string) *analyze.Result {
 	t.Helper()
 	nodes, err := os.ReadFile("../snapshots/examples/removed-node/" + step + "/nodes_config.json")
@@ -119,7 +120,8 @@ func exportWithChain(t *testing.T, step string, chain ...string) *analyze.Result
 
 // segment returns a segment on N1, N2 and the given member.
 func segment(base, index, member int) string {
-	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[1,2,%d]}`, index, member)
+	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[1,2,%d]}`,
+		index, member)
 	return fmt.Sprintf(`[%d,{"kind":"replicated","index":%d,"params":%q}]`, base, index, params)
 }
 
@@ -166,7 +168,9 @@ func TestCompare_EmptySealBesideRemoval(t *testing.T) {
 		before := exportWithChain(t, "before", segment(20, 4, oldMember), segment(50, 5, 4))
 		after := exportWithChain(t, "after", segment(20, 4, oldMember), segment(50, 6, 3))
 		d := statediff.Compare(statediff.StateOf(before), statediff.StateOf(after))
-		got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Fact == statediff.EmptySegmentFact })
+		got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
+			return e.Fact == statediff.EmptySegmentFact
+		})
 		if got != want {
 			t.Errorf("older segment on N%d: reported is %v", oldMember, got)
 		}

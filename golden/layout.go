@@ -15,8 +15,8 @@ import (
 // that node. Files of every version decode to the same table, so a layout is never a difference.
 
 const (
-	// ownSettingsSuffix makes the entity "node N1 settings", which exists for each node that reported
-	// its settings. It has those that are not the same on all nodes.
+	// ownSettingsSuffix makes the entity "node N1 settings", which exists for each node that
+	// reported its settings. It has those that are not the same on all nodes.
 	ownSettingsSuffix = " settings"
 	// existsFact stands in the line of a log or partition that has no other fact.
 	existsFact = "exists"

@@ -7,9 +7,9 @@ import (
 )
 
 // CompareResult compares the result of checking the capture at path with its golden file, as
-// "golden check" does. reconfigure applies the current severities and suppressions to a finding that
-// was accepted for the named capture. The comparison is never nil. An error means that the source
-// positions of the changes could not be read.
+// "golden check" does. reconfigure applies the current severities and suppressions to a finding
+// that was accepted for the named capture. The comparison is never nil. An error means that the
+// source positions of the changes could not be read.
 func (s Store) CompareResult(
 	result *analyze.Result, path string, redactions Redactions, reconfigure func(capture string, f *lint.Finding),
 ) (*Comparison, error) {

@@ -11,11 +11,13 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// An Update is an accepted report that is ready for Store.Apply. It holds little more than the bytes
-// of the file, so that the updates of many captures can be validated before the first is written.
+// An Update is an accepted report that is ready for Store.Apply. It holds little more than the
+// bytes of the file, so that the updates of many captures can be validated before the first is
+// written.
 type Update struct {
 	capture string
-	// baseline names the golden file that the capture was compared with. It is empty if there was none.
+	// baseline names the golden file that the capture was compared with. It is empty if there was
+	// none.
 	baseline string
 	// content is nil if the capture has a golden file of its own that stays as it is.
 	content []byte
@@ -77,8 +79,8 @@ func (d *Difference) Keep() Update {
 func (d *Difference) isCovered() bool { return !d.HasChanges() && len(d.AddedFacts) == 0 }
 
 // Apply writes the golden files that updates need, and returns the names of their captures as a
-// set. It stops at the first error. If any capture was not checked, it writes nothing, and the error
-// wraps ErrUnchecked.
+// set. It stops at the first error. If any capture was not checked, it writes nothing, and the
+// error wraps ErrUnchecked.
 //
 // Dated captures are taken in the order of time. Each gets a file only if the previous file of its
 // series, which Apply may just have written, does not cover it.
@@ -99,7 +101,8 @@ func (s Store) Apply(updates []Update) (written map[string]bool, err error) {
 		written:   make(map[string]bool),
 		coveredBy: make(map[string]string),
 	}
-	// Two names can spell the same time, so a new file can become the baseline of an earlier update.
+	// Two names can spell the same time, so a new file can become the baseline of an earlier
+	// update.
 	for count := -1; count < len(w.written); {
 		count = len(w.written)
 		for _, u := range pending {

@@ -132,7 +132,8 @@ func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
 	}
 }
 
-// The file has the settings of each node in the lines of the settings, counts, and a transient note.
+// The file has the settings of each node in the lines of the settings, counts, and a transient
+// note.
 func TestCompare_FullCaptureMatchesFileOfVersion5(t *testing.T) {
 	content, err := os.ReadFile("testdata/versions/5-settings.json")
 	if err != nil {

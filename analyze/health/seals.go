@@ -7,8 +7,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// AreSealsTransient reports whether the next write is known to end each seal marker of the condition
-// LogsSealed. Such a marker is an ordinary step of a change of leader.
+// AreSealsTransient reports whether the next write is known to end each seal marker of the
+// condition LogsSealed. Such a marker is an ordinary step of a change of leader.
 func (st *Status) AreSealsTransient() bool {
 	return lists.All(st.Find(LogsSealed).Logs, func(id cluster.LogID) bool { return st.Logs.State(id) != Unknown })
 }

@@ -33,8 +33,9 @@ type Finding struct {
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
 	IsRestartSafe bool
-	// IsTransient marks a finding that comes and goes with the restarts, writes and trims of a healthy
-	// cluster. Unless it is an error, comparisons ignore it, and golden files do not store it.
+	// IsTransient marks a finding that comes and goes with the restarts, writes and trims of a
+	// healthy cluster. Unless it is an error, comparisons ignore it, and golden files do not store
+	// it.
 	IsTransient bool
 
 	// Rule is the id of the reporting rule.

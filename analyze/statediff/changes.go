@@ -32,8 +32,8 @@ type Difference struct {
 	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
 	// earlier state has. It is unknown whether they changed.
 	NoLongerCaptured []string `json:"no_longer_captured"`
-	// LinterChange is nil unless findings or health differ, and two versions of restate-lint made the
-	// two states. Package golden sets it.
+	// LinterChange is nil unless findings or health differ, and two versions of restate-lint made
+	// the two states. Package golden sets it.
 	LinterChange *LinterChange `json:"linter_change,omitempty"`
 	// Dir is the directory of the later capture, with forward slashes, to which the positions of
 	// findings are relative. The caller sets it. It is empty if unknown, and for an archive.

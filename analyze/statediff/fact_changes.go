@@ -58,7 +58,8 @@ func (c *comparer) entities() []analyze.Entity {
 	return slices.Compact(entities)
 }
 
-// compareEntity compares the existence and the facts of an entity that is no setting, and not Health.
+// compareEntity compares the existence and the facts of an entity that is no setting, and not
+// Health.
 func (c *comparer) compareEntity(entity analyze.Entity, changes factChanges) {
 	present := analyze.FactValue{Text: "there"}
 	switch {

@@ -22,8 +22,8 @@ const (
 	FindingNewlyVisible ChangeKind = "newly-visible"
 	// FindingDowngraded is less severe than before, or newly suppressed.
 	FindingDowngraded ChangeKind = "downgraded"
-	// FindingSealedEmpty is about segments with an absent member that were not trimmed, but sealed as
-	// empty and replaced. Any records of them are lost, but they may really have been empty.
+	// FindingSealedEmpty is about segments with an absent member that were not trimmed, but sealed
+	// as empty and replaced. Any records of them are lost, but they may really have been empty.
 	FindingSealedEmpty ChangeKind = "sealed-empty"
 	// FindingUndecided is no longer reported, but the later state is no evidence of a repair.
 	FindingUndecided ChangeKind = "undecided"
@@ -205,7 +205,8 @@ func (c *comparer) addDisappeared(list []disappearance) {
 
 // An evidenceLoss describes what the earlier capture had, and the later one lacks.
 type evidenceLoss struct {
-	// isLessComplete is true if any fact or any kind of document is missing, or health became unknown.
+	// isLessComplete is true if any fact or any kind of document is missing, or health became
+	// unknown.
 	isLessComplete bool
 	// affectsRule is true for each rule that failed, or lacked such a document or a part of it.
 	affectsRule map[string]bool

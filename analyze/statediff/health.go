@@ -91,7 +91,8 @@ func (e Event) isHealthImprovement() bool {
 	return e.IsAboutHealth() && !e.isHealthDecline() && !e.makesHealthUnknown()
 }
 
-// HealthBecameUnknown reports whether availability, data safety or fault tolerance is no longer known.
+// HealthBecameUnknown reports whether availability, data safety or fault tolerance is no longer
+// known.
 func (d *Difference) HealthBecameUnknown() bool {
 	return slices.ContainsFunc(d.Events, Event.makesHealthUnknown)
 }

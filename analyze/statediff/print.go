@@ -140,11 +140,13 @@ func addAbsentNodes(p *page.Page, d *Difference) {
 	}
 	if len(labels) > 0 {
 		p.AddBlankLine()
-		p.AddLabelled(0, "Absent nodes:", strings.Join(p.TruncateList(lists.SortedUnion(labels, nil), MaxNamesShown), ", "))
+		shown := p.TruncateList(lists.SortedUnion(labels), MaxNamesShown)
+		p.AddLabelled(0, "Absent nodes:", strings.Join(shown, ", "))
 	}
 }
 
-// eventRows returns the rows of an event. Each node that joined or was removed has a row with its name.
+// eventRows returns the rows of an event. Each node that joined or was removed has a row with its
+// name.
 func eventRows(p *page.Page, e *Event) [][2]string {
 	fitsPage := len(e.Entities) <= MaxNamesShown || p.ShowAll
 	if e.Kind == "node" && e.Fact == existenceFact && fitsPage {
@@ -183,8 +185,8 @@ func addEmptySegments(p *page.Page, records []Record) {
 		"Keep the disks of its absent members.")
 }
 
-// DescribeFacts puts sorted keys, as in Difference.NoLongerCaptured, into words: "logs; the liveness
-// and release of nodes".
+// DescribeFacts puts sorted keys, as in Difference.NoLongerCaptured, into words: "logs; the
+// liveness and release of nodes".
 func DescribeFacts(keys []string) string {
 	factsByKind := make(map[string][]string)
 	for _, key := range keys {

@@ -26,8 +26,8 @@ type State struct {
 	Documents []documents.Kind
 	// PartialTables lists the SQL tables among Documents that lack the rows of some nodes.
 	PartialTables []documents.Kind
-	// OpenSegments has the base LSN of each open segment with an absent member. If the segment leaves
-	// its chain, that LSN tells whether it was trimmed or sealed as empty.
+	// OpenSegments has the base LSN of each open segment with an absent member. If the segment
+	// leaves its chain, that LSN tells whether it was trimmed or sealed as empty.
 	OpenSegments map[cluster.LogletID]cluster.LSN
 
 	// The remaining fields are zero for a state from a golden file.

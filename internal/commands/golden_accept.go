@@ -167,7 +167,7 @@ func (a *accepter) write() error {
 		case err != nil:
 			continue
 		case written[baseline] && p.rest == "":
-			a.print(displayName(p.capture) + ": covered by the golden file of " + displayName(baseline) + "\n")
+			a.print(coveredLine(p.capture, baseline))
 		case p.changes != "":
 			a.print(p.changes)
 		case p.rest == "":

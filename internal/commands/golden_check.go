@@ -150,7 +150,8 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 			isDiscontinuous = isDiscontinuous || c.IsDiscontinuous()
 		}
 	}
-	// --only would accept just a part of another cluster, and --only resolved nothing of a new report.
+	// --only would accept just a part of another cluster, and --only resolved nothing of a new
+	// report.
 	keepsFilter := !isDiscontinuous
 	needsConsent := run.anyNeedsConsent
 	if run.filter == golden.OnlyResolved {

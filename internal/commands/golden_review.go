@@ -58,7 +58,7 @@ func runGoldenReview(run *goldenRun) error {
 		}
 		if again := run.compareAgain(c); again.State == golden.Matching {
 			updates = append(updates, again.Keep())
-			run.print(displayName(c.Capture) + ": covered by the golden file of " + displayName(again.Accepted.Capture) + "\n")
+			run.print(coveredLine(c.Capture, again.Accepted.Capture))
 			continue
 		}
 		questions := run.reviewQuestions(c)
@@ -85,8 +85,8 @@ func runGoldenReview(run *goldenRun) error {
 	return run.applyReviewed(updates...)
 }
 
-// compareAgain compares the report of c with the store as it is now. The review of an earlier capture
-// in a dated series may have accepted the same changes.
+// compareAgain compares the report of c with the store as it is now. The review of an earlier
+// capture in a dated series may have accepted the same changes.
 func (run *goldenRun) compareAgain(c *golden.Comparison) *golden.Comparison {
 	if run.store.BaselineName(c.Capture) == c.Capture {
 		return c

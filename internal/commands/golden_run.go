@@ -152,8 +152,8 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.comparisons))
 }
 
-// checkDefaultPath returns a usage error if the default argument would give a capture a second golden
-// file, because the first was accepted under another path.
+// checkDefaultPath returns a usage error if the default argument would give a capture a second
+// golden file, because the first was accepted under another path.
 func (run *goldenRun) checkDefaultPath() error {
 	if !slices.Equal(run.Args().Slice(), []string{defaultCaptures}) {
 		return nil
@@ -261,6 +261,11 @@ func (run *goldenRun) wroteLine(capture string) string {
 	return "wrote " + displayName(run.store.Path(capture)) + "\n"
 }
 
+// coveredLine returns the line for a dated capture that the file of the named baseline covers.
+func coveredLine(capture, baseline string) string {
+	return displayName(capture) + ": covered by the golden file of " + displayName(baseline) + "\n"
+}
+
 // formatChanges returns, for each comparison, a summary line followed by the list of changes.
 func formatChanges(style page.Options, comparisons ...*golden.Comparison) string {
 	var text strings.Builder
@@ -277,8 +282,8 @@ func formatChanges(style page.Options, comparisons ...*golden.Comparison) string
 	return text.String()
 }
 
-// formatAddedFacts returns a paragraph on the facts that accepting c adds to its golden file although
-// they are no difference, or "".
+// formatAddedFacts returns a paragraph on the facts that accepting c adds to its golden file
+// although they are no difference, or "".
 func formatAddedFacts(style page.Options, c *golden.Comparison) string {
 	if len(c.AddedFacts) == 0 {
 		return ""
