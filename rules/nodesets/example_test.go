@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
-	"restate-lint/rules/nodesets"
+	"restate-lint/rules"
 	"restate-lint/snapshots/load"
 )
 
@@ -22,10 +22,12 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := diagnosis.Check(capture, []*lint.Rule{nodesets.RemovedNode, nodesets.UnknownNode}, analyze.Options{})
+	result := diagnosis.Check(capture, rules.All(), analyze.Options{})
 	fmt.Println(result.Outcome.State)
 	for _, finding := range result.Findings {
-		fmt.Printf("%s: %v\n", finding.Fingerprint, finding.Affected)
+		if finding.Severity == lint.Error {
+			fmt.Printf("%s: %v\n", finding.Fingerprint, finding.Affected)
+		}
 	}
 
 	accepted, err := golden.Store{Dir: "testdata"}.Read("before")
