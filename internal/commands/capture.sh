@@ -45,11 +45,13 @@ capture() {
 		;;
 	esac
 	sed 's/.* //' "$work/nodes" >"$work/advertised"
-	find_other_clusters
+	find_other_clusters & # at the same time, so that a silent node costs one timeout
 	query_all_nodes
+	wait
 	if has_undetected_failure; then
 		sleep 3
-		rm -f "$work/requests" "$work/stores" "$work"/capture/restatectl/seen-by-*.json
+		query_all_nodes
+	elif [ -s "$work/foreign" ]; then # another cluster may have responded
 		query_all_nodes
 	fi
 	choose_node
@@ -61,7 +63,6 @@ capture() {
 	choose_observers
 	if [ -s "$work/observers" ]; then { record_sample 1 && sleep 3; } & fi
 	record_state
-	if $ingress_reads && command -v curl >/dev/null; then record_ingress_reads; fi
 	wait
 	record_sample 2 &
 
@@ -74,22 +75,14 @@ capture() {
 	files
 }
 
-# record_state fetches the SQL tables, the status and the documents of the metadata store.
+# record_state fetches the status, the tables and the documents, and sends the ingress reads. Both the
+# status and the reads wait for a silent node, so they overlap.
 record_state() (
-	# The SQL tables are available even if the metadata store is down.
-	for name in partitions partition_state partition_replica_set logs loglet_workers; do
-		record_table "$name" &
-	done
-	record_running_settings &
-	if [ ! -s "$work/foreign" ]; then # these two commands contact every advertised address
-		record restatectl/status.txt restatectl $short_timeouts status &
-		record restatectl/metadata-servers.txt restatectl $short_timeouts metadata-server list-servers &
-	fi
-	record_metadata bifrost_config &
-	record_metadata schema_registry &
-	record_metadata partition_table
-	record_epochs
-	wait
+	record_status &
+	status_job=$!
+	record_tables_and_documents
+	if [ -s "$work/nodes" ]; then record_ingress_reads & fi
+	wait "$status_job"
 
 	# Fetch the nodes last. Restate registers a node before any other document references it, so an
 	# unknown node is then a fault of the cluster, not a race in the capture. Also, a crash-looping
@@ -97,17 +90,108 @@ record_state() (
 	record_metadata nodes_config &
 	record_table nodes
 	wait
+	if [ ! -s "$work/nodes" ]; then record_ingress_reads; fi # only nodes_config has the addresses
 )
+
+record_status() (
+	if [ -s "$work/foreign" ]; then exit; fi # these two commands contact every advertised address
+	record restatectl/status.txt restatectl $short_timeouts status &
+	record restatectl/metadata-servers.txt restatectl $short_timeouts metadata-server list-servers
+	wait
+)
+
+record_tables_and_documents() (
+	ask_restarted_log_servers
+	# The SQL tables are available even if the metadata store is down.
+	for name in partitions partition_state partition_replica_set logs loglet_workers; do
+		record_table "$name" &
+	done
+	record_running_settings &
+	record_metadata bifrost_config &
+	record_metadata schema_registry &
+	record_metadata partition_table
+	record_epochs
+	wait
+)
+
+# ask_restarted_log_servers makes log servers report some of their sealed segments. After a restart,
+# the table loglet_workers has no rows for these, whether the disk is intact or empty.
+# `replicated-loglet info` reads the tail of a segment on each member, and the rows then appear.
+ask_restarted_log_servers() (
+	if [ -z "$node" ] || [ -z "$store" ] || [ -s "$work/foreign" ]; then exit; fi
+	timeout_seconds=10
+	list_responsive_nodes >"$work/responsive"
+	print_rows 'SELECT loglet_id, nodeset FROM logs ORDER BY log_id, base_lsn' >"$work/segments"
+	if [ -z "$(choose_segments </dev/null)" ]; then exit; fi # saves a query that waits for all nodes
+	print_rows 'SELECT loglet_id, plain_node_id FROM loglet_workers' | choose_segments >"$work/chosen"
+	unset RESTATECTL_ADDRESS
+	while read -r loglet; do
+		record "info-$loglet" restatectl $short_timeouts $single_address_flag "$store" replicated-loglet info "$loglet" &
+	done <"$work/chosen"
+	wait
+	rm -f "$work"/capture/info-* # only their manifest entries are needed
+)
+
+# list_responsive_nodes prints "ID GENERATION" for each node that responded to restatectl. The
+# failure detector is no guide: a busy node can consider all its peers dead for a moment.
+list_responsive_nodes() {
+	awk 'FILENAME == ARGV[1] { responded[$1] = 1; next }
+		FILENAME == ARGV[2] { address[$1] = $2; next }
+		match($0, /N[0-9]+:[0-9]+/) {
+			split(substr($0, RSTART, RLENGTH), id, ":")
+			if (address[id[1]] in responded) print id[1], id[2]
+		}' "$work/stores" "$work/nodes" RS='}' "$work/capture/restatectl/seen-by-$node.json"
+}
+
+# print_rows QUERY prints a line "LOGLET NODE..." for each row of the result that has a loglet id.
+print_rows() {
+	timeout "$timeout_seconds" restatectl $short_timeouts sql --json "$1" </dev/null 2>/dev/null | tr '{' '\n' |
+		sed -n '/^"loglet_id":"[0-9]\{1,10\}_[0-9]\{1,10\}"/ { s/"[a-z_]*"://g; s/[^N0-9_]/ /g; p; }'
+}
+
+# choose_segments reads the existing rows "LOGLET NODE", and prints at most 16 sealed segments to ask
+# about: for each restarted server in turn, the 4 oldest and the 4 newest without a row. The oldest
+# show an empty disk, and the newest may have been written while a member was down. All members must
+# respond: restatectl waits for a silent one, and fails on an unknown one.
+choose_segments() {
+	awk 'FILENAME == ARGV[1] { generation[$1] = $2; next }
+		FILENAME != ARGV[3] { has_row[$1, $2] = 1; next }
+		{
+			split($1, id, "_")
+			age = chain_length[id[1]]++
+			if (age > 0) printf "%s", candidates # of the previous segment, which is therefore sealed
+			candidates = ""
+			for (i = 2; i <= NF; i++) if (!($i in generation)) next
+			for (i = 2; i <= NF; i++) {
+				if (generation[$i] > 1 && !(($1, $i) in has_row)) candidates = candidates age " " $1 " " $i "\n"
+			}
+		}' "$work/responsive" - "$work/segments" |
+		sort -n | awk '{ segment[$3, ++count[$3]] = $2 }
+			END {
+				for (server in count) for (i = 1; i <= 4 && i <= count[server]; i++) {
+					print 2 * i - 1, segment[server, i]
+					print 2 * i, segment[server, count[server] + 1 - i]
+				}
+			}' |
+		sort -n | awk '!seen[$2]++ && ++calls <= 16 { print $2 }'
+}
 
 # find_nodes ADDRESS,... selects the first node that responds, and writes the ids and addresses of
 # all nodes that it knows to $work/nodes.
 find_nodes() {
-	response=$(printf '%s\n' "$1" | tr , '\n' | {
+	query='SELECT plain_node_id, address FROM nodes'
+	# The slower queries go on in a job that waits for them. In a container, an orphan stays a zombie.
+	mkfifo "$work/responses"
+	printf '%s\n' "$1" | tr , '\n' | {
 		while read -r RESTATECTL_ADDRESS; do
 			if [ -z "$RESTATECTL_ADDRESS" ]; then continue; fi
-			rows=$(restatectl $short_timeouts sql --json 'SELECT plain_node_id, address FROM nodes' </dev/null) && printf '%s %s\n' "$RESTATECTL_ADDRESS" "$rows" &
+			rows=$(timeout "$timeout_seconds" restatectl $short_timeouts sql --json "$query" </dev/null) &&
+				printf '%s %s\n' "$RESTATECTL_ADDRESS" "$rows" &
 		done
-	} 2>/dev/null | head -n 1)
+		wait
+	} >"$work/responses" 2>/dev/null &
+	response=$(head -n 1 "$work/responses")
+	rm -f "$work/responses"
 	if [ -n "$response" ]; then RESTATECTL_ADDRESS=${response%% *}; fi
 	# Addresses are untrusted input. Drop any that is not a plain HTTP(S) URL.
 	printf '%s\n' "${response#* }" | tr '{' '\n' |
@@ -166,6 +250,7 @@ is_other_cluster() { grep -qsxF -e "$1" "$work/foreign"; }
 # every peer, and for a small metadata document. The last two reveal broken links: a node gets no
 # setting from a peer that it cannot reach, and times out if it cannot reach the metadata store.
 query_all_nodes() (
+	rm -f "$work/requests" "$work/stores" "$work"/capture/restatectl/seen-by-*.json # of an earlier round
 	queried=0
 	while read -r via_node address; do
 		if is_other_cluster "$address"; then continue; fi
@@ -331,6 +416,7 @@ record_sample() (
 # in flight, and all of them end after $read_seconds. The ingresses take turns, and each pair of
 # ingress and leader gets a share of the remaining time, so that a slow one does not use it all.
 record_ingress_reads() (
+	if ! $ingress_reads || ! command -v curl >/dev/null; then exit; fi
 	mkdir "$work/leaders" "$work/unreachable"
 	list_partitions 2>/dev/null | group_invocation_ids
 	list_ingresses 2>/dev/null >"$work/ingresses"

@@ -42,7 +42,7 @@ esac`
 
 // captureThroughForwardedPort runs the capture script against the script restatectl, which serves
 // the capture in the directory original. It returns the directory of the new capture.
-func captureThroughForwardedPort(t *testing.T, restatectl, original string) string {
+func captureThroughForwardedPort(t *testing.T, restatectl, original string, flags ...string) string {
 	t.Helper()
 	shell, err := exec.LookPath("sh")
 	if err != nil {
@@ -55,7 +55,7 @@ func captureThroughForwardedPort(t *testing.T, restatectl, original string) stri
 	if err := os.WriteFile(filepath.Join(dir, "sleep"), []byte("#!/bin/sh\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	_, script, _ := runCLI(t, nil, "capture", "--address", "http://forwarded:5122/")
+	_, script, _ := runCLI(t, nil, append([]string{"capture", "--address", "http://forwarded:5122/"}, flags...)...)
 	command := exec.Command(shell, "-s")
 	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
 	command.Dir, command.Stdin = dir, strings.NewReader(script)
