@@ -176,8 +176,27 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 			FMajority: checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = w.observedQuorums(log, i)
+		if log.IsOpen(i) && integrity.ClusterMismatch(w.snapshot) == nil {
+			described.Quorums.FindTail = w.tailOutlook(log.ID)
+		}
 	}
 	return described
+}
+
+// tailOutlook asks the model whether the end of the open segment of a log can be found.
+func (w *describer) tailOutlook(id cluster.LogID) TailOutlook {
+	scenarios := w.evidence.Scenarios()
+	byMembers := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).FindTail })
+	bySequencer := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).Reconfigure })
+	switch {
+	case byMembers == sim.Yes:
+		return TailFound
+	case bySequencer == sim.Yes:
+		return TailNeedsSequencer
+	case bySequencer == sim.No:
+		return TailNotFound
+	}
+	return TailUnknown
 }
 
 // observedQuorums evaluates the quorums of segment i of the log with the observed node liveness. An

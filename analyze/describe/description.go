@@ -173,13 +173,27 @@ type Quorum struct {
 	// property, such as "1 of 2 zones".
 	Shortfalls []string `json:"shortfalls"`
 	// WriteQuorum is true if records can be written. FMajority is "success", "success-with-risk",
-	// "best-effort" or "none"; with the first two, the loglet can be sealed and its tail found.
+	// "best-effort" or "none"; with the first two, the loglet can be sealed.
 	WriteQuorum bool              `json:"write_quorum"`
 	FMajority   cluster.FMajority `json:"f_majority"`
+	// FindTail is "yes", "needs-sequencer", "unknown" or "no" for an open segment, and otherwise empty.
+	// Unlike the fields above, it considers which nodes are down, if the capture shows that.
+	FindTail TailOutlook `json:"find_tail,omitempty"`
 	// Observed has the quorums given the captured node liveness, or nil if the capture does not
 	// determine them.
 	Observed *ObservedQuorums `json:"observed,omitempty"`
 }
+
+// A TailOutlook states whether Restate can find the end of an open segment.
+type TailOutlook string
+
+// The values of TailOutlook.
+const (
+	TailFound          TailOutlook = "yes"
+	TailNeedsSequencer TailOutlook = "needs-sequencer"
+	TailUnknown        TailOutlook = "unknown"
+	TailNotFound       TailOutlook = "no"
+)
 
 // ObservedQuorums lists the quorums that a nodeset had when it was captured, and the members that
 // accepted writes.

@@ -292,10 +292,17 @@ func memberClass(m *Member) string {
 
 // fMajorityDescriptions explain what each result of the f-majority check means for a loglet.
 var fMajorityDescriptions = map[cluster.FMajority]string{
-	cluster.Success:         "possible: the loglet can be sealed and its tail found",
+	cluster.Success:         "possible: the loglet can be sealed",
 	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
-	cluster.BestEffort:      "not possible, although every member that may have records can respond: the loglet cannot be sealed, and its tail cannot be found",
-	cluster.NoFMajority:     "not possible: the loglet cannot be sealed, and its tail cannot be found",
+	cluster.BestEffort:      "not possible, although every member that may have records can respond: the loglet cannot be sealed",
+	cluster.NoFMajority:     "not possible: the loglet cannot be sealed",
+}
+
+var tailDescriptions = map[TailOutlook]string{
+	TailFound:          "can be found",
+	TailNeedsSequencer: "is sure to be found only while the sequencer runs: the members are no write quorum",
+	TailUnknown:        "may not be found: without the sequencer, that can take a write quorum as well as an f-majority",
+	TailNotFound:       "cannot be found",
 }
 
 func addQuorums(p *page.Page, l *Loglet) {
@@ -323,4 +330,8 @@ func addQuorums(p *page.Page, l *Loglet) {
 	}
 	addField("write quorum", q.WriteQuorum, cmp.Or(wording.If(q.WriteQuorum, "possible"), "not possible: no record can be written"))
 	addField("f-majority", q.FMajority == cluster.Success, fMajorityDescriptions[q.FMajority])
+	if q.FindTail != "" {
+		p.AddParagraph("to open the next segment:")
+		addField("tail", q.FindTail == TailFound, tailDescriptions[q.FindTail])
+	}
 }
