@@ -37,6 +37,7 @@ var dataRisks = map[health.Kind]struct {
 	health.LocalLogsLeft:     {lossStated, "local log left behind: {partition}"},
 	health.LastCopiesMissing: {lossStated, "some records may have no copy left"},
 	health.RecordsLost:       {lossStated, "log records lost: {partition}"},
+	health.ReplicasParked:    {lossStated, "log records may be lost: {partition}"},
 	health.ReplicasAhead:     {lossStated, "replicas ahead of the log: {partition}"},
 }
 

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text/escape"
@@ -195,6 +196,7 @@ func dataSafetyRow(c *health.Status) page.StatusRow {
 	}
 	row := page.StatusRow{Name: "data", State: "no loss detected"}
 	assumed := slices.DeleteFunc(slices.Clone(c.Unresponsive), func(id cluster.NodeID) bool { return slices.Contains(c.LostDisks, id) })
+	assumed = lists.SortedUnion(assumed, c.NodesWith(health.FaultNoLogServerRole))
 	if n := len(assumed); n > 0 {
 		row.Detail = "provided the " + wording.Plural(n, "disk of ", "disks of ") + wording.JoinAnd(assumed) +
 			wording.Plural(n, " is intact", " are intact")

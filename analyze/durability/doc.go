@@ -31,7 +31,10 @@
 //     snapshot, so a captured repository takes precedence.
 //   - durable_log_lsn bounds only the snapshots that the same replica created. Healthy followers
 //     can be at 0, below the trim point.
-//   - A replica that is parked as ahead_of_log proves that its log has lost records.
+//   - A replica that is parked as ahead_of_log may have records that its log has lost. A node that
+//     returned as the sequencer of its old segment also parked its replica, and nothing was lost.
+//   - If all members report a sealed segment and too few reach its end, one of them lost records.
+//   - An open segment can be empty. Only a replica or a log server proves that it had a record.
 //   - A snapshot beyond the tail of its log proves that the cluster was restored from a backup,
 //     unless the snapshot may have been created after the tail was read.
 package durability

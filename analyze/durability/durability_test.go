@@ -231,3 +231,20 @@ func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
 		}
 	}
 }
+
+// Both members of the open segment are lost. It begins at LSN 51.
+func TestPartition_OpenSegmentLacksOnlyAppliedRecords(t *testing.T) {
+	for applied, wantMissing := range map[int]bool{50: false, 51: true} {
+		truth := &groundTruth{
+			nodes: 4, dataLoss: map[int]bool{3: true, 4: true}, replicas: map[int]store{1: {applied: applied}},
+			segments: []segment{
+				{base: 1, end: 51, sequencer: 1, stored: map[int]int{1: 50, 2: 50}},
+				{base: 51, end: applied + 1, sequencer: 1, stored: map[int]int{3: 0, 4: 0}},
+			},
+		}
+		p := newModel(truth.capture(t)).Partition(0)
+		if (p.Missing != nil) != wantMissing || p.Safety() != durability.AtRisk {
+			t.Errorf("after LSN %d: missing %v, verdict %d", applied, p.Missing, p.Safety())
+		}
+	}
+}

@@ -49,7 +49,7 @@ var inferences = []*Inference{
 	},
 	{
 		Name: "damaged-log-store", MeasuredOn: on181,
-		Source:    "A log server whose disk was emptied or restored lacked records that its own node had sequenced.",
+		Source:    "A log server whose disk was emptied or restored lacked records that it must have stored.",
 		appliesTo: func(p *Partition) bool { return p.hasLogletIn(p.model.LogStores.Damaged) },
 	},
 	{

@@ -46,7 +46,8 @@ func TestInferences(t *testing.T) {
 		{"trimmed-by-design", durability.Safe, func(truth *groundTruth) { *truth = *healthyGroundTruth(1, "", true) }, nil},
 		{"missing-records", durability.AtRisk, sealedSegments(map[int]int{1: 0, 2: 0}, 3), nil},
 		{"damaged-log-store", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 0}, 2), nil},
-		{"possibly-emptied-log-store", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 0}, 1), nil},
+		{"damaged-log-store", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 0}, 1), nil},
+		{"possibly-emptied-log-store", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 0, 3: 60}, 1), nil},
 		{"local-segment", durability.Safe, sealedSegments(map[int]int{1: 60, 2: 60}, 1), func(s *evidence.Capture) {
 			segment := &s.Logs.Get(0).Segments[1]
 			segment.Kind, segment.Placement = snapshots.Local, nil

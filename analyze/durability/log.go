@@ -105,7 +105,8 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 		records, ok := sealedRange(p.Log, i, trimPoint)
 		if p.Log.IsOpen(i) && len(servers) == 0 && trimPoint < cluster.MaxLSN {
 			first := max(segment.BaseLSN, trimPoint+1)
-			records, ok = Range{first, max(first, p.Tail)}, true
+			records = Range{first, p.Tail}
+			ok = first <= p.Tail // an open segment can be empty
 		}
 		if ok {
 			if end, known := p.model.endOfCopies(segment, servers, laterSegmentReported); known && end <= records.Last {
@@ -115,6 +116,16 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 		laterSegmentReported = laterSegmentReported || len(servers) > 0
 	}
 	return missing, found
+}
+
+// hasLostOpenSegment returns the value for Partition.OpenSegmentLost.
+func (p *Partition) hasLostOpenSegment() bool {
+	segment := p.Log.Tail()
+	if segment.Placement == nil || len(p.model.capture.Live.LogletWorkers(segment)) > 0 {
+		return false
+	}
+	_, allLost := p.model.endOfCopies(segment, nil, false)
+	return allLost
 }
 
 // endOfCopies returns the LSN after the last record of segment that any member of its nodeset has.

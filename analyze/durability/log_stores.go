@@ -1,9 +1,11 @@
 package durability
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -25,22 +27,43 @@ type LogStores struct {
 	// of this one, each with a row that shows it. Loglet ids are the same in all clusters, so such a
 	// server offers foreign records (Restate 1.7.12 and 1.8.1). It is in none of the other maps.
 	Foreign map[cluster.NodeID]*evidence.LogletWorker
+	// Short are the servers that lack the end of a sealed segment which too few members have, if no
+	// damaged server explains that. At least one of them lost records. The others may have been down.
+	Short map[cluster.NodeID][]cluster.LogletID
+	// Disputed are the segments whose members agree with each other on the sequencer, but not with
+	// the log metadata, in ascending order. The metadata may be wrong, so they make no server Foreign.
+	Disputed []Dispute
+}
+
+// A Dispute is a segment for which all members that know a sequencer name the same one, and the log
+// metadata another.
+type Dispute struct {
+	Log *snapshots.Log
+	// Index is the position of the segment in Log.Segments.
+	Index int
+	// Sequencer is the one that Members name.
+	Sequencer cluster.GenerationalNodeID
+	// Members are at least two nodes, in ascending order.
+	Members []cluster.NodeID
 }
 
 // isEmpty reports whether no log server is known to lack records.
 func (stores *LogStores) isEmpty() bool {
-	return len(stores.Damaged)+len(stores.PossiblyEmptied)+len(stores.Foreign) == 0
+	return len(stores.Damaged)+len(stores.PossiblyEmptied)+len(stores.Foreign)+len(stores.Short) == 0
 }
 
 // defectOf returns the defect of a log server for one loglet, or 0.
 func (stores *LogStores) defectOf(id cluster.NodeID, loglet cluster.LogletID) cluster.Defect {
 	_, damaged := slices.BinarySearch(stores.Damaged[id], loglet)
 	_, empty := slices.BinarySearch(stores.PossiblyEmptied[id], loglet)
+	_, short := slices.BinarySearch(stores.Short[id], loglet)
 	switch {
 	case stores.Foreign[id] != nil:
 		return cluster.ForeignDisk
 	case damaged:
 		return cluster.EmptiedDisk
+	case short:
+		return cluster.ShortTail
 	case empty:
 		return cluster.NoRecords
 	}
@@ -56,14 +79,19 @@ type storeHistory struct {
 	// empty are the sealed segments that had records, of which the server has none.
 	empty []cluster.LogletID
 	// truncated are the segments of which the server lacks records that its own node sequenced.
-	truncated      []cluster.LogletID
-	mayBeNeeded    bool // the other members may have too few copies of a segment in empty
+	truncated []cluster.LogletID
+	// mayBeNeeded is true if the other members may have too few copies of a segment in empty, and the
+	// server is known to lack the older segments of that log too.
+	mayBeNeeded    bool
 	sequencedEmpty bool // the node sequenced one of the segments in empty
 	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
 	restored       bool // the server still knows the start of a segment in truncated
 	// foreign is a row whose sequencer is not that of the segment, which never changes.
 	foreign *evidence.LogletWorker
 }
+
+// looksEmptied reports whether the server lacks several sealed segments, and has no older record.
+func (h *storeHistory) looksEmptied() bool { return !h.hasOldRecords && len(h.empty) > 1 }
 
 // inspectLogStores compares what each log server holds with what it must have held.
 //
@@ -80,6 +108,7 @@ func inspectLogStores(s *evidence.Capture) LogStores {
 		Restored:        make(map[cluster.NodeID]bool),
 		PossiblyEmptied: make(map[cluster.NodeID][]cluster.LogletID),
 		Foreign:         make(map[cluster.NodeID]*evidence.LogletWorker),
+		Short:           make(map[cluster.NodeID][]cluster.LogletID),
 	}
 	if s.Live == nil || len(s.Live.Loglets) == 0 {
 		return stores
@@ -94,44 +123,87 @@ func inspectLogStores(s *evidence.Capture) LogStores {
 		neverRestarted[row.Node.ID] = row.Node.Generation == 1 && hasAllRows
 	}
 	for log := range s.Logs.All() {
-		inspectLog(s, log, histories, neverRestarted)
+		stores.inspectLog(s, log, histories, neverRestarted)
 	}
 	for id, h := range histories {
-		looksEmptied := !h.hasOldRecords && len(h.empty) > 1
 		switch {
 		case h.foreign != nil:
 			stores.Foreign[id] = h.foreign
 		case h.restored:
 			stores.Damaged[id], stores.Restored[id] = sortedUnion(h.truncated), true
-		case len(h.truncated) > 0, looksEmptied && h.sequencedEmpty:
+		case len(h.truncated) > 0, h.looksEmptied() && h.sequencedEmpty:
 			stores.Damaged[id] = sortedUnion(h.truncated, h.empty)
-		case looksEmptied && h.mayBeNeeded:
+		case h.looksEmptied() && h.mayBeNeeded:
 			stores.PossiblyEmptied[id] = sortedUnion(h.empty)
 		}
 	}
+	stores.Disputed = slices.DeleteFunc(stores.Disputed, func(dispute Dispute) bool {
+		return lists.All(dispute.Members, func(id cluster.NodeID) bool { return stores.Foreign[id] != nil })
+	})
+	if len(stores.Foreign) == 0 { // otherwise, segments may have been sealed at foreign tails
+		stores.addShortfalls(findShortfalls(s), histories)
+	}
 	return stores
+}
+
+// findDispute returns the dispute about the sequencer of segment i of log, or nil if there is none.
+// rows are those of the segment.
+func findDispute(log *snapshots.Log, i int, rows []*evidence.LogletWorker) *Dispute {
+	segment := &log.Segments[i]
+	var sequencer cluster.GenerationalNodeID
+	var members []cluster.NodeID
+	for _, row := range rows {
+		if row.Sequencer.Generation == 0 || !slices.Contains(segment.Placement.Nodeset, row.Node.ID) {
+			continue
+		}
+		sequencer = cmp.Or(sequencer, row.Sequencer)
+		if row.Sequencer != sequencer || !namesOtherSequencer(row, segment) {
+			return nil
+		}
+		members = append(members, row.Node.ID)
+	}
+	if len(members) < 2 {
+		return nil
+	}
+	return &Dispute{Log: log, Index: i, Sequencer: sequencer, Members: members}
+}
+
+// namesOtherSequencer reports whether row and segment both name a sequencer, and not the same.
+func namesOtherSequencer(row *evidence.LogletWorker, segment *snapshots.Segment) bool {
+	return row.Sequencer.Generation > 0 && segment.Sequencer.Generation > 0 && row.Sequencer != segment.Sequencer
 }
 
 // inspectLog adds the evidence in the rows of one log to the histories of the log servers that
 // reported any row. A server has a row for each loglet that it has been asked about since its start,
 // so only for the servers in neverRestarted does a missing row mean that they have no records.
-func inspectLog(
+func (stores *LogStores) inspectLog(
 	s *evidence.Capture, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
 ) {
 	trimPoint := TrimPoint(log)
 	lacksOlder := make(map[cluster.NodeID]bool)
+	mayHaveOlder := make(map[cluster.NodeID]bool)           // restarted, and no row for an earlier segment
 	sequencers := make(map[cluster.GenerationalNodeID]bool) // of the segments so far
 	for i := range log.Segments {
 		segment := &log.Segments[i]
 		records, isNeeded := sealedRange(log, i, trimPoint)
 		rows := s.Live.LogletWorkers(segment)
+		if dispute := findDispute(log, i, rows); dispute != nil {
+			stores.Disputed = append(stores.Disputed, *dispute)
+			continue
+		}
 		// a sealed row shows that the tables were not read before the segment was written
 		if isNeeded && slices.ContainsFunc(rows, func(row *evidence.LogletWorker) bool { return row.Sealed }) {
 			for _, id := range segment.Placement.Nodeset {
 				// an absent row alone never proves a loss, so leave out the sequencer
-				if neverRestarted[id] && id != segment.Sequencer.ID &&
-					!slices.ContainsFunc(rows, func(row *evidence.LogletWorker) bool { return row.Node.ID == id }) {
+				if neverRestarted[id] && id != segment.Sequencer.ID && rowOf(rows, id) == nil {
 					rows = append(rows, &evidence.LogletWorker{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}, LocalTail: 1})
+				}
+			}
+		}
+		if isNeeded && segment.Placement != nil {
+			for _, id := range segment.Placement.Nodeset {
+				if !neverRestarted[id] && rowOf(rows, id) == nil {
+					mayHaveOlder[id] = true
 				}
 			}
 		}
@@ -140,7 +212,7 @@ func inspectLog(
 		for _, row := range rows {
 			id := row.Node.ID
 			h, isMember := histories[id], slices.Contains(segment.Placement.Nodeset, id)
-			if h.foreign == nil && row.Sequencer.Generation > 0 && segment.Sequencer.Generation > 0 && row.Sequencer != segment.Sequencer {
+			if h.foreign == nil && namesOtherSequencer(row, segment) {
 				h.foreign = row
 			}
 			if (isNeeded || log.IsOpen(i)) && isMember && lacksOwnRecords(row, segment, records) {
@@ -154,7 +226,8 @@ func inspectLog(
 				h.hasOldRecords = h.hasOldRecords || !lacksOlder[id]
 			case isNeeded && isMember && segment.Placement.Replication.Copies() > 1:
 				h.empty, lacksOlder[id] = append(h.empty, segment.Loglet), true
-				h.mayBeNeeded = h.mayBeNeeded || !isReplicated()
+				isSuspect := !mayHaveOlder[id] && !isReplicated()
+				h.mayBeNeeded = h.mayBeNeeded || isSuspect
 				h.sequencedEmpty = h.sequencedEmpty || segment.Sequencer.ID == id
 			}
 		}
@@ -194,6 +267,16 @@ func lacksOwnRecords(row *evidence.LogletWorker, segment *snapshots.Segment, sea
 	return end > uint64(row.LocalTail)+maxSequencerLag
 }
 
-func sortedUnion(lists ...[]cluster.LogletID) []cluster.LogletID {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+// rowOf returns the row of a node among rows, or nil.
+func rowOf(rows []*evidence.LogletWorker, id cluster.NodeID) *evidence.LogletWorker {
+	for _, row := range rows {
+		if row.Node.ID == id {
+			return row
+		}
+	}
+	return nil
+}
+
+func sortedUnion(loglets ...[]cluster.LogletID) []cluster.LogletID {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(loglets...))))
 }

@@ -19,6 +19,9 @@ type Partition struct {
 	// Missing spans the records above the trim point that no member of their nodeset has, from the
 	// first to the last. It is nil if the capture proves no such loss.
 	Missing *Hole
+	// OpenSegmentLost is true if all members of the open segment lost their copies. The segment may
+	// have had records beyond Tail, or none at all.
+	OpenSegmentLost bool
 	// SnapshotLSN is a lower bound for the LSN of the newest snapshot, or 0 if none is known.
 	SnapshotLSN cluster.LSN
 	// Tail is the highest LSN that a log server or a replica reported, or that the chain implies.
@@ -27,8 +30,8 @@ type Partition struct {
 	// restored from an older backup. Restate then discards new snapshots. Once the log has passed
 	// the snapshot, a new replica imports it and silently mixes both histories.
 	SnapshotAheadOfLog bool
-	// AheadOfLog are the nodes whose replicas are parked because they applied records that the log
-	// no longer has, in ascending order.
+	// AheadOfLog are the nodes whose replicas are parked because they applied records beyond the
+	// tail that they found, in ascending order. The log may have lost these records.
 	AheadOfLog []cluster.NodeID
 	// TrimmedByDesign is true if the mode is ReplicaSetOnly, the trimmed records are the only hole,
 	// and no present or pending replica lacks them on disk. The partition then survives crashes
@@ -94,6 +97,7 @@ func (m *Model) newPartition(
 		return p
 	}
 	p.Tail, p.LeftLocalLog = p.findTail(), p.hasLeftLocalLog()
+	p.OpenSegmentLost = p.hasLostOpenSegment()
 	p.readSnapshot()
 	trimPoint := TrimPoint(log)
 	if trimPoint > 0 {
@@ -213,8 +217,10 @@ func (p *Partition) CanRebuild() Tristate {
 	switch hole := p.LastHole(); {
 	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0:
 		return No
-	case hole != nil:
+	case hole != nil && hole.Covered != Yes:
 		return hole.Covered
+	case p.OpenSegmentLost:
+		return Unknown
 	}
 	return Yes
 }
@@ -226,6 +232,8 @@ func (p *Partition) Safety() Safety {
 	case hole != nil && hole.lost:
 		return Lost
 	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.Missing != nil && p.Missing.Covered != Yes, p.LeftLocalLog == Yes:
+		return AtRisk
+	case p.OpenSegmentLost:
 		return AtRisk
 	case hole == nil, hole.Covered == Yes, p.TrimmedByDesign && len(hole.Holders) > 0:
 		if p.LeftLocalLog == Unknown {

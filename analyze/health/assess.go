@@ -43,7 +43,7 @@ func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Stat
 		st.addStoreDefects()
 	case e.Capture.Nodes == nil:
 		st.addReasonWithoutNodes(e.Capture)
-		st.assessPartitionData()
+		st.Data = st.dataEvidence.conclude(st.assessPartitionData())
 		st.addDataRisks()
 		st.LostEvidence = st.findLostEvidence()
 	case integrity.ClusterMismatch(e.Capture) != nil:
@@ -125,6 +125,7 @@ func (a *assessor) assess() {
 	if a.hasOnlyDataDirs() {
 		st.add(Condition{Kind: OnlyDataDirs})
 	}
+	st.addDisputes()
 	st.addMissingCopies(a.copies)
 	st.addDataRisks()
 	st.FaultTolerance = a.faultTolerance()

@@ -308,7 +308,9 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	}
 	isolation := a.causeOfIsolation(node)
 	addIf(isolation != "", isolation)
-	addIf(a.snapshot.Live.RejectsWrites(node.ID), FaultWritesRejected)
+	if a.snapshot.Live.RejectsWrites(node.ID) {
+		faults = append(faults, a.causeOfRejectedWrites(node.ID))
+	}
 	addIf(node.LacksLogServerRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID], FaultNoLogServerRole)
 	addIf(node.IsMetadataMember() && a.snapshot.Observations.IsStandby(node.ID) && !node.CrashLooping, FaultMetadataStandby)
 	addIf(node.MetadataStoreUnreachable && isolation == "", FaultStoreUnreachable)
@@ -330,12 +332,24 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	return faults
 }
 
+// causeOfRejectedWrites returns the fault of a log server that reports that it accepts no writes.
+func (a *assessor) causeOfRejectedWrites(id cluster.NodeID) Kind {
+	for _, setting := range a.snapshot.Live.SettingsOf(evidence.SettingLogServerReadOnly) {
+		if setting.Node == id && setting.Value == "true" {
+			return FaultReadOnlyOption
+		}
+	}
+	return FaultWritesRejected
+}
+
 // causeOfIsolation returns the most specific reason why peers cannot work with a node, or "" if
 // they can.
 func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 	switch components := a.status.Components; {
 	case node.CrashLooping:
 		return FaultCrashLoop
+	case a.evidence.IsVoter(node.ID) && a.snapshot.Observations.IsUnprovisioned(node.ID):
+		return FaultUnprovisioned
 	case node.GenerationReused:
 		return FaultGenerationReused
 	case node.ClockOffsetSeen:

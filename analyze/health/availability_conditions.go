@@ -188,6 +188,9 @@ func (a *assessor) addNodeFaults() {
 	st.addIfAny(Condition{Kind: SequencersIsolated, Nodes: a.isolatedSequencers()})
 	st.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
 	st.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
+	st.addIfAny(Condition{Kind: NodesRestarted, Nodes: a.nodesWhere(func(n *sim.Node) bool {
+		return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID)
+	})})
 	nodes, partitions = a.catchingUpReplicas()
 	st.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
 	voters := sortedUnique(a.snapshot.Observations.MetadataMembers())

@@ -115,12 +115,18 @@ const (
 	// IngressHangs means that reads through Nodes timed out, and no fault of a node explains that.
 	IngressHangs  Kind = "ingress-hangs"
 	NodesStarting Kind = "nodes-starting"
+	// NodesRestarted means that the generations of Nodes rose during the capture, which therefore
+	// does not show their present state.
+	NodesRestarted Kind = "nodes-restarted"
 	// ReplicasCatchingUp means that Partitions have no active spare replica, because their replicas
 	// on Nodes are starting or replaying the log.
 	ReplicasCatchingUp Kind = "replicas-catching-up"
 	// ForeignDisks means that Nodes run on the data of another cluster, or of another history of this
 	// one.
 	ForeignDisks Kind = "foreign-disks"
+	// SequencerDisputed means that Nodes agree with each other on the sequencers of segments of Logs,
+	// but not with the log metadata.
+	SequencerDisputed Kind = "sequencer-disputed"
 	// RemovedVoters means that removed nodes still count toward the metadata quorum.
 	RemovedVoters Kind = "removed-voters"
 	// SequencersIsolated means that Nodes cannot write to log servers that have been healthy.
@@ -134,6 +140,9 @@ const (
 	// UnderReplicated means that the copies of some records on Nodes are missing.
 	UnderReplicated Kind = "under-replicated"
 	RecordsLost     Kind = "records-lost"
+	// ReplicasParked means that Partitions have a replica that is parked as ahead_of_log, and are not
+	// known to be unavailable. Their logs may have lost records.
+	ReplicasParked Kind = "replicas-parked"
 	// LastCopiesMissing means that some records may have had all their copies on Nodes, which lost them.
 	LastCopiesMissing Kind = "last-copies-missing"
 	// LocalLogsLeft means that Partitions moved away from the node that stores their logs.
@@ -275,7 +284,7 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("The configured log replication needs {total} log servers, but the cluster has only {count}.")},
 	{kind: MetadataUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true, sentence: sayMetadataUnavailable},
 
-	{kind: NothingCaptured, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayCaptureFailure},
+	{kind: NothingCaptured, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNothingCaptured},
 	{kind: NotAssessed, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
 	{kind: ConfigurationOnly, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
 	{kind: DataDirsMissing, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
@@ -284,6 +293,8 @@ var kindTable = slices.Concat([]kindTraits{
 
 	{kind: ForeignDisks, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {runs|run} on the data of another cluster, or of another history of this one.")},
+	{kind: SequencerDisputed, topic: lint.TopicFault, service: Degraded, isFault: true,
+		sentence: say("{nodes} agree with each other on a sequencer of {log names}, but not with the log metadata.")},
 	{kind: TooFewLogServers, topic: lint.TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
 	{kind: LogsSealed, topic: lint.TopicFault, service: Degraded, isFault: true, yields: true,
 		sentence: sayLogsSealed},
@@ -301,6 +312,8 @@ var kindTable = slices.Concat([]kindTraits{
 }, impairmentKinds(), []kindTraits{
 	{kind: IngressHangs, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayIngressHangs},
 	{kind: NodesStarting, topic: lint.TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
+	{kind: NodesRestarted, topic: lint.TopicFault, isTransient: true,
+		sentence: say("{nodes} restarted during the capture.")},
 	{kind: ReplicasCatchingUp, topic: lint.TopicFault, isTransient: true,
 		sentence: say("Replicas on {nodes} are still catching up, which leaves {partition} without a spare.")},
 	{kind: RemovedVoters, topic: lint.TopicFault, isFault: true,
@@ -312,6 +325,8 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: LastCopiesMissing, topic: lint.TopicData, sentence: say("Some records may have no copy left without {nodes}.")},
 	{kind: RecordsLost, topic: lint.TopicData, isFault: true,
 		sentence: sayRecordsLost},
+	{kind: ReplicasParked, topic: lint.TopicData, isFault: true,
+		sentence: say("{Partition} {has|have} a replica that is ahead of its log, so records may be lost.")},
 	{kind: LocalLogsLeft, topic: lint.TopicData, isFault: true,
 		sentence: say("{Partition} moved away from {its local log|their local logs}, so {its|their} earlier state is out of reach.")},
 	{kind: ReplicasAhead, topic: lint.TopicData,

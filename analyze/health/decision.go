@@ -100,6 +100,8 @@ func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
 	case service == ServiceUnknown, loss.LeavesUnknown(), st.PartitionsUnobserved, len(st.HangingIngresses()) > 0,
 		st.evidence.Capture.MetadataStore.IsAssumed, len(st.evidence.Capture.UnknownValues) > 0:
 		return decision(Undecided, UnknownAvailability, slices.Concat(on(lint.TopicUnknown), of(IngressHangs, ExternalStoreAssumed)))
+	case st.Has(SequencerDisputed): // a failover would seal the segment by metadata that may be wrong
+		return decision(Undecided, UnknownAvailability, of(SequencerDisputed))
 	case lacksEvidence, objections.IsUnchecked:
 		return decision(Undecided, MissingEvidence, of(ClaimsUnknown))
 	}

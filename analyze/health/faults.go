@@ -32,6 +32,12 @@ const (
 	// FaultWritesRejected means that the node's log server rejects writes because its disk was full
 	// or failed. It does so until it is restarted.
 	FaultWritesRejected Kind = "writes-rejected"
+	// FaultReadOnlyOption means that the node's log server rejects writes because it runs with the
+	// option log-server.read-only.
+	FaultReadOnlyOption Kind = "read-only-option"
+	// FaultUnprovisioned means that the node is a voter, but its metadata server has no data and waits
+	// to be provisioned.
+	FaultUnprovisioned Kind = "unprovisioned"
 	// FaultNoLogServerRole means that the node is in the nodeset of an open segment, but runs
 	// without the log-server role.
 	FaultNoLogServerRole Kind = "no-log-server-role"
@@ -62,12 +68,14 @@ type faultText struct {
 // faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
 	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
+	{FaultUnprovisioned, "{runs|run} without {its|their} data, and {waits|wait} to be provisioned", "empty disk"},
 	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using a stale generation", "reused node id"},
 	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
 	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead", "considered dead"},
 	{FaultPartitioned, "{is|are} running, but affected by a network partition", "network partition"},
 	{FaultUnreachable, "{is|are} running, but unreachable from other nodes", "unreachable"},
 	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed", "disk full"},
+	{FaultReadOnlyOption, "{rejects|reject} log writes because of the option log-server.read-only", "read-only option"},
 	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but nodesets still reference {it|them}", "no log server"},
 	{FaultMetadataStandby, "{is|are} on standby and {does|do} not vote in the metadata store", "metadata standby"},
 	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},

@@ -14,8 +14,12 @@ type logCopies struct {
 	// logs are the stored logs, or the nodes' cached copy of a log that cannot be decoded.
 	logs []*snapshots.Log
 	// lost is for the members that lost copies.
-	lost           absentMembers
-	hasUndecodable bool
+	lost absentMembers
+	// unproven are the members that are neither known to hold their copies, nor to have lost them.
+	unproven nodeSet
+	// allServersHoldCopies is true if no registered node can be unproven, whatever its segments.
+	allServersHoldCopies bool
+	hasUndecodable       bool
 	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all copies.
 	mayHaveNoCopy bool
 	// members is a buffer for addLog.
@@ -47,7 +51,11 @@ func (m *absentMembers) condition(kind Kind) Condition {
 }
 
 func findLogCopies(e *sim.ClusterEvidence) *logCopies {
-	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}}
+	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unproven: nodeSet{}}
+	c.allServersHoldCopies = !slices.ContainsFunc(e.NodeStates, func(node sim.Node) bool {
+		member := e.EffectiveNodes.Member(node.ID)
+		return !member.IsLost() && !holdsCopies(member)
+	})
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
@@ -76,16 +84,28 @@ func (c *logCopies) addLog(e *sim.ClusterEvidence, log *snapshots.Log) {
 		if segment.Placement == nil || end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
 		}
-		if model.MayLackCopies(&segment) && e.Capture.Nodes != nil {
+		needsInspection := model.MayLackCopies(&segment) || !c.allServersHoldCopies
+		if needsInspection && e.Capture.Nodes != nil {
 			c.members = model.MembersInto(c.members, &segment)
 			c.mayHaveNoCopy = c.mayHaveNoCopy || end-1 > archived && durability.MayHaveNoCopy(&segment, c.members)
 			for _, member := range c.members {
 				if member.IsLost() {
 					c.lost.add(member.Node, log, i)
+				} else if !holdsCopies(member) {
+					c.unproven[member.Node] = true
 				}
 			}
 		}
 	}
+}
+
+// holdsCopies reports whether member is a log server in a known state, without a sign of a loss.
+func holdsCopies(member cluster.Member) bool {
+	if member.Defect == cluster.LacksRole {
+		member.Defect = 0 // its disk is assumed to be intact, like that of a node that is down
+	}
+	holding, _ := member.Holding()
+	return holding == cluster.HoldsCopies && member.State.Known()
 }
 
 // A LogPlacement is a placement that one or more segments of a log have.

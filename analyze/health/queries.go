@@ -83,6 +83,7 @@ func (st *Status) HasOutageIn(scenarios sim.Scenarios) bool {
 // restart. An unreachable node may need one to correct its address, unless only one link is broken.
 func (st *Status) NodesToKeepRunning() []cluster.NodeID {
 	restarted := slices.Concat(st.NodesWith(FaultCrashLoop, FaultWritesRejected, FaultGenerationReused, FaultNoLogServerRole),
+		st.NodesWith(FaultReadOnlyOption, FaultUnprovisioned),
 		filter(st.NodesWith(FaultUnreachable), func(id cluster.NodeID) bool { return len(st.UnreachablePeers(id)) != 1 }))
 	return slices.DeleteFunc(st.CriticalNodes(), func(id cluster.NodeID) bool { return slices.Contains(restarted, id) })
 }

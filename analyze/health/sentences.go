@@ -43,6 +43,8 @@ var sayCaptureFailure = sayByCause(map[Cause]message.Template{
 	Cause(evidence.NoControlPlane):    "Neither the metadata store nor any node with the admin role responds.",
 	Cause(evidence.ConnectionRefused): "No server responds at {}.",
 	Cause(evidence.TimedOut):          "The server at {} accepts connections, but does not respond.",
+	Cause(evidence.Unreachable):       "No connection to {} could be established.",
+	Cause(evidence.CaptureTimedOut):   "No response came from {} in time.",
 	Cause(evidence.Unprovisioned):     "The server at {} is running, but does not belong to a cluster yet.",
 	Cause(evidence.Joining):           "The server at {} is waiting to join its cluster: too few metadata servers respond.",
 	Cause(evidence.NotReady):          "The server at {} is running, but has not found its cluster.",
@@ -52,6 +54,13 @@ var sayCaptureFailure = sayByCause(map[Cause]message.Template{
 	Cause(evidence.ConnectionClosed):  "Nothing was captured: the connection to {} was closed without a response.",
 	Cause(evidence.UnknownReason):     "restatectl got no response from {}: its error message is in capture.json.",
 })
+
+func sayNothingCaptured(st *Status, c *Condition) message.Message {
+	if evidence.FailureReason(c.Cause).IsTimeout() {
+		return sayCaptureFailure(st, c).Append(message.New("Other nodes may be working."))
+	}
+	return sayCaptureFailure(st, c)
+}
 
 // sayMembersWithoutQuorum says which members wait for which others, and at which addresses.
 func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {

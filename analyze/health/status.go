@@ -88,6 +88,7 @@ type Status struct {
 	Components [][]cluster.NodeID
 
 	evidence           *sim.ClusterEvidence
+	dataEvidence       dataEvidence
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	simulator          *sim.Simulator        // nil unless assessed
@@ -151,7 +152,10 @@ func (st *Status) Evidence() *sim.ClusterEvidence { return st.evidence }
 // IsDataIntact reports whether nothing indicates that records are lost or at risk. Unknown snapshot
 // coverage counts as intact, because few captures include the snapshot repository.
 func (st *Status) IsDataIntact() bool {
-	return st.Data == Safe || st.Data == DataUnknown && len(st.SnapshotCoverage.Unknown) > 0 && !st.LacksEvidence(ClaimDataSafe)
+	if st.Data == DataUnknown && len(st.SnapshotCoverage.Unknown) > 0 {
+		return st.dataEvidence.conclude(durability.Safe) == Safe
+	}
+	return st.Data == Safe
 }
 
 // IsUnresponsive reports whether a registered node is down, unreachable, or assumed to be down.
@@ -242,6 +246,7 @@ type Data string
 
 // The values of Data, from best to worst.
 const (
+	// no missing copy was found in the segments that the logs list now
 	Safe        Data = "safe"
 	DataUnknown Data = "unknown"
 	// records are under-replicated, or in neither a log nor a snapshot
@@ -249,8 +254,6 @@ const (
 	// some records are in no log, no snapshot, and no present or former replica
 	Lost Data = "lost"
 )
-
-var dataBySeverity = []Data{Safe, DataUnknown, AtRisk, Lost}
 
 // Basis is the source of the information about which nodes are up.
 type Basis string

@@ -61,6 +61,8 @@ var captureFailureKinds = map[evidence.FailureReason]Kind{
 	evidence.NoControlPlane:    NoResponse,
 	evidence.ConnectionRefused: NoResponse,
 	evidence.TimedOut:          NoResponse,
+	evidence.Unreachable:       NoResponse,
+	evidence.CaptureTimedOut:   NoResponse,
 	evidence.Unprovisioned:     NoResponse,
 	evidence.Joining:           NoResponse,
 	evidence.NotReady:          NoResponse,
@@ -80,6 +82,11 @@ func (st *Status) addCaptureFailure(s *evidence.Capture, reason evidence.Failure
 	c := Condition{Kind: captureFailureKinds[reason], Cause: Cause(reason), Name: "this address"}
 	if m := s.Record; m != nil && len(m.Addresses) > 0 {
 		c.Name = wording.JoinOr(m.Addresses)
+	}
+	// One address may be a name for all nodes, and lead to the only one that hangs.
+	askedSeveral := s.Record != nil && len(s.Record.Addresses) > 1
+	if reason.IsTimeout() && !askedSeveral {
+		c.Kind = NothingCaptured
 	}
 	st.add(c)
 	if reason != evidence.NoControlPlane {

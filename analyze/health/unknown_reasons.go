@@ -72,17 +72,31 @@ func (a *assessor) explainUnknownPredictions() {
 	}
 }
 
-// ruleCorruptFiles is the only reason for unknown data safety that the assessment adds to those of
-// package durability.
+// ruleCorruptFiles and the next two rules are the reasons for unknown data safety that the assessment
+// adds to those of package durability.
 var ruleCorruptFiles = &sim.ModelRule{
 	Name: "corrupt-files", MeasuredOn: []string{"1.8.1"},
 	Source: "A node with a damaged RocksDB database exited at every start, so its copies of records could not be read.",
 	Doubt:  "The data on {nodes} is damaged, and the capture does not show whether other nodes have all of it.",
 }
 
+var ruleUnprovenMember = &sim.ModelRule{
+	Name:   "unproven-member",
+	Source: "A member that is provisioning may start on an empty disk, and an unknown state may mean anything.",
+	Doubt:  "Nodesets reference {nodes}, whose storage {state does|states do} not show that the data exists.",
+}
+
+var ruleUnprovenVoter = &sim.ModelRule{
+	Name: "unproven-voter", MeasuredOn: []string{"1.7.12", "1.8.1"},
+	Source: "Two of three voters ran on empty disks. They responded, and waited to be provisioned.",
+	Doubt: "{nodes} {responds|respond}, but not as {a member|members} of the metadata store. " +
+		"{Its disk|Their disks} may be empty.",
+}
+
 // explainUnknownData adds the reasons why the safety of the data is unknown to
-// Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files.
-func (a *assessor) explainUnknownData(corrupt []cluster.NodeID) {
+// Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files, and voters those
+// that have not shown their disks.
+func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) {
 	add := func(name, doubt string, measuredOn []string, nodes []cluster.NodeID) {
 		st := a.status
 		if !slices.ContainsFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == name }) {
@@ -90,10 +104,17 @@ func (a *assessor) explainUnknownData(corrupt []cluster.NodeID) {
 			st.UnknownReasons = append(st.UnknownReasons, UnknownReason{Rule: name, Reason: sentence, MeasuredOn: measuredOn, Data: true})
 		}
 	}
-	if len(corrupt) > 0 {
-		add(ruleCorruptFiles.Name, ruleCorruptFiles.Doubt, ruleCorruptFiles.MeasuredOn, corrupt)
+	addRule := func(rule *sim.ModelRule, nodes []cluster.NodeID) {
+		if len(nodes) > 0 {
+			add(rule.Name, rule.Doubt, rule.MeasuredOn, nodes)
+		}
 	}
 	possiblyEmptied := sortedIDs(a.evidence.Durability.LogStores.PossiblyEmptied)
+	addRule(ruleCorruptFiles, corrupt)
+	addRule(ruleUnprovenVoter, voters)
+	addRule(ruleUnprovenMember, filter(sortedIDs(a.copies.unproven), func(id cluster.NodeID) bool {
+		return !slices.Contains(possiblyEmptied, id)
+	}))
 	for _, partition := range a.evidence.Durability.Partitions() {
 		for _, inference := range partition.Doubts() {
 			add(inference.Name, inference.Doubt, inference.MeasuredOn, possiblyEmptied)

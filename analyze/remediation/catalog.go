@@ -366,6 +366,28 @@ var catalog = []definition{
 		requires: requires(livenessIsKnown), effect: leavesOutcomeOpen, takesDown: stopsNodesTogether,
 		isExclusive: true,
 	},
+	// CompareLogMetadata applies when Args.Nodes agree with each other against the log metadata. Any
+	// other step would rest on a document that may be wrong.
+	{
+		kind: actions.CompareLogMetadata, phase: phaseFixConfiguration, isPassive: true,
+		do: "Export the log metadata again, and compare it with this capture. If the sequencer is the same, find out " +
+			"whether the metadata was edited or restored, and ask Restate's developers: no tested repair is known.",
+		command: "restatectl metadata get --key bifrost_config",
+		warning: "Keep {nodes} running: stopping them can cause an outage. Trim no log until the cause is known.",
+
+		isExclusive: true,
+	},
+	// AttachOwnDisks applies to the voters Args.Nodes, which run on empty data directories.
+	{
+		kind: actions.AttachOwnDisks, phase: phaseFixConfiguration,
+		do: "Stop {nodes}, attach {its|their} old {disk|disks}, and start {it|them} again. " +
+			"If the disks of most metadata servers are lost, no repair is known.",
+		warning: "Do not run `restatectl provision`, even if a server asks for it: it would create a new, empty " +
+			"cluster. Keep all disks and snapshots, and keep the other nodes running.",
+		verification: "`restatectl metadata-server list-servers` shows {nodes} as Member.",
+
+		effect: restoresNodes,
+	},
 	// KeepOneCluster applies when servers that were meant to form one cluster may have provisioned
 	// several.
 	{

@@ -73,7 +73,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
 	exempt := []actions.Kind{actions.ConfigurePeerAddresses, actions.JoinCluster,
 		actions.KeepOneCluster, actions.StopUnjoinedServer,
-		actions.AddMetadataAddresses, actions.StartRemovedNode}
+		actions.AddMetadataAddresses, actions.AttachOwnDisks, actions.StartRemovedNode}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
 	for _, a := range catalog {
 		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && !a.isFixed && want != (a.takesDown != 0) {

@@ -19,6 +19,8 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 	evidence.NoControlPlane:    {actions.StartAllServers, actions.CaptureAtOtherAddress},
 	evidence.ConnectionRefused: {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
 	evidence.TimedOut:          {actions.KillHungServer, actions.CaptureAtOtherAddress},
+	evidence.Unreachable:       {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
+	evidence.CaptureTimedOut:   {actions.StartAllServers, actions.CaptureAtOtherAddress},
 	evidence.Unprovisioned:     {actions.ConfigurePeerAddresses, actions.ProvisionCluster},
 	evidence.Joining:           {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.CopyDataDirs},
 	evidence.NotReady:          {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.ProvisionCluster},

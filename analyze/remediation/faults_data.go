@@ -65,6 +65,16 @@ func ProtectDataActions(e *sim.ClusterEvidence, ids ...cluster.PartitionID) acti
 	return list
 }
 
+// saveRunningReplicas returns the action for partitions whose open segments lost all members. While
+// such a log takes no writes, its leader can still create a snapshot (Restate 1.7.12 and 1.8.1).
+func (p *triage) saveRunningReplicas(*health.Condition) actions.List {
+	ids := p.evidence.Durability.PartitionsWhere(func(partition *durability.Partition) bool {
+		isUnsaved := partition.OpenSegmentLost && partition.SnapshotLSN < partition.Tail
+		return isUnsaved && p.evidence.LeaderStatus(partition.ID) != nil
+	})
+	return actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(ids...))
+}
+
 // preserveLocalLogs returns the actions for partitions that moved away from their local logs.
 func (p *triage) preserveLocalLogs(c *health.Condition) actions.List {
 	nodes := p.evidence.Durability.Partition(c.Partitions[0]).DisksToKeep()

@@ -44,6 +44,7 @@ var remedies = map[health.Kind][]remedy{
 	health.NodesLostData:     {(*triage).replaceLostDisks},
 	health.NodesStarting:     {(*triage).awaitStartup},
 	health.ForeignDisks:      {onNodes(actions.StopForeignNodes)},
+	health.SequencerDisputed: {onNodes(actions.CompareLogMetadata)},
 	health.SchedulerDisabled: {onNodes(actions.EnableScheduler)},
 	health.IngressHangs:      {onNodes(actions.ConnectIngresses), (*triage).redirectRequests},
 
@@ -54,6 +55,8 @@ var remedies = map[health.Kind][]remedy{
 	health.FaultPartitioned:           impairment((*triage).restoreNetwork),
 	health.FaultUnreachable:           impairment((*triage).repairUnreachableNodes),
 	health.FaultWritesRejected:        impairment(onNodes(actions.FreeDiskSpace)),
+	health.FaultReadOnlyOption:        impairment((*triage).dropReadOnlyOption),
+	health.FaultUnprovisioned:         {onNodes(actions.AttachOwnDisks)},
 	health.FaultNoLogServerRole:       impairment(onNodes(actions.AddLogServerRole)),
 	health.FaultMetadataStandby:       impairment((*triage).rejoinMetadataStore),
 	health.FaultStoreUnreachable:      impairment(onNodes(actions.ConnectMetadataStore)),
@@ -71,14 +74,16 @@ var remedies = map[health.Kind][]remedy{
 	health.PartitionsUnavailable: {(*triage).repairPartitions},
 	health.ReplicasUnready:       {(*triage).repairUnreadyReplicas, (*triage).snapshotIfUnknown},
 
-	health.UnderReplicated: {(*triage).retireSegments},
-	health.PossiblyWiped:   {(*triage).checkPossiblyWipedNodes},
-	health.LocalLogsLeft:   {(*triage).preserveLocalLogs},
-	health.RecordsLost:     {(*triage).protectPartitions},
-	health.ReplicasAhead:   {(*triage).protectPartitions},
-	health.SnapshotsAhead:  {(*triage).protectPartitions},
-	health.CannotRebuild:   {(*triage).protectPartitions, (*triage).admitUnusableReplicas},
-	health.CriticalNodes:   {(*triage).restoreRedundancy},
+	health.UnderReplicated:   {(*triage).retireSegments},
+	health.PossiblyWiped:     {(*triage).checkPossiblyWipedNodes},
+	health.LocalLogsLeft:     {(*triage).preserveLocalLogs},
+	health.RecordsLost:       {(*triage).protectPartitions},
+	health.ReplicasParked:    {(*triage).protectPartitions},
+	health.LastCopiesMissing: {(*triage).saveRunningReplicas},
+	health.ReplicasAhead:     {(*triage).protectPartitions},
+	health.SnapshotsAhead:    {(*triage).protectPartitions},
+	health.CannotRebuild:     {(*triage).protectPartitions, (*triage).admitUnusableReplicas},
+	health.CriticalNodes:     {(*triage).restoreRedundancy},
 }
 
 // onNodes returns the remedy that applies one kind of action to the nodes of the condition.
@@ -234,6 +239,14 @@ func (p *triage) awaitStartup(c *health.Condition) actions.List {
 		return p.restoreMetadataStore(c)
 	}
 	return actions.AwaitStartup.UnlessEmpty(message.Nodes(c.Nodes...))
+}
+
+// dropReadOnlyOption returns the action for log servers that are configured to reject writes.
+func (*triage) dropReadOnlyOption(c *health.Condition) actions.List {
+	action := actions.RestartWithChange.For(message.Nodes(c.Nodes...))
+	action.Do = action.Args.Expand(
+		"Remove log-server.read-only from the configuration of {nodes}, then restart one node at a time.")
+	return actions.List{action}
 }
 
 // endBackoff returns the action for sequencers that are waiting to retry, unless a retry would fail too.

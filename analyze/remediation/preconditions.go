@@ -318,7 +318,7 @@ var workersAreLeaving = &precondition{
 
 // faultsOfOtherRoles are the impairments with which a worker keeps its partitions.
 var faultsOfOtherRoles = []health.Kind{
-	health.FaultNoLogServerRole, health.FaultWritesRejected, health.FaultMetadataStandby,
+	health.FaultNoLogServerRole, health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultMetadataStandby,
 }
 
 // activeWorkers returns those of ids that run as workers, and have not been drained.

@@ -129,6 +129,8 @@ type Node struct {
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.
 	AddressHeldByUnjoinedServer bool
+	// Restarted is true if the node's generation rose during the capture, and it is not crash-looping.
+	Restarted bool
 	// SchedulerDisabled is true if the node runs with the maintenance option
 	// worker.disable-scheduler, so that the partitions that it leads run no invocation.
 	SchedulerDisabled bool

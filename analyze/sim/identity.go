@@ -38,9 +38,34 @@ func (e *ClusterEvidence) respondedNotReady(id cluster.NodeID) bool {
 	})
 }
 
-// concernsPreviousProcess reports whether a request failed only because the observer remembers the
-// shutdown of a node whose next process is starting. Such a failure says nothing about the link.
+// markRestartedNodes sets Node.Restarted.
+func (e *ClusterEvidence) markRestartedNodes() {
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
+		var first, last uint32 // the generations at both ends of the capture
+		for _, observation := range e.Capture.Observations.ForTarget(node.ID) {
+			switch {
+			case observation.AtCaptureEnd:
+				last = max(last, observation.Target.Generation)
+			case !observation.Direct:
+				first = max(first, observation.Target.Generation)
+			}
+			// Only the node itself is sure to know its generation: a peer's view may be outdated.
+			if observation.FromOwnAddress && observation.State.IsRunning() {
+				last = max(last, node.Generation.Generation)
+			}
+		}
+		node.Restarted = first > 0 && last > first && !node.CrashLooping
+	}
+}
+
+// concernsPreviousProcess reports whether a request failed only because its target was restarting,
+// or because the observer remembers the shutdown of a node whose next process is starting. Such a
+// failure says nothing about the link. The target must be registered.
 func (e *ClusterEvidence) concernsPreviousProcess(observation *evidence.Observation) bool {
+	if e.Node(observation.Target.ID).Restarted {
+		return true
+	}
 	return observation.Reason == evidence.ShutDown && e.respondedNotReady(observation.Target.ID)
 }
 

@@ -13,6 +13,8 @@ type inference struct {
 var inferences = []inference{
 	{ruleUnjoinedServer, (*ClusterEvidence).markUnjoinedServers},
 	{ruleReplacedNode, (*ClusterEvidence).markReplacedNodes},
+	{ruleCrashLoop, (*ClusterEvidence).markCrashLoops},
+	{ruleRestart, (*ClusterEvidence).markRestartedNodes},
 	{ruleDirectObservation, (*ClusterEvidence).adoptObservations},
 	{ruleJustStarted, (*ClusterEvidence).markJustStartedNodes},
 	{ruleReusedGeneration, (*ClusterEvidence).markReusedGenerations},
@@ -25,7 +27,6 @@ var inferences = []inference{
 	{ruleClockSkew, (*ClusterEvidence).detectClockSkew},
 	{ruleIsolatedView, (*ClusterEvidence).discountIsolatedViews},
 	{ruleSymmetricFault, (*ClusterEvidence).buildConnectivity},
-	{ruleCrashLoop, (*ClusterEvidence).markCrashLoops},
 	{ruleRoleState, (*ClusterEvidence).inferRoleStates},
 	{ruleMaintenanceMode, (*ClusterEvidence).inferMaintenanceModes},
 }
@@ -39,6 +40,10 @@ var (
 	ruleReplacedNode = &ModelRule{
 		Name: "replaced-node", MeasuredOn: on181,
 		Source: "A renamed server responded at the address of its former node, which its peers considered dead.",
+	}
+	ruleRestart = &ModelRule{
+		Name: "restart-during-capture", MeasuredOn: []string{"1.7.12"},
+		Source: "A node responded to the first requests of a capture, refused later ones, and ended at a new generation.",
 	}
 	ruleDirectObservation = &ModelRule{
 		Name: "direct-observation", MeasuredOn: on181,

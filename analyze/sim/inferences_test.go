@@ -59,6 +59,7 @@ func TestInferences(t *testing.T) {
 			o.State = evidence.Dead
 		}
 	}
+	restarted := testcapture.FindAll(t, testpath.Captures("claims/restart-during-capture.tar.gz"))[0]
 	suspended := healthy()
 	suspended.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingDisableScheduler, Value: "true"}}
 
@@ -70,6 +71,7 @@ func TestInferences(t *testing.T) {
 	}{
 		{ruleUnjoinedServer, operation("new-name/2-step-typed"), "N3 AddressHeldByUnjoinedServer"},
 		{ruleReplacedNode, readCapture(t, "network/renamed"), "N3 Running=no"},
+		{ruleRestart, restarted, "N1>N3 connects=yes"},
 		{ruleDirectObservation, readCapture(t, "network/zone-cut-off"), "N1>N3 connects=no"},
 		{ruleJustStarted, operation("two-gone-1.7.12/2-just-started"), "N4 ConsidersItselfDead"},
 		{ruleJustStarted, readCapture(t, "network/zones-3-zone-dead-third-just-started"), "N3 Starting"},

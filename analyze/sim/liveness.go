@@ -69,7 +69,9 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	clientFailed := signals.clientConnectFailed && !(unreached && signals.responded)
 	unknownPeerFailed := signals.unreachableFromUnknownPeer && !unreached
 	storageLost := node.StorageState.HasLostData()
-	dead := signals.reportedDown || storageLost || clientFailed && e.isMissedByEveryProbe(node.ID)
+	isMissed := clientFailed && e.isMissedByEveryProbe(node.ID)
+	// A server exits when it enters data-loss. An operator sets gone, also on a node that runs.
+	dead := signals.reportedDown || node.StorageState.AwaitsRepair() || isMissed
 	live := e.Capture.Live.Node(node.ID)
 	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
 		// gossip may still arrive from a node that accepts no connections

@@ -132,7 +132,7 @@ func (e *ClusterEvidence) inferRoleStates() {
 		node := &e.NodeStates[i]
 		member := node.IsMetadataMember() && (len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID))
 		node.Voting = tristateOf(!node.Starting && member && node.HasRole(cluster.RoleMetadataServer) &&
-			!e.Capture.Observations.IsStandby(node.ID))
+			!e.Capture.Observations.IsStandby(node.ID) && !e.Capture.Observations.IsUnprovisioned(node.ID))
 		if e.Capture.Observations.IsMetadataServerUnresponsive(node.ID) || e.Capture.Observations.HasUnparsedStatus(node.ID) {
 			node.Voting = min(node.Voting, Unknown)
 		}

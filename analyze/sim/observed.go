@@ -98,7 +98,8 @@ func (e *ClusterEvidence) adoptObservations() {
 	e.HasLivenessData = e.observed.anyRunning
 	for i, signals := range e.observed.nodes {
 		node := &e.NodeStates[i]
-		node.Starting, node.recentlyStarted = signals.starting, signals.recentlyStarted
+		node.Starting = signals.starting
+		node.recentlyStarted = signals.recentlyStarted || node.Restarted
 		node.UnexplainedFailure, node.FailureReason = signals.unexplainedFailure, signals.failureReason
 	}
 	for _, outgoing := range e.observed.links {

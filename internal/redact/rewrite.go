@@ -450,6 +450,9 @@ func formatNodeTable(observations evidence.Observations) (out []byte) {
 		case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "":
 			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.ErrorFragment())
 			continue
+		case observation.IsUnprovisioned:
+			out = fmt.Appendf(out, "NODE         STATUS        MEMBERS\n%-11v  Provisioning  []\n", observation.Target.ID)
+			continue
 		case observation.State == evidence.Dead:
 			out = fmt.Appendf(out, "NODE-ID  LAST-SEEN\n%-7v  now\n", node)
 			continue

@@ -73,7 +73,8 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 		release := pass.Snapshot.Release()
 		isUnwritable := func(m cluster.Member) bool {
 			return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
-				slices.Contains(status.NodesWith(health.FaultWritesRejected, health.FaultNoLogServerRole), m.Node)
+				slices.Contains(status.NodesWith(
+					health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultNoLogServerRole), m.Node)
 		}
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)

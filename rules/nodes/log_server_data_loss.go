@@ -42,8 +42,9 @@ func checkLogServerDataLoss(pass *diagnosis.Pass) {
 	pass.RequireEvidence(health.ClaimDataSafe)
 	// The cluster does not miss these nodes: they are retired, or still run.
 	reportDataLoss(pass, pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
-		isEmptied := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID] != nil
-		return (node.StorageState.HasLostData() || isEmptied) && !hasFault(pass, node, health.NodesLostData)
+		stores := &pass.Health.Evidence().Durability.LogStores
+		lacksData := node.StorageState.HasLostData() || stores.Damaged[node.ID] != nil || stores.Short[node.ID] != nil
+		return lacksData && !hasFault(pass, node, health.NodesLostData)
 	}))
 }
 
@@ -53,6 +54,7 @@ func reportStoppedByDataLoss(pass *diagnosis.Pass, fault *health.Condition) {
 
 func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 	index := references.To(pass.Pass, lost)
+	stores := &pass.Health.Evidence().Durability.LogStores
 	for _, node := range lost {
 		named := index.Lookup(node.ID).Nodesets
 		says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
@@ -65,15 +67,29 @@ func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 		}
 		switch state := node.StorageState; {
 		case state.HasLostData() && state.IsRetired():
+			says.One = "is marked as gone, but log segments still need it"
+			says.Many = "are marked as gone, but log segments still need them"
 			if !hasFault(pass, node, health.UnderReplicated) {
+				says = lint.Predicate{One: "is marked as gone", Many: "are marked as gone"}
 				f.Severity = lint.Warning // no untrimmed record had a copy on the node
 			}
-			f.Why = "Every segment with the node in its nodeset has lost a copy."
+			f.Expected = "a node that is trimmed out of all nodesets, and then removed"
+			f.Why = "Restate no longer counts on the copies on the node, whether or not its disk exists."
 			f.Actions = append(retire.Segments(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
 		case state.AwaitsRepair():
+			if pass.Health.Evidence().ReportedLoglets(node.ID) { // a server that detects a loss exits
+				says.One = "is running, but is marked as data-loss"
+				says.Many = "are running, but are marked as data-loss"
+			}
 			f.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, named), node.ID)
+		case stores.Damaged[node.ID] == nil:
+			says.One = "lacks log records that have too few copies"
+			says.Many = "lack log records that have too few copies"
+			f.Observed = "a tail below the end of " + wording.JoinAnd(stores.Short[node.ID])
+			f.Why = "A write quorum stored these records, so at least one of the members without them has lost data."
+			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
 		default:
-			segments := pass.Health.Evidence().Durability.LogStores.Damaged[node.ID]
+			segments := stores.Damaged[node.ID]
 			says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
 			f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
 			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+

@@ -6,11 +6,13 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/snapshots/documents"
 )
 
-// LogStoreForeign reports that a log server runs on the data of another cluster.
+// LogStoreForeign reports that a log server runs on the data of another cluster, or that all
+// members of a segment contradict the log metadata.
 var LogStoreForeign = &lint.Rule{
 	ID:       "log-store-foreign",
 	Severity: lint.Error,
@@ -22,7 +24,7 @@ var LogStoreForeign = &lint.Rule{
 		lint.Explain(lint.SameCluster, "fingerprint-mismatch", "log-records-lost", "partition-not-working", "replica-not-ready"),
 	},
 	WithModel: diagnosis.Checks{
-		OnFault: diagnosis.Faults{health.ForeignDisks: reportForeignDisks},
+		OnFault: diagnosis.Faults{health.ForeignDisks: reportForeignDisks, health.SequencerDisputed: reportDisputes},
 		Run:     checkLogStoreForeign,
 	},
 }
@@ -41,6 +43,25 @@ func reportForeignDisks(pass *diagnosis.Pass, fault *health.Condition) {
 			Expected: "the sequencer that the log metadata names, which never changes",
 			Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
 			Pos:      row.Pos(),
+		})
+	}
+}
+
+// reportDisputes reports the first disputed segment of each log.
+func reportDisputes(pass *diagnosis.Pass, _ *health.Condition) {
+	disputes := pass.Health.Evidence().Durability.LogStores.Disputed
+	for i, dispute := range disputes {
+		if i > 0 && disputes[i-1].Log == dispute.Log {
+			continue
+		}
+		segment := &dispute.Log.Segments[dispute.Index]
+		pass.Report(lint.Finding{
+			Subject: lint.Subject{Log: &dispute.Log.ID},
+			Title: fmt.Sprintf("bifrost_config names %v as the sequencer of %v, but its members %s say %v",
+				segment.Sequencer, segment.Loglet, wording.JoinAnd(dispute.Members), dispute.Sequencer),
+			Expected: "the same sequencer in the log metadata and on the log servers",
+			Why:      "No member confirms the metadata. It was edited or restored, or all these disks are foreign.",
+			Pos:      dispute.Log.SegmentPos(dispute.Index),
 		})
 	}
 }

@@ -22,13 +22,13 @@ var (
 	NodeCrashLoop = impairmentRule("node-crash-loop", "a process that keeps running",
 		health.FaultCrashLoop)
 	NodeDiskFull = impairmentRule("node-disk-full", "a log server that accepts writes",
-		health.FaultWritesRejected)
+		health.FaultWritesRejected, health.FaultReadOnlyOption)
 	NodeFlaky = impairmentRule("node-flaky", "a node that responds to every request",
 		health.FaultFlaky)
 	NodeHanging = impairmentRule("node-hanging", "a node that responds in time",
 		health.FaultHanging, health.IngressHangs)
 	NodeMetadataStandby = impairmentRule("node-metadata-standby", "a metadata server that votes",
-		health.FaultMetadataStandby)
+		health.FaultMetadataStandby, health.FaultUnprovisioned)
 	NodeMetadataUnreachable = impairmentRule("node-metadata-unreachable", "a node that reaches the metadata store",
 		health.FaultStoreUnreachable)
 	NodeNetworkPartition = impairmentRule("node-network-partition", "a node that reaches all other nodes",

@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
@@ -27,8 +26,9 @@ var LogRecordsLost = &lint.Rule{
 	Urgency:  lint.Urgency{Topic: lint.TopicData},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{
-			health.RecordsLost:   forEachPartition(reportLostRecords),
-			health.LocalLogsLeft: forEachPartition(reportLeftLocalLog),
+			health.RecordsLost:    forEachPartition(reportLostRecords),
+			health.ReplicasParked: forEachPartition(reportParkedReplicas),
+			health.LocalLogsLeft:  forEachPartition(reportLeftLocalLog),
 		},
 		Run: checkLogRecordsLost,
 	},
@@ -41,37 +41,45 @@ func checkLogRecordsLost(pass *diagnosis.Pass) {
 }
 
 func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
-	says := lint.Predicate{One: "has lost records from its log", Many: "have lost records from their logs"}
+	gap := p.Missing
+	says := lint.Predicate{
+		One:  "cannot get a new replica: old records are missing from its log",
+		Many: "cannot get new replicas: old records are missing from their logs",
+	}
+	if gap.Covered != durability.No {
+		says = lint.Predicate{
+			One:  "lacks old records in its log, and no snapshot is known to cover them",
+			Many: "lack old records in their logs, and no snapshot is known to cover them",
+		}
+	}
 	f := lint.Finding{
 		Subject:  lint.Subject{Partition: &p.ID},
 		Expected: "every record in the log or in the latest snapshot",
 	}
-	if gap := p.Missing; gap != nil && gap.Covered != sim.Yes {
-		f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
-		says = lint.Predicate{
-			One:  "cannot get a new replica: old records are missing from its log",
-			Many: "cannot get new replicas: old records are missing from their logs",
-		}
-		if gap.Covered != sim.No {
-			says = lint.Predicate{
-				One:  "lacks old records in its log, and no snapshot is known to cover them",
-				Many: "lack old records in their logs, and no snapshot is known to cover them",
-			}
-		}
-		f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
-		next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
-		if next < 0 {
-			next = len(p.Log.Segments)
-		}
-		f.Pos = p.Log.SegmentPos(max(next-1, 0))
-	} else {
-		f.Observed = "parked as ahead_of_log on " + phrases.NodeIDs(p.AheadOfLog)
-		f.Why = fmt.Sprintf("%s applied records that the log no longer has. Acknowledged writes may be missing on the other replicas.",
-			wording.ListWithVerb(p.AheadOfLog, "has", "have"))
-		processors := pass.Capture.Live.ProcessorsOf(p.ID)
-		f.Pos = processors[slices.IndexFunc(processors, inspect.IsAheadOfLog)].Pos()
+	f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
+	f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
+	next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
+	if next < 0 {
+		next = len(p.Log.Segments)
 	}
+	f.Pos = p.Log.SegmentPos(max(next-1, 0))
 	pass.ReportAs(says, f)
+}
+
+func reportParkedReplicas(pass *diagnosis.Pass, p *durability.Partition) {
+	says := lint.Predicate{
+		One:  "may have lost records: a replica is ahead of its log",
+		Many: "may have lost records: replicas are ahead of their logs",
+	}
+	processors := pass.Capture.Live.ProcessorsOf(p.ID)
+	pass.ReportAs(says, lint.Finding{
+		Subject:  lint.Subject{Partition: &p.ID},
+		Observed: "parked as ahead_of_log on " + phrases.NodeIDs(p.AheadOfLog),
+		Expected: "every record in the log or in the latest snapshot",
+		Why: wording.JoinAnd(p.AheadOfLog) + " found the log shorter than what was already applied. Either the " +
+			"other replicas lack acknowledged writes, or a returning sequencer reported a wrong tail.",
+		Pos: processors[slices.IndexFunc(processors, inspect.IsAheadOfLog)].Pos(),
+	})
 }
 
 func reportLeftLocalLog(pass *diagnosis.Pass, p *durability.Partition) {

@@ -32,6 +32,8 @@ const (
 	// NoRecords means that the node has no record of any older segment. It lost its disk, is another
 	// server under the same id, or was down while the records were written.
 	NoRecords
+	// ShortTail means that the node lacks the end of a sealed segment, which too few members have.
+	ShortTail
 )
 
 // A Holding says whether a member holds its copies of the records of a segment.
@@ -72,6 +74,8 @@ func (member Member) Holding() (_ Holding, mark string) {
 		return LostCopies, "foreign disk"
 	case member.Defect == EmptiedDisk:
 		return LostCopies, "lost its disk"
+	case member.Defect == ShortTail:
+		return LostCopies, "lacks records"
 	case member.Defect == NoRecords:
 		return HasNoCopies, "no records"
 	case member.Defect == LacksRole:

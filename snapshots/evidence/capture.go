@@ -121,7 +121,7 @@ func (s *Capture) IsUndecodable(kind documents.Kind) bool {
 // reasonsBySpecificity orders the reasons for which no node responded, most informative first.
 var reasonsBySpecificity = []FailureReason{Unprovisioned, Joining, NotReady, TLSMismatch, WrongPort, TimedOut,
 	ConnectionClosed, ConnectionRefused,
-	ShutDown, Unreachable, ConnectFailed, UnknownHost, UnknownReason}
+	ShutDown, Unreachable, ConnectFailed, UnknownHost, CaptureTimedOut, UnknownReason}
 
 // NoResponseReason returns why the capture got no metadata and no table from any node. It returns
 // "" if the capture got some, or if no node was queried.
@@ -140,6 +140,9 @@ func (s *Capture) NoResponseReason() FailureReason {
 		maps.Copy(seen, s.Record.failureReasons)
 	}
 	for _, reason := range reasonsBySpecificity {
+		if seen[reason] && reason.IsTimeout() && seen[NoLeader] {
+			return NoControlPlane // a server reported the loss of quorum, for which other requests waited
+		}
 		if seen[reason] {
 			return reason
 		}

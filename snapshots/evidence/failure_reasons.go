@@ -81,6 +81,11 @@ func (r FailureReason) isConnectFailure() bool {
 	return r == UnknownHost || r == Unreachable || r == ConnectFailed || r == ConnectionRefused
 }
 
+// IsTimeout reports whether r means that nothing came back in time, not even a refusal.
+func (r FailureReason) IsTimeout() bool {
+	return r == TimedOut || r == Unreachable || r == CaptureTimedOut
+}
+
 // errorFragments maps lower-case substrings of restatectl's errors to the node state and failure
 // reason that they imply. The first match wins.
 var errorFragments = []struct {
@@ -102,6 +107,7 @@ var errorFragments = []struct {
 	{"connection reset", Offline, ConnectionClosed},
 	{"svc is not ready yet", Alive, NotReady}, {"has not started serving requests", Alive, NotReady},
 	{"cluster been provisioned yet", Alive, NotReady}, {"appears to not be provisioned", Alive, NotReady},
+	{"has not acquired a node id yet", Alive, NotReady},
 	{"not leader", Alive, NoLeader},
 	// These errors come from the node itself, so it is alive. A node without the admin role serves
 	// no queries.

@@ -279,6 +279,10 @@ const (
 // node leads from running invocations (since Restate 1.7.6).
 const SettingDisableScheduler = "worker.disable-scheduler"
 
+// SettingLogServerReadOnly makes a log server reject writes. Its storage state stays read-write, so
+// it is still chosen for new nodesets (Restate 1.8.1).
+const SettingLogServerReadOnly = "log-server.read-only"
+
 // StringList returns the elements of a setting whose value is a JSON array, or nil for any other
 // value.
 func (s *Setting) StringList() (texts []string) {

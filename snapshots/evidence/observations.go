@@ -63,6 +63,9 @@ type Observation struct {
 	IsStandby bool
 	// metadataStatus is the status of the target's metadata server in lower case, or "".
 	metadataStatus string
+	// IsUnprovisioned is set if the target's metadata server reports that it waits to be provisioned,
+	// which it does only on an empty data directory (Restate 1.7.12 and 1.8.1).
+	IsUnprovisioned bool
 	// AtCaptureEnd is set for an observation made at the end of the capture.
 	AtCaptureEnd bool
 	// Uptime is the uptime of the target's process, or 0 if unknown. It may be rounded to its
@@ -118,6 +121,11 @@ func (s Observations) MetadataMembers() (members []cluster.NodeID) {
 // peers may still consider it a member.
 func (s Observations) IsStandby(id cluster.NodeID) bool {
 	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
+}
+
+// IsUnprovisioned reports whether the metadata server of node id waits to be provisioned.
+func (s Observations) IsUnprovisioned(id cluster.NodeID) bool {
+	return slices.ContainsFunc(s.ForTarget(id), func(o Observation) bool { return o.IsUnprovisioned })
 }
 
 // ShowsMetadataRole reports whether the metadata server of node id reported that it is a voter or

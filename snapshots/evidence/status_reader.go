@@ -94,7 +94,7 @@ func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, o
 	id, _, _ := strings.Cut(cell(nodeIDColumns...), " ")
 	if metadata := cell("META"); metadata != "" && cell("NODE") == "n/a" {
 		observation = Observation{Reason: Joining}
-		if metadata == "AwaitingProvisioning" {
+		if isUnprovisioned(metadata) {
 			observation.Reason = Unprovisioned
 		}
 		return observation, true
@@ -123,6 +123,7 @@ func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, o
 			FromClient:       true,
 			IsMetadataMember: cell("STATUS") == "Member",
 			IsStandby:        cell("STATUS") == "Standby",
+			IsUnprovisioned:  isUnprovisioned(cell("STATUS")),
 		}
 		observation.membersVersion, _ = strconv.ParseUint(strings.TrimPrefix(cell("VERSION"), "v"), 10, 64)
 		for name := range strings.SplitSeq(strings.Trim(cell(membersColumn), "[]"), ",") {
@@ -140,6 +141,7 @@ func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, o
 		FromClient:       t.Columns[0] == "NODE",
 		IsMetadataMember: member == "Member",
 		IsStandby:        member == "Standby",
+		IsUnprovisioned:  isUnprovisioned(member),
 	}
 	switch uptime := cell("UPTIME"); uptime {
 	case "offline", "N/A":
@@ -152,6 +154,12 @@ func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, o
 		}
 	}
 	return observation, true
+}
+
+// isUnprovisioned reports whether status is one of restatectl's two names for the state of a metadata
+// server without data.
+func isUnprovisioned(status string) bool {
+	return status == "Provisioning" || status == "AwaitingProvisioning"
 }
 
 // reasonPartialOutput describes restatectl output that is too little to analyze.

@@ -1,0 +1,100 @@
+package durability
+
+import (
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// A shortfall is a sealed segment whose last record has fewer copies than its replication requires,
+// although every member reported its tail. A write quorum stored that record, so some member has
+// lost it. Measured with Restate 1.8.1 on emptied and on intact log servers.
+type shortfall struct {
+	loglet cluster.LogletID
+	short  []cluster.NodeID // the members whose tails are below the end of the segment
+}
+
+// findShortfalls returns the shortfalls of all untrimmed segments.
+func findShortfalls(s *evidence.Capture) (found []shortfall) {
+	for log := range s.Logs.All() {
+		// The chain may have been read after the rows, which are final only once the log has moved on.
+		laterSegmentReported := false
+		for i := len(log.Segments) - 1; i >= 0; i-- {
+			segment := &log.Segments[i]
+			rows := s.Live.LogletWorkers(segment)
+			if len(rows) == 0 {
+				continue
+			}
+			records, isNeeded := sealedRange(log, i, TrimPoint(log))
+			if isNeeded && laterSegmentReported {
+				if short := shortMembers(s.Nodes, segment, records.Last, rows); short != nil {
+					found = append(found, shortfall{segment.Loglet, short})
+				}
+			}
+			laterSegmentReported = true
+		}
+	}
+	return found
+}
+
+// shortMembers returns the members of segment that lack its last record, if the others are no write
+// quorum. It returns nil if a member has no row, or is already marked as having lost its copies.
+func shortMembers(
+	nodes *snapshots.NodesConfiguration, segment *snapshots.Segment, last cluster.LSN, rows []*evidence.LogletWorker,
+) (short []cluster.NodeID) {
+	placement := segment.Placement
+	for _, id := range placement.Nodeset {
+		row := rowOf(rows, id)
+		if row == nil || row.LocalTail == 0 {
+			return nil
+		}
+		if row.LocalTail.LSN(segment.BaseLSN) <= last {
+			short = append(short, id)
+		}
+	}
+	if short == nil || placement.MemberCounts.Lost > 0 || placement.ReplicationErr != nil {
+		return nil
+	}
+	checker := cluster.NewChecker(nodes.Members(placement.Nodeset), placement.Replication)
+	isSatisfiable := checker.WriteQuorum(func(cluster.Member) bool { return true })
+	hasLast := func(member cluster.Member) bool { return !slices.Contains(short, member.Node) }
+	if !isSatisfiable || checker.WriteQuorum(hasLast) {
+		return nil
+	}
+	return short
+}
+
+// addShortfalls attributes each shortfall to those of its short members that are damaged or have no
+// older record at all. If there are none, it lists all short members in stores.Short.
+func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[cluster.NodeID]*storeHistory) {
+	emptied := make(map[cluster.NodeID][]cluster.LogletID)
+	for _, segment := range shortfalls {
+		damaged := lists.Filter(segment.short, func(id cluster.NodeID) bool { return stores.Damaged[id] != nil })
+		empty := lists.Filter(segment.short, func(id cluster.NodeID) bool { return histories[id].looksEmptied() })
+		addTo := func(loglets map[cluster.NodeID][]cluster.LogletID, ids []cluster.NodeID) {
+			for _, id := range ids {
+				loglets[id] = append(loglets[id], segment.loglet)
+			}
+		}
+		switch {
+		case len(damaged) > 0:
+			addTo(stores.Damaged, damaged)
+		case len(empty) == 1: // of several, some may have been down
+			addTo(emptied, empty)
+		default:
+			addTo(stores.Short, segment.short)
+		}
+	}
+	for id, loglets := range emptied {
+		stores.Damaged[id] = slices.Concat(loglets, histories[id].empty)
+	}
+	for _, byNode := range []map[cluster.NodeID][]cluster.LogletID{stores.Damaged, stores.Short} {
+		for id, loglets := range byNode {
+			byNode[id] = sortedUnion(loglets)
+			delete(stores.PossiblyEmptied, id)
+		}
+	}
+}
