@@ -132,8 +132,9 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 				op.Kill(id)
 			}
 		}
-	case actions.RestoreOldDisk:
+	case actions.RestoreOldDisk, actions.AttachOwnDisks:
 		for _, id := range nodes {
+			op.Kill(id)
 			if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
 				op.t.Fatal(err)
 			}
