@@ -126,6 +126,16 @@ func (op *operator) removeSequencers() {
 	op.requireOpenSegment(2, func(s segment) bool { return s.Sequencer == "N2:1" || s.Sequencer == "N3:1" })
 }
 
+// removeBesideDisabledMember kills N2 and N3, which store the open segments. It removes N2, and
+// disables N3, which must become readable before it can start.
+func (op *operator) removeBesideDisabledMember() {
+	op.writeRounds(8)
+	op.Kill(2)
+	op.Kill(3)
+	op.forceRemoval(2)
+	op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes N3")
+}
+
 // eraseOnlyCopy writes to segments whose only member is N4. It then kills and erases N4.
 func (op *operator) eraseOnlyCopy() {
 	op.mustRun("metadata-server remove-node N4")

@@ -244,6 +244,11 @@ var scenarios = []scenario{
 		setUp: (*operator).removeSequencers, run: repairsDirectly("nodeset-removed-node"),
 	},
 	{
+		name:  "removed-beside-disabled-member",
+		start: startsWithRoles("1.8.1", controlRoles, dataRoles, dataRoles),
+		setUp: (*operator).removeBesideDisabledMember, run: repairsDirectly("nodeset-removed-node"),
+	},
+	{
 		name: "unknown-node-has-the-only-copy", nodes: 4, release: "1.7.12",
 		setUp: (*operator).eraseOnlyCopy, run: repairsDirectly("nodeset-unknown-node"),
 	},
