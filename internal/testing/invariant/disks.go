@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -83,11 +84,21 @@ func hasRecords(st *health.Status, ids []cluster.NodeID, done []actions.Step) bo
 // unusedDisks returns the nodeset members that are down, absent or out of service.
 func unusedDisks(st *health.Status) []cluster.NodeID {
 	index := noderefs.Find(st.Evidence().Capture.Snapshot, func(id cluster.NodeID) bool {
-		member := st.Evidence().EffectiveNodes.Member(id)
+		member := latestNodes(st).Member(id)
 		isUnused := member.Class.IsAbsent() || member.State.IsOutOfService() || st.IsUnresponsive(id)
 		return isUnused && !member.WasNeverLogServer()
 	})
 	return slices.DeleteFunc(index.ReferencedNodes(), func(id cluster.NodeID) bool {
 		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) == 0
 	})
+}
+
+// latestNodes returns the later of the stored nodes configuration and the nodes' copy of it. A node
+// that only the earlier one lacks has just joined.
+func latestNodes(st *health.Status) *snapshots.NodesConfiguration {
+	stored, cached := st.Evidence().Capture.Nodes, st.Evidence().EffectiveNodes
+	if stored != cached && stored.Document.Version > cached.Document.Version {
+		return stored
+	}
+	return cached
 }

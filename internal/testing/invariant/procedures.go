@@ -67,7 +67,7 @@ func maySealShort(st *health.Status) bool {
 		if placement == nil || placement.MemberCounts.Undetermined > 0 || placement.Replication.Node == 0 {
 			continue
 		}
-		members := e.EffectiveNodes.Members(lists.SortedUnion(placement.Nodeset))
+		members := latestNodes(st).Members(lists.SortedUnion(placement.Nodeset))
 		absent := len(lists.Filter(members, func(m cluster.Member) bool { return m.Class.IsAbsent() }))
 		down := len(lists.Filter(members, func(m cluster.Member) bool {
 			return st.IsUnresponsive(m.Node) && st.Logs.State(log.ID) == health.Unavailable
