@@ -2,13 +2,12 @@ package golden
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"sort"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
+
+	"restate-lint/snapshots/dated"
 )
 
 // A datedName is the name of a capture that contains a date.
@@ -19,35 +18,10 @@ type datedName struct {
 	time   time.Time
 }
 
-// datePattern matches a date, with an optional time of day and time zone.
-var datePattern = regexp.MustCompile(
-	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
-		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:[-_.:]?(?P<minute>[0-5]\d)(?:[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
-		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?Z?)?`)
-
-// parseDatedName returns the series and the time of a capture name. A time without a zone is in
-// UTC. Of several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false
-// if name has no date.
+// parseDatedName returns the series and the time of a capture name. ok is false if name has no date.
 func parseDatedName(name string) (d datedName, ok bool) {
-	matches := datePattern.FindAllStringSubmatch(name, -1)
-	if matches == nil {
-		return d, false
-	}
-	field := func(group string) string { return matches[len(matches)-1][datePattern.SubexpIndex(group)] }
-	number := func(group string) int {
-		n, _ := strconv.Atoi(strings.TrimLeft(field(group), "+-")) // an absent field is 0
-		return n
-	}
-	offset := number("zoneHour")*3600 + number("zoneMinute")*60
-	if strings.HasPrefix(field("zoneHour"), "-") {
-		offset = -offset
-	}
-	return datedName{
-		name:   name,
-		series: datePattern.ReplaceAllString(name, "\x00"), // no file name has this character
-		time: time.Date(number("year"), time.Month(number("month")), number("day"),
-			number("hour"), number("minute"), number("second"), 0, time.FixedZone("", offset)),
-	}, true
+	parsed, ok := dated.Parse(name)
+	return datedName{name: name, series: parsed.Series, time: parsed.Time}, ok
 }
 
 // BaselineName returns the name of the golden with which the named capture is compared. That is

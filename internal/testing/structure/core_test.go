@@ -33,6 +33,7 @@ var core = []string{
 	"rules/nodesets",
 	"snapshots",
 	"snapshots/cluster",
+	"snapshots/dated",
 	"snapshots/defaults",
 	"snapshots/documents",
 	"snapshots/internal/sorted",

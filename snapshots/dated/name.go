@@ -1,0 +1,57 @@
+package dated
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A Name is the parsed name of a capture that contains a date.
+type Name struct {
+	// Series is the name apart from the date. It is the same for all captures of one recurring job.
+	Series string
+	Time   time.Time
+	// Precision is the smallest unit that the name states: a day, an hour, a minute or a second.
+	Precision time.Duration
+}
+
+// datePattern matches a date, with an optional time of day and time zone.
+var datePattern = regexp.MustCompile(
+	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
+		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:[-_.:]?(?P<minute>[0-5]\d)(?:[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
+		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?Z?)?`)
+
+// Parse returns the series and the time of a capture name. A time without a zone is in UTC. Of
+// several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false if name
+// has no date.
+func Parse(name string) (parsed Name, ok bool) {
+	matches := datePattern.FindAllStringSubmatch(name, -1)
+	if matches == nil {
+		return parsed, false
+	}
+	field := func(group string) string { return matches[len(matches)-1][datePattern.SubexpIndex(group)] }
+	number := func(group string) int {
+		n, _ := strconv.Atoi(strings.TrimLeft(field(group), "+-")) // an absent field is 0
+		return n
+	}
+	offset := number("zoneHour")*3600 + number("zoneMinute")*60
+	if strings.HasPrefix(field("zoneHour"), "-") {
+		offset = -offset
+	}
+	precision := 24 * time.Hour
+	switch {
+	case field("second") != "":
+		precision = time.Second
+	case field("minute") != "":
+		precision = time.Minute
+	case field("hour") != "":
+		precision = time.Hour
+	}
+	return Name{
+		Series: datePattern.ReplaceAllString(name, "\x00"), // no file name has this character
+		Time: time.Date(number("year"), time.Month(number("month")), number("day"),
+			number("hour"), number("minute"), number("second"), 0, time.FixedZone("", offset)),
+		Precision: precision,
+	}, true
+}
