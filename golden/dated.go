@@ -18,7 +18,7 @@ type datedName struct {
 	time   time.Time
 }
 
-// parseDatedName returns the series and the time of a capture name. ok is false if name has no date.
+// parseDatedName returns the series and the time of a capture name. ok is false without a date.
 func parseDatedName(name string) (d datedName, ok bool) {
 	parsed, ok := dated.Parse(name)
 	return datedName{name: name, series: parsed.Series, time: parsed.Time}, ok

@@ -17,6 +17,9 @@ func (r *Result) FillLayout() {
 	s := r.Capture
 	if s != nil && len(s.ServerLogs) > 0 && r.Timeline == nil {
 		r.Timeline = timeline.New(s.ServerLogs)
+		if r.Verdict.Severity == lint.Error {
+			r.Timeline.MarkClusterFaulty()
+		}
 	}
 	if s == nil || s.Nodes == nil || r.Layout != nil {
 		return

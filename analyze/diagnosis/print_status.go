@@ -181,20 +181,31 @@ func AvailabilityRows(before, c *health.Status) []page.StatusRow {
 	}
 }
 
+var dataStates = map[health.Data]string{
+	health.Safe:        "no loss detected",
+	health.DataUnknown: "unknown",
+	health.AtRisk:      "at risk",
+	health.Lost:        "records lost",
+}
+
+// DescribeData returns the words with which reports and tables state data safety, or "" for "".
+func DescribeData(data health.Data) string { return dataStates[data] }
+
 func dataSafetyRow(c *health.Status) page.StatusRow {
+	state := DescribeData(c.Data)
 	switch {
 	case c.Data == health.AtRisk:
-		return page.StatusRow{Name: "data", State: "at risk", Detail: summarizeDataRisks(c), Alert: page.AlertNoRedundancy}
+		return page.StatusRow{Name: "data", State: state, Detail: summarizeDataRisks(c), Alert: page.AlertNoRedundancy}
 	case c.Data == health.Lost:
-		return page.StatusRow{Name: "data", State: "records lost", Detail: summarizeDataRisks(c), Alert: page.AlertUnavailable}
+		return page.StatusRow{Name: "data", State: state, Detail: summarizeDataRisks(c), Alert: page.AlertUnavailable}
 	case c.Data == health.DataUnknown:
 		detail := c.DescribeLostEvidence(health.ClaimDataSafe)
 		if unknown := c.SnapshotCoverage.Unknown; detail == "" && len(unknown) > 0 {
 			detail = "snapshots not checked: " + wording.NounWithIDs("partition", unknown)
 		}
-		return page.StatusRow{Name: "data", State: "unknown", Detail: detail}
+		return page.StatusRow{Name: "data", State: state, Detail: detail}
 	}
-	row := page.StatusRow{Name: "data", State: "no loss detected"}
+	row := page.StatusRow{Name: "data", State: DescribeData(health.Safe)}
 	assumed := slices.DeleteFunc(slices.Clone(c.Unresponsive), func(id cluster.NodeID) bool { return slices.Contains(c.LostDisks, id) })
 	assumed = lists.SortedUnion(assumed, c.NodesWith(health.FaultNoLogServerRole))
 	if n := len(assumed); n > 0 {

@@ -61,7 +61,7 @@ func answerCases() []answerCase {
 	removable := func(brief bool) func(*whatif.RemovalReport) page.Answer {
 		return func(r *whatif.RemovalReport) page.Answer { return whatif.PrintableRemoval(r, brief) }
 	}
-	logs, _, _ := load.Loader{}.ReadAll(testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
+	logs, _, _ := load.Loader{}.Collect(testpath.Captures("server-logs/incidents/orders/logs.tar.gz"))
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),

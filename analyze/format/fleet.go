@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
 const (
@@ -27,8 +28,12 @@ const (
 
 // A fleetRow is what a report on several captures keeps of each. Its strings are sanitized.
 type fleetRow struct {
-	name    string
-	outcome outcome.Outcome
+	name   string
+	anchor string // of the report on an HTML page
+	// clusterName and fingerprint keep the captures of different clusters in different rows.
+	clusterName string
+	fingerprint cluster.Fingerprint
+	outcome     outcome.Outcome
 	// availability and data are empty if the input describes no cluster.
 	availability health.Service
 	data         health.Data
@@ -43,11 +48,15 @@ type fleetRow struct {
 func newFleetRow(r *diagnosis.Result) fleetRow {
 	row := fleetRow{
 		name:             r.Name.String(),
+		clusterName:      r.ClusterName.String(),
 		outcome:          r.Outcome,
 		isRead:           true,
 		isRiskSuppressed: r.IsDataRiskSuppressed,
 		severity:         r.Verdict.Severity,
 		cause:            describeCause(r),
+	}
+	if r.Snapshot != nil {
+		row.fingerprint = r.Snapshot.Fingerprint()
 	}
 	if r.Health.Basis != health.ConfigFilesOnly {
 		row.availability = r.Health.Availability
@@ -139,40 +148,56 @@ func worstFirst(a, b fleetRow) int {
 var fleetHeader = []string{"CAPTURE", "AVAILABILITY", "DATA", "ERRORS", "CAUSE"}
 
 // cells returns the values of the columns in fleetHeader.
-func (row fleetRow) cells() []string {
-	data := string(row.data)
-	switch row.data {
-	case health.Safe:
-		data = "no loss detected"
-	case health.AtRisk:
-		data = "at risk" + wording.If(row.isRiskSuppressed, " (suppressed)")
-	}
+func (run fleetRun) cells() []string {
+	row := run.first
+	isSuppressed := row.data == health.AtRisk && row.isRiskSuppressed
+	data := diagnosis.DescribeData(row.data) + wording.If(isSuppressed, " (suppressed)")
 	errors := wording.If(row.isRead, wording.GroupDigits(row.errors))
-	cells := []string{row.name, string(row.availability), data, errors, row.cause}
+	cells := []string{run.label(), string(row.availability), data, errors, row.cause}
 	for i := range cells {
 		cells[i] = cmp.Or(cells[i], "-")
 	}
 	return cells
 }
 
-// addFleetTable adds the table of rows, which must be sorted by worstFirst.
-func addFleetTable(p *page.Page, rows []fleetRow) {
+// addFleetTable adds the table of runs, which are the result of arrangeRows.
+func addFleetTable(p *page.Page, runs []fleetRun) {
 	table := p.AddBlock(page.Block{Kind: page.TableBlock, Header: fleetHeader, WrapsLastColumn: true})
-	size := 0
-	for i, row := range rows {
-		size += len(row.name) + len(row.cause)
-		isRestHarmless := row.urgency() == urgencyNone
-		exceedsScreen := isRestHarmless && i >= maxFleetRows
-		isLong := i >= maxCommentRows || size > maxCommentTableBytes
-		exceedsComment := p.IsComment && isLong
+	fitsComment := selectForComment(runs)
+	omitted := 0
+	isRestHarmless := true
+	for i, run := range runs {
+		isHarmless := run.first.urgency() == urgencyNone
+		exceedsScreen := isHarmless && i >= maxFleetRows && !run.isNewest
+		exceedsComment := p.IsComment && !fitsComment[i]
 		isOmitted := exceedsScreen || exceedsComment
 		if isOmitted && !p.ShowAll {
-			rest := wording.GroupDigits(len(rows) - i)
-			p.AddIndented(2, "… and ", rest, " more", wording.If(isRestHarmless, " that passed"))
-			return
+			omitted += run.count
+			isRestHarmless = isRestHarmless && isHarmless
+			continue
 		}
-		table.Rows = append(table.Rows, row.cells())
+		table.Rows = append(table.Rows, run.cells())
 	}
+	if omitted > 0 {
+		p.AddIndented(2, "… and ", wording.GroupDigits(omitted), " more", wording.If(isRestHarmless, " that passed"))
+	}
+}
+
+// selectForComment reports for each run whether it fits into a comment. The past of a series gets
+// only the room that the other rows leave.
+func selectForComment(runs []fleetRun) []bool {
+	fits := make([]bool, len(runs))
+	var count, size int
+	for _, wantsPast := range []bool{false, true} {
+		for i, run := range runs {
+			if isPast := run.isInSeries && !run.isNewest; isPast == wantsPast {
+				count++
+				size += len(run.label()) + len(run.first.cause)
+				fits[i] = count <= maxCommentRows && size <= maxCommentTableBytes
+			}
+		}
+	}
+	return fits
 }
 
 // fleetSummary returns a sentence such as "50 captures: 4 outages. 9 failed, 40 passed, 1 not
@@ -200,7 +225,7 @@ func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
 	}
 	add("degraded", func(row fleetRow) bool { return row.availability == health.Degraded })
 	add("of unknown availability", func(row fleetRow) bool { return row.availability == health.ServiceUnknown })
-	add("with data lost", func(row fleetRow) bool { return row.data == health.Lost })
+	add("with records lost", func(row fleetRow) bool { return row.data == health.Lost })
 	add("with data at risk", fleetRow.isAtRisk)
 
 	failed := count(func(row fleetRow) bool { return row.outcome.State == outcome.Failed })

@@ -70,3 +70,19 @@ func TestPrinter_WritesEachResultAtOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestFleetTable_AlwaysShowsTheNewestOfASeries(t *testing.T) {
+	outcomes := []outcome.Outcome{outcome.Fail("x"), outcome.Pass()}
+	healthy := testresult.Small(t)
+	var series []*diagnosis.Result
+	for i := range 60 {
+		r := *healthy
+		r.Name = text.Untrusted(fmt.Sprintf("prod-20261230T10%02d", i))
+		r.Outcome = outcomes[i%2]
+		series = append(series, &r)
+	}
+	table := string(testresult.Text(t, page.Options{MultipleCaptures: true}, series...))
+	if !strings.Contains(table, "T1059 (newest)") || !strings.Contains(table, "4 more that passed") {
+		t.Error(table)
+	}
+}

@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -96,6 +97,7 @@ type htmlDocument struct {
 	Title    string
 	Blocks   []*page.Block
 	Clusters []htmlArticle
+	Index    *htmlIndex // nil unless there are several captures
 }
 
 func (htmlDocument) Style() template.CSS { return template.CSS(htmlStyle) } //nolint:gosec // part of the program
@@ -172,6 +174,7 @@ func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
 	}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.row = newFleetRow(r)
+	c.row.anchor = c.Anchor
 	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), diagnosis.VerdictStyles[r.Verdict.Severity]
 	c.Headline = page.Join(colourLabel(c.Verdict, c.Colour), wording.JoinNonEmpty(" ", r.Verdict.AfterLabel(), r.Verdict.Caveats))
 	for i := range c.StatusRows {
@@ -251,7 +254,12 @@ var leadingValuePattern = text.LazyRegexp(`^("[^"]*"|[^,\]}"]+)`)
 func (p *htmlPrinter) finish(total *report.Tally) error {
 	total = page.SanitizedCopy(total)
 	notices := &page.Page{}
-	for _, f := range total.Failures {
+	rows := lists.Map(p.Clusters, func(article htmlArticle) fleetRow { return article.row })
+	rows = append(rows, lists.Map(total.Failures, newFailureRow)...)
+	if len(rows) > 1 {
+		p.Index = newHTMLIndex(rows, total)
+	} else if len(total.Failures) > 0 {
+		f := total.Failures[0]
 		notices.AddLine(page.Red.Span(f.Capture.String()+" could not be checked:"), " ", f.Reason)
 	}
 	for _, remark := range total.Remarks {
@@ -259,9 +267,42 @@ func (p *htmlPrinter) finish(total *report.Tally) error {
 	}
 	p.Blocks = notices.Blocks
 	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return worstFirst(a.row, b.row) })
-	p.Title = wording.Count(total.Captures, "capture")
-	if len(p.Clusters) == 1 {
+	p.Title = wording.Count(len(rows), "capture")
+	if len(p.Clusters) == 1 && p.Index == nil {
 		p.Title = p.Clusters[0].Verdict + " · " + p.Clusters[0].Name
 	}
 	return p.write(p.w)
+}
+
+// An htmlIndex is the table of several captures, with links to their reports.
+type htmlIndex struct {
+	Summary page.RichText
+	Header  []string
+	Rows    []htmlIndexRow
+	Hint    string
+}
+
+type htmlIndexRow struct {
+	Name, Anchor, Cause string
+	States              []string // the cells between the name and the cause
+	Colour              page.Style
+}
+
+func newHTMLIndex(rows []fleetRow, total *report.Tally) *htmlIndex {
+	runs := arrangeRows(rows, true)
+	index := &htmlIndex{
+		Summary: fleetSummary(rows, total.FormatSuppressed()),
+		Header:  fleetHeader,
+		Hint:    historyHint(runs),
+	}
+	for _, run := range runs {
+		cells := run.cells()
+		last := len(cells) - 1
+		row := htmlIndexRow{Name: cells[0], Anchor: run.last.anchor, States: cells[1:last], Cause: cells[last]}
+		if run.first.urgency() != urgencyNone {
+			row.Colour = page.Red
+		}
+		index.Rows = append(index.Rows, row)
+	}
+	return index
 }

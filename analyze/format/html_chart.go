@@ -16,11 +16,14 @@ import (
 // nodes, and numbered events. Horizontal offsets are percentages of the time range.
 type timelineChart struct {
 	*timeline.Timeline
+	span      timeline.Window
 	TimeRange string
-	Height    int // total height of the lanes, in pixels
-	Lanes     []chartLane
-	Pins      []eventPin
-	Ticks     []axisTick
+	// HasLongTimes is set if the time of some event has a date or is an interval.
+	HasLongTimes bool
+	Height       int // total height of the lanes, in pixels
+	Lanes        []chartLane
+	Pins         []eventPin
+	Ticks        []axisTick
 	// NumberedEvents have a pin in the chart. OtherEvents are only listed below it.
 	NumberedEvents, OtherEvents []chartEvent
 }
@@ -38,6 +41,10 @@ func (b *timelineChart) HasUnavailablePartition() bool {
 // Legend returns a sample mark for each class that occurs in the chart.
 func (b *timelineChart) Legend() (legend []laneMark) {
 	for _, m := range []laneMark{
+		{Class: "checked", Title: "checked captures"},
+		{Class: "at-risk", Title: "data at risk"},
+		{Class: "faulty", Title: "error"},
+		{Class: "possible", Title: "error possible: no capture shows this time"},
 		{Class: "available", Title: "available or up"},
 		{Class: "unavailable", Title: "partition unavailable"},
 		{Class: "down", Title: "node down, or no metadata quorum"},
@@ -75,7 +82,9 @@ type laneMark struct {
 }
 
 // IsBar reports whether the mark is drawn as a bar instead of a line.
-func (m laneMark) IsBar() bool { return m.Class == "unavailable" || m.Class == "down" }
+func (m laneMark) IsBar() bool {
+	return slices.Contains([]string{"unavailable", "down", "at-risk", "faulty", "possible"}, m.Class)
+}
 
 // End returns the offset of the mark's right edge, in percent.
 func (m laneMark) End() float64 { return m.From + m.Width }
@@ -105,20 +114,18 @@ const (
 
 // newTimelineChart lays out a chart of t with the given events. It returns nil if t covers no time.
 func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineChart {
-	if t.To <= t.From {
+	span := t.Span()
+	if span.Latest <= span.Earliest {
 		return nil
 	}
-	b := &timelineChart{Timeline: t}
-	b.TimeRange = t.From.UTC().Format("2 January 2006, 15:04:05") + " to " + t.To.UTC().Format(time.TimeOnly) + " UTC"
-	b.addHeading("Partitions")
-	b.addPartitionLanes()
-	if len(t.MetadataQuorumLosses) > 0 {
-		b.Lanes = append(b.Lanes, chartLane{Kind: "gap", Height: gapHeight})
-		b.addLane(chartLane{Label: "Metadata", Detail: "quorum"}, t.From,
-			b.newMarks("down", "The metadata store had no quorum", t.MetadataQuorumLosses))
+	b := &timelineChart{Timeline: t, TimeRange: t.FormatSpan(), span: span}
+	if t.Captures.Count > 0 {
+		b.addHeading("Captures")
+		b.addCaptureLanes()
 	}
-	b.addHeading("Nodes")
-	b.addNodeLanes()
+	if t.From < t.To {
+		b.addLogLanes()
+	}
 	for i := range b.Lanes {
 		b.Lanes[i].CenterY = b.Height + laneHeight/2
 		b.Height += b.Lanes[i].Height
@@ -128,12 +135,26 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 	return b
 }
 
+// addLogLanes adds the lanes that the server logs yield.
+func (b *timelineChart) addLogLanes() {
+	b.addHeading("Partitions")
+	b.addPartitionLanes()
+	if len(b.MetadataQuorumLosses) > 0 {
+		b.Lanes = append(b.Lanes, chartLane{Kind: "gap", Height: gapHeight})
+		b.addLane(chartLane{Label: "Metadata", Detail: "quorum"}, b.From,
+			b.newMarks("down", "The metadata store had no quorum", b.MetadataQuorumLosses))
+	}
+	b.addHeading("Nodes")
+	b.addNodeLanes()
+}
+
 func (b *timelineChart) addHeading(text string) {
 	b.Lanes = append(b.Lanes, chartLane{Label: text, Kind: "heading", Height: headingHeight})
 }
 
 func (b *timelineChart) offsetOf(t timeline.Time) float64 {
-	return 100 * float64(min(max(t, b.From), b.To)-b.From) / float64(b.To-b.From)
+	from, to := b.span.Earliest, b.span.Latest
+	return 100 * float64(min(max(t, from), to)-from) / float64(to-from)
 }
 
 // newMark returns a mark with a duration label. A zero to means that the interval has not ended.
@@ -181,7 +202,7 @@ func (b *timelineChart) addLane(l chartLane, since timeline.Time, marks []laneMa
 	l.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
 	at := b.offsetOf(since)
-	for i, m := range append(marks, laneMark{From: 100}) {
+	for i, m := range append(marks, laneMark{From: b.offsetOf(b.To)}) {
 		if m.DurationLabel != "" {
 			next := 100.0
 			if k := slices.IndexFunc(marks[i+1:], func(m laneMark) bool { return m.DurationLabel != "" }); k >= 0 {
@@ -197,6 +218,9 @@ func (b *timelineChart) addLane(l chartLane, since timeline.Time, marks []laneMa
 			l.Marks = append(l.Marks, m)
 		}
 	}
+	const uncovered = "Unknown: the server logs do not cover this time"
+	l.Marks = append(l.Marks, b.between("unknown", uncovered, b.span.Earliest, b.From)...)
+	l.Marks = append(l.Marks, b.between("unknown", uncovered, b.To, b.span.Latest)...)
 	b.Lanes = append(b.Lanes, l)
 }
 
@@ -322,9 +346,9 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 	var outages, others, routine []int // indexes into all, by descending importance
 	for i, e := range all {
 		switch {
-		case e.CausedOutage:
+		case e.IsHarmful(), e.Error != "":
 			outages = append(outages, i)
-		case e.IsRoutine():
+		case e.IsRoutine(), e.IsDetail:
 			routine = append(routine, i)
 		default:
 			others = append(others, i)
@@ -335,10 +359,11 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 		if e.Name == "" { // a title that starts with a name keeps its case
 			e.Title = wording.Capitalize(e.Title)
 		}
-		event := chartEvent{e, b.FormatTime(e.Time)}
+		event := chartEvent{e, b.FormatWindow(e.When())}
+		b.HasLongTimes = b.HasLongTimes || len(event.Clock) > len(time.TimeOnly)
 		if slices.Contains(numbered, i) {
 			b.NumberedEvents = append(b.NumberedEvents, event)
-			b.Pins = append(b.Pins, eventPin{Number: len(b.NumberedEvents), Offset: b.offsetOf(e.Time)})
+			b.Pins = append(b.Pins, eventPin{Number: len(b.NumberedEvents), Offset: b.offsetOf(e.Position())})
 		} else {
 			b.OtherEvents = append(b.OtherEvents, event)
 		}
@@ -377,7 +402,7 @@ const maxPinOffset = 98.0
 var tickIntervals = []time.Duration{
 	5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute,
 	15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour,
-	7 * 24 * time.Hour, 30 * 24 * time.Hour,
+	7 * 24 * time.Hour, 30 * 24 * time.Hour, 91 * 24 * time.Hour, 365 * 24 * time.Hour,
 }
 
 const targetTickCount = 6
@@ -385,17 +410,20 @@ const targetTickCount = 6
 func (b *timelineChart) addTicks() {
 	step := tickIntervals[len(tickIntervals)-1]
 	for _, s := range slices.Backward(tickIntervals) {
-		if time.Duration(b.To-b.From)/s < targetTickCount {
+		if time.Duration(b.span.Latest-b.span.Earliest)/s < targetTickCount {
 			step = s
 		}
 	}
 	layout := "15:04"
 	if step < time.Minute {
 		layout = time.TimeOnly
+	} else if step >= 365*24*time.Hour {
+		layout = "Jan 2006"
 	} else if step >= 24*time.Hour {
 		layout = "2 Jan"
 	}
-	for at := (b.From/timeline.Time(step) + 1) * timeline.Time(step); at < b.To && len(b.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
+	first := (b.span.Earliest/timeline.Time(step) + 1) * timeline.Time(step)
+	for at := first; at < b.span.Latest && len(b.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
 		b.Ticks = append(b.Ticks, axisTick{b.offsetOf(at), at.UTC().Format(layout)})
 	}
 }

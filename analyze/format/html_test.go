@@ -71,7 +71,7 @@ func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 }
 
 func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
-	logs, _, err := load.Loader{}.ReadAll(testpath.Captures("server-logs/incidents/orders"))
+	logs, _, err := load.Loader{}.Collect(testpath.Captures("server-logs/incidents/orders"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -59,6 +59,13 @@ func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer,
 	}
 }
 
+// NewTablePrinter returns a printer for the table and the totals of several captures, as text.
+func NewTablePrinter(w io.Writer, options page.Options) Printer {
+	options.ShowAll = false
+	options.ShowSuppressed = false
+	return textFormat.NewPrinter(w, Options{Text: options, IsStandardOutput: true})
+}
+
 const (
 	maxCommentBytes = 50_000 // GitHub limits a comment to 65,536 characters
 	screenLines     = 24     // the height of a standard terminal
@@ -128,9 +135,9 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 	for _, f := range total.Failures {
 		p.rows = append(p.rows, newFailureRow(f))
 	}
-	slices.SortFunc(p.rows, worstFirst)
+	runs := arrangeRows(p.rows, !p.ShowAll)
 	slices.SortFunc(p.reports, func(a, b captureReport) int { return worstFirst(a.row, b.row) })
-	out := p.render(p.headerPage(total))
+	out := p.render(p.headerPage(total, runs))
 	foot := &page.Page{Options: p.Options}
 	for i, next := range p.reports {
 		if p.isComment && !p.ShowAll && i > 0 && len(out)+len(next.rendered) > maxCommentBytes {
@@ -158,6 +165,9 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 	if p.hasTable() {
 		hint := wording.If(p.hidesDetails, " Use --all for details.")
 		foot.AddParagraph(fleetSummary(p.rows, total.FormatSuppressed()), hint).NoWrap = p.Width == 0
+		if pointer := historyHint(runs); pointer != "" {
+			foot.AddLine(pointer)
+		}
 	}
 	_, err := p.w.Write(append(out, p.render(foot)...))
 	return err
@@ -167,7 +177,7 @@ func (p *pagePrinter) hasTable() bool { return p.MultipleCaptures && len(p.rows)
 
 // headerPage returns the content that precedes the reports: the headline of a comment, and the
 // table of several captures.
-func (p *pagePrinter) headerPage(total *report.Tally) *page.Page {
+func (p *pagePrinter) headerPage(total *report.Tally, runs []fleetRun) *page.Page {
 	head := &page.Page{Options: p.Options, IsComment: p.isComment}
 	if p.isComment {
 		found := total.FormatFindings(p.MinSeverity)
@@ -177,7 +187,7 @@ func (p *pagePrinter) headerPage(total *report.Tally) *page.Page {
 		head.AddHeading(1, "restate-lint: ", found)
 	}
 	if p.hasTable() {
-		addFleetTable(head, p.rows)
+		addFleetTable(head, runs)
 	} else if p.isComment {
 		var failures []string
 		for _, f := range total.Failures {

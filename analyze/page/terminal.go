@@ -193,18 +193,19 @@ func (s *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 }
 
 // Maximum padded widths of the name and text columns of timeline events.
-const maxEventNameWidth, maxEventTextWidth = 12, 40
+const maxEventNameWidth, maxEventTextWidth = 16, 40
 
 // writeEvents writes one line for each timeline event. If the line is too long, the event's effect
 // moves to the next line.
 func (s *terminalWriter) writeEvents(events []EventRow) {
-	nameWidth, textWidth := 0, 0
+	var timeWidth, nameWidth, textWidth int
 	for _, e := range events {
+		timeWidth = max(timeWidth, DisplayWidth(e.Time))
 		nameWidth = max(nameWidth, min(DisplayWidth(e.Name), maxEventNameWidth))
 		textWidth = max(textWidth, min(DisplayWidth(e.Description), maxEventTextWidth))
 	}
 	for _, e := range events {
-		clock := "  " + e.Time + "  "
+		clock := "  " + PadRight(e.Time, timeWidth) + "  "
 		effect := e.Effect
 		if e.CausedOutage {
 			effect = s.Palette.paint(Red, effect)

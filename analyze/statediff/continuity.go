@@ -132,8 +132,8 @@ func replacedNodes(before, after *State) []cluster.NodeID {
 // absentMemberRules report the segments that reference a removed, disabled or unknown node.
 var absentMemberRules = []string{"nodeset-removed-node", "nodeset-unknown-node"}
 
-// isAboutAbsentMember reports whether r is a finding of absentMemberRules about one node.
-func (r Record) isAboutAbsentMember() bool {
+// IsAboutAbsentMember reports whether r is a finding of absentMemberRules about one node.
+func (r Record) IsAboutAbsentMember() bool {
 	return r.Subject.Node != nil && slices.Contains(absentMemberRules, r.Rule)
 }
 
@@ -151,7 +151,7 @@ func (c *comparer) isIDRegisteredAgain(f *Record) bool {
 	}
 	// A disabled node never gave up its id, so enabling it is a repair.
 	wasDisabled := cluster.StorageState(c.before.nodeFacts(id)["storage"].Text).HoldsNoData()
-	return f.isAboutAbsentMember() && !wasDisabled && c.after.nodeFacts(id) != nil
+	return f.IsAboutAbsentMember() && !wasDisabled && c.after.nodeFacts(id) != nil
 }
 
 // withoutTrimmed returns set without the segments that the state shows to be trimmed.

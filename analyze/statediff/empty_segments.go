@@ -21,7 +21,7 @@ import (
 func (state *State) absentMemberSegments() lint.Set {
 	var sets []lint.Set
 	for _, f := range state.Findings {
-		if f.isAboutAbsentMember() && f.Affected.Unit == lint.SegmentUnit {
+		if f.IsAboutAbsentMember() && f.Affected.Unit == lint.SegmentUnit {
 			sets = append(sets, f.Affected)
 		}
 	}
@@ -131,7 +131,7 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 func (state *State) absentMembers() map[cluster.NodeID]bool {
 	absent := make(map[cluster.NodeID]bool)
 	for _, f := range state.Findings {
-		if f.isAboutAbsentMember() && f.Severity > lint.Note {
+		if f.IsAboutAbsentMember() && f.Severity > lint.Note {
 			absent[*f.Subject.Node] = true
 		}
 	}

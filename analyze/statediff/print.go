@@ -131,7 +131,7 @@ func NodeLabel(id cluster.NodeID, name text.Untrusted) string {
 func addAbsentNodes(p *page.Page, d *Difference) {
 	var labels []string
 	for _, c := range d.Findings {
-		if !c.isAboutAbsentMember() || c.Kind == FindingResolved {
+		if !c.IsAboutAbsentMember() || c.Kind == FindingResolved {
 			continue
 		}
 		if label := NodeLabel(*c.Subject.Node, c.NodeName); label != c.Subject.Node.String() {
@@ -154,7 +154,7 @@ func eventRows(p *page.Page, e *Event) [][2]string {
 			return [2]string{NodeLabel(cluster.NodeID(node.ID), node.NodeName), e.Description}
 		})
 	}
-	subject, description := describeEvent(e)
+	subject, description := e.Columns()
 	return [][2]string{{subject, description}}
 }
 
@@ -171,7 +171,7 @@ func addEmptySegments(p *page.Page, records []Record) {
 			segments = append(segments, ids)
 		}
 		subject := "No longer reported for"
-		if r.isAboutAbsentMember() {
+		if r.IsAboutAbsentMember() {
 			subject = r.Subject.Node.String() + " was an absent member of"
 		}
 		lines = append(lines, fmt.Sprintf("%s %s %s [%s]", subject,
@@ -274,9 +274,9 @@ func addRecord(p *page.Page, r *Record) {
 // MaxNamesShown limits the entities, or ranges of ids, that one line or list of a diff names.
 const MaxNamesShown = 6
 
-// describeEvent returns the two columns of a diff event: the affected entities ("N4", "partitions
+// Columns returns the two columns of a diff event: the affected entities ("N4", "partitions
 // 0-2, 7" or "312 of 512 partitions") and the change.
-func describeEvent(e *Event) (subject, description string) {
+func (e *Event) Columns() (subject, description string) {
 	var names []string
 	var numbers []uint32
 	for _, changed := range e.Entities {

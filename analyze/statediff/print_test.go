@@ -8,7 +8,7 @@ func TestDescribeEvent_CountsEntitiesBeyondLimit(t *testing.T) {
 		for i := range count {
 			e.Entities = append(e.Entities, &FactChange{ID: uint32(2 * i)})
 		}
-		if got, _ := describeEvent(e); got != want {
+		if got, _ := e.Columns(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -56,7 +56,7 @@ type Versions struct {
 }
 
 // StateOf returns the state that the result of a check describes. A result without a snapshot has
-// findings, but no facts.
+// findings, but no facts. One without a model has only the facts of the metadata.
 func StateOf(r *analyze.Result) *State {
 	state := &State{
 		Facts:     make(analyze.FactTable),
@@ -80,7 +80,9 @@ func StateOf(r *analyze.Result) *State {
 	}
 	addMetadataFacts(state.Facts, s)
 	state.addFeatures(s)
-	r.Model.AddFacts(state.Facts, r)
+	if r.Model != nil {
+		r.Model.AddFacts(state.Facts, r)
+	}
 
 	if s.Nodes != nil {
 		state.Versions.Nodes = s.Nodes.Document.Version

@@ -6,9 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/text"
 )
 
 // A builder indexes the messages of all nodes' logs and fills in a Timeline from them.
@@ -54,7 +55,7 @@ type nodeHistory struct {
 // Nodes that have a log take precedence.
 const maxNodes = 1 << 10
 
-func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*evidence.Capture) *builder {
+func newBuilder(t *Timeline, logs []*serverlog.Log) *builder {
 	b := &builder{
 		Timeline:    t,
 		nodes:       make(map[cluster.NodeID]*nodeHistory),
@@ -81,18 +82,16 @@ func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*evidence.Capture
 	for _, m := range b.messages {
 		b.indexMessage(m)
 	}
-	for _, capture := range captures {
-		b.Cluster = cmp.Or(b.Cluster, capture.ClusterName().String())
-		for id, n := range b.nodes {
-			if n.Name == "" && capture.Nodes != nil && capture.Nodes.Get(id) != nil {
-				n.Name = capture.Nodes.Get(id).Name.String()
-			}
-		}
-	}
+	return b
+}
+
+// completeNodes sorts and names the nodes, and determines the time that their logs cover.
+func (b *builder) completeNodes() {
 	named := make(map[string]int)
 	for _, id := range slices.Sorted(maps.Keys(b.nodes)) {
 		n := b.nodes[id]
 		slices.SortFunc(n.processes, compareStartTimes)
+		n.Name = cmp.Or(n.Name, string(b.capturedName(id)))
 		named[n.Name]++
 		b.sortedNodes, b.allLogsSince = append(b.sortedNodes, n), max(b.allLogsSince, n.logCoverageStart())
 	}
@@ -102,12 +101,13 @@ func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*evidence.Capture
 			n.Since = n.processes[0].FirstTime
 		}
 		n.displayName = cmp.Or(n.Name, n.ID.String())
-		if n.Name != "" && named[n.Name] > 1 {
+		if len(b.capturedNames) > 0 { // as in the events of the captures
+			n.displayName = statediff.NodeLabel(n.ID, text.Untrusted(n.Name))
+		} else if n.Name != "" && named[n.Name] > 1 {
 			n.displayName = fmt.Sprintf("%s (%s)", n.Name, n.ID)
 		}
 	}
 	b.logsCoverStart = b.allLogsSince <= b.From+timeTolerance
-	return b
 }
 
 func (b *builder) addLog(log *serverlog.Log) {

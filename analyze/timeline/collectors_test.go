@@ -33,7 +33,7 @@ func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 		"victorialogs-syslog/pretty",
 	} {
 		t.Run(how, func(t *testing.T) {
-			logs, _, err := load.Loader{}.ReadAll(saved + "logs.tar.zst/" + how)
+			logs, _, err := load.Loader{}.Collect(saved + "logs.tar.zst/" + how)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,9 +1,13 @@
-// Package timeline reconstructs the history of a cluster from its server logs: when nodes were
-// down, when partitions were unavailable, and why.
+// Package timeline reconstructs the history of a cluster from its server logs and captures: when
+// nodes were down, when partitions were unavailable, when each error began and ended, and why.
 //
 // [New] takes the messages that package serverlog parsed. It derives the downtimes of nodes, the
 // gaps in the logs and the leaders of each partition, and from these the outages, the events and a
 // headline. Package format renders the result.
+//
+// [NewPerCluster] also takes a [Series] of captures. It checks them in order, compares neighbours
+// with package statediff, and follows each error through an [ErrorPeriod]. A capture shows only a
+// state, so the time of a change is a [Window].
 //
 // Outages are inferred, not measured, and those shorter than about a second are not reported.
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An

@@ -44,13 +44,6 @@ func (b *builder) collectEvents() []Event {
 		e.Partitions = logs
 		list = append(list, e)
 	}
-	for _, e := range b.MetadataChanges {
-		// node removals appear only in the metadata, not in server logs
-		if id := cluster.NodeID(e.Node); e.Kind == kindRemoved && e.Time != 0 && b.From != 0 {
-			n := cmp.Or(b.nodes[id], &nodeHistory{Node: Node{ID: id}, displayName: e.Name})
-			list = append(list, n.newEvent(e.Time, kindRemoved, "%s", e.Description))
-		}
-	}
 	changed := b.byKind[serverlog.MetadataMembersChanged]
 	for i := 1; i < len(changed); i++ {
 		for _, id := range changed[i-1].Nodes {

@@ -11,9 +11,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// summarize sets Headline and Cause to describe the worst outage. An ongoing outage outranks any
-// that has ended.
-func (t *Timeline) summarize() {
+// summarizeLogs sets Headline and Cause to describe the worst outage. An ongoing outage outranks
+// any that has ended.
+func (t *Timeline) summarizeLogs() {
 	all := groupOutages(slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(s unavailability) bool {
 		return s.overshadowed
 	}), Interval.startTime, briefDowntime)
@@ -29,6 +29,10 @@ func (t *Timeline) summarize() {
 	failedStart := slices.IndexFunc(t.Events, func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 })
 	t.Cause = ""
 	switch {
+	case t.unselectedLogs.To != 0:
+		t.Headline = "Unknown: the logs do not cover that time. They run from " +
+			t.FormatTime(t.unselectedLogs.From) + " to " + t.FormatTime(t.unselectedLogs.To) + "."
+		return
 	case t.To == 0:
 		t.Headline = "Partition availability is unknown without server logs."
 	case t.totalPartitions == 0 && failedStart >= 0:
@@ -52,7 +56,16 @@ func (t *Timeline) summarize() {
 	default:
 		t.Headline = "Unknown: these logs do not show whether all partitions were available."
 	}
-	t.headlineServiceOutage()
+	if len(t.Errors) == 0 && !t.hasOtherErrors {
+		t.headlineServiceOutage()
+	}
+}
+
+// MarkClusterFaulty records that a check found errors in the cluster, so that the headline does not
+// blame a service.
+func (t *Timeline) MarkClusterFaulty() {
+	t.hasOtherErrors = true
+	t.summarize()
 }
 
 // quorumSentence returns why the nodes that started again have no metadata quorum, with a leading

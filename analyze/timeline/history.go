@@ -3,165 +3,262 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"time"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/serverlog"
-	"restate-lint/snapshots/evidence/stores"
-	"restate-lint/snapshots/evidence/stores/valuejson"
 	"restate-lint/snapshots/text"
 )
 
-// metadataChanges returns the changes to nodes, segments and replica sets between captures and in
-// the history of their metadata stores, in version order. A change has a time only if the metadata
-// records one or a log line names the same version.
-func (b *builder) metadataChanges(captures []*evidence.Capture) (changes []Event) {
-	var series []*evidence.Capture // one single-document capture per document
-	var values []stores.Value
-	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *evidence.Capture) int {
-		return cmp.Compare(versionSum(a), versionSum(b))
-	}) {
-		series = append(series, splitByDocument(capture)...)
-		for _, store := range capture.Stores {
-			values = slices.Concat(values, store.History, store.Values)
-		}
-	}
-	// All members of a metadata cluster use the same revision numbers. Object stores have none.
-	slices.SortStableFunc(values, func(a, b stores.Value) int { return cmp.Compare(a.Revision, b.Revision) })
-	// latest version of each document, by metadata key
-	known := make(map[string]*evidence.Capture)
-	add := func(all []*evidence.Capture) {
-		for _, now := range all {
-			d, before := now.Documents[0], known[now.Documents[0].Key()]
-			if d.Complete && (before == nil || d.Version > before.Documents[0].Version) {
-				known[d.Key()], changes = now, append(changes, b.diffDocument(cmp.Or(before, now), now)...)
-			}
-		}
-	}
-	// documents that predate the history of the stores
-	add(slices.DeleteFunc(slices.Clone(series), func(s *evidence.Capture) bool {
-		d := s.Documents[0]
-		return slices.ContainsFunc(values, func(b stores.Value) bool { return b.Key == d.Key() && cluster.Version(b.Version) <= d.Version })
-	}))
-	for _, value := range values {
-		add(decodeStoreValue(value))
-	}
-	add(series)
-	return changes
+// A CaptureSummary describes the captures of one cluster.
+type CaptureSummary struct {
+	// Count is the number of captures, and Checked that of those that are in no gap.
+	Count   int `json:"count"`
+	Checked int `json:"checked"`
+	// Window is the time from the first to the last checked capture, as far as they are dated.
+	Window Window `json:"window"`
+	// Newest is the name of the last checked capture. EndsInGap is true if others follow it.
+	Newest    string `json:"newest,omitempty"`
+	EndsInGap bool   `json:"ends_in_gap,omitempty"`
+	// Misdated is a capture whose name has a time that the metadata contradicts. If it is set,
+	// names only order the captures, and date nothing.
+	Misdated string `json:"misdated,omitempty"`
 }
 
-// versionSum returns the sum of the document versions of s. Of two captures of one cluster, the
-// newer has the larger sum.
-func versionSum(s *evidence.Capture) (sum cluster.Version) {
-	for _, one := range splitByDocument(s) {
-		sum += one.Documents[0].Version
-	}
-	return sum
+// A Gap is a run of consecutive captures that are no evidence of a repair: they are unreadable,
+// incomplete, or older than their predecessor.
+type Gap struct {
+	// Capture is the name of the first of Count captures, and Reason says what is wrong with it.
+	Capture string `json:"capture"`
+	Reason  string `json:"reason"`
+	Count   int    `json:"count"`
+	// Window is when the captures were taken.
+	Window Window `json:"window"`
 }
 
-// splitByDocument returns a single-document capture for the nodes configuration, the logs metadata
-// and each partition epoch of s.
-func splitByDocument(s *evidence.Capture) (list []*evidence.Capture) {
-	if s.Nodes != nil {
-		list = append(list, evidence.FromMetadata(&snapshots.Snapshot{
-			Documents: []*documents.Document{s.Nodes.Document},
-			Nodes:     s.Nodes,
-		}))
-	}
-	if s.Logs != nil {
-		list = append(list, evidence.FromMetadata(&snapshots.Snapshot{
-			Documents: []*documents.Document{s.Logs.Document},
-			Logs:      s.Logs,
-		}))
-	}
-	for _, epoch := range s.Epochs {
-		list = append(list, evidence.FromMetadata(&snapshots.Snapshot{
-			Documents: []*documents.Document{epoch.Document},
-			Epochs:    []*snapshots.Epoch{epoch},
-		}))
-	}
-	return list
+// An observation is the checked state of a cluster, as one or more equal captures show it.
+type observation struct {
+	*analyze.Result
+	state *statediff.State
+	// taken is the time of the last of those captures that has been added.
+	taken Window
 }
 
-// decodeStoreValue returns a single-document capture for a value of a metadata store, or nil if the
-// value is undecodable or of a kind whose changes are not reported.
-func decodeStoreValue(value stores.Value) []*evidence.Capture {
-	if value.Payload == nil || documents.KindOf(value.Key) == documents.SchemaRegistry {
-		return nil
-	}
-	r := evidence.NewReader(value.Key)
-	if printed, err := valuejson.Render(value.Key, value.Payload); err == nil {
-		r.ReadStoreValue(text.FromBytes(value.Key, printed.Text), value.Key, 0)
-	}
-	return splitByDocument(r.Capture())
+func newObservation(result *analyze.Result, taken Window) *observation {
+	o := &observation{Result: result, state: statediff.StateOf(result)}
+	o.seenAt(taken)
+	return o
 }
 
-// timeOfVersion returns the time of the last message of the given kind that names number as a logs
-// metadata version or as the epoch of partition id, or 0 if there is none. Messages with a reason
-// are skipped, because they name the previous version.
-func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
-	for _, m := range slices.Backward(b.byKind[kind]) {
-		if m.Number == number && m.Reason == "" && (kind != serverlog.BecameLeader || m.ID == uint32(id)) {
-			return m.Time
+// seenAt records the time of a capture, which cannot precede the last change that it shows.
+func (o *observation) seenAt(taken Window) {
+	o.taken.Earliest = max(o.taken.Earliest, taken.Earliest, nodesModifiedAt(o.Snapshot))
+	o.taken.Latest = taken.Latest
+	if taken.Latest != 0 {
+		o.taken.Latest = max(taken.Latest, o.taken.Earliest)
+	}
+}
+
+func (o *observation) isChecked() bool { return o != nil && o.state.Unchecked == nil }
+
+// versionOf returns the version of the document with the given metadata key, or 0 if there is none.
+func (o *observation) versionOf(key string) cluster.Version {
+	for _, document := range o.Snapshot.Documents {
+		if document.Key() == key {
+			return document.Version
 		}
 	}
 	return 0
 }
 
-// diffDocument returns an event for each change between two versions of one metadata document.
-func (b *builder) diffDocument(before, now *evidence.Capture) (list []Event) {
-	var at time.Time // modification time recorded in the document
-	var logged Time
-	add := func(of *snapshots.Node, kind, format string, arguments ...any) {
-		n, when := new(nodeHistory), logged
-		if !at.IsZero() {
-			when = Time(at.UnixNano())
-		}
-		if of != nil {
-			n.ID, n.displayName = of.ID, of.String()
-		}
-		list = append(list, n.newEvent(when, kind, format, arguments...))
+// A historian adds the captures of one cluster to a timeline, oldest first. It retains only the
+// previous observation, and the last one of each error that has not ended.
+type historian struct {
+	*builder
+	series          Series
+	previous        *observation
+	previousContent *content
+	// older is the previous capture if that went back to earlier versions, and otherwise nil.
+	older          *Sample
+	open           map[string]*ErrorPeriod // by fingerprint
+	storedVersions map[string]versionRange // by metadata key
+	position       Time                    // the highest Event.position so far
+}
+
+// addHistory sets all that the timeline has from captures.
+func (b *builder) addHistory(series Series) {
+	h := &historian{
+		builder:        b,
+		series:         series,
+		open:           make(map[string]*ErrorPeriod),
+		storedVersions: make(map[string]versionRange),
 	}
-	switch {
-	case now.Nodes != nil && before.Nodes != nil:
-		at, _ = now.Nodes.ModifiedAt.Time()
-		for node := range now.Nodes.All() {
-			switch was := before.Nodes.Get(node.ID); {
-			case was == nil && !node.Removed:
-				add(node, kindJoined, "joined the cluster")
-			case was == nil || was.Removed:
-			case node.Removed:
-				add(was, kindRemoved, "was removed from the cluster")
-			case was.StorageState != node.StorageState:
-				add(node, "storage-state-changed", "changed its storage state to %v (was %v)", node.StorageState, was.StorageState)
-			case was.Generation != node.Generation:
-				add(node, kindStarted, "started as %v", node.Generation)
-			}
-		}
-	case len(now.Epochs) == 1 && len(before.Epochs) == 1:
-		epoch, was := now.Epochs[0], before.Epochs[0]
-		logged = b.timeOfVersion(serverlog.BecameLeader, epoch.Partition, uint64(epoch.Epoch))
-		if epoch.Current != nil && was.Current != nil && !slices.Equal(was.Current.ReplicaSet, epoch.Current.ReplicaSet) {
-			at = epoch.Current.ModifiedAt
-			add(nil, "replicas-changed", "partition %d moved to %s (was on %s)", epoch.Partition,
-				wording.JoinAnd(epoch.Current.ReplicaSet), wording.JoinAnd(was.Current.ReplicaSet))
-			at = time.Time{}
-		}
-		if epoch.Leader != nil && was.Leader != nil && was.Leader.Node.ID != epoch.Leader.Node.ID {
-			add(nil, "leader-changed", "partition %d is now led by %v", epoch.Partition, epoch.Leader.Node.ID)
-		}
-	case now.Logs != nil && before.Logs != nil:
-		logged = b.timeOfVersion(serverlog.LogReconfigured, 0, uint64(now.Documents[0].Version))
-		for log := range now.Logs.All() {
-			was, tail := before.Logs.Get(log.ID), log.Tail()
-			if was != nil && was.Tail() != nil && tail != nil && tail.Index > was.Tail().Index && tail.Placement != nil {
-				add(nil, "new-segment", "log %d continues in segment %d on %s", log.ID, tail.Index, wording.JoinAnd(tail.Placement.Nodeset))
-			}
+	b.capturedNames = make(map[cluster.NodeID][]text.Untrusted)
+	samples := inOrder(series.Samples)
+	if misdated := findMisdated(samples); misdated != nil {
+		b.Captures.Misdated = misdated.name
+	}
+	h.addStoreHistory(samples)
+	for _, sample := range samples {
+		h.addSample(sample)
+	}
+	for _, gap := range b.Gaps {
+		more := wording.If(gap.Count > 1, " and the next "+wording.GroupDigits(gap.Count-1))
+		h.addEvents(h.newChange(gap.Window, 0, kindGap, "gap: could not check "+gap.Capture+more+": "+gap.Reason))
+	}
+	for _, period := range h.open {
+		period.release()
+	}
+	slices.SortStableFunc(b.MetadataChanges, comparePositions)
+	slices.SortStableFunc(b.Errors, worstFirst)
+	for i, period := range b.Errors {
+		if !period.explains(b.Errors[0]) {
+			period.rank = i
 		}
 	}
-	return list
+}
+
+func comparePositions(a, b Event) int { return cmp.Compare(a.Position(), b.Position()) }
+
+// Position returns the time at which the event is sorted and drawn. For an event without an exact
+// time, that is the end of its window if it is known.
+func (e *Event) Position() Time { return cmp.Or(e.Time, e.position) }
+
+// addSample adds the next capture, as checked or as part of a gap.
+func (h *historian) addSample(sample *Sample) {
+	taken := sample.taken
+	if h.Captures.Misdated != "" {
+		taken = sample.recorded
+	}
+	h.Captures.Count++
+	h.historySpan = h.historySpan.including(taken.Earliest, taken.Latest)
+	reason := h.observe(sample, taken)
+	if reason == "" {
+		h.Captures.Checked++
+		h.Captures.Window = h.Captures.Window.including(taken.Earliest, taken.Latest)
+		h.Captures.Newest = sample.name
+		h.Captures.EndsInGap = false
+		return
+	}
+	if !h.Captures.EndsInGap {
+		h.Gaps = append(h.Gaps, Gap{Capture: sample.name, Reason: reason})
+	}
+	h.Captures.EndsInGap = true
+	gap := &h.Gaps[len(h.Gaps)-1]
+	gap.Count++
+	gap.Window = gap.Window.including(taken.Earliest, taken.Latest)
+}
+
+// observe checks a capture and adds its events. It returns why the capture is a gap, or "".
+func (h *historian) observe(sample *Sample, taken Window) (gapReason string) {
+	if sample.failure != "" {
+		return sample.failure
+	}
+	if sample.content == h.previousContent {
+		h.older = nil
+		h.previous.seenAt(taken)
+		return h.previous.state.Unchecked.Outcome().Reason
+	}
+	result, err := h.series.Check(sample.source)
+	if err != nil {
+		return err.Error()
+	}
+	now := newObservation(result, taken)
+	s := newStep(h.previous, now)
+	if s.IsDiscontinuous() && !h.isRestored(sample, now) {
+		h.older = sample
+		const reason = "its metadata does not continue that of the capture before it"
+		return cmp.Or(now.state.Unchecked.Outcome().Reason, reason)
+	}
+	h.older = nil
+	h.rememberNames(result.Snapshot)
+	// The changes around an incomplete capture are found by comparing its complete neighbours.
+	if h.previous.isChecked() && !now.isChecked() {
+		h.addEvents(h.followErrors(s, nil)...)
+		h.previousContent = nil
+		return now.state.Unchecked.Reason
+	}
+	changes := h.changesOf(s)
+	errorEvents := h.followErrors(s, changes)
+	h.addEvents(changes...)
+	h.addEvents(errorEvents...)
+	h.previous = now
+	h.previousContent = sample.content
+	return now.state.Unchecked.Outcome().Reason
+}
+
+// isRestored reports whether the cluster goes on from older metadata. One such capture may be a
+// stale export, so that takes a second one with higher versions.
+func (h *historian) isRestored(sample *Sample, now *observation) bool {
+	return now.isChecked() && h.older != nil && compareVersions(sample, h.older) > 0
+}
+
+func (h *historian) addEvents(events ...Event) {
+	for _, e := range events {
+		e.position = cmp.Or(e.Window.Latest, max(h.position, e.Window.Earliest))
+		h.position = max(h.position, e.position)
+		h.historySpan = h.historySpan.including(e.Window.Earliest, e.Window.Latest)
+		h.MetadataChanges = append(h.MetadataChanges, e)
+	}
+}
+
+// rememberNames records the nodes of a snapshot, so that they keep their names after a removal.
+func (h *historian) rememberNames(s *snapshots.Snapshot) {
+	nodes := s.EffectiveMetadata().Nodes
+	if nodes == nil {
+		return
+	}
+	for node := range nodes.All() {
+		h.rememberName(node.ID, node.Name)
+	}
+}
+
+// rememberName records that a capture mentions a node. name may be empty.
+func (h *historian) rememberName(id cluster.NodeID, name text.Untrusted) {
+	names := h.capturedNames[id]
+	if name != "" && name != h.capturedName(id) {
+		names = append(names, name)
+	}
+	h.capturedNames[id] = names
+}
+
+// capturedName returns the latest name of a node in the captures, or "".
+func (t *Timeline) capturedName(id cluster.NodeID) text.Untrusted {
+	if names := t.capturedNames[id]; len(names) > 0 {
+		return names[len(names)-1]
+	}
+	return ""
+}
+
+// label returns a node as "restate-3 (N4)", and "" for the id 0.
+func (h *historian) label(id cluster.NodeID) string {
+	name := cmp.Or(h.capturedName(id), text.Untrusted(h.node(id).Name))
+	return wording.If(id != 0, statediff.NodeLabel(id, name))
+}
+
+// selectHistory removes the events of the captures that are outside s, and the errors and the gaps
+// that are outside its time.
+func (t *Timeline) selectHistory(s Selection) {
+	selected := Interval{From: s.Since, To: s.Until}
+	isOutside := func(w Window) bool { return !w.interval().overlaps(selected) }
+	nodes := slices.Concat(lists.Map(s.Nodes, t.LookupNodes)...)
+	isChosen := func(id cluster.PartitionID) bool { return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id) }
+	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
+		isOtherNode := len(s.Nodes) > 0 && e.Kind != kindGap && !slices.Contains(nodes, cluster.NodeID(e.Node))
+		isOtherPartition := len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, isChosen)
+		return isOutside(e.Window) || isOtherNode || isOtherPartition
+	})
+	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool {
+		return isOutside(Window{p.Began.Earliest, p.Ended.Latest})
+	})
+	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap Gap) bool { return isOutside(gap.Window) })
+	t.isTimeSelected = selected != Interval{}
+	if t.historySpan == (Window{}) || isOutside(t.historySpan) {
+		t.historySpan = Window{}
+		return
+	}
+	t.historySpan = Window{max(t.historySpan.Earliest, s.Since), min(t.historySpan.Latest, selected.end())}
 }

@@ -20,7 +20,7 @@ var storiesDir = testpath.Captures("server-logs/stories/")
 
 func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 	t.Helper()
-	logs, _, err := load.Loader{}.ReadAll(path)
+	logs, _, err := load.Loader{}.Collect(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,27 +4,31 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/text"
 )
 
-// New reconstructs the timeline of one cluster from its server logs. The optional captures supply
-// node names and the history of metadata changes.
-func New(logs []*serverlog.Log, captures ...*evidence.Capture) *Timeline {
+// New reconstructs the timeline of one cluster from its server logs.
+func New(logs []*serverlog.Log) *Timeline { return newTimeline(logs, Series{}) }
+
+// newTimeline is like New, and adds the history of series, which must be of the same cluster.
+func newTimeline(logs []*serverlog.Log, series Series) *Timeline {
 	logs = serverlog.Merge(logs)
 	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
 	t.membersWithoutQuorum = serverlog.MembersWithoutQuorum(logs)
-	b := newBuilder(t, logs, captures)
+	b := newBuilder(t, logs)
+	b.addHistory(series)
+	b.completeNodes()
 	b.findDowntimes()
 	b.findLogGaps()
-	t.MetadataQuorumLosses, t.MetadataChanges = b.findMetadataQuorumLosses(), b.metadataChanges(captures)
+	t.MetadataQuorumLosses = b.findMetadataQuorumLosses()
 	for _, id := range slices.Sorted(maps.Keys(b.byPartition)) {
 		t.Partitions = append(t.Partitions, b.analyzePartition(id))
 	}
@@ -100,63 +104,6 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 // warnings were filtered out.
 const minLinesToExpectWarning = 50
 
-// NewPerCluster groups logs and captures by cluster fingerprint and returns a timeline for each
-// cluster, sorted by cluster name. A cluster with neither logs nor metadata changes is omitted.
-func NewPerCluster(logs []*serverlog.Log, captures ...*evidence.Capture) (timelines []*Timeline) {
-	known := make(dirFingerprints)
-	for _, log := range logs {
-		known.add(logDir(log), log.Fingerprint)
-	}
-	for _, capture := range captures {
-		known.add("/", capture.Fingerprint())
-	}
-	logsOf, capturesOf := make(map[cluster.Fingerprint][]*serverlog.Log), make(map[cluster.Fingerprint][]*evidence.Capture)
-	for _, log := range logs {
-		fingerprint := cmp.Or(log.Fingerprint, known.lookup(logDir(log)))
-		logsOf[fingerprint] = append(logsOf[fingerprint], log)
-	}
-	for _, capture := range captures {
-		fingerprint := cmp.Or(capture.Fingerprint(), known.lookup("/"))
-		capturesOf[fingerprint] = append(capturesOf[fingerprint], capture)
-	}
-	all := slices.AppendSeq(slices.Collect(maps.Keys(logsOf)), maps.Keys(capturesOf))
-	for _, fingerprint := range slices.Compact(slices.Sorted(slices.Values(all))) {
-		if t := New(logsOf[fingerprint], capturesOf[fingerprint]...); len(logsOf[fingerprint]) > 0 || len(t.MetadataChanges) > 0 {
-			timelines = append(timelines, t)
-		}
-	}
-	slices.SortStableFunc(timelines, func(a, b *Timeline) int {
-		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.From, b.From))
-	})
-	return timelines
-}
-
-func logDir(log *serverlog.Log) string {
-	return path.Join("/", log.Folder, path.Dir(string(log.Source.Name)))
-}
-
-// dirFingerprints maps a directory to the cluster that all files in and below it belong to, or to 0
-// if they belong to several.
-type dirFingerprints map[string]cluster.Fingerprint
-
-func (f dirFingerprints) add(dir string, fingerprint cluster.Fingerprint) {
-	for below := ""; fingerprint != 0 && dir != below; below, dir = dir, path.Dir(dir) {
-		if known, found := f[dir]; found && known != fingerprint {
-			f[dir] = 0
-		} else {
-			f[dir] = fingerprint
-		}
-	}
-}
-
-// lookup returns the fingerprint of dir or of its closest ancestor that has one, or 0 if none has.
-func (f dirFingerprints) lookup(dir string) cluster.Fingerprint {
-	for f[dir] == 0 && dir != path.Dir(dir) {
-		dir = path.Dir(dir)
-	}
-	return f[dir]
-}
-
 // maxListedNames is the most node names that a merged event lists in full.
 const maxListedNames = 8
 
@@ -195,7 +142,8 @@ func (t *Timeline) CondensedEvents(limit int) (events []Event) {
 		if e.LastTime > e.Time+briefDowntime && e.Count > 1 {
 			e.Description += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.FormatTime(e.LastTime))
 		}
-		if kind := Cause(e.Kind); len(e.nodeNames) > 1 && (kind == kindRemoved || kind == Isolated || kind == Slow) {
+		isPassive := Cause(e.Kind) == Isolated || Cause(e.Kind) == Slow
+		if isPassive && len(e.nodeNames) > 1 {
 			e.Description = pluralizePhrase(e.Description)
 		}
 		e.Name, e.Title = strings.Join(e.nodeNames, ", "), strings.TrimSpace(wording.JoinAnd(e.nodeNames)+" "+e.Description)
@@ -255,21 +203,24 @@ func (t *Timeline) Select(s Selection) {
 		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
 	}
 	t.MetadataQuorumLosses = slices.DeleteFunc(t.MetadataQuorumLosses, isOutside)
+	t.selectHistory(s)
+	if t.To == 0 {
+		t.summarize()
+		return
+	}
 	covered := Interval{From: t.From, To: t.To}
 	if !isOutside(covered) && s.Since != 0 && s.Since < t.From {
 		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
 	}
-	notCoveredHeadline := "Unknown: the logs do not cover that time. They run from " + t.FormatTime(t.From) +
-		" to " + t.FormatTime(t.To) + "."
+	if isOutside(covered) {
+		t.unselectedLogs = covered
+	}
 	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
 		return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen)
 	})
 	t.annotateEffects()
 	t.summarize()
-	if isOutside(covered) {
-		t.Headline, t.Cause = notCoveredHeadline, ""
-	}
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
 		matchesNode := func(given string) bool { return slices.Contains(t.LookupNodes(given), cluster.NodeID(e.Node)) }
 		return isOutside(Interval{From: e.Time, To: e.LastTime}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, matchesNode)
@@ -277,12 +228,17 @@ func (t *Timeline) Select(s Selection) {
 }
 
 // LookupNodes returns the ids of the nodes that have name as their name or as their id, such as
-// "N3".
+// "N3", in the server logs or in any capture.
 func (t *Timeline) LookupNodes(name string) (ids []cluster.NodeID) {
 	for _, n := range t.Nodes {
 		if strings.EqualFold(n.ID.String(), name) || n.Name == name {
 			ids = append(ids, n.ID)
 		}
 	}
-	return ids
+	for id, names := range t.capturedNames {
+		if strings.EqualFold(id.String(), name) || slices.Contains(names, text.Untrusted(name)) {
+			ids = append(ids, id)
+		}
+	}
+	return lists.SortedUnion(ids)
 }

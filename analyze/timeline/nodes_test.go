@@ -8,10 +8,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/snapshots"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
@@ -85,7 +84,11 @@ func TestNew_CaptureNamesOnlyNodesThatLogsDoNotName(t *testing.T) {
 	const died = "20 INFO restate_node::failure_detector: N%d:1 transitioned from Alive to Dead(gossip-age=11)"
 	logs := readLog(t, fmt.Sprintf(died, 2), fmt.Sprintf(died, 3), lastLine)
 	var got []string
-	for _, n := range timeline.New(logs, evidence.FromMetadata(new(snapshots.Snapshot)), capture).Nodes {
+	series := timeline.Series{
+		Samples: []*timeline.Sample{timeline.NewSample(capture)},
+		Check:   func(string) (*analyze.Result, error) { return &analyze.Result{Snapshot: capture.Snapshot}, nil },
+	}
+	for _, n := range timeline.NewPerCluster(logs, series)[0].Nodes {
 		got = append(got, n.Name)
 	}
 	if want := []string{"n1", "second", ""}; !slices.Equal(got, want) {

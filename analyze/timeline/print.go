@@ -1,12 +1,15 @@
 package timeline
 
 import (
-	"time"
+	"cmp"
+	"math"
+	"slices"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
 // MaxEventsShown limits the timeline events in human-readable output.
@@ -32,9 +35,8 @@ func Printable(version string, timelines []*Timeline) page.Answer {
 func addTimeline(p *page.Page, tl *Timeline) {
 	nodes := wording.If(len(tl.Nodes) > 0, wording.Count(len(tl.Nodes), "node"))
 	span := wording.If(tl.From != 0, tl.FormatTime(tl.From)+" to "+tl.FormatTime(tl.To)+" UTC")
-	limit := MaxEventsShown
-	if p.ShowAll {
-		limit = 0
+	if tl.Captures.Count > 0 {
+		span = wording.JoinWithDots(wording.Count(tl.Captures.Count, "capture"), tl.FormatSpan())
 	}
 	p.AddLine(wording.JoinWithDots(tl.Cluster, nodes, span))
 	p.AddBlankLine()
@@ -42,16 +44,19 @@ func addTimeline(p *page.Page, tl *Timeline) {
 	if tl.Cause != "" {
 		p.AddLine(tl.Cause)
 	}
-	events := tl.CondensedEvents(limit)
+	events, omitted := tl.shownEvents(p.ShowAll)
 	if len(events) > 0 {
 		p.AddBlankLine()
 	}
 	p.AddBlock(page.Block{Kind: page.EventsBlock, Events: eventList{Timeline: tl, Shown: events}})
-	addMetadataChanges(p, tl)
-	if len(tl.Caveats) > 0 {
+	if omitted > 0 {
+		p.AddIndented(2, "… and ", wording.Count(omitted, "more event"), ": ", page.ShowAllHint)
+	}
+	caveats := slices.Concat(tl.Caveats, tl.captureCaveats())
+	if len(caveats) > 0 {
 		p.AddBlankLine()
 	}
-	for _, hole := range tl.Caveats {
+	for _, hole := range caveats {
 		p.AddLabelled(0, "Incomplete:", hole)
 	}
 }
@@ -63,12 +68,15 @@ type eventList struct {
 	Shown    []Event
 }
 
-func (l eventList) Day() string { return l.Timeline.From.UTC().Format("2 January 2006, UTC") }
+func (l eventList) Day() string {
+	start := l.Timeline.Span().Earliest
+	return wording.If(start != 0, start.UTC().Format("2 January 2006, UTC"))
+}
 
 func (l eventList) Rows() []page.EventRow {
 	return lists.Map(l.Shown, func(e Event) page.EventRow {
 		return page.EventRow{
-			Time:         l.Timeline.FormatTime(e.Time),
+			Time:         l.Timeline.FormatWindow(e.When()),
 			Title:        e.Title,
 			Name:         e.Name,
 			Description:  e.Description,
@@ -78,25 +86,53 @@ func (l eventList) Rows() []page.EventRow {
 	})
 }
 
-// addMetadataChanges lists the changes in the history of the metadata store. Without ShowAll it
-// lists only the newest, and only if there are no events from server logs.
-func addMetadataChanges(p *page.Page, tl *Timeline) {
-	changes := tl.MetadataChanges
-	if len(changes) == 0 || len(tl.Events) > 0 && !p.ShowAll {
-		return
+// maxChangesShown limits the events of the captures in human-readable output.
+const maxChangesShown = 20
+
+// shownEvents returns the events of the logs and of the captures in one list, and the number of
+// those that only showAll includes.
+func (t *Timeline) shownEvents(showAll bool) (events []Event, omitted int) {
+	changes := t.MetadataChanges
+	limit := 0
+	if !showAll {
+		changes = t.notableChanges()
+		limit = MaxEventsShown
 	}
-	p.AddSection("Metadata changes")
-	if more := len(changes) - MaxEventsShown; more > 0 && !p.ShowAll {
-		p.AddIndented(2, "… ", wording.Count(more, "older change"), ": --all shows them")
-		changes = changes[more:]
-	}
-	for _, change := range changes {
-		at := " " // the time is unknown; only the order of the changes is known
-		if change.Time != 0 {
-			at = change.Time.UTC().Format(time.DateTime)
+	events = slices.Concat(t.CondensedEvents(limit), changes)
+	slices.SortStableFunc(events, comparePositions)
+	return events, len(t.MetadataChanges) - len(changes)
+}
+
+// notableChanges returns up to maxChangesShown events of the captures, in order, without details.
+// It prefers those of the worst errors, then other events of their nodes, then the newest.
+func (t *Timeline) notableChanges() []Event {
+	var chosen []int
+	for i, e := range slices.Backward(t.MetadataChanges) {
+		if !e.IsDetail {
+			chosen = append(chosen, i)
 		}
-		p.AddField(len(time.DateTime)+1, at, change.Title)
 	}
+	hasError := make(map[cluster.OptionalNodeID]bool)
+	for _, period := range t.Errors {
+		hasError[period.Node] = period.Node != 0
+	}
+	rank := func(e *Event) int {
+		switch {
+		case e.period != nil:
+			return e.period.rank
+		case e.IsHarmful():
+			return 0
+		case hasError[e.Node]:
+			return math.MaxInt - 1
+		}
+		return math.MaxInt
+	}
+	slices.SortStableFunc(chosen, func(a, b int) int {
+		return cmp.Compare(rank(&t.MetadataChanges[a]), rank(&t.MetadataChanges[b]))
+	})
+	chosen = chosen[:min(len(chosen), maxChangesShown)]
+	slices.Sort(chosen)
+	return lists.Map(chosen, func(i int) Event { return t.MetadataChanges[i] })
 }
 
 // A Report is the JSON output of the timeline command.

@@ -2,23 +2,21 @@ package timeline
 
 import (
 	"slices"
-	"strings"
 	"testing"
-
-	"restate-lint/analyze/page"
 )
 
-func TestMetadataChanges_OmitsOldestBeyondLimitUnlessAllAreRequested(t *testing.T) {
-	for _, test := range []struct {
-		extra          int
-		showAll, omits bool
-	}{{0, false, false}, {1, false, true}, {1, true, false}} {
-		changes := slices.Repeat([]Event{{Title: "newer"}}, MaxEventsShown+test.extra)
-		changes[0].Title = "oldest"
-		p := &page.Page{Options: page.Options{ShowAll: test.showAll}}
-		addMetadataChanges(p, &Timeline{MetadataChanges: changes})
-		if got := string(page.RenderText(p)); strings.Contains(got, "oldest") == test.omits || strings.Contains(got, "--all") != test.omits {
-			t.Errorf("%+v:\n%s", test, got)
-		}
+func TestShownEvents_KeepsAnOldErrorAndTheNewestChanges(t *testing.T) {
+	changes := []Event{{Kind: kindErrorBegan, period: &ErrorPeriod{}}, {Kind: kindJoined}}
+	changes = append(changes, slices.Repeat([]Event{{Kind: kindChanged}, {IsDetail: true}}, maxChangesShown)...)
+	timeline := &Timeline{MetadataChanges: changes}
+	shown, omitted := timeline.shownEvents(false)
+	if len(shown) != maxChangesShown || omitted != len(changes)-len(shown) || shown[0].Kind != kindErrorBegan {
+		t.Errorf("omitted %d, and showed %+v", omitted, shown)
+	}
+	if slices.ContainsFunc(shown[1:], func(e Event) bool { return e.Kind != kindChanged }) {
+		t.Errorf("showed a detail or an old change: %+v", shown)
+	}
+	if all, _ := timeline.shownEvents(true); len(all) != len(changes) {
+		t.Errorf("--all showed %d of %d events", len(all), len(changes))
 	}
 }

@@ -17,15 +17,13 @@ func TestTimelines_MatchSchema(t *testing.T) {
 		testpath.Captures("server-logs/incidents/orders"),
 		testpath.Captures("server-logs/incidents/orders/logs.tar.gz/n1.log"),
 		testpath.Captures("server-logs/incidents/faults"),
-		testpath.Captures("stores"),
-		testpath.Module("snapshots/internal/etcd/testdata/capture"),
 	} {
-		logs, captures, err := load.Loader{}.ReadAll(name)
+		logs, _, err := load.Loader{}.Collect(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		if err := escape.EncodeJSON(&out, timeline.NewReport("1.2.3", timeline.New(logs, captures...))); err != nil {
+		if err := escape.EncodeJSON(&out, timeline.NewReport("1.2.3", timeline.New(logs))); err != nil {
 			t.Fatal(err)
 		}
 		testoutput.AssertValidJSON(t, schema, out.Bytes())

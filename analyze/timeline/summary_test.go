@@ -70,7 +70,7 @@ func TestAnnotateRecovery_ListsFirstTwoAndLastTimes(t *testing.T) {
 }
 
 func TestCondensedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
-	for _, kind := range []string{kindRemoved, string(Isolated), string(Slow)} {
+	for _, kind := range []string{string(Isolated), string(Slow)} {
 		timeline := Timeline{Events: []Event{
 			{Kind: kind, Time: minute, Name: "n1", Description: "was affected"},
 			{Kind: kind, Time: minute, Name: "n2", Description: "was affected"},
@@ -81,19 +81,6 @@ func TestCondensedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
 		if len(both) != 1 || both[0].Title != "n1 and n2 were affected" || one[0].Title != "n1 was affected" {
 			t.Errorf("%s: %+v and %+v", kind, one, both)
 		}
-	}
-}
-
-func TestCollectEvents_IncludesOnlyDatedRemovals(t *testing.T) {
-	b := &builder{Timeline: &Timeline{From: second, MetadataChanges: []Event{
-		{Kind: kindRemoved, Node: 3, Name: "n3", Time: minute}, {Kind: kindRemoved, Node: 4, Name: "n4"},
-		{Kind: kindStarted, Node: 5, Time: minute},
-	}}}
-	if got := b.collectEvents(); len(got) != 1 || got[0].Name != "n3" || got[0].Time != minute {
-		t.Errorf("got %+v", got)
-	}
-	if b.From = 0; len(b.collectEvents()) > 0 {
-		t.Error("a timeline without server logs has events")
 	}
 }
 

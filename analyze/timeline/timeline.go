@@ -9,14 +9,15 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/text"
 )
 
-// A Timeline is the reconstructed history of one cluster between From and To.
+// A Timeline is the reconstructed history of one cluster. Its server logs run from From to To.
 type Timeline struct {
 	Cluster string `json:"cluster"`
 	From    Time   `json:"from"`
 	To      Time   `json:"to"`
-	// Headline describes the worst outage and Cause explains it, both in complete sentences.
+	// Headline describes the worst error or outage, and Cause explains it, in complete sentences.
 	Headline string `json:"headline"`
 	Cause    string `json:"cause,omitempty"`
 	// Nodes and Partitions are sorted by id.
@@ -26,9 +27,15 @@ type Timeline struct {
 	MetadataQuorumLosses []Interval `json:"metadata_quorum_losses"`
 	// Events are in chronological order.
 	Events []Event `json:"events"`
-	// MetadataChanges are the changes found in captured metadata, in version order. Their time is 0
-	// (null in JSON) if it is not known.
+	// MetadataChanges are the events that the captures show, in order: changes, the beginning and
+	// the end of each error, and gaps.
 	MetadataChanges []Event `json:"metadata_changes,omitempty"`
+	// Captures describes the series of captures. It is zero without captures.
+	Captures CaptureSummary `json:"captures,omitzero"`
+	// Errors are the errors that the rules found in the captures, the worst first.
+	Errors []*ErrorPeriod `json:"errors,omitempty"`
+	// Gaps are the captures that could not be checked, in order.
+	Gaps []Gap `json:"gaps,omitempty"`
 	// Caveats are sentences that describe where the logs are incomplete.
 	Caveats []string `json:"caveats"`
 
@@ -37,12 +44,23 @@ type Timeline struct {
 	membersWithoutQuorum []serverlog.Member // at the end of the logs
 	unjoinedServers      []string           // names of the servers that have not joined a cluster
 	downtimes            []Downtime         // of all nodes, in chronological order
+	unselectedLogs       Interval           // the time of the logs, if Select chose another
+	hasOtherErrors       bool               // see MarkClusterFaulty
+
+	historySpan    Window // of the captures and of their events
+	isTimeSelected bool   // Select has restricted the time
+	// capturedNames has the names that each node had in the captures, the latest last.
+	capturedNames map[cluster.NodeID][]text.Untrusted
 }
 
 // FormatTime formats a time of day in UTC, preceded by the date if the timeline spans more than 20
-// hours.
+// hours or the time is far outside it. The date has a year if it would be ambiguous.
 func (t *Timeline) FormatTime(at Time) string {
-	if t.To-t.From > 20*hour {
+	span := t.Span().including(at)
+	if span.Latest-span.Earliest >= 365*24*hour {
+		return at.UTC().Format("2 Jan 2006 15:04:05")
+	}
+	if span.Latest-span.Earliest > 20*hour {
 		return at.UTC().Format("2 Jan 15:04:05")
 	}
 	return at.UTC().Format(time.TimeOnly)
@@ -64,7 +82,10 @@ type Node struct {
 
 // An Event is one entry of the timeline, such as a crash or a log reconfiguration.
 type Event struct {
+	// Time is 0 (null in JSON) unless it is known exactly.
 	Time Time `json:"time"`
+	// Window bounds the time of an event of the captures. It is zero for one of the server logs.
+	Window Window `json:"window,omitzero"`
 	// Node is the affected node and Name its display name. Both are empty for events of the
 	// cluster, a log or a partition.
 	Node cluster.OptionalNodeID `json:"node"`
@@ -82,6 +103,14 @@ type Event struct {
 	// Count is the number of occurrences between Time and LastTime.
 	Count    int  `json:"count"`
 	LastTime Time `json:"last_time"`
+	// Error is the fingerprint of the error that began, ended or lost segments in this event.
+	Error string `json:"error,omitempty"`
+	// IsDetail is true for an event of the captures that is routine, or follows from another.
+	IsDetail bool `json:"detail,omitempty"`
+
+	isConclusion bool         // a change of health, which follows from other changes
+	position     Time         // where an event of the captures is sorted
+	period       *ErrorPeriod // the error that the event belongs to or came with, or nil
 
 	reason    serverlog.Reason // of the failure, if the event is an episode of log messages
 	nodeNames []string         // node names of all events merged into this one
@@ -103,6 +132,24 @@ const (
 	kindBrokenLink, kindServiceDown         = "broken-link", "service-down"
 	kindLogReconfigured, kindManualSnapshot = "log-reconfigured", "manual-snapshot"
 )
+
+// Values of Event.Kind that only captures yield.
+const (
+	kindChanged        = "changed" // any change without a kind of its own
+	kindErrorBegan     = "error-began"
+	kindErrorEnded     = "error-ended"
+	kindErrorUndecided = "error-undecided"
+	kindSealedEmpty    = "sealed-empty"
+	kindGap            = "gap"
+)
+
+// When returns the bounds of the time of the event.
+func (e *Event) When() Window { return cmp.Or(e.Window, exactly(e.Time)) }
+
+// IsHarmful reports whether the event began an outage or an error, or may have lost records.
+func (e Event) IsHarmful() bool {
+	return e.CausedOutage || e.Kind == kindErrorBegan || e.Kind == kindSealedEmpty
+}
 
 // routineKinds are the event kinds that occur in normal operation, in the order in which they are
 // merged for display.

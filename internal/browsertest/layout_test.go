@@ -88,7 +88,10 @@ const unexplainedMarks = `(() => {
 func TestLegend_ExplainsEveryMark(t *testing.T) {
 	timeline := filepath.Join(t.TempDir(), "timeline.html")
 	output(t, "timeline", "../testing/testdata/server-logs/incidents/outages-1.7.12/logs.tar.gz", "--output", timeline)
+	history := filepath.Join(t.TempDir(), "history.html")
+	output(t, "timeline", "../../snapshots/examples/history", "--output", history)
 	for name, test := range map[string]struct{ file, click string }{
+		"history":       {file: history},
 		"outage":        {file: pageOf(t, capture(t, "faults-1.8.1-9-n3-n5-dead"))},
 		"removed node":  {file: pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone"))},
 		"24 partitions": {pageOf(t, large(t, 7, 24)), `[data-node="N1"] button`},

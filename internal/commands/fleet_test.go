@@ -70,7 +70,7 @@ func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
 		`f.tar.gz +outage .*N3.* and .*N5.* are down\n`,
 		`b.tar.gz +unknown +at risk +1 +nodesets reference N4 \(removed\)\n`,
 		`c.tar.gz +- +- +- +not checked: the archive is truncated\n`,
-		`a.tar.gz +unknown +\w+ +0 +-\n`,
+		`a.tar.gz +unknown +no loss detected +0 +-\n`,
 	} {
 		if !regexp.MustCompile(pattern).MatchString(table) {
 			t.Errorf("no match for %s in\n%s", pattern, table)
@@ -80,7 +80,7 @@ func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
 	checked := slices.DeleteFunc(want, func(name string) bool { return name == "c.tar.gz" })
 	for flag, pattern := range map[string]string{
 		"--all":         `(?m)^== (.*) ==$`,
-		"--format=html": `<li><a href="#capture-\d+">([^<]+)`,
+		"--format=html": `<td><a href="#capture-\d+">([^<]+)`,
 	} {
 		_, report, _ := runCLI(t, nil, "check", flag, "fleet/...")
 		if got := firstGroups(pattern, report); !slices.Equal(got, checked) {

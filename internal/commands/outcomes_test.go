@@ -95,7 +95,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 var notCheckedPatterns = map[string]string{
 	"text":       `(?i)not\s+checked[:,]`,
 	"markdown":   `(?i)not (be )?checked`,
-	"html":       `>NOT CHECKED<|<h1><span[^>]*>Not checked| could not be checked:<`,
+	"html":       `>NOT CHECKED<|<h1><span[^>]*>Not checked| could not be checked:<|>not checked: `,
 	"json":       `"outcome": \{\s+"state": "not-checked",\s+"cause": "[a-z-]+",\s+"reason": "[^"]`,
 	"ndjson":     `"outcome":"not-checked"`,
 	"line":       `: error: .*\[not-checked\]`,

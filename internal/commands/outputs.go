@@ -230,9 +230,14 @@ func (c *invocation) commitOutputs() {
 // printSummaryIfRedirected prints a summary to standard output if all outputs go to files, so that
 // a CI log still shows the result.
 func (c *invocation) printSummaryIfRedirected(line func() string) {
-	if !slices.ContainsFunc(c.outputs, func(o *output) bool { return o.path == "" }) {
+	if c.isRedirected() {
 		c.print(line() + "\n")
 	}
+}
+
+// isRedirected reports whether all outputs go to files.
+func (c *invocation) isRedirected() bool {
+	return !slices.ContainsFunc(c.outputs, func(o *output) bool { return o.path == "" })
 }
 
 // writeAnswer opens the outputs and writes a in each requested format.
@@ -255,6 +260,7 @@ type reportWriter struct {
 	invocation *invocation
 	formats    []format.Format
 	printers   []format.Printer
+	hasTable   bool // a table on standard output summarizes the files
 }
 
 func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
@@ -265,12 +271,18 @@ func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
 	for _, o := range c.outputs {
 		r.formats, r.printers = append(r.formats, o.format), append(r.printers, o.format.NewPrinter(o.writer, o.options))
 	}
+	if options.Text.MultipleCaptures && c.isRedirected() {
+		r.hasTable = true
+		r.printers = append(r.printers, format.NewTablePrinter(c.stdout, options.Text))
+	}
 	return r, nil
 }
 
 func (r *reportWriter) writeResult(result *diagnosis.Result) {
 	r.Add(&result.Result)
-	r.invocation.printSummaryIfRedirected(func() string { return diagnosis.StatusLine(result) })
+	if !r.hasTable {
+		r.invocation.printSummaryIfRedirected(func() string { return diagnosis.StatusLine(result) })
+	}
 	for _, printer := range r.printers {
 		r.invocation.reportIOError(printer.Result(result))
 	}

@@ -16,28 +16,30 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/load"
 )
 
 func timelineCommand() commandSpec {
-	return commandSpec{name: "timeline", argsUsage: "PATH...", run: runTimeline, flags: answerFlags(
+	return commandSpec{name: "timeline", argsUsage: "PATH...", run: runTimeline, flags: withConfigFlags(answerFlags(
 		&cli.StringFlag{Name: "since", Usage: "omit events that ended before `TIME`"},
 		&cli.StringFlag{Name: "until", Usage: "omit events that began after `TIME`"},
 		newListFlag("partition", "show only the partitions `ID,...`"),
 		newListFlag("node", "show only the events of the nodes `NODE,...`, given by id (N3) or name"),
-		boolFlag("all", "print every event"),
-	)}
+		boolFlag("all", "print every event, including routine changes of log segments"),
+	)...)}
 }
 
 func runTimeline(c *invocation) error {
 	paths := c.Args().Slice()
 	if len(paths) == 0 {
-		return usageErrorf("timeline needs a PATH: server logs, or directories or archives that contain them")
+		return usageErrorf("timeline needs a PATH: captures, server logs, or directories or archives that contain them")
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
-	logs, captures, err := c.loader().ReadAll(paths...)
+	logs, captures, err := c.loader().Collect(paths...)
 	if err := duplicateDocumentError(err); err != nil {
 		return err
 	}
@@ -54,7 +56,11 @@ func runTimeline(c *invocation) error {
 			c.recordNewerRelease(process.Release)
 		}
 	}
-	timelines := timeline.NewPerCluster(logs, captures...)
+	series, err := c.readSeries(captures)
+	if err != nil {
+		return err
+	}
+	timelines := timeline.NewPerCluster(logs, series)
 	if len(timelines) == 0 {
 		if len(c.unusable) == 0 {
 			c.reportUnusable(errors.New("found no Restate server logs and no metadata history"))
@@ -73,7 +79,77 @@ func runTimeline(c *invocation) error {
 		return c.writeAnswer(answer)
 	}
 	reasons := lists.Map(c.unusable, func(f analyze.CaptureFailure) string { return string(f.Capture) + ": " + f.Reason })
+	reasons = c.textStyle().TruncateList(reasons, maxUnreadableNamed)
 	return c.writeDecision(answer, outcome.Unchecked(outcome.Unreadable, strings.Join(reasons, "; ")))
+}
+
+// maxUnreadableNamed limits the inputs that the outcome of a timeline names.
+const maxUnreadableNamed = 3
+
+// readSeries reads each capture that differs from the one before it, to learn its cluster and its
+// time. It retains none of them. The error is about the configuration.
+func (c *invocation) readSeries(captures []load.Capture) (timeline.Series, error) {
+	var samples []*timeline.Sample
+	isUnusable := make(map[string]bool)
+	for _, failure := range c.unusable {
+		name := string(failure.Capture)
+		_, isDated := dated.Parse(name)
+		mayBeInSeries := isDated && len(captures) > 0 && !strings.Contains(name, ".log")
+		if mayBeInSeries && !isUnusable[name] {
+			isUnusable[name] = true
+			samples = append(samples, timeline.UnreadableSample(name, failure.Reason))
+		}
+	}
+	var repeats load.RepeatDetector
+	var previous *timeline.Sample
+	distinct := make(map[string]load.Capture)
+	for _, capture := range captures {
+		switch {
+		case isUnusable[capture.Name]:
+		case repeats.IsRepeat(capture):
+			samples = append(samples, previous.Repeat(capture.Name))
+		default:
+			previous = c.readSample(capture)
+			samples = append(samples, previous)
+			distinct[capture.Name] = capture
+		}
+		capture.Release()
+	}
+	isDistinct := func(capture load.Capture) bool { return distinct[capture.Name].Name != "" }
+	checker, err := c.newCaptureChecker(lists.Filter(captures, isDistinct), cluster.Release{})
+	check := func(name string) (*analyze.Result, error) {
+		defer distinct[name].Release()
+		capture, err := load.Read(distinct[name])
+		if err != nil {
+			return nil, err
+		}
+		result := checker.check(capture)
+		if result.Outcome.Cause == outcome.Crashed {
+			c.raiseExitCode(exitCrashed)
+			return nil, errors.New(result.Outcome.Reason)
+		}
+		return &result.Result, nil
+	}
+	return timeline.Series{Samples: samples, Check: check, Rules: rules.All()}, err
+}
+
+// readSample reads a capture, and reports it as unusable if that fails in whole or in part.
+func (c *invocation) readSample(found load.Capture) *timeline.Sample {
+	report := func(err error) {
+		c.reportUnusable(&load.PathError{Path: found.Name, Depth: strings.Count(found.Name, "/") + 1, Err: err})
+	}
+	capture, err := load.Read(found)
+	if err != nil {
+		report(err)
+		return timeline.UnreadableSample(found.Name, err.Error())
+	}
+	if capture.HasOnlySettings() {
+		return timeline.UnreadableSample(found.Name, "it has only server configurations")
+	}
+	if read := analyze.WhyUnchecked(capture.Snapshot).Outcome(); read.Cause == outcome.Unreadable {
+		report(errors.New(read.Reason))
+	}
+	return timeline.NewSample(capture)
 }
 
 // timelineInputs returns the files, archives and directories that paths refer to as captures, so
@@ -98,7 +174,7 @@ func timelineInputs(paths []string) (inputs []load.Capture) {
 func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s timeline.Selection, err error) {
 	end := timeline.Time(0)
 	for _, t := range timelines {
-		end = max(end, t.To)
+		end = max(end, t.Span().Latest)
 	}
 	var errs *multierror.Error
 	timeFlag := func(name string) timeline.Time {
@@ -120,7 +196,7 @@ func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s t
 	s.Nodes = c.StringSlice("node")
 	for _, given := range s.Nodes {
 		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.LookupNodes(given)) > 0 }) {
-			errs = multierror.Append(errs, usageErrorf("--node: the logs do not mention %q", given))
+			errs = multierror.Append(errs, usageErrorf("--node: no log or capture mentions %q", given))
 		}
 	}
 	return s, errs.ErrorOrNil()

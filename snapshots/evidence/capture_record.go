@@ -22,6 +22,8 @@ type CaptureRecord struct {
 	Source *text.Source
 	// CapturedAt is when the capture began, or the zero time if unknown.
 	CapturedAt time.Time
+	// FinishedAt is the time by which all requests had ended, or the zero time if unknown.
+	FinishedAt time.Time
 	// Node is the node that served the SQL queries, or 0 if unknown.
 	Node cluster.NodeID
 	// Addresses lists the node addresses that were passed to restatectl.
@@ -183,6 +185,9 @@ func parseCaptureRecord(source *text.Source, record []byte) (m *CaptureRecord, o
 			ErrorText: text.Truncate(problem, 80),
 		}
 		request.recordTimes(entry, latency)
+		if request.LatestEnd.After(m.FinishedAt) {
+			m.FinishedAt = request.LatestEnd
+		}
 		request.readsNodeTable = problem != "" && nodeTablePattern().MatchString(command)
 		request.TooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
 		if request.Failed {

@@ -3,27 +3,24 @@ package load
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"path"
 	"slices"
-	"strings"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
-// ReadAll reads all server logs and captures at or below paths, including those in
-// archives. The path "-" reads l.Stdin: a log is streamed, and other input is buffered in memory.
-// Loose files form one capture, as for Find.
+// Collect reads all server logs at or below paths, and locates all captures there, including those
+// in archives. The captures are as Find returns them, so that a caller can read one at a time. The
+// path "-" reads l.Stdin: a log is streamed, and other input is buffered in memory.
 //
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
 // Everything that could be read is returned along with it.
-func (l Loader) ReadAll(paths ...string) ([]*serverlog.Log, []*evidence.Capture, error) {
+func (l Loader) Collect(paths ...string) ([]*serverlog.Log, []Capture, error) {
 	c := &collection{finder: l.newFinder()}
-	c.keepsFiles = true
+	c.beforeRelease = c.readLogsBelow
 	for _, arg := range paths {
 		if err := c.readPath(arg); err != nil {
 			c.reportError(arg, err)
@@ -31,20 +28,19 @@ func (l Loader) ReadAll(paths ...string) ([]*serverlog.Log, []*evidence.Capture,
 	}
 	loc, capture, ok := c.looseCapture()
 	if ok {
-		if err := c.readCapture(capture); err != nil {
-			c.reportError(cmp.Or(loc.displayPath, capture.Name), err)
-		}
+		c.addCapture(loc, capture, 1)
 	}
-	return c.logs, c.parsed, c.errs.ErrorOrNil()
+	return c.logs, c.sortedCaptures(), c.errs.ErrorOrNil()
 }
 
-// A collection is the state of one call of Loader.ReadAll.
+// A collection is the state of one call of Loader.Collect.
 type collection struct {
 	*finder
 	logs         []*serverlog.Log
-	parsed       []*evidence.Capture
 	logFileCount int
 	currentDir   string // directory of the path argument being read
+	// isTried has the files below that argument that were passed to readIfLog.
+	isTried map[string]bool
 }
 
 func (c *collection) readPath(arg string) error {
@@ -93,48 +89,33 @@ func (c *collection) readFile(loc location) error {
 	}
 	class := c.classify(loc.fsys, loc.dir, true)
 	isLoose := c.collectIfLoose(loc, class)
-	if !isLoose {
-		return c.readCapture(newFileCapture(loc, class.role))
+	if isLoose {
+		return nil
 	}
-	return nil
-}
-
-// readCapture parses capture, and returns errNoLogOrCapture if it is unreadable.
-func (c *collection) readCapture(capture Capture) error {
-	if err := c.addIfReadable(capture); err != nil {
+	capture := newFileCapture(loc, class.role)
+	if _, err := Read(capture); err != nil {
 		return errNoLogOrCapture
 	}
+	c.addCapture(loc, capture, 1)
 	return nil
 }
 
 var (
 	errNoLogOrCapture = errors.New("contains neither a Restate server log nor a capture")
-	// ErrSkipped is the reason in a PathError of ReadAll for a .log file that contains no message
+	// ErrSkipped is the reason in a PathError of Collect for a .log file that contains no message
 	// of a Restate server.
 	ErrSkipped = errors.New("skipped: contains no Restate server messages")
 )
 
-// readDir reads the captures and server logs in and below the directory loc.
+// readDir locates the captures and reads the server logs in and below the directory loc.
 func (c *collection) readDir(loc location) error {
 	logsBefore := c.logFileCount
 	errsBefore := len(c.errs.Errors)
+	c.isTried = make(map[string]bool)
 	s, found := c.search(loc, true)
 	s.reportUnreadable(nil)
-	for _, match := range found {
-		capture := s.capture(match)
-		capture.Files = slices.DeleteFunc(capture.Files, func(file string) bool {
-			return strings.HasPrefix(file, logsDir+"/") // left to readIfLog
-		})
-		_ = c.addIfReadable(capture) // its logs may be all that is usable
-	}
-	s.walk(s.root, func(d *folder) bool {
-		for _, f := range d.files {
-			if err := c.readIfLog(loc, f); err != nil {
-				c.reportError(loc.child(loc.relative(f.path)).displayPath, err)
-			}
-		}
-		return true
-	})
+	c.readLogsBelow(s, s.root)
+	s.addCaptures(found)
 	if c.logFileCount == logsBefore && len(found) == 0 && len(c.errs.Errors) == errsBefore {
 		return errNoLogOrCapture
 	}
@@ -161,12 +142,32 @@ func (c *collection) readIfLog(loc location, f *file) error {
 	return nil
 }
 
-func (c *collection) addIfReadable(found Capture) error {
-	capture, err := Read(found)
-	if err == nil {
-		c.parsed = append(c.parsed, capture)
+// readLogsBelow reads the server logs in and below top that it has not read before.
+func (c *collection) readLogsBelow(s *search, top *folder) {
+	root := s.root.location
+	s.walk(top, func(d *folder) bool {
+		for _, f := range d.files {
+			isDocument := f.isTaken && isJSONOfCapture(f)
+			if isDocument || c.isTried[f.path] {
+				continue
+			}
+			c.isTried[f.path] = true
+			if err := c.readIfLog(root, f); err != nil {
+				c.reportError(root.child(root.relative(f.path)).displayPath, err)
+			}
+		}
+		return true
+	})
+	c.reportArchiveReadErrors(top.location)
+}
+
+// isJSONOfCapture reports whether f is named like an exported document or SQL table. A server log
+// may well be called logs.json, so a table counts only in the directories of a capture.
+func isJSONOfCapture(f *file) bool {
+	if documents.TableForFile(f.path) == "" {
+		return isExport(f)
 	}
-	return err
+	return slices.Contains(definingDirs, path.Base(path.Dir(f.path)))
 }
 
 func (c *collection) readLogStream(name string, in *bufio.Reader) (isLog bool, err error) {

@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
+func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
 	const (
 		message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
 		sidecar = "[2026-12-22 07:19:38.364][1][info] all dependencies initialized. starting workers\n"
@@ -25,7 +25,7 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
 	})
-	logs, _, err := load.Loader{}.ReadAll("logs")
+	logs, _, err := load.Loader{}.Collect("logs")
 	var names []string
 	for _, log := range logs {
 		names = append(names, string(log.Source.Name))
@@ -41,5 +41,36 @@ func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 	var readErrors *multierror.Error
 	if !errors.As(err, &readErrors) || !slices.Equal(strings.Split(readErrors.Error(), "\n"), want) {
 		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestCollect_ReadsTheLogsOfReleasedCapturesOnce(t *testing.T) {
+	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
+	files := make(map[string]string)
+	for _, capture := range []string{"all/a", "all/b", "all/c/d"} {
+		files[capture+"/nodes_config.json"] = "{}"
+		files[capture+"/logs/n1.log"] = message
+	}
+	chdirToTempTree(t, files)
+	logs, captures, err := load.Loader{}.Collect("all")
+	if len(logs) != 3 || len(captures) != 3 || err != nil {
+		t.Errorf("got %d logs, %d captures and %v", len(logs), len(captures), err)
+	}
+}
+
+func TestRepeatDetector_ComparesNamesAndContents(t *testing.T) {
+	chdirToTempTree(t, map[string]string{
+		"a/nodes_config.json": "1", "b/nodes_config.json": "1",
+		"c/nodes_config.json": "2", "d/bifrost_config.json": "2",
+	})
+	captures, err := load.Find("./...")
+	if err != nil || len(captures) != 4 {
+		t.Fatal(captures, err)
+	}
+	var detector load.RepeatDetector
+	for _, capture := range captures {
+		if got := detector.IsRepeat(capture); got != (capture.Name == "b") {
+			t.Errorf("%s: %v", capture.Name, got)
+		}
 	}
 }

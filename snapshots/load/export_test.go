@@ -1,6 +1,9 @@
 package load
 
-import "io/fs"
+import (
+	"io/fs"
+	"math"
+)
 
 const (
 	MaxUnrelatedEntries = maxUnrelatedEntries
@@ -30,6 +33,6 @@ func (l Loader) FindInFS(fsys fs.FS) ([]Capture, error) {
 // FindWithoutReleasing is like Find, but keeps every archive open during the search.
 func (l Loader) FindWithoutReleasing(paths ...string) ([]Capture, error) {
 	f := l.newFinder()
-	f.keepsFiles = true
+	f.places = math.MinInt // never a fleet
 	return f.find(paths)
 }

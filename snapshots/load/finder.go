@@ -55,11 +55,12 @@ type finder struct {
 	reported   map[string]bool // messages in errs, for deduplication
 
 	defersArchives bool // see Loader.List
-	keepsFiles     bool // the caller reads every file after the search, so nothing is released
 	places         int  // directories and archives on disk in which captures were found
 	// fileNames maps each name in Capture.Files to itself. The captures of a fleet have the same
 	// names, and share their memory.
 	fileNames map[string]string
+	// beforeRelease, if not nil, may read the files of a folder before the search forgets them.
+	beforeRelease func(*search, *folder)
 }
 
 // reportError records err as a *PathError for path, unless an identical error was recorded before.

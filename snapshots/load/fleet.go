@@ -98,7 +98,7 @@ func (s *search) addCaptures(found []*candidate) {
 }
 
 // isFleet reports whether archives are released as soon as they have been searched.
-func (f *finder) isFleet() bool { return f.places > 1 && !f.keepsFiles }
+func (f *finder) isFleet() bool { return f.places > 1 }
 
 // countPlace counts a directory or archive on disk in which the captures found are. Without "/...",
 // stores do not count, because they may turn out to be the parts of one capture.
@@ -154,6 +154,9 @@ func (s *search) canDefer(archive *folder) bool {
 func (s *search) release(d *folder) {
 	for _, f := range s.freeFiles(d) {
 		s.role(f) // for reportUnreadable, while the archive is still open
+	}
+	if s.beforeRelease != nil {
+		s.beforeRelease(s, d)
 	}
 	for _, c := range d.found {
 		if c.isFinal() {

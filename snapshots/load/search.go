@@ -59,7 +59,7 @@ func (s *search) role(f *file) fileRole {
 	}
 	// A fleet may also be one directory of compressed status dumps.
 	isAmongMany := s.isFleet() || s.dumps > 1
-	if f.isOnDisk && isAmongMany && !s.keepsFiles {
+	if f.isOnDisk && isAmongMany {
 		releaseArchives(s.root.fsys)
 	}
 	return f.role

@@ -35,7 +35,7 @@ func RealSets(t testing.TB) (sets []Set) {
 		switch path := testpath.Captures(entry.Name()); {
 		case archivePattern.MatchString(path):
 			examples = append(examples, path)
-		case entry.IsDir() && !slices.Contains([]string{"facts", "recordings", "server-logs"}, entry.Name()):
+		case entry.IsDir() && !slices.Contains([]string{"facts", "history", "recordings", "server-logs"}, entry.Name()):
 			sets = append(sets, Set{entry.Name(), sourcesIn(t, path)})
 		}
 	}

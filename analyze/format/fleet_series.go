@@ -1,0 +1,96 @@
+package format
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/dated"
+)
+
+// A fleetRun is one line of the table: a capture, or equal neighbours in a dated series.
+type fleetRun struct {
+	first, last *fleetRow
+	from, to    dated.Name // the dates of first and last
+	count       int
+	// isInSeries is set if other captures have the same name apart from its date. isNewest is set
+	// if last is the newest of those.
+	isInSeries, isNewest bool
+}
+
+// arrangeRows returns the lines of the table, the worst first. A dated series stays together in the
+// order of time, at the place of its worst capture. joinsEqual gives equal neighbours one line.
+func arrangeRows(rows []fleetRow, joinsEqual bool) []fleetRun {
+	slices.SortFunc(rows, worstFirst)
+	var groups [][]fleetRun
+	groupOf := make(map[string]int) // by series
+	for i := range rows {
+		date, isDated := dated.Parse(rows[i].name)
+		run := fleetRun{first: &rows[i], last: &rows[i], from: date, to: date, count: 1}
+		if group, isKnown := groupOf[date.Series]; isDated && isKnown {
+			groups[group] = append(groups[group], run)
+			continue
+		}
+		groupOf[date.Series] = len(groups)
+		groups = append(groups, []fleetRun{run})
+	}
+	for i, group := range groups {
+		if len(group) > 1 {
+			groups[i] = arrangeSeries(group, joinsEqual)
+		}
+	}
+	return slices.Concat(groups...)
+}
+
+// arrangeSeries is arrangeRows for the captures of one series.
+func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
+	slices.SortFunc(captures, func(a, b fleetRun) int {
+		return cmp.Or(a.from.Time.Compare(b.from.Time), cmp.Compare(a.first.name, b.first.name))
+	})
+	for i, next := range captures {
+		if !joinsEqual || i == 0 || next.first.withoutName() != captures[i-1].first.withoutName() {
+			next.isInSeries = true
+			runs = append(runs, next)
+			continue
+		}
+		run := &runs[len(runs)-1]
+		run.last = next.last
+		run.to = next.to
+		run.count++
+	}
+	runs[len(runs)-1].isNewest = true
+	return runs
+}
+
+// withoutName returns what must be equal in rows that are joined: the cluster, and what the other
+// columns show.
+func (row fleetRow) withoutName() fleetRow {
+	row.name = ""
+	row.anchor = ""
+	row.outcome.Reason = ""
+	row.warnings = 0
+	return row
+}
+
+// label returns the first cell, such as "prod-2026-12-01 to 2026-12-25 (25, newest)".
+func (run fleetRun) label() string {
+	newest := wording.If(run.isNewest, "newest")
+	if run.count == 1 {
+		return run.first.name + wording.Parenthesize(newest)
+	}
+	day := run.to.Time.Format(time.DateOnly)
+	end := day
+	if run.to.Precision < 24*time.Hour {
+		clock := run.to.Time.Format("15:04" + wording.If(run.to.Precision == time.Second, ":05"))
+		end = wording.If(day != run.from.Time.Format(time.DateOnly), day+" ") + clock
+	}
+	remark := wording.JoinNonEmpty(", ", wording.GroupDigits(run.count), newest)
+	return run.first.name + " to " + end + wording.Parenthesize(remark)
+}
+
+// historyHint returns a sentence that points to timeline if runs has a dated series, or else "".
+func historyHint(runs []fleetRun) string {
+	hasSeries := slices.ContainsFunc(runs, func(run fleetRun) bool { return run.isInSeries })
+	return wording.If(hasSeries, "For what changed and when, run restate-lint timeline on the same captures.")
+}

@@ -1,0 +1,217 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// A step is the difference between two observations. For the first capture, before is nil and the
+// difference is empty.
+type step struct {
+	*statediff.Difference
+	before, after *observation
+	findings      map[string][]statediff.FindingChange // by identity
+}
+
+func newStep(before, after *observation) *step {
+	s := &step{&statediff.Difference{}, before, after, make(map[string][]statediff.FindingChange)}
+	if before != nil {
+		s.Difference = statediff.Compare(before.state, after.state)
+	}
+	for _, change := range s.Findings {
+		s.findings[change.Identity()] = append(s.findings[change.Identity()], change)
+	}
+	return s
+}
+
+// window returns the time between the two observations.
+func (s *step) window() Window {
+	w := Window{s.before.taken.Earliest, s.after.taken.Latest}
+	if w.Latest != 0 && w.Latest <= w.Earliest { // the clocks disagree, or are too coarse
+		return Window{Latest: w.Earliest}
+	}
+	return w
+}
+
+// nodesWindow returns when the nodes configuration changed. modified_at is the time of its last
+// change only, and `restatectl metadata patch` raises the version without updating it.
+func (s *step) nodesWindow() Window {
+	w := s.window()
+	modified := nodesModifiedAt(s.after.Snapshot)
+	isUpdated := modified > nodesModifiedAt(s.before.Snapshot)
+	if !isUpdated || s.before.Snapshot.IsFromCache(documents.NodesConfig) {
+		return w
+	}
+	if s.after.state.Versions.Nodes == s.before.state.Versions.Nodes+1 {
+		return exactly(modified)
+	}
+	if modified <= w.Earliest { // the earlier capture is older than its time says
+		w.Earliest = nodesModifiedAt(s.before.Snapshot)
+	}
+	w.Latest = cmp.Or(w.Latest, modified)
+	return w
+}
+
+// findingsWindow returns when a finding changed. That is the time of the nodes configuration if the
+// rules saw nothing else that differs.
+func (s *step) findingsWindow() Window {
+	hasOtherEvidence := func(o *observation) bool {
+		origin := &o.Snapshot.Origin
+		return origin.HasLiveState || origin.HasServerLogs || origin.HasStore || origin.HasCaptureRecord
+	}
+	before := versionsOf(s.before.Snapshot)
+	after := versionsOf(s.after.Snapshot)
+	if hasOtherEvidence(s.before) || hasOtherEvidence(s.after) || !slices.Equal(before[1:], after[1:]) {
+		return s.window()
+	}
+	return s.nodesWindow()
+}
+
+// A fact identifies what a statediff.Event is about.
+type fact struct{ entity, name string }
+
+var (
+	nodeExistence     = fact{"node", ""}
+	nodeGeneration    = fact{"node", "generation"}
+	nodeLiveness      = fact{"node", "liveness"}
+	logTrimPoint      = fact{"log", "trim point"}
+	partitionLeader   = fact{"partition", "leader"}
+	partitionReplicas = fact{"partition", "replicas"}
+)
+
+func factOf(e *statediff.Event) fact { return fact{e.Kind, e.Fact} }
+
+// changeKinds has the Event.Kind for the change of a fact, unless that is kindChanged.
+var changeKinds = map[fact]string{
+	nodeExistence:                       kindJoined,
+	nodeGeneration:                      kindStarted,
+	{"node", "storage"}:                 "storage-state-changed",
+	{"log", "segment"}:                  "new-segment",
+	{"log", statediff.EmptySegmentFact}: kindSealedEmpty,
+	partitionLeader:                     "leader-changed",
+	partitionReplicas:                   "replicas-changed",
+}
+
+// documentOf returns the metadata key of the one document that has the change e, or else "".
+func documentOf(e *statediff.Event) string {
+	changed := factOf(e)
+	isInEpoch := changed == partitionLeader || changed == partitionReplicas
+	switch {
+	case e.Kind == "node" && changed != nodeLiveness:
+		return string(documents.NodesConfig)
+	case e.Kind == "log" && changed != logTrimPoint:
+		return string(documents.BifrostConfig)
+	case isInEpoch && len(e.Entities) == 1:
+		return fmt.Sprint("pp_epoch_", e.Entities[0].ID)
+	}
+	return ""
+}
+
+// windowOf returns when the change e of a step happened.
+func (h *historian) windowOf(s *step, e *statediff.Event) Window {
+	key := documentOf(e)
+	if key == string(documents.NodesConfig) {
+		return s.nodesWindow()
+	}
+	version := s.after.versionOf(key)
+	if version != s.before.versionOf(key)+1 {
+		return s.window()
+	}
+	if key == string(documents.BifrostConfig) {
+		return cmp.Or(exactly(h.timeOfVersion(serverlog.LogReconfigured, 0, uint64(version))), s.window())
+	}
+	partition := cluster.PartitionID(e.Entities[0].ID)
+	if epoch := s.after.Snapshot.Epoch(partition); epoch != nil && factOf(e) == partitionLeader {
+		return cmp.Or(exactly(h.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch))), s.window())
+	}
+	return s.window()
+}
+
+// timeOfVersion returns the time of the last message of the given kind that names number as a logs
+// metadata version or as the epoch of partition id, or 0 if there is none. Messages with a reason
+// are skipped, because they name the previous version.
+func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
+	for _, m := range slices.Backward(b.byKind[kind]) {
+		if m.Number == number && m.Reason == "" && (kind != serverlog.BecameLeader || m.ID == uint32(id)) {
+			return m.Time
+		}
+	}
+	return 0
+}
+
+// changesOf returns an event for each change of a step, apart from continuous progress.
+func (h *historian) changesOf(s *step) (events []Event) {
+	if s.IsDiscontinuous() {
+		const description = "the cluster went on from older metadata, as after a restore"
+		events = append(events, h.newChange(s.window(), 0, kindChanged, description))
+	}
+	for i := range s.Events {
+		e := &s.Events[i]
+		switch {
+		case e.Significance == statediff.SignificanceGrowth, h.isInStoreHistory(s, e):
+		case e.Kind == "node":
+			events = append(events, h.nodeChanges(h.windowOf(s, e), e)...)
+		default:
+			events = append(events, h.otherChange(h.windowOf(s, e), e))
+		}
+	}
+	return events
+}
+
+// nodeChanges returns an event for each node of e.
+func (h *historian) nodeChanges(when Window, e *statediff.Event) []Event {
+	return lists.Map(e.Entities, func(change *statediff.FactChange) Event {
+		id := cluster.NodeID(change.ID)
+		event := h.newChange(when, id, cmp.Or(changeKinds[factOf(e)], kindChanged), e.Description)
+		if factOf(e) == nodeExistence && change.After.Text == "" {
+			event.Kind = kindRemoved
+		}
+		isUnloggedRestart := factOf(e) == nodeGeneration && !h.node(id).HasLog
+		event.IsDetail = e.Significance == statediff.SignificanceRoutine && !isUnloggedRestart
+		return event
+	})
+}
+
+// otherChange returns the event for a change of anything but nodes.
+func (h *historian) otherChange(when Window, e *statediff.Event) Event {
+	subject, description := e.Columns()
+	event := h.newChange(when, 0, cmp.Or(changeKinds[factOf(e)], kindChanged), subject+" "+description)
+	event.isConclusion = e.Kind == statediff.Health.Kind
+	event.IsDetail = e.Significance == statediff.SignificanceRoutine || event.isConclusion
+	if e.Kind == "log" || e.Kind == "partition" {
+		for _, change := range e.Entities {
+			event.Partitions = append(event.Partitions, cluster.PartitionID(change.ID))
+		}
+	}
+	return event
+}
+
+// newChange returns an event of the captures. node is 0 unless the event is about one node.
+func (h *historian) newChange(when Window, node cluster.NodeID, kind, description string) Event {
+	return newCapturedEvent(when, node, h.label(node), kind, description)
+}
+
+func newCapturedEvent(when Window, node cluster.NodeID, name, kind, description string) Event {
+	e := Event{
+		Window:      when,
+		Node:        cluster.OptionalNodeID(node),
+		Name:        name,
+		Kind:        kind,
+		Title:       wording.JoinNonEmpty(" ", name, description),
+		Description: description,
+		Count:       1,
+	}
+	if when.IsExact() {
+		e.Time = when.Latest
+		e.LastTime = when.Latest
+	}
+	return e
+}

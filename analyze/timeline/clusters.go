@@ -1,0 +1,169 @@
+package timeline
+
+import (
+	"cmp"
+	"path"
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// An identity tells clusters apart. Either field may be unknown, and is zero then.
+type identity struct {
+	fingerprint float64 // rounded, as jq and yq may print it
+	name        string
+}
+
+// clusterInputs are the server logs and the captures of one cluster.
+type clusterInputs struct {
+	identity
+	logs     []*serverlog.Log
+	samples  []*Sample
+	patterns map[string]bool // of the names of samples
+}
+
+// NewPerCluster groups logs and captures by cluster, and returns a timeline for each, sorted
+// by name. It returns none for a single capture that has neither errors nor a history of changes.
+func NewPerCluster(logs []*serverlog.Log, series Series) (timelines []*Timeline) {
+	for _, inputs := range groupByCluster(logs, series.Samples) {
+		t := newTimeline(inputs.logs, Series{inputs.samples, series.Check, series.Rules})
+		t.Cluster = cmp.Or(t.Cluster, inputs.name)
+		if len(logs) > 0 || len(series.Samples) > 1 || len(t.MetadataChanges) > len(t.Gaps) {
+			timelines = append(timelines, t)
+		}
+	}
+	slices.SortStableFunc(timelines, func(a, b *Timeline) int {
+		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Span().Earliest, b.Span().Earliest))
+	})
+	return timelines
+}
+
+// A clusterList holds the inputs of each cluster.
+type clusterList []*clusterInputs
+
+func groupByCluster(logs []*serverlog.Log, samples []*Sample) clusterList {
+	var clusters clusterList
+	// Inputs with a fingerprint come first, so that the others can join them by name.
+	for _, s := range samples {
+		if s.cluster.fingerprint != 0 {
+			clusters.getOrAdd(s.cluster)
+		}
+	}
+	logsOf := groupLogs(logs)
+	for fingerprint, group := range lists.SortedEntries(logsOf) {
+		if fingerprint != 0 {
+			clusters.addLogs(fingerprint, group)
+		}
+	}
+	var anonymous []*Sample
+	for _, s := range samples {
+		if s.cluster == (identity{}) {
+			anonymous = append(anonymous, s)
+			continue
+		}
+		inputs := clusters.getOrAdd(s.cluster)
+		inputs.samples = append(inputs.samples, s)
+		inputs.patterns[s.pattern] = true
+	}
+	if len(logsOf[0]) > 0 {
+		clusters.addLogs(0, logsOf[0])
+	}
+	if len(clusters) == 0 && slices.ContainsFunc(anonymous, func(s *Sample) bool { return s.failure == "" }) {
+		clusters.getOrAdd(identity{})
+	}
+	for _, s := range anonymous {
+		clusters.addAnonymous(s)
+	}
+	return clusters
+}
+
+// getOrAdd returns the cluster with the fingerprint of id. Without a fingerprint, as before Restate
+// 1.5, it returns the only cluster whose name does not differ. Otherwise id is a new cluster.
+func (list *clusterList) getOrAdd(id identity) *clusterInputs {
+	var matches clusterList
+	for _, c := range *list {
+		hasSameFingerprint := id.fingerprint != 0 && c.fingerprint == id.fingerprint
+		if hasSameFingerprint || c.identity == id {
+			return c
+		}
+		mayHaveSameName := id.name == "" || c.name == "" || c.name == id.name
+		if id.fingerprint == 0 && mayHaveSameName {
+			matches = append(matches, c)
+		}
+	}
+	if len(matches) == 1 {
+		matches[0].name = cmp.Or(matches[0].name, id.name)
+		return matches[0]
+	}
+	added := &clusterInputs{identity: id, patterns: make(map[string]bool)}
+	*list = append(*list, added)
+	return added
+}
+
+func (list *clusterList) addLogs(fingerprint cluster.Fingerprint, logs []*serverlog.Log) {
+	id := identity{fingerprint: float64(fingerprint)}
+	for _, log := range logs {
+		for _, process := range log.Processes {
+			id.name = cmp.Or(id.name, process.Cluster)
+		}
+	}
+	inputs := list.getOrAdd(id)
+	inputs.logs = append(inputs.logs, logs...)
+}
+
+// addAnonymous adds a capture that names no cluster to the cluster of its dated series.
+// If several clusters are possible, it is a gap in each.
+func (list *clusterList) addAnonymous(s *Sample) {
+	candidates := lists.Filter(*list, func(c *clusterInputs) bool { return c.patterns[s.pattern] })
+	if len(candidates) == 0 {
+		candidates = *list
+	}
+	if len(candidates) > 1 {
+		s = UnreadableSample(s.name, cmp.Or(s.failure, "it does not identify its cluster"))
+	}
+	for _, c := range candidates {
+		c.samples = append(c.samples, s)
+	}
+}
+
+// groupLogs groups logs by their own fingerprint, or else by that of the logs near them.
+func groupLogs(logs []*serverlog.Log) map[cluster.Fingerprint][]*serverlog.Log {
+	known := make(dirFingerprints)
+	for _, log := range logs {
+		known.add(logDir(log), log.Fingerprint)
+	}
+	groups := make(map[cluster.Fingerprint][]*serverlog.Log)
+	for _, log := range logs {
+		fingerprint := cmp.Or(log.Fingerprint, known.lookup(logDir(log)))
+		groups[fingerprint] = append(groups[fingerprint], log)
+	}
+	return groups
+}
+
+func logDir(log *serverlog.Log) string {
+	return path.Join("/", log.Folder, path.Dir(string(log.Source.Name)))
+}
+
+// dirFingerprints maps a directory to the cluster that all files in and below it belong to, or to 0
+// if they belong to several.
+type dirFingerprints map[string]cluster.Fingerprint
+
+func (f dirFingerprints) add(dir string, fingerprint cluster.Fingerprint) {
+	for below := ""; fingerprint != 0 && dir != below; below, dir = dir, path.Dir(dir) {
+		if known, found := f[dir]; found && known != fingerprint {
+			f[dir] = 0
+		} else {
+			f[dir] = fingerprint
+		}
+	}
+}
+
+// lookup returns the fingerprint of dir or of its closest ancestor that has one, or 0 if none has.
+func (f dirFingerprints) lookup(dir string) cluster.Fingerprint {
+	for f[dir] == 0 && dir != path.Dir(dir) {
+		dir = path.Dir(dir)
+	}
+	return f[dir]
+}

@@ -1,0 +1,158 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/dated"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
+)
+
+// A Series is a set of captures, of any clusters and in any order. It holds only what is needed to
+// group and to sort them. Their content is read again through Check, one capture at a time.
+type Series struct {
+	Samples []*Sample
+	// Check reads the capture with the given name, and runs the rules on it. It is never called for
+	// the names given to Sample.Repeat and UnreadableSample.
+	Check func(name string) (*analyze.Result, error)
+	// Rules are the rules that Check may run.
+	Rules []*lint.Rule
+}
+
+// A Sample is the place of one capture in a series.
+type Sample struct {
+	*content
+	name    string
+	pattern string // the name apart from its date; empty if it has no date
+	taken   Window
+}
+
+// A content describes what a capture contains. Captures with the same files share it.
+type content struct {
+	source  string // the name to pass to Series.Check
+	failure string // why the capture cannot be used, or empty
+	cluster identity
+	// versions has the versions of the nodes and of the logs, and the sum of all others.
+	versions      [3]uint64
+	recorded      Window // when the capture itself says that it was taken
+	nodesModified Time
+	storeValues   []stores.Value
+}
+
+// NewSample returns the sample of a capture. Its time is the one that the capture recorded, or else
+// the date in its name.
+func NewSample(capture *evidence.Capture) *Sample {
+	c := &content{
+		source:        string(capture.Name),
+		cluster:       identity{float64(capture.Fingerprint()), strings.Clone(string(capture.ClusterName()))},
+		versions:      versionsOf(capture.Snapshot),
+		recorded:      exactly(timeOf(capture.Origin.CapturedAt)),
+		nodesModified: nodesModifiedAt(capture.Snapshot),
+	}
+	if c.recorded.IsExact() && capture.Record != nil {
+		c.recorded.Latest = max(c.recorded.Latest, timeOf(capture.Record.FinishedAt))
+	}
+	for _, store := range capture.Stores {
+		if len(store.History) > 0 {
+			c.storeValues = slices.Concat(c.storeValues, store.History, store.Values)
+		}
+	}
+	return c.sample(c.source)
+}
+
+// UnreadableSample returns the sample of an unreadable capture. reason must not be empty.
+func UnreadableSample(name, reason string) *Sample { return (&content{failure: reason}).sample(name) }
+
+// Repeat returns the sample of a capture with the given name and the same files as s.
+func (s *Sample) Repeat(name string) *Sample { return s.sample(name) }
+
+func (c *content) sample(name string) *Sample {
+	parsed, isDated := dated.Parse(name)
+	s := &Sample{content: c, name: name, pattern: parsed.Series, taken: c.recorded}
+	if isDated && c.recorded == (Window{}) {
+		s.taken = Window{timeOf(parsed.Time), timeOf(parsed.Time.Add(parsed.Precision - time.Second))}
+	}
+	return s
+}
+
+func (s *Sample) isDated() bool { return s.taken.Earliest != 0 }
+
+// versionsOf returns the value of content.versions.
+func versionsOf(s *snapshots.Snapshot) (versions [3]uint64) {
+	for _, document := range s.Documents {
+		switch document.Kind {
+		case documents.NodesConfig:
+			versions[0] = uint64(document.Version)
+		case documents.BifrostConfig:
+			versions[1] = uint64(document.Version)
+		default:
+			versions[2] += uint64(document.Version)
+		}
+	}
+	return versions
+}
+
+// nodesModifiedAt returns modified_at of the nodes configuration, or 0 if s has none.
+func nodesModifiedAt(s *snapshots.Snapshot) Time {
+	if s.Nodes == nil {
+		return 0
+	}
+	at, _ := s.Nodes.ModifiedAt.Time()
+	return timeOf(at)
+}
+
+func compareVersions(a, b *Sample) int { return slices.Compare(a.versions[:], b.versions[:]) }
+
+// inOrder returns the samples of one cluster, oldest first. Those without a time are placed by the
+// versions of their documents.
+func inOrder(samples []*Sample) []*Sample {
+	sorted := slices.SortedFunc(slices.Values(samples), func(a, b *Sample) int {
+		byTime := cmp.Compare(a.taken.Earliest, b.taken.Earliest)
+		return cmp.Or(byTime, compareVersions(a, b), cmp.Compare(a.name, b.name))
+	})
+	undated := lists.Filter(sorted, func(s *Sample) bool { return !s.isDated() })
+	merged := make([]*Sample, 0, len(sorted))
+	for _, next := range sorted[len(undated):] {
+		for len(undated) > 0 && compareVersions(undated[0], next) <= 0 {
+			merged = append(merged, undated[0])
+			undated = undated[1:]
+		}
+		merged = append(merged, next)
+	}
+	return append(merged, undated...)
+}
+
+// maxExportDelay is how far the time in a name may be from the export, as when a job retries. It is
+// less than the offset of any time zone.
+const maxExportDelay = 10 * minute
+
+// findMisdated returns a sample whose name has a time that the metadata contradicts, or nil. That
+// happens if names are in local time. samples must be in order.
+func findMisdated(samples []*Sample) *Sample {
+	var newest *Sample // the last with the highest version of the nodes
+	for _, s := range samples {
+		isDatedByName := s.isDated() && s.recorded == Window{}
+		if !isDatedByName || s.nodesModified == 0 {
+			continue
+		}
+		if s.nodesModified > s.taken.Latest+maxExportDelay {
+			return s
+		}
+		isChanged := newest != nil && s.nodesModified > newest.nodesModified
+		if isChanged && s.nodesModified < newest.taken.Earliest-maxExportDelay {
+			return newest
+		}
+		if newest == nil || s.nodesModified >= newest.nodesModified {
+			newest = s
+		}
+	}
+	return nil
+}

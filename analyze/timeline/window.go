@@ -1,0 +1,102 @@
+package timeline
+
+import (
+	"cmp"
+	"time"
+) // A Window bounds the time at which something happened. Both bounds are inclusive, and each is 0
+// (null in JSON) if it is unknown. They are equal if the time is exact.
+type Window struct {
+	Earliest Time `json:"earliest"`
+	Latest   Time `json:"latest"`
+}
+
+func exactly(at Time) Window { return Window{at, at} }
+
+// IsExact reports whether the window is one known instant.
+func (w Window) IsExact() bool { return w.Earliest != 0 && w.Earliest == w.Latest }
+
+func (w Window) interval() Interval { return Interval{From: w.Earliest, To: w.Latest} }
+
+// including returns the smallest window that contains w and those of times that are known.
+func (w Window) including(times ...Time) Window {
+	for _, at := range times {
+		if at != 0 {
+			w = Window{min(cmp.Or(w.Earliest, at), at), max(w.Latest, at)}
+		}
+	}
+	return w
+}
+
+// timeOf converts at, and returns 0 for the zero time and any other that a Time cannot hold.
+func timeOf(at time.Time) Time {
+	if at.Unix() <= 0 || !at.Before(endOfTime.UTC()) {
+		return 0
+	}
+	return Time(at.UnixNano())
+}
+
+// FormatWindow formats w for a column of times: "03:04:16", "03:02:04 to 03:07:03", "by 03:07:03",
+// "after 03:02:04" or "undated".
+func (t *Timeline) FormatWindow(w Window) string {
+	switch {
+	case w == Window{}:
+		return "undated"
+	case w.IsExact():
+		return t.FormatTime(w.Latest)
+	case w.Earliest == 0:
+		return "by " + t.FormatTime(w.Latest)
+	case w.Latest == 0:
+		return "after " + t.FormatTime(w.Earliest)
+	}
+	return t.FormatTime(w.Earliest) + " to " + t.formatLatest(w)
+}
+
+// formatLatest formats the end of w, without the date if w begins on the same day.
+func (t *Timeline) formatLatest(w Window) string {
+	if isSameDay(w.Earliest, w.Latest) {
+		return w.Latest.UTC().Format(time.TimeOnly)
+	}
+	return t.FormatTime(w.Latest)
+}
+
+func isSameDay(a, b Time) bool { return a/(24*hour) == b/(24*hour) }
+
+// describeWindow formats w to follow "from", "since" or "until".
+func (t *Timeline) describeWindow(w Window) string {
+	switch {
+	case w == Window{}:
+		return "an unknown time"
+	case w.IsExact():
+		return t.FormatTime(w.Latest)
+	case w.Earliest == 0:
+		return t.FormatTime(w.Latest) + " or earlier"
+	case w.Latest == 0:
+		return "a time after " + t.FormatTime(w.Earliest)
+	}
+	return "a time between " + t.FormatTime(w.Earliest) + " and " + t.formatLatest(w)
+}
+
+// Span returns the time that the server logs and the captures cover together. It is zero if neither
+// has a time.
+func (t *Timeline) Span() Window {
+	if t.To < t.From { // the selected time is outside the logs
+		return t.historySpan
+	}
+	return t.historySpan.including(t.From, t.To)
+}
+
+// FormatSpan formats Span with its date, or returns "" if it is zero.
+func (t *Timeline) FormatSpan() string {
+	const layout = "2 January 2006, 15:04:05"
+	span := t.Span()
+	start := span.Earliest.UTC().Format(layout)
+	switch {
+	case span == Window{}:
+		return ""
+	case span.IsExact():
+		return start + " UTC"
+	case isSameDay(span.Earliest, span.Latest):
+		return start + " to " + t.formatLatest(span) + " UTC"
+	}
+	return start + " to " + span.Latest.UTC().Format(layout) + " UTC"
+}
