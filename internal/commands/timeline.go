@@ -143,6 +143,7 @@ func (c *invocation) readSample(found load.Capture) *timeline.Sample {
 		report(err)
 		return timeline.UnreadableSample(found.Name, err.Error())
 	}
+	c.recordNewerRelease(capture.NewerRelease())
 	if capture.HasOnlySettings() {
 		return timeline.UnreadableSample(found.Name, "it has only server configurations")
 	}
