@@ -113,7 +113,7 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 			if of == by+1 || of == by-1 {
 				state, missed = "dead", append(missed, fmt.Sprintf("WARNING (partial results): N%d: External error: tcp connect error", of))
 			}
-			rows = append(rows, fmt.Sprintf(`{"seen_by":"N%d","plain_node_id":"N%d","gen_node_id":"N%d:1","state":%q}`, by, of, of, state))
+			rows = append(rows, fmt.Sprintf(`{"seen_by":"N%d","plain_node_id":"N%d","gen_node_id":"N%d:2","state":%q}`, by, of, of, state))
 		}
 		asked = append(asked, fmt.Sprintf(`{"command":"restatectl sql --json SELECT 'N%d' AS reached_by, count(*) FROM config","at":"2026-12-23T02:39:16Z","exit":0,"seconds":1,"error":%q}`,
 			by, strings.Join(missed, " ")))

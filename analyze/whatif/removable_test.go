@@ -511,7 +511,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 					continue
 				}
 				members++
-				if slices.Contains(other.roles, "metadata-server") && other.storage != "gone" && other.storage != "data-loss" {
+				if slices.Contains(other.roles, "metadata-server") && other.storage != "data-loss" {
 					votes++
 				}
 			}
