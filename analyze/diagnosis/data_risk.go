@@ -81,6 +81,10 @@ func replicasHaveLostRecords(status *health.Status) bool {
 	}
 	isRunning := func(id cluster.NodeID) bool { return !status.IsUnresponsive(id) }
 	return lists.All(status.DataRisks, func(risk health.DataRisk) bool {
+		state := status.Partitions.State(risk.Partition)
+		if state == health.Unavailable || state == health.Unknown {
+			return false // the open segment may have records that no replica has applied
+		}
 		partition := status.Evidence().Durability.Partition(risk.Partition)
 		return risk.Cause == health.RecordsMissing && slices.ContainsFunc(partition.Missing.Holders, isRunning)
 	})

@@ -121,3 +121,15 @@
   exit: [1]
   json:
     'captures.0.plan.#(action=="start-stand-in").args.nodes': [N3]
+
+# The leader serves, and has applied the records of N2. Neither two documents nor a stopped partition
+# show as much.
+- run: check erased-member-called-safe.tar.gz
+  exit: [1]
+  says: &replicas [Running replicas still have the state]
+- run: check erased-member-documents.tar.gz
+  exit: [1]
+  never: *replicas
+- run: check unknown-node-has-the-only-copy.tar.gz
+  exit: [1]
+  never: *replicas
