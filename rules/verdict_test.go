@@ -308,7 +308,8 @@ func checkStepsNameTheirServers(t *testing.T, r *diagnosis.Result) (applies bool
 
 var (
 	deniesLoss = regexp.MustCompile(`No record is known to be lost|still have the data`)
-	admitsLoss = regexp.MustCompile(`(has|[0-9] have) lost records|no copy left|out of reach|whether any data is lost`)
+	admitsLoss = regexp.MustCompile(`(has|[0-9] have) lost records|no copy left|out of reach|whether any data is lost|` +
+		`records may be lost|may have lost records:`)
 )
 
 // The verdict names each node that lost its copies, and has one answer to whether data is lost.

@@ -126,10 +126,10 @@
   json: {captures.0.health.data: safe}
   never: [--trim-log]
 
-# If N2 lacks the last record of one of them, the copy on N3 may have been needed.
+# If N2 lacks the last record of one of them, that record has only one copy.
 - run: check --require-fault-tolerance idle-restart-looks-like-loss/capture.tar.gz
   edit: [{files: sql-loglet_workers.json, replace: '("N2:1","loglet_id":"0_0"[^}]*?"local_tail"):4', with: '$1:3'}]
-  exit: [3]
+  exit: [1]
   json: {'captures.0.findings.#(rule=="log-server-data-loss").subject.node': N3}
 
 # A log server was erased, and N5 took its id without the role. The table has no storage state for N5.

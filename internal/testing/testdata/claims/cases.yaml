@@ -65,7 +65,7 @@
   never: ['lost (its )?log data']
 - run: check marked-gone-documents.tar.gz
   exit: [1]
-  json: {captures.0.health.unresponsive: []}
+  json: {captures.0.health.unresponsive_nodes: []}
   says: ['N3 is marked as gone']
   never: ['lost (its )?log data']
 
@@ -73,7 +73,7 @@
 - run: check marked-gone-documents.tar.gz
   edit: [{files: nodes_config.json, replace: '"gone"', with: '"provisioning"'}]
   exit: [0]
-  says: ['Why unknown: Nodesets reference N3']
+  json: {captures.0.health.data: unknown}
 - run: check marked-gone-documents.tar.gz
   edit: [{files: nodes_config.json, replace: '"gone"', with: '"read-only"'}]
   exit: [0]
@@ -115,11 +115,11 @@
 # One of two members was removed, and the sequencer was gone. The worker could not find the tail.
 - run: describe tail-not-found.tar.gz 0_0
   exit: [0]
-  says: ['N3', 'tail +may not be found']
+  says: ['N3', 'tail may not be found']
   never: ['its tail found']
 - run: describe tail-not-found-documents.tar.gz 0_0
   exit: [0]
-  says: ['N3', 'tail +may not be found']
+  says: ['N3', 'tail may not be found']
   never: ['its tail found']
 
 # The sequencer of 2_1 was edited in the document of a healthy cluster.
