@@ -34,7 +34,7 @@ func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
 		if len(affected) == 0 {
 			running := pass.Snapshot.Release()
 			if running.Exact().IsZero() && !running.IsBefore(bug.Since) && bug.Exposure(pass) != "" {
-				pass.MarkUndecided(reasonNoRelease)
+				pass.MarkUndecided("the nodes do not record their release")
 			}
 			continue
 		}

@@ -30,17 +30,13 @@ var VersionSkew = &lint.Rule{
 	WithModel: diagnosis.Checks{Run: checkVersionSkew},
 }
 
-// reasonNoRelease says why a rule about releases is undecided before Restate 1.6.
-const reasonNoRelease = "the nodes do not record their release"
-
 func checkVersionSkew(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
 	running := lists.Filter(inspect.RegisteredNodes(pass), func(n *snapshots.Node) bool { return !pass.Health.IsUnresponsive(n.ID) })
 	unversioned := lists.Filter(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 	running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 	if len(running) == 0 {
-		pass.RequireKnown(len(unversioned) < 2, reasonNoRelease)
-		return
+		return // the rule applies from Restate 1.6 on, whose nodes record their release
 	}
 	slices.SortStableFunc(running, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) })
 	releases := lists.GroupBy(running, func(n *snapshots.Node) cluster.Release { return n.Release })

@@ -41,7 +41,9 @@ var ReplicaNotReady = &lint.Rule{
 }
 
 func checkReplicaNotReady(pass *diagnosis.Pass) {
-	pass.RequireDocuments(documents.LiveProcessors)
+	if pass.Capture.WasRequested(documents.LiveProcessors) { // otherwise only the metadata is checked
+		pass.RequireDocuments(documents.LiveProcessors)
+	}
 	pass.RequireUnderstood(documents.LiveProcessors)
 	s := pass.Capture
 	maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)

@@ -54,7 +54,9 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 		}
 		return
 	}
-	pass.RequireDocuments(documents.LiveConfig)
+	if s.Release().MayHave(cluster.NodeTables) { // no capture of an older release has the table
+		pass.RequireDocuments(documents.LiveConfig)
+	}
 	if destinations := destinationsWithoutInterval(pass); len(destinations) > 0 {
 		nodes := lists.Map(destinations, func(s *evidence.Setting) cluster.NodeID { return s.Node })
 		f.Subject, f.Pos = lint.DocumentSubject(documents.NodesConfig, "snapshots"), destinations[0].Pos()
