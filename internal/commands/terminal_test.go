@@ -187,7 +187,9 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 			t.Errorf("%s: exit code %d", command, code)
 		}
 		for line := range strings.Lines(program.fullOutput()) {
-			isCommand := strings.HasPrefix(strings.TrimSpace(line), "Run:") // it could not be pasted if it were wrapped
+			// A command could not be pasted if it were wrapped. That of a precondition has no label.
+			firstWord, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+			isCommand := firstWord == "Run:" || firstWord == "restatectl"
 			if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 && !isCommand {
 				t.Errorf("%s: %q", command, line)
 			}
