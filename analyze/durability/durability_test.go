@@ -92,6 +92,10 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 			showsSnapshot := !truth.hasRepository || truth.repositoryCaptured
 			// Without a member of the open segment, the capture does not show where the log ends.
 			showsTail := truth.isInLog(truth.tail())
+			if !showsTail && previous == durability.Lost { // the rows that proved the loss may be gone too
+				previous = durability.AtRisk
+				previousData = health.AtRisk
+			}
 			fail := func(problem string) {
 				t.Fatalf("seed %d: %s: verdict %d, data %s, after %q\n%+v", seed, problem, verdict, data, history, *truth)
 			}
