@@ -65,7 +65,11 @@ func assessDataLoss(status *health.Status) dataLoss {
 		loss = lossUnknown
 	}
 	for _, c := range status.Conditions {
-		loss = max(loss, dataRisks[c.Kind].loss)
+		shown := dataRisks[c.Kind].loss
+		if isAssumedAvailable(status) && needsLiveState(c.Kind) { // the verdict omits its sentence
+			shown = min(shown, lossUnknown)
+		}
+		loss = max(loss, shown)
 	}
 	return loss
 }

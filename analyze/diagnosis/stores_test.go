@@ -8,12 +8,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -57,7 +59,9 @@ func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result := invariant.Check(t, snapshot, rules.All(), analyze.Options{})
+			// only the store itself shows whether it is etcd
+			selected := slices.DeleteFunc(rules.All(), func(rule *lint.Rule) bool { return rule.ID == "etcd-member-unreachable" })
+			result := invariant.Check(t, snapshot, selected, analyze.Options{})
 			// only an exported capture has a timestamp
 			result.Name, result.CapturedAt = "", time.Time{}
 			// data directories suggest that the cluster may be down

@@ -276,9 +276,17 @@ func (r *Result) problemLabel(problems []*analyze.Problem) string {
 func conditionsBesideProblems(status *health.Status) []health.Condition {
 	return slices.DeleteFunc(headlineConditions(status), func(c health.Condition) bool {
 		reassures := c.Kind == health.FaultTolerant || c.Kind == health.SingleNode || c.Kind == health.AllAvailable
-		needsLiveState := c.Kind != health.ExternalStoreAssumed && c.Kind != health.LastCopiesMissing
-		return isAssumedAvailable(status) && needsLiveState || reassures && status.Service == health.ServiceAvailable
+		if isAssumedAvailable(status) && needsLiveState(c.Kind) {
+			return true
+		}
+		return reassures && status.Service == health.ServiceAvailable
 	})
+}
+
+// needsLiveState reports whether a verdict with problems states a condition of this kind only if
+// the capture has live state.
+func needsLiveState(kind health.Kind) bool {
+	return kind != health.ExternalStoreAssumed && kind != health.LastCopiesMissing
 }
 
 // withFindings adds the worst of problems to the sentences about conditions, unless one of them

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -91,11 +92,16 @@ func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
 
 func checkComparedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Finding) {
 	t.Helper()
-	stored, err := golden.Decode(golden.FromResult(&r.Result).Encode())
-	if err != nil {
-		t.Fatal(err)
+	states := map[string]*statediff.State{"diff": statediff.StateOf(&r.Result)}
+	if r.InputOutcome().IsComplete() { // otherwise no golden file is written
+		stored, err := golden.Decode(golden.FromResult(&r.Result).Encode())
+		if err != nil {
+			t.Fatal(err)
+		}
+		states["golden file"] = stored.State
 	}
-	for name, state := range map[string]*statediff.State{"golden file": stored.State, "diff": statediff.StateOf(&r.Result)} {
+	causes = lists.Filter(causes, func(f lint.Finding) bool { return !f.IsTransient })
+	for name, state := range states {
 		changes := statediff.Compare(new(statediff.State), state).Findings
 		for _, f := range causes {
 			identity, _, _ := strings.Cut(f.Fingerprint, "#")

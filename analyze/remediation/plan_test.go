@@ -266,6 +266,8 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 	}
 	for id := range emptied {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
+		// With the rows of all members, too few copies of these two segments would be proved.
+		others = regexp.MustCompile(`(?m)^.*"N1:3","loglet_id":"(2_1|0_0)".*\n`).ReplaceAll(others, nil)
 		c := health.Assess(testcapture.ReadArchive(t, path, txtar.Parse(others)))
 		asks := slices.ContainsFunc(remediation.Steps(c), func(s actions.Step) bool {
 			return slices.Equal(s.Args.Nodes, []cluster.NodeID{id}) &&

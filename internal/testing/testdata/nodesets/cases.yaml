@@ -35,7 +35,7 @@
   json:
     'findings.#(fingerprint=="nodeset-removed-node@node/N3").id_registered_again': true
     'findings.#(kind=="resolved")': null
-    'events.#(fact=="data")': null
+    'events.#(fact=="data").entities.0.after': unknown
 - run: check id-reused-empty-disk/after.tar.gz
   exit: [0]
   json:
