@@ -6,7 +6,7 @@ import "restate-lint/analyze/remediation/actions"
 const (
 	neverEmptyWarning     = "Never use an empty data directory: records would be lost."
 	onlyWithDataWarning   = "Do this only if you have the original data directory. Otherwise records are lost."
-	keepRunningWarning    = "Keep {nodes} running until then."
+	keepRunningWarning    = "Keep {nodes} running until this step is done."
 	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
 	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, with the default partition count."
 	noRestartWarning      = "Do not restart a running node while the network is split: that can cause or widen an outage."
@@ -34,10 +34,11 @@ const (
 	killHungInstruction    = "If its process runs and does not respond, kill it."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
-	returningIDInstruction = "Peers refuse a returning id at first: restart {it|each} until a peer shows it as alive, which can take several restarts."
-	checkCaptureCommand    = "restate-lint capture | sh | restate-lint check -"
-	surveyHint             = "`restate-lint whatif --survey` shows the downtime."
-	removableCommand       = "restate-lint capture | sh | restate-lint removable {ids} -"
+	returningIDInstruction = "Peers reject a reused node id at first. " +
+		"Restart {the|each} node until a peer shows it as alive, which can take several restarts."
+	checkCaptureCommand = "restate-lint capture | sh | restate-lint check -"
+	surveyHint          = "`restate-lint whatif --survey` shows the downtime."
+	removableCommand    = "restate-lint capture | sh | restate-lint removable {ids} -"
 )
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed here.
@@ -731,7 +732,7 @@ var catalog = []definition{
 	{
 		kind: actions.MarkDisksReadable, phase: phaseColdStart,
 		do: "Make the old {disk|disks} of {nodes} count again, but start no node yet. " +
-			"Leave out any node whose disk is gone.",
+			"Skip a node if its disk is gone.",
 		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
 		warning: onlyWithDataWarning,
 		risk:    actions.RiskCommand,
@@ -757,7 +758,7 @@ var catalog = []definition{
 	},
 	{
 		kind: actions.StartWithoutWorkers, phase: phaseColdStart, isFixed: true, startsNodes: true,
-		do: "Take worker out of the roles of every node, and start all that have another role. " +
+		do: "Remove the worker role from every node, and start the nodes that still have a role. " +
 			"Start {nodes} from {its old disk|their old disks}, with the old node-name and force-node-id = {}, " +
 			"and also without the worker role.",
 		warning: "Never use an empty disk. Until the worker role is back, reconfigure no log and follow no other report.",
@@ -964,9 +965,10 @@ var catalog = []definition{
 	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
 	{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
-		do:             "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty data directory.",
-		command:        allowEmptyDiskCommand,
-		warning:        "Only if the old disk is permanently lost. A record is then lost too, unless a running node has a copy.",
+		do:      "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty data directory.",
+		command: allowEmptyDiskCommand,
+		warning: "Do this only if the old disk is permanently lost. " +
+			"Each record on that disk is then lost too, unless a running node has a copy.",
 		verifiesAtPeer: true,
 		risk:           actions.RiskCommand,
 
@@ -1311,7 +1313,7 @@ var catalog = []definition{
 		do:           "Create snapshots that cover the old segments, so that an empty stand-in can confirm their trim.",
 		command:      "restatectl snapshots create",
 		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those segments. " +
-			"Repeat, with traffic, and start no stand-in until it does.",
+			"Repeat, while clients send requests, and start no stand-in until it does.",
 
 		requires: requires(clusterServes, onlyOldSegmentsRemain), procedure: standInProcedure,
 	},
@@ -1343,7 +1345,7 @@ var catalog = []definition{
 	},
 	{
 		kind: actions.TrimAfterStandIn, phase: phaseTrim, isFixed: true,
-		do: "Trim again, with traffic, until no segment names {any}. " +
+		do: "Trim again, while clients send requests, until no segment names {any}. " +
 			"Stop after three attempts, plus one for each snapshot that a partition retains.",
 		command:      trimCommand,
 		verification: verifySnapshotted,

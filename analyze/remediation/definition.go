@@ -195,7 +195,7 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		step.Verification = m.peerVerification(args.Nodes)
 	}
 	if bringsBackDisk(*action) && len(m.disksInQuestion) > 1 {
-		step.Do = step.Do.Append(message.New("Leave out any node whose disk is gone."))
+		step.Do = step.Do.Append(message.New("Skip a node if its disk is gone."))
 	}
 	if (strings.Contains(string(a.command), "{logs}") || strings.Contains(string(a.command), "{partition args}")) && args.HasTooManyRanges() {
 		step.Do = step.Do.Append(message.New("The command has only the first {} ranges: check again for the rest.", message.MaxRanges))

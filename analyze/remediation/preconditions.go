@@ -432,7 +432,7 @@ var otherCopiesAreReadable = &precondition{
 	holds: func(m *model, args message.Args) sim.Tristate {
 		return yesIf(!m.mayHoldRecords(args.Nodes...) || !m.mayHoldRecords(m.unsteadyLogServers(args.Nodes)...))
 	},
-	obstacle: says("{nodes} must not start with an empty disk until the other log servers work."),
+	obstacle: says("Do not start {nodes} with an empty disk yet: the other log servers must work first."),
 	mayPass:  true,
 }
 

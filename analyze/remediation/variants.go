@@ -180,7 +180,7 @@ func varyProbe(a *definition, m *model, args *message.Args) message.Message {
 // varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
 func varyHungProcess(a *definition, m *model, args *message.Args) message.Message {
 	if varyProbe(a, m, args); a.command != "" && m.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
-		a.do = "Check whether {any} is hung, as it seems to the other nodes. " + killHungInstruction
+		a.do = "Check whether {any} is hung: it looks hung to the other nodes. " + killHungInstruction
 	}
 	return nil
 }
@@ -263,11 +263,13 @@ func varyTrim(a *definition, m *model, args *message.Args) message.Message {
 	warnOfMissingCopies(a, m, args)
 	switch {
 	case mayFail:
-		return message.New("Run this twice, with traffic. The trim may fail, because old segments have no write quorum.")
+		return message.New("Run this twice, while clients send requests. " +
+			"The trim may fail, because old segments have no write quorum.")
 	case hasNoFinding:
-		return message.New("Repeat, with traffic, until `restatectl logs describe --all` no longer lists the old segments.")
+		return message.New("Repeat, while clients send requests, " +
+			"until `restatectl logs describe --all` no longer lists the old segments.")
 	}
-	return message.New("Repeat, with traffic, until the finding is gone from a new report.")
+	return message.New("Repeat, while clients send requests, until the finding is gone from a new report.")
 }
 
 // varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.

@@ -22,7 +22,7 @@ const compactSchemaID = "schema-in-bilrost"
 var rollbackConditions = map[int]string{
 	7: " unless features of 1.7 are in use",
 	8: ". Once a partition has migrated, the rollback needs experimental-enable-vqueues = true on all nodes, " +
-		"and with scopes also experimental-enable-scoped-virtual-objects = true",
+		"and also experimental-enable-scoped-virtual-objects = true if you use scopes",
 }
 
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
@@ -139,9 +139,10 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
-		message:        "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Point alerts and queries for backing-off or last_failure at the table sys_vqueues.")}},
-		evidence:       "observed in an upgrade from 1.7.12 to 1.8.1",
+		message: "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
+		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New(
+			"If alerts or queries look for backing-off or last_failure in sys_invocation, point them at sys_vqueues.")}},
+		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
 		id: "delayed-calls-order", since: compat.Release(8, 0), detect: detectPossibleServices,

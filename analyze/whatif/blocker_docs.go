@@ -53,7 +53,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	BlockedByTrimmedNodeset: {
 		meaning: "The node is in the nodeset of a segment that is trimmed, but still listed. " +
 			"restatectl refuses to remove such a node.",
-		remedy: "Create snapshots and trim the log again, with traffic.",
+		remedy: "Create snapshots and trim the log again, while clients send requests.",
 	},
 	BlockedBySequencer: {
 		meaning: "The node orders the writes of an open segment.",

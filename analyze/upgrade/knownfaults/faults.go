@@ -53,8 +53,8 @@ type Precaution struct {
 }
 
 // EditNoState is the rule against manual changes to the state of objects.
-const EditNoState message.Template = "Stop editing state, both with `restate state edit`, `patch` or `clear`, " +
-	"and through the admin API."
+const EditNoState message.Template = "Stop editing state, whether with `restate state edit`, `patch` or `clear`, " +
+	"or through the admin API."
 
 // OfReleases returns the faults that a release has by itself.
 func OfReleases() []*Fault {

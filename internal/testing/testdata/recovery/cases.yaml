@@ -6,7 +6,7 @@
       [stop-cluster, back-up-cluster, start-without-workers, pass-generation, restore-worker-role, check-again]
     captures.0.plan.0.action: stop-cluster
     captures.0.plan.2.args: {nodes: [N3, N4], other_nodes: [N2]}
-  says: ['force-node-id = 3 and 4', 'worker out of the roles', 'Copy every data directory', 'causes downtime']
+  says: ['force-node-id = 3 and 4', 'Remove the worker role', 'Copy every data directory', 'causes downtime']
 
 # N2:1 and N3:1 came back with the worker role, and began their open segments anew. 6 writes were lost.
 - run: check returning-id-is-the-sequencer.tar.gz
