@@ -48,6 +48,7 @@ type ErrorPeriod struct {
 	predecessor   *ErrorPeriod // of the same error, if that was undecided when this one began
 	rank          int          // the index in Timeline.Errors, or 0 for a cause of the first
 	last          *observation // the last one with the error
+	baseline      *observation // the last one before an error that only a comparison shows
 	isAboutMember bool         // the error is about an absent member of nodesets
 	segments      lint.Set     // all that the error has affected
 	sealed        lint.Set     // those of segments that SealedEmpty counts
@@ -104,10 +105,11 @@ func (p *ErrorPeriod) explains(effect *ErrorPeriod) bool {
 	return slices.Contains(effect.CausedBy, p.Fingerprint) && lasted.overlaps(effect.Began.interval())
 }
 
-// release frees the capture that the period refers to.
+// release frees the captures that the period refers to.
 func (p *ErrorPeriod) release() {
 	p.LastSeen = p.last.taken.Earliest
 	p.last = nil
+	p.baseline = nil
 }
 
 func (p *ErrorPeriod) newEvent(when Window, kind, description string) Event {
@@ -127,10 +129,24 @@ func (s *step) errors() []statediff.Record {
 	})
 }
 
+// errorsSinceBaselines returns the open errors that now still has in comparison with their
+// baselines. Two captures that both lack a cluster feature do not show its loss.
+func (h *historian) errorsSinceBaselines(now *observation) (records []statediff.Record) {
+	for _, period := range lists.SortedEntries(h.open) {
+		if period.baseline == nil {
+			continue
+		}
+		if change := newStep(period.baseline, now).change(period, statediff.FindingNew); change != nil {
+			records = append(records, change.Record)
+		}
+	}
+	return records
+}
+
 // followErrors updates the errors with the next step, and returns their events. It marks those of
 // changes, the events of the step, that came with an error.
 func (h *historian) followErrors(s *step, changes []Event) (events []Event) {
-	current := s.errors()
+	current := append(s.errors(), h.errorsSinceBaselines(s.after)...)
 	isReported := make(map[string]bool)
 	for _, record := range current {
 		isReported[record.Identity()] = true
@@ -178,7 +194,11 @@ func (h *historian) begin(s *step, record statediff.Record, changes []Event) Eve
 		isAboutMember: record.IsAboutAbsentMember() && record.Affected.Unit == lint.SegmentUnit,
 	}
 	p.predecessor = h.open[p.Fingerprint]
+	if record.Rule == statediff.FeaturesLostRule {
+		p.baseline = s.before
+	}
 	if p.predecessor != nil {
+		p.baseline = cmp.Or(p.predecessor.baseline, p.baseline)
 		p.predecessor.release()
 	}
 	h.open[p.Fingerprint] = p
