@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -33,6 +34,7 @@ type fleetRow struct {
 	// clusterName and fingerprint keep the captures of different clusters in different rows.
 	clusterName string
 	fingerprint cluster.Fingerprint
+	versions    statediff.Versions
 	outcome     outcome.Outcome
 	// availability and data are empty if the input describes no cluster.
 	availability health.Service
@@ -57,6 +59,7 @@ func newFleetRow(r *diagnosis.Result) fleetRow {
 	}
 	if r.Snapshot != nil {
 		row.fingerprint = r.Snapshot.Fingerprint()
+		row.versions = statediff.VersionsOf(r.Snapshot)
 	}
 	if r.Health.Basis != health.ConfigFilesOnly {
 		row.availability = r.Health.Availability

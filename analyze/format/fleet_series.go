@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/dated"
 )
@@ -17,6 +18,9 @@ type fleetRun struct {
 	// isInSeries is set if other captures have the same name apart from its date. isNewest is set
 	// if last is the newest of those.
 	isInSeries, isNewest bool
+	// isOtherCluster and isOlder are set if the captures do not continue the series, so that they
+	// are no evidence of a repair.
+	isOtherCluster, isOlder bool
 }
 
 // arrangeRows returns the lines of the table, the worst first. A dated series stays together in the
@@ -48,8 +52,9 @@ func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
 	slices.SortFunc(captures, func(a, b fleetRun) int {
 		return cmp.Or(a.from.Time.Compare(b.from.Time), cmp.Compare(a.first.name, b.first.name))
 	})
+	markDiscontinuities(captures)
 	for i, next := range captures {
-		if !joinsEqual || i == 0 || next.first.withoutName() != captures[i-1].first.withoutName() {
+		if !joinsEqual || i == 0 || !next.looksLike(captures[i-1]) {
 			next.isInSeries = true
 			runs = append(runs, next)
 			continue
@@ -63,6 +68,38 @@ func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
 	return runs
 }
 
+// markDiscontinuities sets isOtherCluster and isOlder in captures, which are in the order of time.
+// The series belongs to the first cluster that it names.
+func markDiscontinuities(captures []fleetRun) {
+	var own fleetRow
+	var highest statediff.Versions
+	for i := range captures {
+		row := captures[i].first
+		if row.isOtherClusterThan(own) {
+			captures[i].isOtherCluster = true
+			continue
+		}
+		captures[i].isOlder = row.versions.IsBehind(highest)
+		own.clusterName = cmp.Or(own.clusterName, row.clusterName)
+		own.fingerprint = cmp.Or(own.fingerprint, row.fingerprint)
+		highest.Nodes = max(highest.Nodes, row.versions.Nodes)
+		highest.Logs = max(highest.Logs, row.versions.Logs)
+	}
+}
+
+// isOtherClusterThan reports whether the fingerprints differ or, without both, the names do.
+func (row fleetRow) isOtherClusterThan(other fleetRow) bool {
+	if row.fingerprint != 0 && other.fingerprint != 0 {
+		return float64(row.fingerprint) != float64(other.fingerprint) // jq and yq may round them
+	}
+	return row.clusterName != "" && other.clusterName != "" && row.clusterName != other.clusterName
+}
+
+// looksLike reports whether two captures can share a line.
+func (run fleetRun) looksLike(other fleetRun) bool {
+	return run.isOlder == other.isOlder && run.first.withoutName() == other.first.withoutName()
+}
+
 // withoutName returns what must be equal in rows that are joined: the cluster, and what the other
 // columns show.
 func (row fleetRow) withoutName() fleetRow {
@@ -70,14 +107,18 @@ func (row fleetRow) withoutName() fleetRow {
 	row.anchor = ""
 	row.outcome.Reason = ""
 	row.warnings = 0
+	row.versions = statediff.Versions{}
 	return row
 }
 
 // label returns the first cell, such as "prod-2026-12-01 to 2026-12-25 (25, newest)".
 func (run fleetRun) label() string {
-	newest := wording.If(run.isNewest, "newest")
+	marks := wording.JoinNonEmpty(", ",
+		wording.If(run.isNewest, "newest"),
+		wording.If(run.isOtherCluster, "another cluster"),
+		wording.If(run.isOlder, "older metadata"))
 	if run.count == 1 {
-		return run.first.name + wording.Parenthesize(newest)
+		return run.first.name + wording.Parenthesize(marks)
 	}
 	day := run.to.Time.Format(time.DateOnly)
 	end := day
@@ -85,7 +126,7 @@ func (run fleetRun) label() string {
 		clock := run.to.Time.Format("15:04" + wording.If(run.to.Precision == time.Second, ":05"))
 		end = wording.If(day != run.from.Time.Format(time.DateOnly), day+" ") + clock
 	}
-	remark := wording.JoinNonEmpty(", ", wording.GroupDigits(run.count), newest)
+	remark := wording.JoinNonEmpty(", ", wording.GroupDigits(run.count), marks)
 	return run.first.name + " to " + end + wording.Parenthesize(remark)
 }
 

@@ -55,6 +55,20 @@ type Versions struct {
 	Logs  cluster.Version `json:"bifrost_config"`
 }
 
+// VersionsOf returns the versions of the documents in s.
+func VersionsOf(s *snapshots.Snapshot) (v Versions) {
+	if s.Nodes != nil {
+		v.Nodes = s.Nodes.Document.Version
+	}
+	if s.Logs != nil {
+		v.Logs = s.Logs.Document.Version
+	}
+	return v
+}
+
+// IsBehind reports whether a known version of v is lower than that of other.
+func (v Versions) IsBehind(other Versions) bool { return len(olderDocuments(other, v)) > 0 }
+
 // StateOf returns the state that the result of a check describes. A result without a snapshot has
 // findings, but no facts. One without a model has only the facts of the metadata.
 func StateOf(r *analyze.Result) *State {
@@ -84,11 +98,8 @@ func StateOf(r *analyze.Result) *State {
 		r.Model.AddFacts(state.Facts, r)
 	}
 
-	if s.Nodes != nil {
-		state.Versions.Nodes = s.Nodes.Document.Version
-	}
+	state.Versions = VersionsOf(s)
 	if s.Logs != nil {
-		state.Versions.Logs = s.Logs.Document.Version
 		state.untrimmed = new(untrimmedSegments(s.Logs))
 	}
 	if s.IsFullyCaptured(documents.BifrostConfig) {

@@ -145,6 +145,11 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 	empty := twoDocuments{nodesFile: "", logsFile: ""}
 	returned := editNodes(readOnly, "version", "99")
 	patched := editNodes(disabled, "modified_at", gjson.Get(readOnly[nodesFile], "modified_at").Raw)
+	withoutFeatures := func(version string) twoDocuments {
+		export := editNodes(readOnly, "version", version)
+		export[nodesFile] = strings.Replace(export[nodesFile], `"controlled-idempotent-sharding"`, "", 1)
+		return export
+	}
 
 	type series = []twoDocuments
 	const facts = "[errors.#.ending,gaps.#.count]"
@@ -168,6 +173,10 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 			0, facts, `[["trimmed"]]`,
 		},
 		"enabled again": {series{disabled, returned}, 0, facts, `[["resolved"]]`},
+		"features stay lost": {
+			series{readOnly, withoutFeatures("97"), withoutFeatures("98")}, 0, facts, `[["ongoing"]]`,
+		},
+		"features return": {series{readOnly, withoutFeatures("97"), returned}, 0, facts, `[["undecided"]]`},
 		"patched by hand": {
 			series{readOnly, readOnly, patched},
 			0, beginning, `["2026-12-30T10:17:01.000Z","2026-12-30T10:17:02.000Z"]`,
@@ -238,8 +247,8 @@ func TestCheck_DatedSeriesJoinsEqualNeighbours(t *testing.T) {
 		export.writeTo(t, fmt.Sprint("exports/prod-2026-12-0", i+1))
 	}
 	want := []string{
-		"prod-2026-12-01 to 2026-12-02 (2)", "prod-2026-12-03 to 2026-12-04 (2)", "prod-2026-12-05", "prod-2026-12-06",
-		"prod-2026-12-07 to 2026-12-08 (2, newest)",
+		"prod-2026-12-01 to 2026-12-02 (2)", "prod-2026-12-03 to 2026-12-04 (2)", "prod-2026-12-05",
+		"prod-2026-12-06 (another cluster)", "prod-2026-12-07 to 2026-12-08 (2, newest, older metadata)",
 	}
 	for flags, rowPattern := range map[string]string{
 		"":              `(?m)^  (prod.*?)  `,
