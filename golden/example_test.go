@@ -28,6 +28,6 @@ func ExampleCompare() {
 		fmt.Println(event.Entities[0].Entity, event.Description)
 	}
 	// Output:
-	// data: safe → at-risk
+	// data: no loss detected → at risk
 	// N4 removed from the cluster
 }

@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -68,7 +69,7 @@ type changeDescriber func(level int, before, after analyze.FactValue) string
 var factSpecs = []factSpec{
 	{"health", ServiceFact, SignificanceDurable, describeTransition("service")},
 	{"health", ConfiguredServiceFact, SignificanceDurable, describeTransition("availability if all nodes are up")},
-	{"health", DataFact, SignificanceDurable, describeTransition("data")},
+	{"health", DataFact, SignificanceDurable, describeDataTransition},
 	{"health", ToleranceFact, SignificanceDurable, describeTransition("fault tolerance")},
 	{"cluster", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"cluster", "fingerprint", SignificanceDurable, describeWithFormat("fingerprint: %v → %v")},
@@ -148,6 +149,15 @@ func describeTransition(label string) changeDescriber {
 		return label + " changed"
 	}
 }
+
+// describeDataTransition describes a change of DataFact in the words of a report.
+func describeDataTransition(level int, before, after analyze.FactValue) string {
+	before.Text = cmp.Or(dataLabels[HealthValue(before.Text)], before.Text)
+	after.Text = cmp.Or(dataLabels[HealthValue(after.Text)], after.Text)
+	return describeTransition("data")(level, before, after)
+}
+
+var dataLabels = map[HealthValue]string{DataSafe: "no loss detected", DataAtRisk: "at risk"}
 
 // describeQuotedTransition is like describeTransition for untrusted text, which it quotes if
 // necessary.

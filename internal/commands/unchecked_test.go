@@ -103,7 +103,7 @@ func drawDamage(t *rapid.T, export twoDocuments) twoDocuments {
 	return damaged
 }
 
-var claimsRepair = regexp.MustCompile(`(?i)resolved|→ safe`)
+var claimsRepair = regexp.MustCompile(`(?i)resolved|→ no loss detected`)
 
 func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 	healthy, removed, _ := readExports(t)
