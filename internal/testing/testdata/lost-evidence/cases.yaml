@@ -89,5 +89,11 @@
   exit: [3]
 - run: check --rule nodeset-*,node-dead one-query-unanswered/capture.tar.gz
   exit: [3]
+- run: check --rule nodeset-* one-query-unanswered/capture.tar.gz
+  edit: [{files: '*.json', replace: '("(worker_state|replay_status)": ?)"active"', with: '$1"resting"'}]
+  exit: [0]
+- run: check --rule nodeset-* one-query-unanswered/capture.tar.gz
+  edit: [{files: '*.json', replace: '"read-write"', with: '"resting"'}]
+  exit: [3]
 - run: check one-query-unanswered/capture.tar.gz
   exit: [3]
