@@ -728,12 +728,14 @@ var catalog = []definition{
 		effect: effects(usesOldDisks, leavesOutcomeOpen),
 	},
 
-	// MarkDisksReadable lets Args.Nodes, which are disabled or marked as emptied, join a cold start.
+	// EnableOldDisks lets Args.Nodes, which are disabled or marked as emptied, join a cold start.
+	// The logs may need them for a write quorum: with a read-only member, no partition got a leader
+	// (Restate 1.8.1).
 	{
-		kind: actions.MarkDisksReadable, phase: phaseColdStart,
+		kind: actions.EnableOldDisks, phase: phaseColdStart,
 		do: "Make the old {disk|disks} of {nodes} count again, but start no node yet. " +
 			"Skip a node if its disk is gone.",
-		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
 		warning: onlyWithDataWarning,
 		risk:    actions.RiskCommand,
 

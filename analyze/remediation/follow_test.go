@@ -274,7 +274,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 	const (
 		cold    = actions.StopCluster
 		pass    = actions.PassGeneration
-		mark    = actions.MarkDisksReadable
+		mark    = actions.EnableOldDisks
 		plain   = actions.StartRemovedNode
 		standIn = actions.StartStandIn
 		accept  = actions.AcceptReference

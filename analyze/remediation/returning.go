@@ -58,7 +58,7 @@ func (r *run) prepareColdStart(down []cluster.NodeID, goals []int) (obstacle mes
 	outOfService := filter(down, func(id cluster.NodeID) bool { return m.nodes().Member(id).State.IsOutOfService() })
 	changes := slices.Concat(
 		actions.ReleaseNodeName.UnlessEmpty(message.Nodes(m.nodesOnRetainedVolumes()...)),
-		actions.MarkDisksReadable.UnlessEmpty(message.Nodes(outOfService...)))
+		actions.EnableOldDisks.UnlessEmpty(message.Nodes(outOfService...)))
 	isUrgent := func(action actions.Action) bool { return mayPrecedeColdStart(&action) }
 	switch {
 	case len(m.deadEnds) > 0, slices.ContainsFunc(m.restartHazards(nil), isUrgent):

@@ -83,7 +83,7 @@ const (
 	LowerPartitionReplication Kind = "lower-partition-replication"
 	MakeRoomForLogMetadata    Kind = "make-room-for-log-metadata"
 	ManageServices            Kind = "manage-services"
-	MarkDisksReadable         Kind = "mark-disks-readable"
+	EnableOldDisks            Kind = "enable-old-disks"
 	MoveLogWrites             Kind = "move-log-writes"
 	MoveOffStandIn            Kind = "move-off-stand-in"
 	MoveToWritableServers     Kind = "move-to-writable-servers"

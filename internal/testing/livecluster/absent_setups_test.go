@@ -36,7 +36,8 @@ func startsWithRoles(release string, roles ...[]string) func(testing.TB, string)
 		}
 		c := newCluster(nil, t, release, counts["metadata-server"])
 		c.addNodes(nodes)
-		c.provision("--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
+		c.provision("--num-partitions", fmt.Sprint(partitions),
+			"--log-replication", "2", "--partition-replication", "2")
 		areWritable := showsCount(`"read-write"`, counts["log-server"])
 		c.await("all log servers", areWritable, "metadata", "get", "--key", "nodes_config")
 		c.settle()
@@ -127,7 +128,7 @@ func (op *operator) removeSequencers() {
 }
 
 // removeBesideDisabledMember kills N2 and N3, which store the open segments. It removes N2, and
-// disables N3, which must become readable before it can start.
+// disables N3, which must be enabled before it can start.
 func (op *operator) removeBesideDisabledMember() {
 	op.writeRounds(8)
 	op.Kill(2)

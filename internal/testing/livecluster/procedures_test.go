@@ -61,8 +61,8 @@ func (op *operator) backUpCluster(recording.Step) {
 	}
 }
 
-// startWithoutWorkers starts the registered nodes that ran, the absent nodes of the step, and then the
-// nodes that were down. An absent node that the step does not name stays stopped.
+// startWithoutWorkers starts the registered nodes that ran, the absent nodes of the step, and then
+// the nodes that were down. An absent node that the step does not name stays stopped.
 func (op *operator) startWithoutWorkers(step recording.Step) {
 	named := step.Nodes()
 	others := slices.DeleteFunc(slices.Clone(op.stopped), func(id int) bool { return slices.Contains(named, id) })
@@ -93,7 +93,8 @@ func (op *operator) passGenerations(step recording.Step) {
 	}
 }
 
-// awaitGeneration waits until command lists a node with a generation above previous, and returns it.
+// awaitGeneration waits until command lists a node with a generation above previous, and returns
+// it.
 func (op *operator) awaitGeneration(command string, id, previous int) (generation int) {
 	row := regexp.MustCompile(fmt.Sprintf(`(?m)^ *N%d[ :]+(\d+) `, id))
 	op.Eventually("see a new generation", func() error {
@@ -128,8 +129,8 @@ func (op *operator) restoreWorkerRole(step recording.Step) {
 	op.await("all leaders", showsCount(fmt.Sprintf(`"leaders":%d,`, partitions), 1), "sql", "--json", stateQuery)
 }
 
-// takeStandInStep carries out a step of standInSteps under traffic, unless the check before the first
-// step has said to skip the procedure. It returns the step with what was observed.
+// takeStandInStep carries out a step of standInSteps under traffic, unless the check before the
+// first step has said to skip the procedure. It returns the step with what was observed.
 func (op *operator) takeStandInStep(step recording.Step) recording.Step {
 	if step.Action == actions.SnapshotForStandIn {
 		op.blocked = op.segmentsOn(step.Nodes()...)
@@ -149,8 +150,8 @@ func (op *operator) takeStandInStep(step recording.Step) recording.Step {
 	return step
 }
 
-// showsSegmentOfNodes reports whether the precondition command of a step lists one of the step's nodes
-// in a nodeset.
+// showsSegmentOfNodes reports whether the precondition command of a step lists one of the step's
+// nodes in a nodeset.
 func (op *operator) showsSegmentOfNodes(step recording.Step) bool {
 	var output string
 	op.Eventually("list the segments", func() (err error) {
@@ -165,7 +166,8 @@ func (op *operator) snapshotForStandIn(step recording.Step) {
 	for _, s := range op.blocked {
 		ends[s.log] = max(ends[s.log], s.end)
 	}
-	const query = `restatectl sql "SELECT max(archived_log_lsn) >= %d AS ok FROM partition_state WHERE partition_id = %d"`
+	const query = `restatectl sql "SELECT max(archived_log_lsn) >= %d AS ok ` +
+		`FROM partition_state WHERE partition_id = %d"`
 	op.Eventually("cover the segments with snapshots", func() error {
 		op.runChange(step.Command)
 		return eachPartition(func(partition int) error {

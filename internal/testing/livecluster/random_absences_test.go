@@ -19,9 +19,9 @@ const (
 	absenceStates = 8
 )
 
-// TestRandomAbsences stops random nodes under traffic, and removes or erases some of them. All disks
-// are kept. The printed steps must lose no write, also after a rebuild of the partition stores. They
-// must end with a true all-clear, or with a report that knows no repair.
+// TestRandomAbsences stops random nodes under traffic, and removes or erases some of them. All
+// disks are kept. The printed steps must lose no write, also after a rebuild of the partition
+// stores. They must end with a true all-clear, or with a report that knows no repair.
 //
 // The seed fixes all draws, but not the timing of the servers.
 func TestRandomAbsences(t *testing.T) {
@@ -61,8 +61,8 @@ type departure struct {
 type absence struct {
 	release    string
 	departures []departure // in order
-	// isSplit puts two logs on the nodes that stop and two on the others, so that only some partitions
-	// become unavailable.
+	// isSplit puts two logs on the nodes that stop and two on the others, so that only some
+	// partitions become unavailable.
 	isSplit bool
 }
 

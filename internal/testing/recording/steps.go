@@ -135,7 +135,7 @@ func (s Situation) applies(step Step) bool {
 	switch step.Action {
 	case actions.ReplaceLostNode, actions.AddMetadataAddresses:
 		return isLost
-	case actions.EnableLogServerReads, actions.MarkDisksReadable, actions.RestoreOldDisk, actions.StartRemovedNode:
+	case actions.EnableLogServerReads, actions.EnableOldDisks, actions.RestoreOldDisk, actions.StartRemovedNode:
 		return !s.IsDiskLost || s.usesKeptDisk(step)
 	}
 	return true
