@@ -224,9 +224,13 @@ func drainsWorkers(m *model, args message.Args) {
 	m.drainedWorkers = union(m.drainedWorkers, args.Nodes)
 }
 
-// movesLogs gives Args.Logs a new segment, which leaves a sealed one to trim.
+// movesLogs gives Args.Logs a new segment, which leaves a sealed one to trim. Other logs stay trimmed.
 func movesLogs(m *model, args message.Args) {
-	m.movedLogs, m.trimmed = union(m.movedLogs, args.Logs), selection[cluster.LogID]{}
+	staysTrimmed := func(id cluster.LogID) bool {
+		return m.trimmed.includes(id) && !includes(args.Logs, []cluster.LogID{id})
+	}
+	m.trimmed = selection[cluster.LogID]{ids: filter(allLogs(m.snapshot()), staysTrimmed)}
+	m.movedLogs = union(m.movedLogs, args.Logs)
 }
 
 func matchesLogServers(m *model, _ message.Args) { m.hasLogServers, m.movedLogs = true, nil }

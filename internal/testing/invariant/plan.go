@@ -67,7 +67,7 @@ func CheckSteps(st *health.Status, steps []actions.Step) (violations []string) {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
 		}
-		if k := slices.IndexFunc(steps[:i], step.Equal); k >= 0 && (steps[k].Branch == "" || steps[k].Branch == step.Branch) {
+		if k := repeatedStep(steps[:i], step); k >= 0 {
 			violations = append(violations, fmt.Sprintf("step %d (%s) repeats step %d", i+1, step.Action, k+1))
 		}
 	}
@@ -204,4 +204,21 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 		}
 	}
 	return false
+}
+
+// repeatedStep returns the index of the earlier step of its branch that step repeats, or -1. A trim
+// is no repeat if one of its logs has a newly sealed segment.
+func repeatedStep(earlier []actions.Step, step actions.Step) int {
+	isTrimmed := func(id cluster.LogID) bool { return len(step.Args.Logs) == 0 || slices.Contains(step.Args.Logs, id) }
+	for k, other := range slices.Backward(earlier) {
+		seals := strings.Contains(other.Command.String(), "logs reconfigure")
+		switch {
+		case other.Branch != "" && other.Branch != step.Branch:
+		case step.Equal(other):
+			return k
+		case step.Action == actions.TrimLogs && seals && slices.ContainsFunc(other.Args.Logs, isTrimmed):
+			return -1
+		}
+	}
+	return -1
 }
