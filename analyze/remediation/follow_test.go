@@ -294,6 +294,10 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		"two erased, documents":  {states{working, unknown, unknown}, open, 3, false, kinds{cold, pass}},
 		"removed and down":       {states{working, stopped, removed}, open, 2, true, kinds{cold}},
 		"removed and disabled":   {states{working, disabled, removed}, open, 2, true, kinds{mark, cold}},
+		"disabled and down":      {states{working, stopped, disabled}, open, 3, true, kinds{mark, cold}},
+		"disabled and emptied":   {states{working, dataLoss, disabled}, open, 2, true, kinds{mark, cold}},
+		"only disabled":          {states{working, disabled, disabled}, open, 2, true, nil},
+		"disabled, log writes":   {states{working, stopped, disabled}, wide, 5, true, nil},
 		"down, sequencer writes": {states{working, stopped, removed}, wide, 5, true, nil},
 		"sealed":                 {states{working, working, removed}, sealed, 5, true, kinds{plain, standIn}},
 		"sealed, open sequencer": {states{working, working, removed}, sealed, 3, true, kinds{plain, standIn}},
@@ -326,5 +330,21 @@ func TestPlan_AdmitsThatNoColdStartIsSafe(t *testing.T) {
 	kept := actionsOf(lists.Filter(steps, func(step actions.Step) bool { return step.Branch == actions.DiskKept }))
 	if !slices.Equal(kept, []actions.Kind{actions.NoKnownRepair}) || len(invariant.CheckSteps(status, steps)) > 0 {
 		t.Errorf("the plan is %v: %v", actionsOf(steps), invariant.CheckSteps(status, steps))
+	}
+}
+
+// The plan trims log 1, and then moves log 0. A warning asks for the trim of log 1 too.
+func TestPlan_KeepsALogTrimmedWhenAnotherMoves(t *testing.T) {
+	type nodes = []cluster.NodeID
+	c := toyCluster{sequencer: 5, logs: [][]toySegment{
+		{{0, 2, nodes{4, 1}, nil}},
+		{{0, 2, nodes{2, 4}, nil}, {1, 1, nodes{5}, nil}},
+	}}
+	c.states = [8]string{1: working, takenID, disabled, working, working, working, working}
+	result := c.check(t, t, true)
+	planned := actionsOf(slices.Concat(result.Steps, result.LaterSteps))
+	trims := lists.Filter(planned, func(kind actions.Kind) bool { return kind == actions.TrimLogs })
+	if len(trims) != 1 {
+		t.Errorf("the plan is %v, want one trim", planned)
 	}
 }

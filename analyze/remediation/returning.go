@@ -16,11 +16,12 @@ import (
 // segment needs. Plain starts lose acknowledged writes in two ways (Restate 1.7.12 and 1.8.1). A member
 // that missed records can seal the segment short, because removed members do not count for a seal.
 // And an absent id returns at generation 1, so it can become the sequencer of its old segment again,
-// and begin it anew. Workers set off both, so none runs until all disks are back.
+// and begin it anew. Workers set off both, so none runs until all disks are back. Disabled
+// members do not count for a seal either, so the first danger applies to their disks too.
 
-// coldStart returns the procedure. absent are the ids that return, down the registered nodes that do
+// coldStart returns the procedure. returning are the nodes that it is for, down the others that do
 // not run, and sequencers the generations that must be passed.
-func coldStart(absent, down []cluster.NodeID, sequencers []cluster.GenerationalNodeID) actions.List {
+func coldStart(returning, down []cluster.NodeID, sequencers []cluster.GenerationalNodeID) actions.List {
 	toPass := message.Args{Generations: sequencers}
 	for _, sequencer := range sequencers {
 		toPass.Nodes = append(toPass.Nodes, sequencer.ID)
@@ -28,8 +29,8 @@ func coldStart(absent, down []cluster.NodeID, sequencers []cluster.GenerationalN
 	return slices.Concat(
 		actions.List{
 			{Kind: actions.StopCluster},
-			actions.BackUpCluster.For(message.Nodes(absent...)),
-			actions.StartWithoutWorkers.For(message.Args{Nodes: absent, OtherNodes: down}),
+			actions.BackUpCluster.For(message.Nodes(returning...)),
+			actions.StartWithoutWorkers.For(message.Args{Nodes: returning, OtherNodes: down}),
 		},
 		actions.PassGeneration.UnlessEmpty(toPass),
 		actionsOf(actions.RestoreWorkerRole),
@@ -40,15 +41,19 @@ func coldStart(absent, down []cluster.NodeID, sequencers []cluster.GenerationalN
 // owners. If it is not safe, the branch gets one step that says why.
 func (r *run) planColdStart(owners []cluster.NodeID, goals []int) {
 	absent, down := split(owners, r.model.isAbsent)
+	returning := absent
+	if len(absent) == 0 {
+		returning = filter(owners, r.model.isDisabled)
+	}
 	attempt := r.clone()
 	if obstacle := attempt.prepareColdStart(down, goals); obstacle != nil {
-		refusal := message.Nodes(absent...).Format("No safe way is known to bring back {nodes}.").Append(obstacle)
+		refusal := message.Nodes(returning...).Format("No safe way is known to bring back {nodes}.").Append(obstacle)
 		warning := message.New("Start no node and reconfigure no log: either can lose acknowledged writes.")
 		r.applyProcedure(actions.List{{Kind: actions.NoKnownRepair, Do: refusal, Warning: warning}}, goals, -1)
 		return
 	}
 	*r = *attempt
-	r.applyProcedure(coldStart(absent, down, r.model.sequencersToPass(absent)), goals, -1)
+	r.applyProcedure(coldStart(returning, excluding(down, returning), r.model.sequencersToPass(absent)), goals, -1)
 }
 
 // prepareColdStart adds the changes of the nodes configuration without which a node could not start
@@ -89,18 +94,18 @@ func mayPrecedeColdStart(action *actions.Action) bool {
 	return a.phase == phasePreserve || a.isIndependent || a.isExclusive
 }
 
-// needsColdStart reports whether an open segment of the capture needs the disk of an absent member.
+// needsColdStart reports whether an open segment needs the disk of an absent or disabled member.
 func (m *model) needsColdStart() bool {
 	if m.isColdStartNeeded == nil {
-		m.isColdStartNeeded = new(m.isAssessed() && slices.ContainsFunc(allLogs(m.snapshot()), m.needsAbsentDisk))
+		m.isColdStartNeeded = new(m.isAssessed() && slices.ContainsFunc(allLogs(m.snapshot()), m.needsOldDisk))
 	}
 	return *m.isColdStartNeeded
 }
 
-// needsAbsentDisk reports whether the open segment of a log names an absent node with records, and
+// needsOldDisk reports whether the open segment of a log names an absent or disabled node, and
 // cannot be sealed safely. A seal is safe if it succeeds, and the members that take no part in it
 // cannot have been the write quorum of a record.
-func (m *model) needsAbsentDisk(log cluster.LogID) bool {
+func (m *model) needsOldDisk(log cluster.LogID) bool {
 	e := m.status.Evidence()
 	tail := m.latestSegment(log)
 	placement := tail.Placement
@@ -108,7 +113,10 @@ func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 		return false
 	}
 	maySequencerReturn := m.isAbsent(tail.Sequencer.ID) && has(m.missingMembers(), tail.Sequencer.ID)
-	if !maySequencerReturn && len(m.absentMembers(placement)) == 0 {
+	namesAbsentNode := maySequencerReturn || len(m.absentMembers(placement)) > 0
+	// Disabled members alone need no order: one command makes them all count before any of them starts.
+	mayMissDisabled := slices.ContainsFunc(placement.Nodeset, m.isDisabled) && m.awaitsEnabledNode()
+	if !namesAbsentNode && !mayMissDisabled {
 		return false
 	}
 	// While its sequencer takes writes, it knows the tail, and members that are down can simply start.
@@ -124,7 +132,20 @@ func (m *model) needsAbsentDisk(log cluster.LogID) bool {
 		return true
 	}
 	canSeal := func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log).Reconfigure }
-	return !isTailKnown && m.status.Scenarios.Worst(canSeal) != sim.Yes
+	return namesAbsentNode && !isTailKnown && m.status.Scenarios.Worst(canSeal) != sim.Yes
+}
+
+// isDisabled reports whether a node is registered with the storage state disabled.
+func (m *model) isDisabled(id cluster.NodeID) bool {
+	node := m.nodes().Get(id)
+	return node != nil && node.StorageState.HoldsNoData()
+}
+
+// awaitsEnabledNode reports whether a node that is not disabled has to be started or repaired, which
+// can set off a seal.
+func (m *model) awaitsEnabledNode() bool {
+	away := slices.Concat(m.status.Unresponsive, m.status.Impaired)
+	return !lists.All(away, m.isDisabled)
 }
 
 // latestSegment returns the last segment of a log. If the log moved on during the capture, either the

@@ -44,7 +44,9 @@ func checkColdStart(st *health.Status, steps []actions.Step) (violations []strin
 			continue
 		}
 		for _, open := range openSegments(st, steps[:i]) {
-			if slices.Contains(step.Args.Nodes, open.Sequencer.ID) && !passes(steps[i:], open.Sequencer) {
+			id := open.Sequencer.ID
+			beginsAnew := slices.Contains(step.Args.Nodes, id) && latestNodes(st).Class(id).IsAbsent()
+			if beginsAnew && !passes(steps[i:], open.Sequencer) {
 				violations = append(violations, fmt.Sprintf("step %d revives the sequencer %v", step.Number, open.Sequencer))
 			}
 		}
@@ -58,8 +60,8 @@ func checkColdStart(st *health.Status, steps []actions.Step) (violations []strin
 	return violations
 }
 
-// maySealShort reports whether an open segment has an absent member, and lacks as many members as a
-// record has copies. Members that are down count if the log has stopped.
+// maySealShort reports whether an open segment lacks as many members as a record has copies, and one
+// is absent, or is disabled while another is down. Members that are down count if the log has stopped.
 func maySealShort(st *health.Status) bool {
 	e := st.Evidence()
 	for log := range e.Capture.Logs.All() {
@@ -72,7 +74,12 @@ func maySealShort(st *health.Status) bool {
 		down := len(lists.Filter(members, func(m cluster.Member) bool {
 			return st.IsUnresponsive(m.Node) && st.Logs.State(log.ID) == health.Unavailable
 		}))
-		if absent > 0 && absent+down >= placement.Replication.Copies() {
+		disabled := len(lists.Filter(members, func(m cluster.Member) bool {
+			return m.Class == cluster.Registered && m.State.HoldsNoData() && st.IsUnresponsive(m.Node)
+		}))
+		isDisabledBesideDown := disabled > 0 && down > disabled
+		ignoresMember := absent > 0 || isDisabledBesideDown
+		if ignoresMember && absent+down >= placement.Replication.Copies() {
 			return true
 		}
 	}
