@@ -3,6 +3,7 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
@@ -36,9 +37,15 @@ func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 func UnneededNodes(status *health.Status) []cluster.NodeID {
 	e := status.Evidence()
 	unused := filter(UnusedDownNodes(status), func(id cluster.NodeID) bool {
-		return !e.Node(id).StorageState.IsActive() && !hasLastRole(status, e.Node(id).Node)
+		mayVote := slices.Contains(e.PossibleVoters(), id)
+		return !mayVote && !e.Node(id).StorageState.IsActive() && !hasLastRole(status, e.Node(id).Node)
 	})
-	if len(unused) == 0 || status.Inconclusive || status.LacksEvidence(health.ClaimRemovable) {
+	if len(unused) == 0 {
+		return nil
+	}
+	var unknowns analyze.UndecidedParts
+	AddRemovalUnknowns(&unknowns, status)
+	if len(unknowns) > 0 {
 		return nil
 	}
 	logServers, workers := RemovalShortages(status, unused...)

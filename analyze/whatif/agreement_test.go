@@ -55,8 +55,8 @@ func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status
 		return // the stored nodes configuration was not captured
 	}
 	for _, node := range answer.Nodes {
-		if slices.Contains(remediation.UnneededNodes(status), node.Node) && node.Verdict == whatif.RemovalBlocked {
-			t.Errorf("the plan says that nothing depends on %s, which has the blockers %v", node.Node, node.Blockers)
+		if slices.Contains(remediation.UnneededNodes(status), node.Node) && node.Verdict != whatif.RemovalSafe {
+			t.Errorf("the plan says that nothing depends on %s, whose removal is %s", node.Node, node.Verdict)
 		}
 		without := health.Assess(s, node.Node)
 		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||

@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -160,41 +159,8 @@ func (r *removalChecker) recordMissingEvidence() {
 		r.undecided.Add("nodes", "the remaining cluster cannot be simulated: "+diagnosis.UnreadableNodesMessage(unreadable),
 			documents.NodesConfig)
 	}
-	for _, lost := range r.status.LostEvidenceFor(health.ClaimRemovable) {
-		r.undecided.Add("live state", lost.Describe()+". To repeat the request, run: "+lost.Command)
-	}
-	if r.status.Inconclusive && !r.status.LacksEvidence(health.ClaimRemovable) {
-		r.undecided.Add("live state", "the capture does not show whether the cluster is available")
-	}
-	if s.MetadataStore.IsAssumed {
-		r.undecided.Add("metadata store", "no member has the metadata-server role, and the capture does not show whether the metadata "+
-			"was migrated to an external store", documents.LiveConfig)
-	}
-	r.canSimulate = r.canSimulate && !health.HasUnparsedTopology(s)
-	if integrity.ClusterMismatch(s) != nil {
-		r.canSimulate = false
-		r.undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
-	}
-	if unchecked := analyze.WhyUnchecked(s.Snapshot); s.Logs == nil { // pasted tables do not suffice for a removal
-		r.undecided.Add("nodesets", "the capture does not show which nodesets reference a node", documents.BifrostConfig)
-	} else if unchecked != nil {
-		r.undecided.Add("input", unchecked.Reason)
-	}
-	if !canPlanRemoval(s) {
-		r.undecided.Add("release", "restate-lint checks replicas, and plans a removal, only for Restate 1.4 and newer")
-	} else if !s.IsFullyCaptured(documents.EpochMetadata) {
-		r.undecided.Add("replica sets",
-			"the capture does not show which replica sets and leadership policies reference a node", documents.EpochMetadata)
-	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
-		r.undecided.Add("replica sets", "the epoch metadata has no replica sets, as in Restate 1.3 and older")
-	}
-	if !s.IsFullyCaptured(documents.PartitionTable) {
-		r.undecided.Add("capacity", "the capture does not show the partition replication", documents.PartitionTable)
-	}
-	// otherwise a more specific reason is given
-	if len(r.status.StoreDefects) > 0 && len(r.undecided) == 0 {
-		r.undecided.Add("metadata store", "the stored metadata is outdated or damaged, so it may not show everything that needs a node")
-	}
+	r.canSimulate = r.canSimulate && !health.HasUnparsedTopology(s) && integrity.ClusterMismatch(s) == nil
+	remediation.AddRemovalUnknowns(&r.undecided, r.status)
 }
 
 // recordPossibleVoters leaves the removal of the nodes ids undecided if one of them may count toward
