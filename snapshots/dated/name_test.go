@@ -1,0 +1,41 @@
+package dated
+
+import (
+	"testing"
+	"time"
+)
+
+func TestParse_ReadsTimeAndPrecision(t *testing.T) {
+	for name, want := range map[string]struct {
+		utc       string
+		precision time.Duration
+	}{
+		"prod-2026-12-01":                  {"2026-12-01 00:00:00", 24 * time.Hour},
+		"2026/12/01/07":                    {"2026-12-01 07:00:00", time.Hour},
+		"prod_20261201_0730.tar.gz":        {"2026-12-01 07:30:00", time.Minute},
+		"2026-12-01T23:00:05-03:30":        {"2026-12-02 02:30:05", time.Second},
+		"2026-11-30/dump-20261201T120000Z": {"2026-12-01 12:00:00", time.Second},
+	} {
+		got, ok := Parse(name)
+		if !ok || got.Time.UTC().Format(time.DateTime) != want.utc || got.Precision != want.precision {
+			t.Errorf("Parse(%q) = %v, %t, want %v", name, got, ok, want)
+		}
+	}
+}
+
+func TestParse_RejectsNameWithoutDate(t *testing.T) {
+	for _, name := range []string{"", "prod-1.8.1", "2026-13-01"} {
+		if got, ok := Parse(name); ok {
+			t.Errorf("Parse(%q) = %v", name, got)
+		}
+	}
+}
+
+func TestParse_GivesEachJobOneSeries(t *testing.T) {
+	first, _ := Parse("prod-2026-12-01")
+	second, _ := Parse("prod-20261202T0730")
+	other, _ := Parse("staging-2026-12-01")
+	if first.Series != second.Series || first.Series == other.Series {
+		t.Errorf("the series are %q, %q and %q", first.Series, second.Series, other.Series)
+	}
+}
