@@ -28,6 +28,7 @@ var exampleInputs = map[string]string{
 	"captures/prod.tar":   exampleCluster + "0-before",
 	"pasted.txt":          testpath.Module("snapshots/evidence/pasted/testdata/lists.txt"),
 	"snapshot.db.gz":      testpath.Module("snapshots/internal/etcd/testdata/capture/snapshot.db.gz"),
+	"exports/history.tar": testpath.Module("snapshots/examples/history"),
 	"logs/logs.tar.gz":    exampleLogs,
 	"cluster.yaml":        testpath.Captures("restarts/cluster.yaml"),
 }
