@@ -1,0 +1,132 @@
+package remediation
+
+import "restate-lint/analyze/remediation/actions"
+
+// accessActions get a server to respond, and find out what the capture does not show.
+var accessActions = []definition{
+	// StartAllServers applies when no server responded to the capture.
+	{
+		kind: actions.StartAllServers, phase: phaseReachCluster,
+		do:      "If the servers are down, start all of them with their existing data directories.",
+		warning: neverEmptyWarning,
+	},
+	// KillHungServer applies when the server accepted the connection and did not respond.
+	{
+		kind: actions.KillHungServer, phase: phaseReachCluster,
+		do: "Wait a minute, then capture again. If the server still does not respond, " +
+			"kill its process and start it with its existing data directory.",
+		warning: neverEmptyWarning,
+	},
+	// CaptureAtOtherAddress applies when the capture may have used the wrong address.
+	{
+		kind: actions.CaptureAtOtherAddress, phase: phaseReachCluster, isPassive: true,
+		do: "If the servers are running, capture on one of their machines, or pass the advertised address of a node. " +
+			"The default port is 5122.",
+		command:    "restate-lint capture --address http://HOST:5122/ | sh",
+		outputFile: "capture.tar",
+	},
+	// CaptureThroughSocket applies when the cluster uses TLS and restatectl does not support it.
+	{
+		kind: actions.CaptureThroughSocket, phase: phaseReachCluster, isPassive: true,
+		do:         "Capture on a node, through the Unix socket in its data directory.",
+		command:    "restate-lint capture --address unix:DATA-DIRECTORY/fabric.sock | sh",
+		outputFile: "capture.tar",
+	},
+	// StartPossiblePeers applies to a server that has not found its cluster, and to a lost
+	// metadata quorum if the capture does not show which nodes are down.
+	{
+		kind: actions.StartPossiblePeers, phase: phaseReachCluster,
+		do:      "If the cluster has other nodes that are down, start them with their existing data directories.",
+		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
+	},
+	// ConfigurePeerAddresses applies to a server that has not found its cluster, although the
+	// cluster may be running.
+	{
+		kind: actions.ConfigurePeerAddresses, phase: phaseReachCluster,
+		do: "If the cluster has other nodes that are running, check that this server can reach them, and " +
+			"list all metadata servers in metadata-client.addresses of this server. Then restart this server.",
+	},
+	// ProvisionCluster creates a new cluster.
+	{
+		kind: actions.ProvisionCluster, phase: phaseReachCluster,
+		do:      "If the cluster has never been provisioned, provision it now.",
+		command: "restatectl provision{}",
+		warning: "This command creates a new, empty cluster. Never run it if the cluster, or any of its data, " +
+			"already exists.",
+		verification: "`restatectl status` shows all nodes.",
+
+		vary: varyProvision,
+	},
+	// JoinCluster applies to servers whose logs show that they never joined a cluster. Args.Text
+	// names them.
+	{
+		kind: actions.JoinCluster, phase: phaseReachCluster,
+		do: "To join an existing cluster, list all its metadata servers in metadata-client.addresses, " +
+			"and restart {}. Only if there is no cluster yet, create one with `restatectl provision`.",
+		warning: "Never run `restatectl provision` for an existing cluster, even if an error message suggests it: " +
+			"it creates a new, empty cluster.",
+	},
+	// StartOtherMembers applies to Args.Nodes, the members of the metadata store for which the
+	// others wait after a full restart.
+	{
+		kind: actions.StartOtherMembers, phase: phaseReachCluster,
+		do: "Start {nodes}, the other {member|members} of the metadata store, " +
+			"with {its|their} existing data {directory|directories}. A StatefulSet needs podManagementPolicy: " +
+			"Parallel for that, because no pod becomes ready without a quorum.",
+		warning: "Do not run `restatectl provision`, even if an error message suggests it. " + neverEmptyWarning,
+	},
+	// RestoreMemberAddresses applies if members of the metadata store run and have no quorum.
+	{
+		kind: actions.RestoreMemberAddresses, phase: phaseReachCluster,
+		do: "If the members run and still have no quorum, make a majority of them reachable at the addresses that " +
+			"they advertised before the restart. New addresses in metadata-client.addresses do not help. " +
+			"Afterwards, advertise stable DNS names.",
+		warning: "Do not run `restatectl provision`, even if an error message suggests it.",
+	},
+
+	// RecaptureNodes rules out that a finding stems from a nodes configuration that is older than
+	// the other documents.
+	{
+		kind: actions.RecaptureNodes, phase: phaseInvestigate, isPassive: true,
+		do: "Check a full capture and follow its report, because nodes_config may be stale. " +
+			"If you cannot, export nodes_config again and recheck before you go on.",
+		command: checkCaptureCommand,
+
+		isDone: areNodesCurrent,
+	},
+	// Recapture has the operator export or copy some input again.
+	{kind: actions.Recapture, phase: phaseInvestigate, isPassive: true, isGeneral: true, isIndependent: true},
+	// Inspect has the operator look something up, without changing anything.
+	{kind: actions.Inspect, phase: phaseInvestigate, isPassive: true, isGeneral: true, isIndependent: true},
+	// ProbeNodes checks whether the unresponsive Args.Nodes are running behind a network partition.
+	{
+		kind: actions.ProbeNodes, phase: phaseInvestigate, isPassive: true,
+		do: "Query {nodes} from your machine and from another node. A node that responds is running, but isolated: " +
+			"restore connectivity first.",
+		command: probeCommand,
+		warning: noRestartWarning,
+
+		vary:           varyProbe,
+		effect:         probesNodes,
+		isDone:         areNodesProbed,
+		forbidsRestart: ofAnyNode,
+	},
+	// PreserveSnapshots applies to a capture that contains only partition snapshots.
+	{
+		kind: actions.PreserveSnapshots, phase: phaseInvestigate, isPassive: true,
+		do: "If all disks of the cluster are lost, no repair is known. Keep these snapshots unchanged, " +
+			"and any disk that is left.",
+	},
+	// CollectDataDirs applies to the log servers Args.Nodes, whose data directories are missing
+	// from the captured ones.
+	{
+		kind: actions.CollectDataDirs, phase: phaseInvestigate, isPassive: true,
+		do: "Add {a copy|copies} of the data {directory|directories} of {nodes}, and check again. " +
+			"If {that disk is|those disks are} permanently lost, no repair is known: " +
+			"keep all remaining disks and snapshots.",
+
+		effect: leavesOutcomeOpen,
+	},
+}

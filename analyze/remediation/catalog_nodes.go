@@ -1,0 +1,236 @@
+package remediation
+
+import "restate-lint/analyze/remediation/actions"
+
+// nodeRepairActions protect the partitions for a restart, repair running nodes, and deal with nodes
+// that do not start.
+var nodeRepairActions = []definition{
+	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
+	// usable replica of a partition.
+	{
+		kind: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
+		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
+			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
+		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
+		verification: verifyAllHaveLeaders,
+
+		requires: requires(hasDrainCommands, metadataIsWritable),
+		effect:   effects(matchesWorkers, leavesOutcomeOpen),
+	},
+	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs. It
+	// stops all workers together, changes their snapshot destination, and snapshots all partitions.
+	// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
+	// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
+	{
+		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
+		do: "Stop using the existing snapshots of {partition}: " +
+			"the logs seem to have been restored from an older backup. " +
+			"Stop all workers gracefully, at the same time. " +
+			"On each, set worker.snapshots.destination to the same new, empty location. " +
+			"Then start them all, and only then create snapshots with this command. " +
+			"The first attempt may fail while the partitions start.",
+		command: "restatectl snapshots create",
+		warning: "Do not restart single workers, add a worker or delete a partition store before this step is done: " +
+			"a new replica would start from the wrong snapshot, and lose acknowledged writes.",
+		verification: verifySnapshotted,
+
+		requires:       requires(livenessIsKnown, restartIsAllowed),
+		effect:         effects(sharesRepository, snapshotsAllPartitions),
+		takesDown:      stopsWorkers,
+		forbidsRestart: ofAnyNode,
+	},
+	// CreateMissingSnapshots applies to Args.Partitions, whose snapshots are missing, unusable or
+	// outdated. An empty list means all partitions.
+	{
+		kind: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
+		do:           "Create {a snapshot|snapshots} of {partition}.",
+		command:      "restatectl snapshots create{partition args}",
+		warning:      "Until then, keep the nodes that host {partition} running: they hold the only copies.",
+		verification: verifySnapshotted,
+
+		vary:     varySnapshotWarning,
+		requires: requires(snapshotsMatchLogs, repositoryIsShared),
+		effect:   createsSnapshots,
+		isDone:   areSnapshotsCreated,
+	},
+
+	// EnableScheduler applies to the Args.Nodes that run with worker.disable-scheduler.
+	{
+		kind: actions.EnableScheduler, phase: phaseRepairNodes,
+		do: "Remove worker.disable-scheduler from the configuration of {nodes}, " +
+			"then restart one node at a time.",
+		verification: "Requests get a response again.",
+
+		takesDown: restartsNodes,
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+	},
+	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
+	{
+		kind: actions.DiagnoseCrashLoop, phase: phaseRepairNodes, isPassive: true,
+		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +
+			"If there is no error, look for a second server with the same node id.",
+		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
+
+		warnKeepRunning: true,
+		effect:          restoresNodes,
+	},
+	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
+	// Measured with Restate 1.8.1: an id that was removed at generation 3 needed three restarts.
+	{
+		kind: actions.RenewGeneration, phase: phaseRepairNodes,
+		do:             "Restart {nodes}. " + returningIDInstruction,
+		verifiesAtPeer: true,
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        restartPreconditions,
+		effect:          restoresNodes,
+	},
+	// FreeDiskSpace applies to the log servers Args.Nodes, which reject writes.
+	{
+		kind: actions.FreeDiskSpace, phase: phaseRepairNodes,
+		do: "Free disk space on {nodes}, or move the data to a larger disk. Then restart the {node|nodes}: " +
+			"a log server rejects writes until it is restarted.",
+		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true " +
+			"for {nodes}.",
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        restartPreconditions,
+		effect:          restoresNodes,
+	},
+	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server
+	// role.
+	{
+		kind: actions.AddLogServerRole, phase: phaseRepairNodes,
+		do:           "Add log-server to the roles of {nodes}, and restart the {node|nodes}.",
+		verification: "`restatectl status` shows the log-server role for {nodes}.",
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        append(requires(takenIDsAreUnreferenced), restartPreconditions...),
+		effect:          restoresNodes,
+		isDone:          haveLogServerRole,
+	},
+	// ReplaceRetainedVolume applies to the new Args.Nodes: see onRetainedVolumes. Measured with
+	// Restate 1.7.12: after a removal, the next id exits in the same way.
+	{
+		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,
+		do: "Set the {volume|volumes} of {nodes} aside, and start {it|each} with an empty volume. " +
+			"{It has|They have} no log records, and probably {exits|exit} on the volume of a removed node.",
+		warning:        "Keep the old volume while a nodeset references the removed node.",
+		verifiesAtPeer: true,
+
+		vary:     quoteExitErrors,
+		requires: requires(votesAreRemoved),
+		effect:   restoresNodes,
+		then:     rejoinActions,
+	},
+	// ReleaseNodeName removes the new ids Args.Nodes: see oldNamesAreFree.
+	{
+		kind: actions.ReleaseNodeName, phase: phaseRepairNodes,
+		do: "Keep {nodes} stopped, and remove {this id|these ids}. " +
+			"{It has|They have} no log records, " +
+			"and probably {holds the name of a removed node|hold the names of removed nodes}.",
+		command: "restatectl nodes remove --nodes {ids}",
+		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
+
+		requires: requires(metadataIsWritable, votesAreRemoved),
+		effect:   confirms,
+	},
+	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
+	// standby and does not vote.
+	{
+		kind: actions.RejoinMetadataStore, phase: phaseRepairNodes,
+		do: "Remove the stale metadata membership of {nodes}, " +
+			"which then {rejoins|rejoin} as {a voter|voters}.",
+		command:      "restatectl metadata-server remove-node {ids}",
+		warning:      "Remove no other member: the metadata store could lose its quorum.",
+		verification: "`restatectl status` shows {nodes} as Member.",
+
+		requires:   requires(hasDrainCommands, metadataIsWritable),
+		effect:     restoresNodes,
+		isSingular: true,
+	},
+	// RestartWithChange restarts Args.Nodes one at a time, with another configuration or release.
+	// An empty list means any node.
+	{
+		kind: actions.RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
+
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+		takesDown: restartsNodes,
+	},
+
+	// EndSequencerBackoff applies to Args.Logs, whose sequencers are waiting to retry a write.
+	{
+		kind: actions.EndSequencerBackoff, phase: phaseResumeWrites,
+		do:           "Reconfigure {log names} to resume writes now, or wait up to 75 seconds for the automatic retry.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+
+		vary:     varyReconfigure,
+		requires: sealPreconditions,
+		effect:   movesLogs,
+	},
+
+	// CopyDataDirs applies when the nodes that are down may fail to start.
+	{
+		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss, isPassive: true, isFallback: true,
+		do: "If the nodes do not start, run `restate-lint check` on copies of all data directories. " +
+			"If most disks are lost, no repair is known.",
+		warning: "Keep all disks and snapshots unchanged. Do not run `restatectl provision`, " +
+			"even if an error suggests it.",
+	},
+	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
+	// Args.Nodes, no longer exists.
+	{
+		kind: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
+		isPassive: true, givesUpDisk: true, recaptures: true,
+		do:      "Keep the new node-name, and remove {nodes}. This command prints the steps.",
+		command: removableCommand,
+
+		effect: leavesOutcomeOpen,
+	},
+	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
+	// wrong name.
+	{
+		kind: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
+		do: "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. " +
+			"This command prints the steps.",
+		command: removableCommand,
+	},
+	// RemoveOutdatedNode applies to Args.Nodes, which are down and unneeded: see isTooOldToReturn.
+	{
+		kind: actions.RemoveOutdatedNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
+		do: "Remove {nodes}: nothing depends on {it|them}, and {its|their} release is too old to rejoin this " +
+			"cluster. This command prints the steps.",
+		command: removableCommand,
+	},
+	// RemoveDisabledNode applies to Args.Nodes, which are down and cannot start because their log
+	// servers are disabled.
+	{
+		kind: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss,
+		isPassive: true, givesUpDisk: true, recaptures: true,
+		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} " +
+			"disabled. This command prints the steps.",
+		command: removableCommand,
+	},
+	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
+	{
+		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
+		do: "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty " +
+			"data directory.",
+		command: allowEmptyDiskCommand,
+		warning: "Do this only if the old disk is permanently lost. " +
+			"Each record on that disk is then lost too, unless a running node has a copy.",
+		verifiesAtPeer: true,
+		risk:           actions.RiskCommand,
+
+		requires:    requires(metadataIsWritable, otherCopiesAreReadable),
+		effect:      recreatesNodes,
+		isDone:      areNodesRecreated,
+		hidesDamage: true,
+	},
+}

@@ -1,0 +1,247 @@
+package remediation
+
+import "restate-lint/analyze/remediation/actions"
+
+// nodeStartActions start the nodes that are down, and bring back old disks.
+var nodeStartActions = []definition{
+	// KillHungProcess applies to the unresponsive Args.Nodes, which did not refuse connections, so
+	// their processes may still be running.
+	{
+		kind: actions.KillHungProcess, phase: phaseStartNodes,
+		do:      "Query {any} from another node. " + killHungInstruction,
+		command: probeCommand,
+
+		vary: varyHungProcess,
+	},
+	// StopUnjoinedServer applies to Args.Nodes, which are down and share an address at which a
+	// server runs that has not joined the cluster.
+	{
+		kind: actions.StopUnjoinedServer, phase: phaseStartNodes,
+		do: "{nodes} count as down, but a Restate process is running at their shared address and cannot join the " +
+			"cluster. Stop that process. Then set its node-name to {}, depending on which node's data directory it " +
+			"uses. Only one of these nodes can run at that address.",
+		warning: "Do not run `restatectl provision`, even if the server asks for it: it would create a new, " +
+			"empty cluster.",
+
+		vary: varyUnjoinedServer,
+	},
+	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
+	// Args.OtherNodes, which may include them, all run after the step.
+	{
+		kind: actions.StartAnyNode, phase: phaseStartNodes, startsNodes: true,
+		do:      "Start {any} with its existing data directory: {that|one of them} is enough to end the outage.",
+		warning: neverEmptyWarning,
+
+		vary:   varyStartAny,
+		effect: effects(restoresOtherNodes, leavesOutcomeOpen),
+	},
+	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
+	{
+		kind: actions.StartNodes, phase: phaseStartNodes, startsNodes: true,
+		do: "Start {nodes} with {its|their} existing data {directory|directories}. " +
+			"If {it|one} exits, read its server log.",
+		warning: neverEmptyWarning,
+
+		vary:   varyStart,
+		effect: effects(restoresNodes, restoresOtherNodes),
+		isDone: areNodesRestored,
+	},
+	// RestoreMetadataRole applies to the voters Args.Nodes, which run without the metadata-server
+	// role. Measured with Restate 1.8.1: waiting did not restore the quorum, and the restarts did.
+	{
+		kind: actions.RestoreMetadataRole, phase: phaseStartNodes,
+		do:           "Give {nodes} the metadata-server role back, and restart {it|them}.",
+		verification: "`restatectl status` shows {nodes} as Member.",
+
+		vary:      varyMetadataRole,
+		requires:  requires(livenessIsKnown, restartIsAllowed),
+		effect:    leavesOutcomeOpen,
+		takesDown: restartsNodes,
+	},
+	// AwaitStartup applies to Args.Nodes, which are running but not serving yet.
+	{
+		kind: actions.AwaitStartup, phase: phaseStartNodes, isPassive: true, recaptures: true,
+		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
+			"look for the cause in {its server log|their server logs}.",
+		warning: "Do not restart a node that is starting.",
+
+		effect:         leavesOutcomeOpen,
+		forbidsRestart: ofOwnNodes,
+	},
+	// StartIfExited applies to the unresponsive Args.Nodes, each of which may still be running.
+	{
+		kind: actions.StartIfExited, phase: phaseStartNodes, startsNodes: true,
+		do:      "If the process on {any} has exited, start it with its existing data directory.",
+		warning: neverEmptyWarning,
+
+		effect: restoresNodes,
+		isDone: areNodesRestored,
+	},
+	// The next four actions replace the start of Args.Nodes, whose server logs end with a fatal
+	// error. FixLoggedError applies if none of the others does.
+	{
+		kind: actions.FixClusterName, phase: phaseStartNodes, startsNodes: true,
+		do: "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, " +
+			"and start the {node|nodes}.",
+		warning: neverEmptyWarning,
+
+		vary:   varyClusterName,
+		effect: restoresNodes,
+	},
+	{
+		kind: actions.StartPreviousRelease, phase: phaseStartNodes, startsNodes: true,
+		do: "Start {nodes} again with the release that {it|they} ran before. " +
+			"Then upgrade one minor release at a time.",
+		warning: neverEmptyWarning,
+
+		vary:   varyPreviousRelease,
+		effect: restoresNodes,
+	},
+	{
+		kind: actions.SetAsideCorruptData, phase: phaseStartNodes,
+		do: "Keep a copy of the data {directory|directories} of {nodes}, and replace the {node|nodes}: " +
+			"{its|their} files are damaged.",
+		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
+		vary:   quoteExitErrors,
+	},
+	{
+		kind: actions.FixLoggedError, phase: phaseStartNodes, startsNodes: true,
+		do: "Fix the error with which {nodes} exited, " +
+			"then start {it with its|them with their} existing data {directory|directories}.",
+		warning: neverEmptyWarning,
+
+		vary:   quoteExitErrors,
+		effect: restoresNodes,
+	},
+	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
+	// metadata server that is down.
+	{
+		kind: actions.AddMetadataAddresses, phase: phaseStartNodes, isFallback: true,
+		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
+			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, " +
+			"and restart {other nodes}.",
+	},
+
+	// PreservePartitionStores applies to Args.Nodes, whose disks may have the only copies of some
+	// records of Args.Partitions, in replicas that do not run.
+	{
+		kind: actions.PreservePartitionStores, phase: phaseBackUp, isPassive: true,
+		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
+		warning: keepDataDirsWarning,
+	},
+
+	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
+	// is its new entry, and Args.OtherNodes its original entry, which must not be empty.
+	{
+		kind: actions.RestoreNodeName, phase: phaseUseOldDisks,
+		do: "It seems that {other nodes} was restarted with a different node-name, and so registered as a new node, " +
+			"{nodes}. With the data directory of {other nodes} in base-dir, " +
+			"set node-name = {} on {nodes} and restart it, so that it becomes {other nodes} again.",
+		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
+
+		vary:      varyNodeName,
+		requires:  restartPreconditions,
+		effect:    usesOldDisks,
+		takesDown: restartsNodes,
+	},
+	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
+	{
+		kind: actions.RestoreOldDisk, phase: phaseUseOldDisks,
+		do:      "Reattach the {disk|disks} of {nodes}, make {it|them} read-write, and then start the {node|nodes}.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		requires: requires(metadataIsWritable),
+		effect:   usesOldDisks,
+	},
+	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
+	// intact.
+	{
+		kind: actions.EnableLogServerReads, phase: phaseUseOldDisks,
+		do: "Make {nodes} read-only, then start {it|them} with {its|their} existing data {directory|directories}. " +
+			"Keep the {node|nodes} until the logs are trimmed.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		requires: requires(metadataIsWritable),
+		effect:   usesOldDisks,
+	},
+	// StartRemovedNode applies to the absent Args.Nodes, whose disks only sealed segments need.
+	// Measured with Restate 1.8.1: it restored all writes after snapshots and trims had failed.
+	{
+		kind: actions.StartRemovedNode, phase: phaseUseOldDisks,
+		do: "Start {nodes} from {its old disk|their old disks}, with the old configuration and force-node-id = {}. " +
+			returningIDInstruction,
+		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes. " +
+			"Before you remove the {node|nodes} again, ask `restate-lint removable {ids}`.",
+		verifiesAtPeer: true,
+
+		vary:     varyNodeNumbers,
+		requires: requires(metadataIsWritable, idsAreNoSequencers, oldNamesAreFree),
+		effect:   effects(usesOldDisks, leavesOutcomeOpen),
+	},
+
+	// EnableOldDisks lets Args.Nodes, which are disabled or marked as emptied, join a cold start.
+	// The logs may need them for a write quorum: with a read-only member, no partition got a leader
+	// (Restate 1.8.1).
+	{
+		kind: actions.EnableOldDisks, phase: phaseColdStart,
+		do: "Make the old {disk|disks} of {nodes} count again, but start no node yet. " +
+			"Skip a node if its disk is gone.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		requires: requires(metadataIsWritable),
+		effect:   confirms,
+	},
+	// The next five actions are the steps of coldStart, which describes their arguments.
+	{
+		kind: actions.StopCluster, phase: phaseColdStart, isFixed: true,
+		do: "Export the log metadata, if the metadata store responds. " +
+			"Then stop every node, all at the same time, and let none restart by itself.",
+		command:    "restatectl metadata get --key bifrost_config",
+		outputFile: "bifrost_config.saved",
+		warning: "This causes downtime: all partitions are unavailable until the worker role is back. " +
+			"Do not start a node that is down, or reconfigure a log: either can lose acknowledged writes.",
+
+		takesDown: stopsCluster,
+	},
+	{
+		kind: actions.BackUpCluster, phase: phaseColdStart, isFixed: true, isPassive: true,
+		do: "Copy every data directory, including {that|those} of {nodes}. " +
+			"Also copy the metadata store and the snapshot repository: only all copies together can undo a mistake.",
+	},
+	{
+		kind: actions.StartWithoutWorkers, phase: phaseColdStart, isFixed: true, startsNodes: true,
+		do: "Remove the worker role from every node, and start the nodes that still have a role. " +
+			"Start {nodes} from {its old disk|their old disks}, with the old node-name and force-node-id = {}, " +
+			"and also without the worker role.",
+		warning: "Never use an empty disk. Until the worker role is back, " +
+			"reconfigure no log and follow no other report.",
+
+		vary:   varyStartWithoutWorkers,
+		effect: leavesOutcomeOpen,
+	},
+	{
+		kind: actions.PassGeneration, phase: phaseColdStart, isFixed: true,
+		do: "Restart {nodes}, still without the worker role, until {its|each} generation is above that of " +
+			"the old sequencer: {}. This command shows the generations.",
+		command: "restatectl nodes list",
+		warning: "At the old generation, a node begins its open segments anew, which loses acknowledged writes.",
+
+		vary: varyGenerations,
+	},
+	{
+		kind: actions.RestoreWorkerRole, phase: phaseColdStart, isFixed: true,
+		check: "Check that every node that you started is alive. " +
+			"If not, repair it first: records that only missing nodes have can be lost for good.",
+		checkCommand: "restatectl sql 'SELECT plain_node_id, state FROM nodes'",
+		do:           "Give the worker role back to the nodes that had it, and restart them.",
+		verification: verifyAllHaveLeaders,
+	},
+}

@@ -1,0 +1,117 @@
+package remediation
+
+import "restate-lint/analyze/remediation/actions"
+
+// storeActions preserve what a restart would destroy, and repair the metadata store.
+var storeActions = []definition{
+	// CaptureSeparately applies to a capture that mixes documents of two clusters.
+	{
+		kind: actions.CaptureSeparately, phase: phasePreserve, isPassive: true,
+		do: "Capture each cluster separately, into its own empty directory.",
+	},
+	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
+	// unreadable.
+	{
+		kind: actions.SaveCachedMetadata, phase: phasePreserve, isPassive: true,
+		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
+		command:    "restatectl sql --json 'SELECT * FROM {table}'",
+		outputFile: "{table}.saved",
+		warning: "Do not restart any server until the metadata store is repaired: " +
+			"a restart discards the server's valid copy.",
+		risk: actions.RiskRestart,
+	},
+	// RepairStoredDocument has the stored copy of Args.Document repaired.
+	{
+		kind: actions.RepairStoredDocument, phase: phasePreserve, isPassive: true,
+		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
+			"Send them the saved file and this capture.",
+
+		effect: leavesOutcomeOpen,
+	},
+	// StopWorkers stops all workers, and leaves them stopped.
+	{
+		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true,
+
+		requires:  requires(livenessIsKnown),
+		effect:    leavesOutcomeOpen,
+		takesDown: stopsWorkers,
+	},
+	// SaveNodeState and ReconnectOriginalStore apply to a metadata store that is outdated, belongs
+	// to another cluster, or lacks a document.
+	{
+		kind: actions.SaveNodeState, phase: phasePreserve, isPassive: true,
+		do: "Keep this capture, and back up the metadata store as it is now. " +
+			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
+		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,
+		risk:    actions.RiskRestart,
+	},
+	{
+		kind: actions.ReconnectOriginalStore, phase: phasePreserve,
+		do: "Find out whether the metadata store was restored from a backup, replaced or edited. " +
+			"If its latest contents still exist, put them back. Otherwise send this capture to Restate's developers, " +
+			"and ask how to repair the store.",
+		verification: "A new capture shows no defect of the metadata store.",
+
+		effect: leavesOutcomeOpen,
+	},
+	// CompactEtcd, DefragmentEtcd and DisarmEtcdAlarm apply to an etcd with the alarm NOSPACE.
+	{
+		kind: actions.CompactEtcd, phase: phasePreserve,
+		do: "Discard etcd's history. Replace REVISION with the revision that " +
+			"`etcdctl endpoint status -w json` prints.",
+		command: "etcdctl compact REVISION",
+		warning: "Do not restart any node until etcd accepts writes: the node would fail to start.",
+		risk:    actions.RiskRestart,
+	},
+	{
+		kind: actions.DefragmentEtcd, phase: phasePreserve,
+		do:      "Release the free space on every etcd member.",
+		command: "etcdctl defrag --cluster",
+	},
+	{
+		kind: actions.DisarmEtcdAlarm, phase: phasePreserve,
+		do:           "Clear the alarm. An etcd that is restored from a snapshot with the alarm needs this step too.",
+		command:      "etcdctl alarm disarm",
+		verification: "`etcdctl alarm list` prints nothing.",
+
+		effect: leavesOutcomeOpen,
+	},
+	// RestoreContentEncoding applies to a metadata bucket whose objects lost that header.
+	{
+		kind: actions.RestoreContentEncoding, phase: phasePreserve,
+		do: "Set `Content-Encoding: binary/bilrost+v1` again on each object for which `restatectl metadata get` " +
+			"reports a codec error. Replace OBJECT with its s3:// URL. `s5cmd sync`, `rclone sync` without -M, " +
+			"and any copy through a directory drop this header.",
+		command:      "aws s3 cp OBJECT OBJECT --metadata-directive REPLACE --content-encoding binary/bilrost+v1",
+		warning:      "Do not restart any node until the header is restored: the node would fail to start.",
+		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
+		risk:         actions.RiskRestart,
+
+		effect: leavesOutcomeOpen,
+	},
+	// MakeRoomForLogMetadata applies to a store that rejects the log metadata as too large.
+	{
+		kind: actions.MakeRoomForLogMetadata, phase: phasePreserve,
+		do: "If the store is etcd, raise its --max-request-bytes to at most 4000000 on every member. " +
+			"Otherwise, or if that is not enough, shrink the log metadata: trim each log up to its latest snapshot, " +
+			"and never beyond it.",
+		warning:      "Do not restart any Restate node until then: its partitions would get no new leader.",
+		verification: "`restatectl partitions list` shows a leader for each partition.",
+		risk:         actions.RiskRestart,
+
+		effect: leavesOutcomeOpen,
+	},
+	// ShrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
+	// Args.Text is its key in the metadata store.
+	{
+		kind: actions.ShrinkStoredDocument, phase: phasePreserve,
+		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
+			"remove unused deployments from the schema registry, or trim the logs. " +
+			"If there is no such node, ask Restate's developers.",
+		warning:      "Do not restart any node until the {document} can be read again.",
+		verification: "`restatectl metadata get --key {}` prints the document.",
+		risk:         actions.RiskRestart,
+
+		effect: leavesOutcomeOpen,
+	},
+}

@@ -1,0 +1,109 @@
+package remediation
+
+import "restate-lint/analyze/remediation/actions"
+
+// trimActions drop old log segments, if necessary with a stand-in for an absent node.
+var trimActions = []definition{
+	// LocateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
+	{
+		kind: actions.LocateRecords, phase: phaseTrim, isPassive: true,
+		do: "Check which other nodes have the older log records that {nodes} lacks. " +
+			"{nodes} either was down while these records were written, or lost its disk.",
+		command: "restatectl replicated-loglet digest {}",
+	},
+	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction. Measured
+	// with Restate 1.7.12 and 1.8.1: the first trim after a restart usually does nothing and
+	// reports success, an idle partition creates no new snapshot, and each retained snapshot takes
+	// a round.
+	{
+		kind: actions.TrimLogs, phase: phaseTrim,
+		do:           "Create snapshots and trim the logs.",
+		command:      trimCommand,
+		verification: verifySnapshotted,
+
+		requires: requires(metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs, onlyMembersHaveRecords,
+			trimHasWriteQuorums, snapshotsMatchLogs, repositoryIsShared),
+		effect:   effects(createsSnapshots, trimsLogs),
+		isDone:   areLogsTrimmed,
+		isPerLog: true,
+		vary:     varyTrim,
+		then:     ifTrimFails,
+	},
+	// SnapshotForStandIn and the next six actions replace the absent Args.Nodes for one trim: see
+	// standInProcedure.
+	{
+		kind: actions.SnapshotForStandIn, phase: phaseTrim, isFixed: true,
+		check: "Check that all partitions serve, and that no log's last segment names {any}. " +
+			"If not, or if no segment does any more, skip the stand-in and check a new capture.",
+		checkCommand: "restatectl partitions list; " + listNodesetsCommand,
+		do:           "Create snapshots that cover the old segments, so that an empty stand-in can confirm their trim.",
+		command:      "restatectl snapshots create",
+		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those " +
+			"segments. Repeat, while clients send requests, and start no stand-in until it does.",
+
+		requires:  requires(clusterServes, onlyOldSegmentsRemain),
+		procedure: standInProcedure,
+	},
+	{
+		kind: actions.StartStandIn, phase: phaseTrim, isFixed: true,
+		do: "Start a stand-in for {|each of }{nodes}, with an empty disk, a new node-name, only the log-server role, " +
+			"the old location if any, and force-node-id = {}. " + returningIDInstruction,
+		verifiesAtPeer: true,
+
+		vary:        varyNodeNumbers,
+		hidesDamage: true,
+	},
+	{
+		kind: actions.TrimWithStandIn, phase: phaseTrim, isFixed: true,
+		do: "Trim the logs. Stop after three attempts, and go on with the next step: " +
+			"a trim that is stuck also reports success.",
+		command:      trimCommand,
+		verification: "`" + describeLogsCommand + "` no longer lists the old segments.",
+	},
+	{
+		kind: actions.DrainStandIn, phase: phaseTrim, isFixed: true,
+		do:      "Keep new log segments off the stand-{in|ins}.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+	},
+	{
+		kind: actions.MoveOffStandIn, phase: phaseTrim, isFixed: true,
+		do:           "Give the logs a new segment, because any of them may have selected {any} meanwhile.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+	},
+	{
+		kind: actions.TrimAfterStandIn, phase: phaseTrim, isFixed: true,
+		do: "Trim again, while clients send requests, until no segment names {any}. " +
+			"Stop after three attempts, plus one for each snapshot that a partition retains.",
+		command:      trimCommand,
+		verification: verifySnapshotted,
+	},
+	{
+		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true,
+		check: "Check that no segment names {any}. If one does, the trim is stuck: stop here, " +
+			"keep the stand-{in|ins} running, and read \"If the trim is stuck\" in docs/outages.md.",
+		checkCommand: listNodesetsCommand,
+		do:           "Stop the stand-{in|ins}, and remove {it|them}.",
+		command:      "restatectl nodes remove --nodes {ids}",
+	},
+	// AcceptReference applies to the absent Args.Nodes instead: see hasNoSurvivingRecord.
+	{
+		kind: actions.AcceptReference, phase: phaseTrim, isPassive: true,
+		do: "If segments still name {any}, start no stand-in: no remaining member has a record of one of them, " +
+			"so its trim would be stuck. Once snapshots cover these segments, no new replica reads them. " +
+			"The reference then means that the log cannot be trimmed and keeps growing. " +
+			"To accept that, add a suppression with the rule nodeset-* and the entity {any} to .restate-lint.yaml.",
+		warning: "Keep the snapshots, and give no new server the id of {any}.",
+	},
+	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
+	{
+		kind: actions.CompactStorage, phase: phaseTrim,
+		do: "Free the disk space of the trimmed records. " +
+			"A node that gets few writes does not do that by itself.",
+		command:      "restatectl storage compact",
+		verification: "The command prints \"0 failed\".",
+
+		requires: requires(logsAreTrimmed),
+		effect:   confirms,
+	},
+}
