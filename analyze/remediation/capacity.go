@@ -21,15 +21,15 @@ type Shortage struct {
 // RemovalShortages returns the shortages of log servers and of workers that keep the planner from
 // draining the nodes leaving. Each is nil if there is none.
 func RemovalShortages(status *health.Status, leaving ...cluster.NodeID) (logServers, workers *Shortage) {
-	m := capturedModel(status)
-	return m.logServerShortage(message.Nodes(leaving...)), m.workerShortage(message.Nodes(leaving...))
+	model := capturedModel(status)
+	return model.logServerShortage(message.Nodes(leaving...)), model.workerShortage(message.Nodes(leaving...))
 }
 
-// QuorumSurvivesRemoval reports whether the planner would take the nodes leaving out of the metadata
-// store as it was captured.
+// QuorumSurvivesRemoval reports whether the planner would take the nodes leaving out of the
+// metadata store as it was captured.
 func QuorumSurvivesRemoval(status *health.Status, leaving ...cluster.NodeID) bool {
-	m := capturedModel(status)
-	return quorumSurvivesRemoval.holds(&m, message.Nodes(leaving...)) == sim.Yes
+	model := capturedModel(status)
+	return quorumSurvivesRemoval.holds(&model, message.Nodes(leaving...)) == sim.Yes
 }
 
 // logServerShortage returns why logServersSuffice does not hold, or nil if it does.
@@ -40,8 +40,11 @@ func (m *model) logServerShortage(args message.Args) *Shortage {
 		return nil
 	}
 	servers := m.nodes().Candidates(func(n *snapshots.Node) bool {
-		return (n.IsNodesetCandidate() || m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)) &&
-			!has(m.drained, n.ID) && !slices.Contains(args.Nodes, n.ID)
+		if has(m.drained, n.ID) || slices.Contains(args.Nodes, n.ID) {
+			return false
+		}
+		isRestored := m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)
+		return n.IsNodesetCandidate() || isRestored
 	})
 	return shortageOf(replication, cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)))
 }
@@ -53,7 +56,8 @@ func (m *model) workerShortage(args message.Args) *Shortage {
 		return nil
 	}
 	// the default is one replica, and "everywhere" needs no more than one worker
-	replication, isCandidate := cmp.Or(args.Replication, table.Replication, cluster.Replication{Node: 1}), m.nodes().ReplicaCandidateFilter()
+	replication := cmp.Or(args.Replication, table.Replication, cluster.Replication{Node: 1})
+	isCandidate := m.nodes().ReplicaCandidateFilter()
 	workers := m.nodes().Candidates(func(n *snapshots.Node) bool {
 		return isCandidate(n) && !has(m.drainedWorkers, n.ID) && !slices.Contains(args.Nodes, n.ID)
 	})

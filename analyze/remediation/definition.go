@@ -50,7 +50,8 @@ type definition struct {
 	phase phase
 	index int // in the catalog
 
-	// check and checkCommand are the templates for a precondition that the operator always confirms.
+	// check and checkCommand are the templates for a precondition that the operator always
+	// confirms.
 	check, checkCommand message.Template
 	// verifiesAtPeer is true if the step is verified by asking another node about Args.Nodes.
 	verifiesAtPeer bool
@@ -88,7 +89,8 @@ type definition struct {
 	isIndependent bool
 	// isSingular is true if a plan has only the first action of this kind.
 	isSingular bool
-	// isExclusive is true if any step for another action would do harm, or apply to the wrong cluster.
+	// isExclusive is true if any step for another action would do harm, or apply to the wrong
+	// cluster.
 	isExclusive bool
 	// isPerLog is true if the action is worth doing for any part of Args.Logs.
 	isPerLog bool
@@ -128,13 +130,14 @@ const (
 	ofOwnNodes              // Args.Nodes
 )
 
-// definitions maps each kind to its entry of the catalog. It is filled by init, because the catalog refers
-// to functions that look actions up.
+// definitions maps each kind to its entry of the catalog. It is filled by init, because the catalog
+// refers to functions that look actions up.
 var definitions = make(map[actions.Kind]*definition)
 
 func init() {
 	for i := range catalog {
-		catalog[i].index, definitions[catalog[i].kind] = i, &catalog[i]
+		catalog[i].index = i
+		definitions[catalog[i].kind] = &catalog[i]
 	}
 }
 
@@ -151,23 +154,23 @@ func ActionKinds() (kinds []actions.Kind) {
 	return kinds
 }
 
-// ChangesCluster reports whether the action trims, deletes, restarts, forces a state, or changes the
-// membership, the replication or the snapshot destination. The planner checks the preconditions of
-// these actions.
+// ChangesCluster reports whether the action trims, deletes, restarts, forces a state, or changes
+// the membership, the replication or the snapshot destination. The planner checks the preconditions
+// of these actions.
 func ChangesCluster(kind actions.Kind) bool {
-	a := definitionOf(kind)
-	if a.isFixed {
-		return !a.isPassive
+	entry := definitionOf(kind)
+	if entry.isFixed {
+		return !entry.isPassive
 	}
-	return len(a.requires) > 0
+	return len(entry.requires) > 0
 }
 
-// instantiate returns the step for an action of this kind, in the cluster m.
-func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
+// instantiate returns the step for an action of this kind, in the cluster that model describes.
+func (d definition) instantiate(model *model, action *actions.Action) actions.Step {
 	args := action.Args
 	var addition message.Message
-	if a.vary != nil {
-		addition = a.vary(&a, m, &args)
+	if d.vary != nil {
+		addition = d.vary(&d, model, &args)
 	}
 	word := func(own message.Message, template message.Template) message.Message {
 		if own != nil {
@@ -176,57 +179,71 @@ func (a definition) instantiate(m *model, action *actions.Action) actions.Step {
 		return args.Expand(template)
 	}
 	step := actions.Step{
-		Do:           word(action.Do, a.do).Append(addition),
-		Command:      word(action.Command, a.command),
-		Warning:      word(action.Warning, a.warning),
-		Verification: word(action.Verification, a.verification),
-		Risk:         cmp.Or(action.Risk, a.risk),
-		Checks:       a.checks(m, action.Args),
+		Do:           word(action.Do, d.do).Append(addition),
+		Command:      word(action.Command, d.command),
+		Warning:      word(action.Warning, d.warning),
+		Verification: word(action.Verification, d.verification),
+		Risk:         cmp.Or(action.Risk, d.risk),
+		Checks:       d.checks(model, action.Args),
 		KeepRunning:  action.KeepRunning,
-		Action:       a.kind,
+		Action:       d.kind,
 		Args:         action.Args,
-		Downtime:     a.downtime(m, args.Nodes),
+		Downtime:     d.downtime(model, args.Nodes),
 	}
-	step.Precondition, step.PreconditionCommand = m.describeChecks(step.Checks)
-	if a.check != "" {
-		step.Precondition, step.PreconditionCommand = args.Expand(a.check), args.Expand(a.checkCommand)
+	step.Precondition, step.PreconditionCommand = model.describeChecks(step.Checks)
+	if d.check != "" {
+		step.Precondition = args.Expand(d.check)
+		step.PreconditionCommand = args.Expand(d.checkCommand)
 	}
-	if a.verifiesAtPeer {
-		step.Verification = m.peerVerification(args.Nodes)
+	if d.verifiesAtPeer {
+		step.Verification = model.peerVerification(args.Nodes)
 	}
-	if bringsBackDisk(*action) && len(m.disksInQuestion) > 1 {
+	if bringsBackDisk(*action) && len(model.disksInQuestion) > 1 {
 		step.Do = step.Do.Append(message.New("Skip a node if its disk is gone."))
 	}
-	if (strings.Contains(string(a.command), "{logs}") || strings.Contains(string(a.command), "{partition args}")) && args.HasTooManyRanges() {
-		step.Do = step.Do.Append(message.New("The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
+	if d.hasRangesInCommand() && args.HasTooManyRanges() {
+		step.Do = step.Do.Append(message.New(
+			"The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
 	}
-	if IsUntested(a.kind) {
+	if IsUntested(d.kind) {
 		step.Do = step.Do.Append(message.New(untestedNotice))
 	}
-	if a.outputFile != "" {
-		step.Command = step.Command.RedirectTo(args.Expand(a.outputFile).String())
+	if d.outputFile != "" {
+		step.Command = step.Command.RedirectTo(args.Expand(d.outputFile).String())
 	}
-	step.Command = step.Command.SparingInputs(m.snapshot().Snapshot)
-	if a.hidesDamage { // a fixed procedure is for the case that the trims so far have failed
-		step.HidesDamage = a.isFixed || len(m.segmentsOn(args.Nodes)) > 0
+	step.Command = step.Command.SparingInputs(model.snapshot().Snapshot)
+	d.addWarnings(model, &step, args.Nodes)
+	return step
+}
+
+// hasRangesInCommand reports whether the command lists logs or partitions.
+func (d *definition) hasRangesInCommand() bool {
+	command := string(d.command)
+	return strings.Contains(command, "{logs}") || strings.Contains(command, "{partition args}")
+}
+
+// addWarnings records in a step that applies to nodes whether it hides damage, which nodes must
+// keep running, and which downtime it causes.
+func (d *definition) addWarnings(model *model, step *actions.Step, nodes []cluster.NodeID) {
+	if d.hidesDamage { // a fixed procedure is for the case that the trims so far have failed
+		step.HidesDamage = d.isFixed || len(model.segmentsOn(nodes)) > 0
 	}
 	if step.HidesDamage {
 		step.Warning = step.Warning.Append(message.New(
 			"Afterwards a report may look healthy, although copies are missing until the logs are trimmed."))
 	}
-	if a.warnKeepRunning {
-		step.KeepRunning = m.status.NodesToKeepRunning()
+	if d.warnKeepRunning {
+		step.KeepRunning = model.status.NodesToKeepRunning()
 	}
 	if len(step.KeepRunning) > 0 {
 		step.Warning = step.Warning.Append(message.Nodes(step.KeepRunning...).Expand(keepRunningWarning))
 	}
-	m.simulateDowntime(&step)
-	return step
+	model.simulateDowntime(step)
 }
 
 // downtime returns the nodes that the action takes down if it applies to nodes.
-func (a *definition) downtime(m *model, nodes []cluster.NodeID) actions.Downtime {
-	switch a.takesDown {
+func (d *definition) downtime(model *model, nodes []cluster.NodeID) actions.Downtime {
+	switch d.takesDown {
 	case restartsNodes:
 		return restartOf(nodes...)
 	case stopsNodes:
@@ -236,7 +253,7 @@ func (a *definition) downtime(m *model, nodes []cluster.NodeID) actions.Downtime
 	case stopsCluster:
 		return actions.Downtime{AnyNode: true, Permanent: true, Together: true}
 	case stopsWorkers:
-		workers := m.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
+		workers := model.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
 		return actions.Downtime{Nodes: nodeIDs(workers), Permanent: true, Together: true}
 	}
 	return actions.Downtime{}

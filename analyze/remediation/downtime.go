@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -17,13 +18,15 @@ func restartOf(ids ...cluster.NodeID) actions.Downtime {
 }
 
 // interrupts reports whether clients or the metadata store are certain to be affected by a loss.
-func interrupts(l sim.Loss) bool { return l.Metadata || len(l.Partitions) > 0 }
+func interrupts(loss sim.Loss) bool { return loss.Metadata || len(loss.Partitions) > 0 }
 
-// addLoss records in i what is lost while the given nodes are down.
-func addLoss(i *actions.Interruption, lost sim.Loss, nodes ...cluster.NodeID) {
+// addLoss records in total what is lost while the given nodes are down.
+func addLoss(total *actions.Interruption, lost sim.Loss, nodes ...cluster.NodeID) {
 	if interrupts(lost) || lost.Uncertain {
-		i.Nodes, i.Partitions = append(i.Nodes, nodes...), sortedUnique(append(i.Partitions, lost.Partitions...))
-		i.Quorum, i.Uncertain = i.Quorum || lost.Metadata, i.Uncertain || lost.Uncertain
+		total.Nodes = append(total.Nodes, nodes...)
+		total.Partitions = lists.SortedUnion(total.Partitions, lost.Partitions)
+		total.Quorum = total.Quorum || lost.Metadata
+		total.Uncertain = total.Uncertain || lost.Uncertain
 	}
 }
 
@@ -58,78 +61,85 @@ type progress struct {
 }
 
 // stateAfter returns the state of the cluster once the steps have made the given progress.
-func (m *simulator) stateAfter(done progress) *clusterState {
-	if len(m.status.Unresponsive) == 0 { // where new segments go matters only while a node is down
+func (s *simulator) stateAfter(done progress) *clusterState {
+	if len(s.status.Unresponsive) == 0 { // where new segments go matters only while a node is down
 		done.drained, done.movedLogs = nil, nil
 	}
-	for _, state := range m.states {
+	for _, state := range s.states {
 		if slices.Equal(state.repaired, done.repaired) && slices.Equal(state.leftMetadata, done.leftMetadata) &&
 			slices.Equal(state.drained, done.drained) && slices.Equal(state.movedLogs, done.movedLogs) {
 			return state
 		}
 	}
-	state := &clusterState{progress: done, scenarios: m.status.Scenarios}
-	if m.budget.ReserveRepair(m.status.Evidence()) {
+	state := &clusterState{progress: done, scenarios: s.status.Scenarios}
+	if s.budget.ReserveRepair(s.status.Evidence()) {
 		if len(done.repaired)+len(done.leftMetadata) > 0 {
-			state.scenarios = m.withoutFormerMembers(state.scenarios.AfterRepair(&lint.Repair{Nodes: done.repaired}), done)
+			repaired := state.scenarios.AfterRepair(&lint.Repair{Nodes: done.repaired})
+			state.scenarios = s.withoutFormerMembers(repaired, done)
 		}
-		m.states = append(m.states, state)
+		s.states = append(s.states, state)
 	}
 	return state
 }
 
 // withoutFormerMembers returns scenarios without the nodes that are down and have left the metadata
 // store.
-func (m *simulator) withoutFormerMembers(scenarios sim.Scenarios, done progress) sim.Scenarios {
-	if gone := filter(done.leftMetadata, func(id cluster.NodeID) bool { return !m.status.IsUp(id) && !has(done.repaired, id) }); len(gone) > 0 {
+func (s *simulator) withoutFormerMembers(scenarios sim.Scenarios, done progress) sim.Scenarios {
+	isDown := func(id cluster.NodeID) bool { return !s.status.IsUp(id) && !has(done.repaired, id) }
+	if gone := lists.Filter(done.leftMetadata, isDown); len(gone) > 0 {
 		return scenarios.AfterRemoval(gone...)
 	}
 	return scenarios
 }
 
-func (m *simulator) isRunning(state *clusterState, id cluster.NodeID) bool {
-	return m.status.IsUp(id) || slices.Contains(state.repaired, id)
+func (s *simulator) isRunning(state *clusterState, id cluster.NodeID) bool {
+	return s.status.IsUp(id) || slices.Contains(state.repaired, id)
 }
 
 // lossWithout returns what becomes unavailable in state while the nodes ids are down.
-func (m *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.Loss {
+func (s *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.Loss {
 	var loss sim.Loss
 	if former := state.formerVoters(ids); len(former) > 0 {
-		loss = sim.NewSimulator(state.scenarios.WithoutVoters(former...)).LossWithout(&m.budget, ids...)
+		loss = sim.NewSimulator(state.scenarios.WithoutVoters(former...)).LossWithout(&s.budget, ids...)
 	} else {
-		loss = m.simulate(state, ids)
+		loss = s.simulate(state, ids)
 	}
-	loss = m.afterMove(state, loss, ids)
+	loss = s.afterMove(state, loss, ids)
 	// in metadata alone, what is unknown with all nodes up is no effect of the restart
-	loss.Uncertain = loss.Uncertain || m.status.Basis != health.MetadataOnly && loss.LeavesUnknown()
+	if !loss.Uncertain && s.status.Basis != health.MetadataOnly {
+		loss.Uncertain = loss.LeavesUnknown()
+	}
 	return loss
 }
 
 // simulate returns what stops without the nodes ids in the scenarios of state.
-func (m *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss {
-	if len(state.repaired) == 0 && len(filter(state.leftMetadata, m.status.IsUp)) == len(state.leftMetadata) {
-		return m.status.LossWithout(&m.budget, ids...)
+func (s *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss {
+	if len(state.repaired) == 0 && lists.All(state.leftMetadata, s.status.IsUp) {
+		return s.status.LossWithout(&s.budget, ids...)
 	}
 	if state.failures == nil {
 		state.failures = sim.NewSimulator(state.scenarios)
 	}
-	return state.failures.LossWithout(&m.budget, ids...)
+	return state.failures.LossWithout(&s.budget, ids...)
 }
 
-// afterMove corrects the loss of the nodes ids for the logs that got a new segment in state, and for
-// their partitions. If no node that is down can be selected, the new nodeset is as good as the old
-// one with all members running, provided that enough log servers and a metadata quorum remain.
-func (m *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.NodeID) sim.Loss {
-	down := filter(m.status.Unresponsive, func(other cluster.NodeID) bool { return !m.isRunning(state, other) })
+// afterMove corrects the loss of the nodes ids for the logs that got a new segment in state, and
+// for their partitions. If no node that is down can be selected, the new nodeset is as good as the
+// old one with all members running, provided that enough log servers and a metadata quorum remain.
+func (s *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.NodeID) sim.Loss {
+	down := lists.Filter(s.status.Unresponsive, func(other cluster.NodeID) bool { return !s.isRunning(state, other) })
 	maySelectDownNode := slices.ContainsFunc(down, func(other cluster.NodeID) bool {
-		return m.status.Evidence().Node(other).IsNodesetCandidate() && !slices.Contains(state.drained, other)
+		return s.status.Evidence().Node(other).IsNodesetCandidate() && !slices.Contains(state.drained, other)
 	})
 	if len(state.movedLogs) == 0 || len(down) == 0 || maySelectDownNode || loss.Incomplete {
 		return loss
 	}
 	meanwhile := state.scenarios.WithoutVoters(state.formerVoters(ids)...).Without(ids...)
-	capacity := min(meanwhile.Unanimous((*sim.Scenario).CanPlaceSegment), meanwhile.Unanimous((*sim.Scenario).HasMetadataQuorum))
-	withFullNodesets := m.stateAfter(progress{repaired: union(state.repaired, down)}).scenarios.Without(ids...)
+	capacity := min(
+		meanwhile.Unanimous((*sim.Scenario).CanPlaceSegment),
+		meanwhile.Unanimous((*sim.Scenario).HasMetadataQuorum))
+	allRunning := s.stateAfter(progress{repaired: lists.SortedUnion(state.repaired, down)})
+	withFullNodesets := allRunning.scenarios.Without(ids...)
 	return loss.Mitigated(func(part sim.Part) sim.Tristate {
 		if part.Kind == sim.MetadataPart || !has(state.movedLogs, part.Log) {
 			return sim.No
@@ -140,31 +150,31 @@ func (m *simulator) afterMove(state *clusterState, loss sim.Loss, ids []cluster.
 
 // lossDuring returns what becomes unavailable in state while id is down, as one of the nodes that a
 // step takes down in turn.
-func (m *simulator) lossDuring(state *clusterState, nodes []cluster.NodeID, id cluster.NodeID) sim.Loss {
+func (s *simulator) lossDuring(state *clusterState, nodes []cluster.NodeID, id cluster.NodeID) sim.Loss {
 	if len(nodes) > 1 {
-		return m.lossWithout(state, id).InRollingRestart()
+		return s.lossWithout(state, id).InRollingRestart()
 	}
-	return m.lossWithout(state, id)
+	return s.lossWithout(state, id)
 }
 
 // nodesTakenDown returns the nodes that are running in state and that downtime applies to.
-func (m *simulator) nodesTakenDown(state *clusterState, downtime actions.Downtime) []cluster.NodeID {
-	nodes := sortedUnique(downtime.Nodes)
+func (s *simulator) nodesTakenDown(state *clusterState, downtime actions.Downtime) []cluster.NodeID {
+	nodes := lists.SortedUnion(downtime.Nodes)
 	if downtime.AnyNode {
 		nodes = nil
-		for i := range m.status.Evidence().NodeStates {
-			nodes = append(nodes, m.status.Evidence().NodeStates[i].ID)
+		for i := range s.status.Evidence().NodeStates {
+			nodes = append(nodes, s.status.Evidence().NodeStates[i].ID)
 		}
 	}
-	return filter(nodes, func(id cluster.NodeID) bool { return m.isRunning(state, id) })
+	return lists.Filter(nodes, func(id cluster.NodeID) bool { return s.isRunning(state, id) })
 }
 
-// harm measures all that is not available while each node of downtime is down: 2 for each unavailable
-// part of the cluster, and 1 for each unknown one. It serves to compare two states.
-func (m *simulator) harm(state *clusterState, downtime actions.Downtime) (sum int) {
-	for _, id := range m.nodesTakenDown(state, downtime) {
-		for effect := range m.lossWithout(state, id).Effects {
-			if effect.Kind != sim.LogPart || m.status.Partitions.Total == 0 { // otherwise its partition counts
+// harm measures all that is not available while each node of downtime is down: 2 for each
+// unavailable part of the cluster, and 1 for each unknown one. It serves to compare two states.
+func (s *simulator) harm(state *clusterState, downtime actions.Downtime) (sum int) {
+	for _, id := range s.nodesTakenDown(state, downtime) {
+		for effect := range s.lossWithout(state, id).Effects {
+			if effect.Kind != sim.LogPart || s.status.Partitions.Total == 0 { // otherwise its partition counts
 				sum += int(sim.Yes - effect.After.Unanimous)
 			}
 		}
@@ -185,27 +195,27 @@ func (m *model) simulateDowntime(step *actions.Step) {
 }
 
 // interruption returns the effect of downtime in state.
-func (m *simulator) interruption(state *clusterState, downtime actions.Downtime) (all actions.Interruption) {
-	nodes := m.nodesTakenDown(state, downtime)
+func (s *simulator) interruption(state *clusterState, downtime actions.Downtime) (all actions.Interruption) {
+	nodes := s.nodesTakenDown(state, downtime)
 	if downtime.Together && len(nodes) > 0 {
-		addLoss(&all, m.lossWithout(state, nodes...), nodes...)
+		addLoss(&all, s.lossWithout(state, nodes...), nodes...)
 		return all
 	}
 	for _, id := range nodes {
-		addLoss(&all, m.lossDuring(state, nodes, id), id)
+		addLoss(&all, s.lossDuring(state, nodes, id), id)
 	}
 	return all
 }
 
 // warning describes the effect of the step's downtime in state, or returns nil if there is none. If
 // the repair of other nodes would reduce the effect, the warning begins with that advice.
-func (m *model) warning(state *clusterState, step *actions.Step) (warning message.Message) {
+func (m *model) warning(state *clusterState, step *actions.Step) message.Message {
 	downtime := step.Downtime
-	e, nodes := m.status.Evidence(), m.nodesTakenDown(state, downtime)
+	nodes := m.nodesTakenDown(state, downtime)
 	if len(nodes) == 0 {
 		return nil
 	}
-	if len(e.NodeStates) == 1 {
+	if len(m.status.Evidence().NodeStates) == 1 {
 		if m.status.Service == health.Outage {
 			return nil // nothing is left to become unavailable
 		}
@@ -214,19 +224,28 @@ func (m *model) warning(state *clusterState, step *actions.Step) (warning messag
 	if downtime.Together {
 		return describeJointly(step.Interruption)
 	}
-	if !downtime.Permanent && m.lacksQuorum(state) && m.lacksQuorum(m.stateAfter(state.withRepaired(nodes))) {
-		warning = message.New("Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
-	} else if others := excluding(m.repairableNodes(state.progress, downtime), m.lostDisks); len(others) > 0 &&
-		m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
-		warning = message.Nodes(others...).Expand("First get {nodes} healthy again.")
+	advice := m.adviseRepairs(state, downtime, nodes)
+	return advice.Append(m.describeLosses(state, nodes, downtime.Permanent))
+}
+
+// adviseRepairs returns a sentence on what to repair before downtime takes nodes down, or nil if no
+// repair would reduce the effect.
+func (m *model) adviseRepairs(state *clusterState, downtime actions.Downtime, nodes []cluster.NodeID) message.Message {
+	if !downtime.Permanent && state.lacksQuorum() && m.stateAfter(state.withRepaired(nodes)).lacksQuorum() {
+		return message.New(
+			"Restore the metadata quorum first: a node that restarts without it cannot rejoin the cluster.")
 	}
-	return warning.Append(m.describeLosses(state, nodes, downtime.Permanent))
+	others := excluding(m.repairableNodes(state.progress, downtime), m.lostDisks)
+	if len(others) > 0 && m.harm(m.stateAfter(state.withRepaired(others)), downtime) < m.harm(state, downtime) {
+		return message.Nodes(others...).Expand("First get {nodes} healthy again.")
+	}
+	return nil
 }
 
 // describeJointly returns a sentence about the effect of nodes that are down together, or nil if
 // there is none.
-func describeJointly(i actions.Interruption) message.Message {
-	lost := sim.Loss{Metadata: i.Quorum, Partitions: i.Partitions, Uncertain: i.Uncertain}
+func describeJointly(total actions.Interruption) message.Message {
+	lost := sim.Loss{Metadata: total.Quorum, Partitions: total.Partitions, Uncertain: total.Uncertain}
 	effect := message.Template("part of the cluster may be unavailable")
 	if interrupts(lost) {
 		effect = describeLoss(lost, "{partition} {is|are} unavailable", "the metadata store has no quorum")
@@ -237,11 +256,11 @@ func describeJointly(i actions.Interruption) message.Message {
 }
 
 // describeLoss returns the clauses that apply to a certain loss, joined by "and".
-func describeLoss(l sim.Loss, partitionsLost, quorumLost message.Template) message.Template {
+func describeLoss(loss sim.Loss, partitionsLost, quorumLost message.Template) message.Template {
 	switch {
-	case !l.Metadata:
+	case !loss.Metadata:
 		return partitionsLost
-	case len(l.Partitions) == 0:
+	case len(loss.Partitions) == 0:
 		return quorumLost
 	}
 	return partitionsLost + " and " + quorumLost
@@ -249,29 +268,29 @@ func describeLoss(l sim.Loss, partitionsLost, quorumLost message.Template) messa
 
 // formerVoters returns those of ids that have left the metadata store.
 func (p progress) formerVoters(ids []cluster.NodeID) []cluster.NodeID {
-	return filter(ids, func(id cluster.NodeID) bool { return has(p.leftMetadata, id) })
+	return lists.Filter(ids, func(id cluster.NodeID) bool { return has(p.leftMetadata, id) })
 }
 
 // withRepaired returns the progress once the given nodes are repaired too.
 func (p progress) withRepaired(ids []cluster.NodeID) progress {
-	p.repaired = union(p.repaired, ids)
+	p.repaired = lists.SortedUnion(p.repaired, ids)
 	return p
 }
 
-func (m *simulator) lacksQuorum(state *clusterState) bool {
-	return state.scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No
+func (s *clusterState) lacksQuorum() bool {
+	return s.scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No
 }
 
 // repairableNodes returns the nodes that are down or impaired in state, and can be repaired before
 // downtime: they have their data, no other server took their place, and downtime does not name
 // them.
-func (m *simulator) repairableNodes(state progress, downtime actions.Downtime) []cluster.NodeID {
-	nodes := append(m.status.NodesWith(health.NodesDown), m.status.Impaired...)
-	return filter(sortedUnique(nodes), func(id cluster.NodeID) bool {
-		node := m.status.Evidence().Node(id)
+func (s *simulator) repairableNodes(state progress, downtime actions.Downtime) []cluster.NodeID {
+	nodes := append(s.status.NodesWith(health.NodesDown), s.status.Impaired...)
+	return lists.Filter(lists.SortedUnion(nodes), func(id cluster.NodeID) bool {
+		node := s.status.Evidence().Node(id)
 		return !slices.Contains(slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes), id) &&
 			!node.StorageState.AwaitsRepair() && !node.StorageState.HoldsNoData() &&
-			m.status.RenamedNode(node.Node) == nil
+			s.status.RenamedNode(node.Node) == nil
 	})
 }
 
@@ -279,49 +298,67 @@ func (m *simulator) repairableNodes(state progress, downtime actions.Downtime) [
 // names their union.
 const maxLossSentences = 3
 
-// describeLosses returns one sentence for each group of nodes whose absence loses the same.
-func (m *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, permanent bool) (sentences message.Message) {
-	type group struct {
-		sim.Loss
-		nodes []cluster.NodeID
-	}
-	var groups []group
-	var union group
-	var doubtful []cluster.NodeID
+// A lossGroup is a loss, with the nodes whose absence causes it.
+type lossGroup struct {
+	sim.Loss
+	nodes []cluster.NodeID
+}
+
+// groupLosses groups nodes by what is certain to be lost while each one is down. It returns at most
+// maxLossSentences+1 groups, the total of all certain losses, and the nodes whose loss is
+// uncertain.
+func (s *simulator) groupLosses(
+	state *clusterState, nodes []cluster.NodeID,
+) (groups []lossGroup, total lossGroup, doubtful []cluster.NodeID) {
 	for _, id := range nodes {
-		lost := m.lossDuring(state, nodes, id)
+		lost := s.lossDuring(state, nodes, id)
 		if !interrupts(lost) {
 			if lost.Uncertain {
 				doubtful = append(doubtful, id)
 			}
 			continue
 		}
-		union.Metadata, union.nodes = union.Metadata || lost.Metadata, append(union.nodes, id)
-		union.Partitions = sortedUnique(append(union.Partitions, lost.Partitions...))
-		i := slices.IndexFunc(groups, func(g group) bool { return g.Metadata == lost.Metadata && slices.Equal(g.Partitions, lost.Partitions) })
+		total.nodes = append(total.nodes, id)
+		total.Metadata = total.Metadata || lost.Metadata
+		total.Partitions = lists.SortedUnion(total.Partitions, lost.Partitions)
+		i := slices.IndexFunc(groups, func(group lossGroup) bool {
+			return group.Metadata == lost.Metadata && slices.Equal(group.Partitions, lost.Partitions)
+		})
 		if i >= 0 {
 			groups[i].nodes = append(groups[i].nodes, id)
 		} else if len(groups) <= maxLossSentences {
-			groups = append(groups, group{lost, []cluster.NodeID{id}})
+			groups = append(groups, lossGroup{lost, []cluster.NodeID{id}})
 		}
 	}
+	return groups, total, doubtful
+}
+
+// describeLosses returns one sentence for each group of nodes whose absence loses the same.
+func (s *simulator) describeLosses(state *clusterState, nodes []cluster.NodeID, permanent bool) message.Message {
+	groups, total, doubtful := s.groupLosses(state, nodes)
 	when := message.Template("While {any} restarts, ")
 	if permanent {
 		when = "Once {any} is stopped, "
 	}
-	partitionsLost, quorumLost := message.Template("{partition} {is|are} unavailable"), message.Template("the metadata store has no quorum")
+	partitionsLost := message.Template("{partition} {is|are} unavailable")
+	quorumLost := message.Template("the metadata store has no quorum")
 	if len(groups) > maxLossSentences {
-		groups, partitionsLost, quorumLost = []group{union}, "some of {partition} are unavailable", "the metadata store may have no quorum"
+		groups = []lossGroup{total}
+		partitionsLost = "some of {partition} are unavailable"
+		quorumLost = "the metadata store may have no quorum"
 	}
+	var sentences message.Message
 	if len(groups) > 0 && !permanent {
 		sentences = message.New("This step causes downtime.")
 	}
-	for _, g := range groups {
-		effect := describeLoss(g.Loss, partitionsLost, quorumLost)
-		sentences = sentences.Append(message.Args{Nodes: g.nodes, Partitions: g.Partitions}.Expand(when + effect + "."))
+	for _, group := range groups {
+		effect := describeLoss(group.Loss, partitionsLost, quorumLost)
+		args := message.Args{Nodes: group.nodes, Partitions: group.Partitions}
+		sentences = sentences.Append(args.Expand(when + effect + "."))
 	}
 	if len(doubtful) > 0 {
-		sentences = sentences.Append(message.Nodes(doubtful...).Expand(when + "part of the cluster may be unavailable."))
+		doubt := message.Nodes(doubtful...).Expand(when + "part of the cluster may be unavailable.")
+		sentences = sentences.Append(doubt)
 	}
 	return sentences
 }

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -17,37 +18,39 @@ import (
 // canWait reports whether an action is left to the next report, because the steps so far may have
 // ended the outage, or have stopped the workers.
 func (r *run) canWait(action *queuedAction) bool {
-	a, m := definitionOf(action.Kind), &r.model
+	entry := definitionOf(action.Kind)
+	model := &r.model
+	isUrgent := entry.phase < phasePrepareRemoval && entry.phase != phaseUseOldDisks
 	switch {
-	case m.hasDone(actions.StopWorkers): // other steps would need the workers, or start them
-		return a.phase != phasePreserve && !a.isIndependent && a.kind != actions.NoKnownRepair
-	case !m.hasOutage() || r.branch == actions.DiskKept || a.isFallback:
+	case model.hasDone(actions.StopWorkers): // other steps would need the workers, or start them
+		return entry.phase != phasePreserve && !entry.isIndependent && entry.kind != actions.NoKnownRepair
+	case !model.hasOutage() || r.branch == actions.DiskKept || entry.isFallback:
 		return false
-	case a.kind == actions.NoKnownRepair:
+	case entry.kind == actions.NoKnownRepair:
 		return action.Risk == "" && r.mayHaveEndedOutage()
-	case a.recaptures:
+	case entry.recaptures:
 		return false
-	case a.givesUpDisk && intersect(action.Args.Nodes, m.repaired): // it applies if their start fails
+	case entry.givesUpDisk && intersect(action.Args.Nodes, model.repaired): // it applies if their start fails
 		return false
-	case m.isOpenEnded && m.lacksQuorum(m.stateAfter(m.progress)): // whether the quorum returns is a result
-		return a.phase >= phaseUseOldDisks && len(a.requires) > 0
-	case a.phase < phasePrepareRemoval && a.phase != phaseUseOldDisks, intersect(r.outageGoals, action.goals):
+	case model.isOpenEnded && model.stateAfter(model.progress).lacksQuorum(): // whether the quorum returns is a result
+		return entry.phase >= phaseUseOldDisks && len(entry.requires) > 0
+	case isUrgent || intersect(r.outageGoals, action.goals):
 		return false
-	case len(m.mayStartEmpty) > 0: // the next report may not see the copies that these nodes lack
+	case len(model.mayStartEmpty) > 0: // the next report may not see the copies that these nodes lack
 		return false
 	}
-	return m.hasLogServers || m.hasWorkers || r.isOutageOver()
+	return model.hasLogServers || model.hasWorkers || r.isOutageOver()
 }
 
 func (m *model) hasOutage() bool { return m.isAssessed() && m.status.Service == health.Outage }
 
-// isOutageOver reports whether the steps so far have repaired something, and nothing is certain to be
-// unavailable any more.
+// isOutageOver reports whether the steps so far have repaired something, and nothing is certain to
+// be unavailable any more.
 func (r *run) isOutageOver() bool {
 	if r.outageCheckedAt != len(r.done) {
-		m := &r.model
-		hasRepaired := len(m.repaired)+len(m.movedLogs)+len(m.freeLeaders)+len(m.freePlacements) > 0
-		r.wasOutageOver = hasRepaired && m.describeOutage(m.movedLogs) == nil
+		model := &r.model
+		hasRepaired := len(model.repaired)+len(model.movedLogs)+len(model.freeLeaders)+len(model.freePlacements) > 0
+		r.wasOutageOver = hasRepaired && model.describeOutage(model.movedLogs) == nil
 		r.outageCheckedAt = len(r.done)
 	}
 	return r.wasOutageOver
@@ -57,37 +60,38 @@ func (r *run) isOutageOver() bool {
 // unavailable log or partition depends on. The model cannot rule out that this is enough: Restate
 // 1.7.12 sealed a log with one member of three as soon as its partition had a leader.
 func (r *run) mayHaveEndedOutage() bool {
-	m := &r.model
-	isTrimmed := func(id cluster.PartitionID) bool { return m.snapshotted.includes(id) }
-	isMoved := func(id cluster.LogID) bool { return has(m.movedLogs, id) }
-	restoresService := func(s doneStep) bool {
-		a := definitionOf(s.action.Kind)
-		return len(a.requires) > 0 && a.phase <= phaseRecoverPartitions && a.phase != phasePreserve &&
-			a.phase != phaseSnapshotBeforeRestart
+	model := &r.model
+	isSnapshotted := func(id cluster.PartitionID) bool { return model.snapshotted.includes(id) }
+	isMoved := func(id cluster.LogID) bool { return has(model.movedLogs, id) }
+	restoresService := func(step doneStep) bool {
+		entry := definitionOf(step.action.Kind)
+		onlyProtectsData := entry.phase == phasePreserve || entry.phase == phaseSnapshotBeforeRestart
+		return len(entry.requires) > 0 && entry.phase <= phaseRecoverPartitions && !onlyProtectsData
 	}
-	return len(m.repaired)+len(m.freePlacements) > 0 || m.hasLogServers || m.hasWorkers ||
+	return len(model.repaired)+len(model.freePlacements) > 0 || model.hasLogServers || model.hasWorkers ||
 		slices.ContainsFunc(r.done, restoresService) ||
-		slices.ContainsFunc(m.status.Partitions.Unavailable, isTrimmed) ||
-		slices.ContainsFunc(union(m.status.Logs.Unavailable, m.status.Logs.Unknown), isMoved)
+		slices.ContainsFunc(model.status.Partitions.Unavailable, isSnapshotted) ||
+		slices.ContainsFunc(lists.SortedUnion(model.status.Logs.Unavailable, model.status.Logs.Unknown), isMoved)
 }
 
 // admitRemainingOutage adds a step that states what stays unavailable, if no step may change that.
 func (r *run) admitRemainingOutage() {
-	m := &r.model
-	if len(r.outageGoals) == 0 || !m.isAssessed() || m.isOpenEnded || r.hasEnded || r.mayHaveEndedOutage() {
+	model := &r.model
+	if len(r.outageGoals) == 0 || !model.isAssessed() || model.isOpenEnded || r.hasEnded || r.mayHaveEndedOutage() {
 		return
 	}
-	if remains := m.describeOutage(m.status.Logs.Unavailable); remains != nil {
+	if remains := model.describeOutage(model.status.Logs.Unavailable); remains != nil {
 		action := actions.Action{Kind: actions.NoKnownRepair, Do: remains}
-		r.apply(queuedAction{Action: action, goals: r.outageGoals, follows: -1}, nil)
+		r.apply(queuedAction{Action: action, goals: r.outageGoals, follows: noStep}, nil)
 	}
 }
 
 // describeOutage returns a sentence about what is certain to be unavailable in the model, once the
-// logs reopened have a new segment. It returns nil if nothing is. The cluster must have been assessed.
+// logs reopened have a new segment. It returns nil if nothing is. The cluster must have been
+// assessed.
 func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
 	scenarios := m.status.Scenarios.AfterRepair(&lint.Repair{
-		Nodes: m.repaired, Logs: reopened, Unfrozen: union(m.freeLeaders, m.freePlacements),
+		Nodes: m.repaired, Logs: reopened, Unfrozen: lists.SortedUnion(m.freeLeaders, m.freePlacements),
 		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
 	})
 	scenarios = m.withoutFormerMembers(scenarios, m.progress)
@@ -108,7 +112,7 @@ func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
 func (r *run) end(goals []int) {
 	goals = slices.Concat(goals, r.waitingGoals)
 	if !r.isConcluded() {
-		r.apply(queuedAction{Action: actions.Action{Kind: actions.CheckAgain}, follows: -1}, nil)
+		r.apply(queuedAction{Action: actions.Action{Kind: actions.CheckAgain}, follows: noStep}, nil)
 	}
 	r.hasEnded = true
 	r.assignments = append(r.assignments, assignment{len(r.done) - 1, goals})

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/disks"
@@ -32,8 +33,8 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 }
 
 // completeCapture returns the action for input from which no cluster could be assessed.
-func (*triage) completeCapture(c *health.Condition) actions.List {
-	switch c.Cause {
+func (*triage) completeCapture(fault *health.Condition) actions.List {
+	switch fault.Cause {
 	case health.CauseMixedClusters:
 		return actionsOf(actions.CaptureSeparately)
 	case health.CauseOnlyRepository:
@@ -42,26 +43,27 @@ func (*triage) completeCapture(c *health.Condition) actions.List {
 	return nil
 }
 
-func (*triage) joinCluster(c *health.Condition) actions.List {
-	return actions.List{actions.JoinCluster.For(message.Args{Text: c.Name})}
+func (*triage) joinCluster(fault *health.Condition) actions.List {
+	return actions.List{actions.JoinCluster.For(message.Args{Text: fault.Name})}
 }
 
 // reuniteMembers returns the actions for members of the metadata store that wait for a quorum.
-func (*triage) reuniteMembers(c *health.Condition) actions.List {
-	return append(actions.StartOtherMembers.UnlessEmpty(message.Nodes(c.Peers...)), actions.Action{Kind: actions.RestoreMemberAddresses})
+func (*triage) reuniteMembers(fault *health.Condition) actions.List {
+	starts := actions.StartOtherMembers.UnlessEmpty(message.Nodes(fault.Peers...))
+	return append(starts, actions.Action{Kind: actions.RestoreMemberAddresses})
 }
 
 // reachCluster returns the actions for a capture that got no metadata, unless it shows which nodes
 // are down.
-func (p *triage) reachCluster(c *health.Condition) actions.List {
-	if p.status.Has(health.NodesDown) {
+func (t *triage) reachCluster(fault *health.Condition) actions.List {
+	if t.status.Has(health.NodesDown) {
 		return nil
 	}
-	kinds := actionsByCaptureFailure[evidence.FailureReason(c.Cause)]
+	kinds := actionsByCaptureFailure[evidence.FailureReason(fault.Cause)]
 	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
 	// damaged.
-	if slices.ContainsFunc(p.snapshot.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
-		kinds = filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
+	if slices.ContainsFunc(t.snapshot.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
+		kinds = lists.Filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
 	}
 	return actionsOf(kinds...)
 }
@@ -70,32 +72,42 @@ func (p *triage) reachCluster(c *health.Condition) actions.List {
 // cause.
 const maxRepeatSteps = 3
 
-// repeatRequests returns the actions that repeat failed requests. Requests that failed in the same way
-// get one step, because they share their cause. Those that a known fault explains get none.
-func (p *triage) repeatRequests(c *health.Condition) (list actions.List) {
-	if p.status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains them
+// repeatRequests returns the actions that repeat failed requests. Requests that failed in the same
+// way get one step, because they share their cause. Those that a known fault explains get none.
+func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
+	if t.status.HasStoreDefect(integrity.StoreLostEncoding) { // that defect explains them
 		return nil
 	}
-	lost := filter(c.Requests, func(request health.LostEvidence) bool { return !request.IsExplainedByFault() })
+	lost := lists.Filter(fault.Requests, func(request health.LostEvidence) bool {
+		return !request.IsExplainedByFault()
+	})
 	for i, request := range lost {
-		if len(list) == maxRepeatSteps || slices.ContainsFunc(lost[:i], func(earlier health.LostEvidence) bool {
-			return slices.Equal(earlier.MissingNodes, request.MissingNodes) && (request.MissingNodes != nil || earlier.Error == request.Error)
-		}) {
-			continue
+		failedAlike := func(earlier health.LostEvidence) bool {
+			if !slices.Equal(earlier.MissingNodes, request.MissingNodes) {
+				return false
+			}
+			return request.MissingNodes != nil || earlier.Error == request.Error
 		}
-		description := request.Request + ", which failed"
-		if request.MissingNodes != nil {
-			description = request.Request + ", to which " + wording.JoinAnd(request.MissingNodes) + " did not respond"
-		} else if request.OutputLost {
-			description = request.Request + ", whose output is missing or damaged"
+		if len(list) < maxRepeatSteps && !slices.ContainsFunc(lost[:i], failedAlike) {
+			list = append(list, repeatAction(request))
 		}
-		action := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
-		if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
-			// A truncated error lacks its cause, which restatectl prints last.
-			action.Do = action.Do.Append(message.New(`The error was: "{}"`, request.Error))
-		}
-		action.Command = message.Verbatim(request.Command)
-		list = append(list, action)
 	}
 	return list
+}
+
+// repeatAction returns the action that repeats request, and states how it failed.
+func repeatAction(request health.LostEvidence) actions.Action {
+	description := request.Request + ", which failed"
+	if request.MissingNodes != nil {
+		description = request.Request + ", to which " + wording.JoinAnd(request.MissingNodes) + " did not respond"
+	} else if request.OutputLost {
+		description = request.Request + ", whose output is missing or damaged"
+	}
+	action := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
+	if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
+		// A truncated error lacks its cause, which restatectl prints last.
+		action.Do = action.Do.Append(message.New(`The error was: "{}"`, request.Error))
+	}
+	action.Command = message.Verbatim(request.Command)
+	return action
 }

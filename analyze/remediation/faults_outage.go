@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -16,63 +17,57 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// afterNodeRepairs returns the scenarios in which all missing and impaired nodes are repaired. If those
-// repairs fail, the next capture results in a different plan.
-func (p *triage) afterNodeRepairs() sim.Scenarios {
-	return p.status.Scenarios.AfterRepair(&lint.Repair{Nodes: slices.Concat(p.missing.withData, p.status.Impaired), Logs: p.status.Logs.Unavailable})
+// afterNodeRepairs returns the scenarios in which all missing and impaired nodes are repaired. If
+// those repairs fail, the next capture results in a different plan.
+func (t *triage) afterNodeRepairs() sim.Scenarios {
+	return t.status.Scenarios.AfterRepair(&lint.Repair{
+		Nodes: slices.Concat(t.missing.withData, t.status.Impaired),
+		Logs:  t.status.Logs.Unavailable,
+	})
 }
 
-// repairPartitions returns the actions for the partitions that stay unavailable even after their nodes
-// and logs are repaired.
-func (p *triage) repairPartitions(c *health.Condition) actions.List {
-	status := p.status
-	stoppedLogs, stoppedPartitions := status.StoppedIn(p.afterNodeRepairs())
-	stoppedDespiteLog := filter(c.Partitions, func(id cluster.PartitionID) bool {
-		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		if state := p.evidence.PartitionState(id); state.IsStranded() && len(state.Stranded[0].Absent) > 0 && !state.LeadershipFrozen {
+// repairPartitions returns the actions for the partitions that stay unavailable even after their
+// nodes and logs are repaired.
+func (t *triage) repairPartitions(fault *health.Condition) actions.List {
+	status := t.status
+	stoppedLogs, stoppedPartitions := status.StoppedIn(t.afterNodeRepairs())
+	stoppedDespiteLog := lists.Filter(fault.Partitions, func(id cluster.PartitionID) bool {
+		log := t.snapshot.EffectiveMetadata().Partitions.Get(id).Log
+		state := t.evidence.PartitionState(id)
+		if state.IsStranded() && len(state.Stranded[0].Absent) > 0 && !state.LeadershipFrozen {
 			return false // it needs the absent members, which are faults of their own
 		}
 		// repairStore has the actions for a rejected write
-		return !has(stoppedLogs, log) && !status.MayLackTail(log) && p.snapshot.RejectedWrite(log) == nil &&
-			(p.evidence.PartitionState(id).LeadershipFrozen || has(stoppedPartitions, id))
+		if has(stoppedLogs, log) || status.MayLackTail(log) || t.snapshot.RejectedWrite(log) != nil {
+			return false
+		}
+		return state.LeadershipFrozen || has(stoppedPartitions, id)
 	})
-	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
+	kill, unexplained := t.killCrashingInvocations(stoppedDespiteLog)
+	frozen := lists.Filter(fault.Partitions, t.isFrozenOnDownNodes)
 	return slices.Concat(
-		actions.UnfreezePlacement.UnlessEmpty(message.Partitions(filter(c.Partitions, p.isFrozenOnDownNodes)...)),
+		actions.UnfreezePlacement.UnlessEmpty(message.Partitions(frozen...)),
 		kill,
-		p.diagnoseFailedStarts(unexplained),
-		p.restoreLeaders(unexplained),
+		t.diagnoseFailedStarts(unexplained),
+		t.restoreLeaders(unexplained),
 	)
 }
 
-// repairUnwritableLogs returns the action for an unsatisfiable log replication, or for logs that need
-// a new segment although Restate cannot open one.
-func (p *triage) repairUnwritableLogs(c *health.Condition) actions.List {
-	if p.status.Has(health.DocumentUndecodable) || p.status.Has(health.NodesLostData) {
+// repairUnwritableLogs returns the action for an unsatisfiable log replication, or for logs that
+// need a new segment although Restate cannot open one.
+func (t *triage) repairUnwritableLogs(fault *health.Condition) actions.List {
+	if t.status.Has(health.DocumentUndecodable) || t.status.Has(health.NodesLostData) {
 		return nil // the steps for these problems come first
 	}
-	repaired := p.afterNodeRepairs()
-	stopped := filter(p.status.Logs.Unavailable, repaired.IsLogUnwritable)
-	provider := p.snapshot.Logs.ReplicatedProvider()
-	selectFrom := func(servers []cluster.Member) cluster.Selection {
-		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize))
-	}
-	mayBeRejected := selectFrom(p.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)).MayBeRejected
-	if mayBeRejected && len(stopped) > 0 || repaired.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No {
-		if len(p.undoDrain(c)) > 0 {
+	repaired := t.afterNodeRepairs()
+	stopped := lists.Filter(t.status.Logs.Unavailable, repaired.IsLogUnwritable)
+	mayBeRejected := t.selectNodeset(t.nodesetCandidates()).MayBeRejected
+	isStoppedByRejection := mayBeRejected && len(stopped) > 0
+	if isStoppedByRejection || repaired.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No {
+		if len(t.undoDrain(fault)) > 0 {
 			return nil // undoing the cause keeps the replication
 		}
-		logServers := p.evidence.EffectiveNodes.Candidates(func(n *snapshots.Node) bool {
-			return n.IsNodesetCandidate() && (p.status.IsUp(n.ID) || slices.Contains(p.missing.withData, n.ID) || p.status.IsImpaired(n.ID))
-		})
-		located := filter(logServers, func(m cluster.Member) bool { return m.Location.Zone != "" })
-		if !mayBeRejected && selectFrom(located).Possible() {
-			return actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selectFrom(logServers).Unlocated...))
-		}
-		if lower, ok := cluster.LowerForLogs(provider.Replication, logServers); ok {
-			return actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
-		}
-		return actionsOf(actions.AddLogServer)
+		return t.satisfyLogReplication(mayBeRejected)
 	}
 	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return nil
@@ -80,62 +75,107 @@ func (p *triage) repairUnwritableLogs(c *health.Condition) actions.List {
 	return actions.MoveLogWrites.UnlessEmpty(message.Logs(stopped...))
 }
 
-// isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
-func (p *triage) isFrozenOnDownNodes(id cluster.PartitionID) bool {
-	state := p.evidence.PartitionState(id)
-	return state.PlacementFrozen && !slices.ContainsFunc(state.Replicas, p.status.IsUp)
+// satisfyLogReplication returns the action after which Restate can select a nodeset. mayBeRejected
+// is true if it can select one now, but may reject it.
+func (t *triage) satisfyLogReplication(mayBeRejected bool) actions.List {
+	logServers := t.evidence.EffectiveNodes.Candidates(func(n *snapshots.Node) bool {
+		if !n.IsNodesetCandidate() {
+			return false
+		}
+		return t.status.IsUp(n.ID) || slices.Contains(t.missing.withData, n.ID) || t.status.IsImpaired(n.ID)
+	})
+	located := lists.Filter(logServers, func(m cluster.Member) bool { return m.Location.Zone != "" })
+	if !mayBeRejected && t.selectNodeset(located).Possible() {
+		return actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(t.selectNodeset(logServers).Unlocated...))
+	}
+	if lower, ok := cluster.LowerForLogs(t.snapshot.Logs.ReplicatedProvider().Replication, logServers); ok {
+		return actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
+	}
+	return actionsOf(actions.AddLogServer)
 }
 
-// killCrashingInvocations returns the action for those of the stopped partitions whose processors an
-// invocation crashes repeatedly, according to a server log. It also returns the other partitions.
-func (p *triage) killCrashingInvocations(stopped []cluster.PartitionID) (list actions.List, others []cluster.PartitionID) {
+func (t *triage) nodesetCandidates() []cluster.Member {
+	return t.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)
+}
+
+// selectNodeset returns Restate's selection among servers, under the captured log configuration.
+func (t *triage) selectNodeset(servers []cluster.Member) cluster.Selection {
+	provider := t.snapshot.Logs.ReplicatedProvider()
+	return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize))
+}
+
+// isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
+func (t *triage) isFrozenOnDownNodes(id cluster.PartitionID) bool {
+	state := t.evidence.PartitionState(id)
+	return state.PlacementFrozen && !slices.ContainsFunc(state.Replicas, t.status.IsUp)
+}
+
+// killCrashingInvocations returns the action for those of the stopped partitions whose processors
+// an invocation crashes repeatedly, according to a server log. It also returns the other
+// partitions.
+func (t *triage) killCrashingInvocations(
+	stopped []cluster.PartitionID,
+) (list actions.List, others []cluster.PartitionID) {
 	var crashing []cluster.PartitionID
 	var invocations []string
 	for _, id := range stopped {
-		i := slices.IndexFunc(p.snapshot.UnresolvedErrors, func(m serverlog.Message) bool {
+		i := slices.IndexFunc(t.snapshot.UnresolvedErrors, func(m serverlog.Message) bool {
 			return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && m.Subject != ""
 		})
 		if i < 0 {
 			others = append(others, id)
 			continue
 		}
-		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].Subject)
+		crashing = append(crashing, id)
+		invocations = append(invocations, t.snapshot.UnresolvedErrors[i].Subject)
 	}
 	return actions.KillInvocation.UnlessEmpty(message.Args{Partitions: crashing, Invocations: invocations}), others
 }
 
 // diagnoseFailedStarts returns the actions for those of the stopped partitions that no node can
 // start.
-func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.List {
-	s := p.snapshot
-	failing := filter(stopped, func(id cluster.PartitionID) bool {
-		gap := p.evidence.Durability.Partition(id).LastHole()
+func (t *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.List {
+	failing := lists.Filter(stopped, func(id cluster.PartitionID) bool {
+		gap := t.evidence.Durability.Partition(id).LastHole()
 		// see ProtectDataActions
-		isExplained := gap != nil && gap.Covered == sim.No && !p.status.HasForeignSnapshots()
-		return p.evidence.PartitionState(id).CannotStart && !isExplained
+		isExplained := gap != nil && gap.Covered == sim.No && !t.status.HasForeignSnapshots()
+		return t.evidence.PartitionState(id).CannotStart && !isExplained
 	})
 	switch {
 	case len(failing) == 0:
 		return nil
-	case !s.CanReadSchema(p.evidence.Release()):
+	case !t.snapshot.CanReadSchema(t.evidence.Release()):
 		return actions.List{{Kind: actions.StartNewerRelease}}
-	case p.status.HasForeignSnapshots():
+	case t.status.HasForeignSnapshots():
 		return actions.List{{Kind: actions.ChangeSnapshotDestination}}
 	}
-	explained, failing := split(failing, p.hasProcessorError)
+	explained, unexplained := split(failing, t.hasProcessorError)
 	list := actions.FixReplicaError.UnlessEmpty(message.Partitions(explained...))
-	if len(failing) == 0 {
+	if len(unexplained) == 0 {
 		return list
 	}
-	first, list := failing[0], append(list, actions.DiagnosePartitionStart.For(message.Partitions(failing...)))
-	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.IsFullyCaptured(documents.BifrostConfig)
-	if neverStarted || s.Repository.HasPartition(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
+	list = append(list, actions.DiagnosePartitionStart.For(message.Partitions(unexplained...)))
+	return append(list, t.ruleOutLikelyCauses(unexplained[0])...)
+}
+
+// ruleOutLikelyCauses returns the actions for a foreign snapshot and for a downgrade, if either may
+// be what keeps the partition id from starting.
+func (t *triage) ruleOutLikelyCauses(id cluster.PartitionID) (list actions.List) {
+	capture := t.snapshot
+	neverStarted := capture.EffectiveMetadata().Logs.Len() == 0 && capture.IsFullyCaptured(documents.BifrostConfig)
+	hasUnneededSnapshot := func() bool {
+		return capture.Repository.HasPartition(id) &&
+			t.evidence.TrimPoint(capture.EffectiveMetadata().Partitions.Get(id).Log) == 0
+	}
+	if neverStarted || hasUnneededSnapshot() {
 		// the partition needs no snapshot, but one may block it
 		list = append(list, actions.Action{Kind: actions.CheckSnapshotDestination})
 	}
-	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p evidence.ProcessorStatus) bool { return p.BrokenReason != "" })
-	mayLackRecords := p.evidence.Durability.Partition(first).CanReadLog(func(cluster.NodeID) bool { return true }) != sim.Yes
-	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(s) {
+	isBroken := func(replica evidence.ProcessorStatus) bool { return replica.BrokenReason != "" }
+	reportsCause := slices.ContainsFunc(capture.Live.ProcessorsOf(id), isBroken)
+	anyNode := func(cluster.NodeID) bool { return true }
+	mayLackRecords := t.evidence.Durability.Partition(id).CanReadLog(anyNode) != sim.Yes
+	if !neverStarted && !reportsCause && !mayLackRecords && showsNewerRelease(capture) {
 		list = append(list, actions.Action{Kind: actions.UndoDowngrade})
 	}
 	return list
@@ -143,30 +183,31 @@ func (p *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 
 // showsNewerRelease reports whether a node or a cluster marker records a newer release than the
 // oldest one that a node runs. Otherwise nothing suggests a downgrade.
-func showsNewerRelease(s *evidence.Capture) bool {
-	return len(s.Nodes.Registered(func(n *snapshots.Node) bool { return s.Release().IsBefore(n.Release) })) > 0 ||
-		slices.ContainsFunc(s.Markers, func(m *disks.Marker) bool { return m.MaxRelease.Compare(m.CurrentRelease) > 0 })
+func showsNewerRelease(capture *evidence.Capture) bool {
+	runsNewer := func(node *snapshots.Node) bool { return capture.Release().IsBefore(node.Release) }
+	ranNewer := func(marker *disks.Marker) bool { return marker.MaxRelease.Compare(marker.CurrentRelease) > 0 }
+	return len(capture.Nodes.Registered(runsNewer)) > 0 || slices.ContainsFunc(capture.Markers, ranNewer)
 }
 
 // restoreLeaders returns the actions for those of the stopped partitions that are stalled or whose
 // leader election is frozen.
-func (p *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
+func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
 	for _, id := range stopped {
-		switch state := p.evidence.PartitionState(id); {
-		case p.status.IsBlockedByFreeze(id):
+		switch state := t.evidence.PartitionState(id); {
+		case t.status.IsBlockedByFreeze(id):
 			frozen = append(frozen, id)
-		case !state.Stalled && p.evidence.ObservedAvailability(id) != sim.No, state.Leader != sim.NoNode && !p.status.IsUp(state.Leader):
-		case state.Leader != sim.NoNode:
-			stalledNodes = append(stalledNodes, state.Leader)
-		default:
+		case !state.Stalled && t.evidence.ObservedAvailability(id) != sim.No: // no sign of a stall
+		case state.Leader == sim.NoNode:
 			stalledNodes = append(stalledNodes, state.Replicas...)
+		case t.status.IsUp(state.Leader):
+			stalledNodes = append(stalledNodes, state.Leader)
 		}
 	}
 	list := actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(frozen...))
 	if len(stalledNodes) > 0 {
-		list = append(list, actions.RestartNodes.For(message.Nodes(sortedUnique(stalledNodes)...)))
+		list = append(list, actions.RestartNodes.For(message.Nodes(lists.SortedUnion(stalledNodes)...)))
 	}
 	return list
 }

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -16,41 +17,45 @@ import (
 
 // awaitsEmptyStart reports whether a node that is down was allowed to start with an empty disk, and
 // nothing depends on its old data. The worker state distinguishes it from a node that never ran.
-func (p *triage) awaitsEmptyStart(node *snapshots.Node) bool {
-	return node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning() && !node.IsMetadataMember() &&
-		(node.WorkerState.IsActive() || node.Generation.Generation > 1) &&
-		p.status.Service == health.Degraded && p.status.IsDataIntact() &&
-		len(noderefs.ForNodes(p.snapshot.Snapshot, node.ID).Lookup(node.ID).Nodesets.Filter(noderefs.Untrimmed)) == 0
+func (t *triage) awaitsEmptyStart(node *snapshots.Node) bool {
+	hasRun := node.WorkerState.IsActive() || node.Generation.Generation > 1
+	if !isUnprovisionedLogServer(node) || node.IsMetadataMember() || !hasRun {
+		return false
+	}
+	if t.status.Service != health.Degraded || !t.status.IsDataIntact() {
+		return false
+	}
+	segments := noderefs.ForNodes(t.snapshot.Snapshot, node.ID).Lookup(node.ID).Nodesets
+	return len(segments.Filter(noderefs.Untrimmed)) == 0
 }
 
 // resumeProcedures returns the remaining actions of removals and replacements that are under way.
-func (p *triage) resumeProcedures() actions.List {
-	list := actions.ContinueRemoval.UnlessEmpty(message.Nodes(p.missing.beingRemoved...))
-	if len(p.missing.dataLost) > 0 || len(p.missing.awaitingEmptyStart) == 0 { // replaceLostDisks covers both lists
+func (t *triage) resumeProcedures() actions.List {
+	list := actions.ContinueRemoval.UnlessEmpty(message.Nodes(t.missing.beingRemoved...))
+	if len(t.missing.dataLost) > 0 || len(t.missing.awaitingEmptyStart) == 0 { // replaceLostDisks covers both lists
 		return list
 	}
-	return append(list, emptyDiskActions(p.status, p.missing.awaitingEmptyStart)...)
+	return append(list, emptyDiskActions(t.status, t.missing.awaitingEmptyStart)...)
 }
 
 // restoreRedundancy returns the last actions of a replacement, once all its nodes run again.
-func (p *triage) restoreRedundancy(*health.Condition) actions.List {
-	if len(p.missing.dataLost)+len(p.missing.awaitingEmptyStart) > 0 {
+func (t *triage) restoreRedundancy(*health.Condition) actions.List {
+	if len(t.missing.dataLost)+len(t.missing.awaitingEmptyStart) > 0 {
 		return nil
 	}
-	return append(p.restoreThirdMetadataMember(), p.widenNodesets()...)
+	return append(t.restoreThirdMetadataMember(), t.widenNodesets()...)
 }
 
 // widenNodesets returns the action for logs that have no redundancy only because their open segment
 // was placed while a log server was away.
-func (p *triage) widenNodesets() actions.List {
-	provider := p.snapshot.Logs.ReplicatedProvider()
-	if p.status.Basis != health.Observed || p.status.Service != health.ServiceAvailable {
+func (t *triage) widenNodesets() actions.List {
+	provider := t.snapshot.Logs.ReplicatedProvider()
+	if t.status.Basis != health.Observed || t.status.Service != health.ServiceAvailable {
 		return nil
 	}
-	candidates := p.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)
-	size := cluster.SelectNodeset(candidates, provider.Replication, int(provider.TargetNodesetSize)).Size
-	narrow := filter(p.status.Logs.NoRedundancy, func(id cluster.LogID) bool {
-		placement := p.evidence.TailSegment(id).Placement
+	size := t.selectNodeset(t.nodesetCandidates()).Size
+	narrow := lists.Filter(t.status.Logs.NoRedundancy, func(id cluster.LogID) bool {
+		placement := t.evidence.TailSegment(id).Placement
 		return placement != nil && placement.Replication == provider.Replication &&
 			len(placement.Nodeset) == placement.Replication.Copies() &&
 			len(placement.Nodeset) < size
@@ -58,15 +63,16 @@ func (p *triage) widenNodesets() actions.List {
 	return actions.UseAllLogServers.UnlessEmpty(message.Logs(narrow...))
 }
 
-// restoreThirdMetadataMember returns the action that adds a healthy standby node to a metadata store
-// of two members. Measured with Restate 1.8.1: a node that was removed from the store and then
-// started with an empty disk stayed on standby until it was added.
-func (p *triage) restoreThirdMetadataMember() actions.List {
-	if store := p.status.Metadata; p.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
+// restoreThirdMetadataMember returns the action that adds a healthy standby node to a metadata
+// store of two members. Measured with Restate 1.8.1: a node that was removed from the store and
+// then started with an empty disk stayed on standby until it was added.
+func (t *triage) restoreThirdMetadataMember() actions.List {
+	store := t.status.Metadata
+	if t.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
 		return nil
 	}
-	standby := p.nodesWhere(func(n *sim.Node) bool {
-		return n.CanJoinMetadataStore() && p.status.IsUp(n.ID) && !p.status.IsImpaired(n.ID)
+	standby := t.nodesWhere(func(n *sim.Node) bool {
+		return n.CanJoinMetadataStore() && t.status.IsUp(n.ID) && !t.status.IsImpaired(n.ID)
 	})
 	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(standby[:min(1, len(standby))]...))
 }
@@ -82,25 +88,31 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 		return n.StorageState.IsDraining() && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
 			!status.IsImpaired(n.ID)
 	}))
-	if len(ids) == 0 || scenarios.AfterRepair(&lint.Repair{Nodes: ids}).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Yes {
+	if len(ids) == 0 {
+		return nil
+	}
+	if scenarios.AfterRepair(&lint.Repair{Nodes: ids}).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Yes {
 		return nil
 	}
 	return ids
 }
 
-// undoDrain returns the actions that make read-only log servers writable again if the logs need them,
-// and that move the stopped logs to them. Without an outage, starting the nodes that are down is
-// the better remedy.
-func (p *triage) undoDrain(*health.Condition) actions.List {
-	if p.status.Metadata.State == health.Unavailable || len(p.status.Logs.Unavailable) == 0 && len(p.status.NodesWith(health.NodesDown, health.NodesLostData, health.FaultCrashLoop)) > 0 {
+// undoDrain returns the actions that make read-only log servers writable again if the logs need
+// them, and that move the stopped logs to them. Without an outage, starting the nodes that are down
+// is the better remedy.
+func (t *triage) undoDrain(*health.Condition) actions.List {
+	canAwaitNodes := len(t.status.Logs.Unavailable) == 0 &&
+		len(t.status.NodesWith(health.NodesDown, health.NodesLostData, health.FaultCrashLoop)) > 0
+	if t.status.Metadata.State == health.Unavailable || canAwaitNodes {
 		return nil
 	}
-	servers := ReadOnlyServersNeeded(p.status)
+	servers := ReadOnlyServersNeeded(t.status)
 	if len(servers) == 0 {
 		return nil
 	}
-	sealable := filter(p.status.Logs.Unavailable, func(id cluster.LogID) bool {
-		return p.status.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).Reconfigure }) != sim.No
+	sealable := lists.Filter(t.status.Logs.Unavailable, func(id cluster.LogID) bool {
+		canSeal := func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).Reconfigure }
+		return t.status.Scenarios.Unanimous(canSeal) != sim.No
 	})
 	return append(actions.List{actions.RestoreWritable.For(message.Nodes(servers...))},
 		actions.MoveToWritableServers.UnlessEmpty(message.Logs(sealable...))...)

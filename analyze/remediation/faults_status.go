@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -19,8 +20,8 @@ import (
 // A remedy returns the actions for one condition of a cluster.
 type remedy func(*triage, *health.Condition) actions.List
 
-// remedies maps each kind of condition to its actions. A kind without an entry needs none, or is the
-// consequence of another.
+// remedies maps each kind of condition to its actions. A kind without an entry needs none, or is
+// the consequence of another.
 var remedies = map[health.Kind][]remedy{
 	health.NoResponse:           {(*triage).reachCluster},
 	health.NothingCaptured:      {(*triage).reachCluster},
@@ -88,21 +89,23 @@ var remedies = map[health.Kind][]remedy{
 
 // onNodes returns the remedy that applies one kind of action to the nodes of the condition.
 func onNodes(kind actions.Kind) remedy {
-	return func(_ *triage, c *health.Condition) actions.List {
-		return actions.List{kind.For(message.Nodes(c.Nodes...))}
+	return func(_ *triage, fault *health.Condition) actions.List {
+		return actions.List{kind.For(message.Nodes(fault.Nodes...))}
 	}
 }
 
-// impairment returns the remedies for an impaired node, which clients may have to avoid until the repair.
+// impairment returns the remedies for an impaired node, which clients may have to avoid until the
+// repair.
 func impairment(repair remedy) []remedy { return []remedy{repair, (*triage).redirectRequests} }
 
 // Goals returns one goal for each of the conditions of status, in their order.
 func Goals(status *health.Status) []Goal {
-	p, goals := newTriage(status), make([]Goal, len(status.Conditions))
+	shared := newTriage(status)
+	goals := make([]Goal, len(status.Conditions))
 	for i := range goals {
 		goals[i].Fault = &status.Conditions[i]
 		for _, remedy := range remedies[goals[i].Fault.Kind] {
-			goals[i].Actions = append(goals[i].Actions, remedy(p, goals[i].Fault)...)
+			goals[i].Actions = append(goals[i].Actions, remedy(shared, goals[i].Fault)...)
 		}
 	}
 	return goals
@@ -144,51 +147,58 @@ type missingNodes struct {
 }
 
 func newTriage(status *health.Status) *triage {
-	p := &triage{status: status, evidence: status.Evidence(), snapshot: status.Evidence().Capture}
+	shared := &triage{status: status, evidence: status.Evidence(), snapshot: status.Evidence().Capture}
 	if !status.IsAssessed() {
-		return p
+		return shared
 	}
-	p.unneeded = UnneededNodes(status)
-	p.missing.dataLost = status.NodesWith(health.NodesLostData)
+	shared.unneeded = UnneededNodes(status)
+	shared.missing.dataLost = status.NodesWith(health.NodesLostData)
 	down := status.NodesWith(health.NodesDown)
-	p.missing.onRetainedVolume = onRetainedVolumes(status, down)
-	for _, id := range excluding(down, p.missing.onRetainedVolume) {
-		node, m := p.node(id), &p.missing
-		if p.awaitsEmptyStart(node) {
-			m.awaitingEmptyStart = append(m.awaitingEmptyStart, id)
-			continue
-		}
-		// an outage or a blocked trim may need the node back
-		if status.Service == health.Degraded && len(status.UntrimmableLogs()) == 0 && node.Lifecycle() == snapshots.Drained {
-			m.beingRemoved = append(m.beingRemoved, id)
-			continue
-		}
-		if has(p.unneeded, id) && isTooOldToReturn(status, node) {
-			m.outdated = append(m.outdated, id)
-			continue
-		}
-		m.withData = append(m.withData, id)
-		switch running := status.RenamedNode(node); {
-		case node.StorageState.HoldsNoData():
-			m.disabled = append(m.disabled, id)
-		case running == nil:
-			m.startable = append(m.startable, id)
-		case running.ID > id:
-			m.renamed = append(m.renamed, id)
-		default:
-			m.leftover = append(m.leftover, id)
-		}
+	shared.missing.onRetainedVolume = onRetainedVolumes(status, down)
+	for _, id := range excluding(down, shared.missing.onRetainedVolume) {
+		shared.classifyDownNode(id)
 	}
-	return p
+	return shared
+}
+
+// classifyDownNode adds the node id to the lists of missing nodes that stand for its remedy.
+func (t *triage) classifyDownNode(id cluster.NodeID) {
+	node := t.node(id)
+	missing := &t.missing
+	if t.awaitsEmptyStart(node) {
+		missing.awaitingEmptyStart = append(missing.awaitingEmptyStart, id)
+		return
+	}
+	// an outage or a blocked trim may need the node back
+	canSpareNodes := t.status.Service == health.Degraded && len(t.status.UntrimmableLogs()) == 0
+	if canSpareNodes && node.Lifecycle() == snapshots.Drained {
+		missing.beingRemoved = append(missing.beingRemoved, id)
+		return
+	}
+	if has(t.unneeded, id) && isTooOldToReturn(t.status, node) {
+		missing.outdated = append(missing.outdated, id)
+		return
+	}
+	missing.withData = append(missing.withData, id)
+	switch running := t.status.RenamedNode(node); {
+	case node.StorageState.HoldsNoData():
+		missing.disabled = append(missing.disabled, id)
+	case running == nil:
+		missing.startable = append(missing.startable, id)
+	case running.ID > id:
+		missing.renamed = append(missing.renamed, id)
+	default:
+		missing.leftover = append(missing.leftover, id)
+	}
 }
 
 // node returns the entry of the effective nodes configuration.
-func (p *triage) node(id cluster.NodeID) *snapshots.Node { return p.evidence.EffectiveNodes.Get(id) }
+func (t *triage) node(id cluster.NodeID) *snapshots.Node { return t.evidence.EffectiveNodes.Get(id) }
 
 // nodesWhere returns the registered nodes for which match is true, in ascending order.
-func (p *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
-	for i := range p.evidence.NodeStates {
-		if node := &p.evidence.NodeStates[i]; match(node) {
+func (t *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
+	for i := range t.evidence.NodeStates {
+		if node := &t.evidence.NodeStates[i]; match(node) {
 			ids = append(ids, node.ID)
 		}
 	}
@@ -197,132 +207,142 @@ func (p *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
 
 // keepOneCluster returns the actions for a server that provisioned its own cluster. Any other step
 // would put the wrong cluster into service.
-func (p *triage) keepOneCluster(c *health.Condition) actions.List {
-	return actions.List{actions.ProbeOtherServers.For(message.Args{Nodes: p.status.Unresponsive, Text: c.Name}), {Kind: actions.KeepOneCluster}}
+func (t *triage) keepOneCluster(fault *health.Condition) actions.List {
+	probe := actions.ProbeOtherServers.For(message.Args{Nodes: t.status.Unresponsive, Text: fault.Name})
+	return actions.List{probe, {Kind: actions.KeepOneCluster}}
 }
 
 // startStoppedCluster returns the actions of a cluster whose data directories show no defect.
-func (p *triage) startStoppedCluster(*health.Condition) actions.List {
-	if p.status.Service != health.ServiceAvailable || len(p.status.StoreDefects) > 0 {
+func (t *triage) startStoppedCluster(*health.Condition) actions.List {
+	if t.status.Service != health.ServiceAvailable || len(t.status.StoreDefects) > 0 {
 		return nil
 	}
-	return actions.List{actions.StartNodes.For(message.Nodes(p.nodesWhere(func(*sim.Node) bool { return true })...))}
+	return actions.List{actions.StartNodes.For(message.Nodes(t.nodesWhere(func(*sim.Node) bool { return true })...))}
 }
 
 // restoreMetadataStore returns the actions for an unavailable metadata store, other than those for
 // its members.
-func (p *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
-	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
+func (t *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
+	if t.status.Metadata.Members > 0 && len(t.missing.withData) > 0 {
 		list = append(list, actions.Action{Kind: actions.CopyDataDirs})
 	}
-	isExplained := p.status.Has(health.NodesStarting) || p.status.Has(health.DocumentUndecodable) ||
-		len(p.missing.startable)+len(p.missing.dataLost)+len(p.status.Impaired) > 0
+	isExplained := t.status.Has(health.NodesStarting) || t.status.Has(health.DocumentUndecodable) ||
+		len(t.missing.startable)+len(t.missing.dataLost)+len(t.status.Impaired) > 0
 	switch {
-	case p.status.HasStoreDefect(integrity.StoreLostEncoding): // repairStore has the step
-	case p.snapshot.MetadataStore.Type != "" && p.snapshot.Record.MetadataStoreUnresponsive():
-		list = append(list, actions.RestoreMetadataStore.For(message.Args{Text: p.snapshot.MetadataStore.Type.Name()}))
-	case len(p.votersWithoutRole()) > 0:
-		list = append(list, actions.RestoreMetadataRole.For(message.Nodes(p.votersWithoutRole()...)))
+	case t.status.HasStoreDefect(integrity.StoreLostEncoding): // repairStore has the step
+	case t.snapshot.MetadataStore.Type != "" && t.snapshot.Record.MetadataStoreUnresponsive():
+		list = append(list, actions.RestoreMetadataStore.For(message.Args{Text: t.snapshot.MetadataStore.Type.Name()}))
+	case len(t.votersWithoutRole()) > 0:
+		list = append(list, actions.RestoreMetadataRole.For(message.Nodes(t.votersWithoutRole()...)))
 	case !isExplained:
 		list = append(list, actions.Action{Kind: actions.StartPossiblePeers})
 	}
 	return list
 }
 
-func (p *triage) votersWithoutRole() []cluster.NodeID {
-	return p.nodesWhere(func(n *sim.Node) bool { return p.evidence.IsVoterWithoutRole(n.Node) })
+func (t *triage) votersWithoutRole() []cluster.NodeID {
+	return t.nodesWhere(func(n *sim.Node) bool { return t.evidence.IsVoterWithoutRole(n.Node) })
 }
 
-// awaitStartup returns the action for nodes that are starting, unless they wait for a quorum in vain.
-func (p *triage) awaitStartup(c *health.Condition) actions.List {
-	if p.status.Metadata.State == health.Unavailable && len(p.votersWithoutRole()) > 0 {
-		return p.restoreMetadataStore(c)
+// awaitStartup returns the action for nodes that are starting, unless they wait for a quorum in
+// vain.
+func (t *triage) awaitStartup(fault *health.Condition) actions.List {
+	if t.status.Metadata.State == health.Unavailable && len(t.votersWithoutRole()) > 0 {
+		return t.restoreMetadataStore(fault)
 	}
-	return actions.AwaitStartup.UnlessEmpty(message.Nodes(c.Nodes...))
+	return actions.AwaitStartup.UnlessEmpty(message.Nodes(fault.Nodes...))
 }
 
 // dropReadOnlyOption returns the action for log servers that are configured to reject writes.
-func (*triage) dropReadOnlyOption(c *health.Condition) actions.List {
-	action := actions.RestartWithChange.For(message.Nodes(c.Nodes...))
+func (*triage) dropReadOnlyOption(fault *health.Condition) actions.List {
+	action := actions.RestartWithChange.For(message.Nodes(fault.Nodes...))
 	action.Do = action.Args.Expand(
 		"Remove log-server.read-only from the configuration of {nodes}, then restart one node at a time.")
 	return actions.List{action}
 }
 
-// endBackoff returns the action for sequencers that are waiting to retry, unless a retry would fail too.
-func (p *triage) endBackoff(c *health.Condition) actions.List {
-	if p.status.Has(health.SequencersIsolated) {
+// endBackoff returns the action for sequencers that are waiting to retry, unless a retry would fail
+// too.
+func (t *triage) endBackoff(fault *health.Condition) actions.List {
+	if t.status.Has(health.SequencersIsolated) {
 		return nil
 	}
-	return actions.EndSequencerBackoff.UnlessEmpty(message.Logs(c.Logs...))
+	return actions.EndSequencerBackoff.UnlessEmpty(message.Logs(fault.Logs...))
 }
 
 // reopenLogs returns the optional action for logs that the next write would extend anyway.
-func (p *triage) reopenLogs(c *health.Condition) actions.List {
-	if p.status.Service != health.Degraded {
+func (t *triage) reopenLogs(fault *health.Condition) actions.List {
+	if t.status.Service != health.Degraded {
 		return nil
 	}
-	return actions.ReopenLogs.UnlessEmpty(message.Logs(c.Logs...))
+	return actions.ReopenLogs.UnlessEmpty(message.Logs(fault.Logs...))
 }
 
 // awaitsMetadataQuorum reports whether no metadata can be changed until nodes are back.
-func (p *triage) awaitsMetadataQuorum() bool {
-	return p.status.Metadata.State == health.Unavailable && len(p.missing.startable) > 0
+func (t *triage) awaitsMetadataQuorum() bool {
+	return t.status.Metadata.State == health.Unavailable && len(t.missing.startable) > 0
 }
 
-// retireSegments returns the actions that take the segments with missing copies out of their chains.
-func (p *triage) retireSegments(c *health.Condition) actions.List {
-	if p.awaitsMetadataQuorum() {
+// retireSegments returns the actions that take the segments with missing copies out of their
+// chains.
+func (t *triage) retireSegments(fault *health.Condition) actions.List {
+	if t.awaitsMetadataQuorum() {
 		return nil
 	}
-	restored := filter(c.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Restored[id] })
-	emptied := filter(c.Nodes, func(id cluster.NodeID) bool { return p.evidence.Durability.LogStores.Damaged[id] != nil })
-	logs := c.DamagedLogs
+	stores := &t.evidence.Durability.LogStores
+	restored := lists.Filter(fault.Nodes, func(id cluster.NodeID) bool { return stores.Restored[id] })
+	emptied := lists.Filter(fault.Nodes, func(id cluster.NodeID) bool { return stores.Damaged[id] != nil })
+	logs := fault.DamagedLogs
 	if len(emptied) > 0 {
-		logs = union(logs, logsNaming(p.snapshot, emptied...))
+		logs = lists.SortedUnion(logs, logsNaming(t.snapshot, emptied...))
 	}
-	if len(logs) == p.snapshot.Logs.Len() {
+	if len(logs) == t.snapshot.Logs.Len() {
 		logs = nil // the command needs no list
 	}
-	list := slices.Concat(actions.MoveLogWrites.UnlessEmpty(message.Logs(c.OpenLogs...)), actions.List{retire.TrimAction(p.snapshot.Snapshot, logs...)},
+	list := slices.Concat(
+		actions.MoveLogWrites.UnlessEmpty(message.Logs(fault.OpenLogs...)),
+		actions.List{retire.TrimAction(t.snapshot.Snapshot, logs...)},
 		actions.ReplaceRestoredNode.UnlessEmpty(message.Nodes(restored...)))
-	if isSubset(c.Nodes, p.missing.dataLost) { // the old disks would restore every copy
+	if isSubset(fault.Nodes, t.missing.dataLost) { // the old disks would restore every copy
 		return list
 	}
-	return append(list, OwnDiskActions(p.status)...)
+	return append(list, OwnDiskActions(t.status)...)
 }
 
 // replaceLostDisks returns the actions that let nodes without their data rejoin.
-func (p *triage) replaceLostDisks(c *health.Condition) actions.List {
-	if p.awaitsMetadataQuorum() {
+func (t *triage) replaceLostDisks(fault *health.Condition) actions.List {
+	if t.awaitsMetadataQuorum() {
 		return nil
 	}
-	return LostDataActions(p.status, nil, union(c.Nodes, p.missing.awaitingEmptyStart)...)
+	return LostDataActions(t.status, nil, lists.SortedUnion(fault.Nodes, t.missing.awaitingEmptyStart)...)
 }
 
 // protectPartitions returns the actions for partitions that cannot be rebuilt.
-func (p *triage) protectPartitions(c *health.Condition) actions.List {
-	if list := ProtectDataActions(p.evidence, c.Partitions...); len(list) > 0 {
+func (t *triage) protectPartitions(fault *health.Condition) actions.List {
+	if list := ProtectDataActions(t.evidence, fault.Partitions...); len(list) > 0 {
 		return list
 	}
-	return actions.List{actions.Inspect.Described("Look for the old disk of a node that had a replica of the partition.")}
+	return actions.List{actions.Inspect.Described(
+		"Look for the old disk of a node that had a replica of the partition.")}
 }
 
-// snapshotIfUnknown returns the action for the partitions whose snapshot is unknown while a replica is
-// not ready: a restart makes the nodes forget that there is none, and a new snapshot does no harm.
-func (p *triage) snapshotIfUnknown(*health.Condition) actions.List {
-	list := ProtectDataActions(p.evidence, p.status.SnapshotCoverage.Unknown...)
-	return filter(list, func(action actions.Action) bool { return action.Kind == actions.CreateMissingSnapshots })
+// snapshotIfUnknown returns the action for the partitions whose snapshot is unknown while a replica
+// is not ready: a restart makes the nodes forget that there is none, and a new snapshot does no
+// harm.
+func (t *triage) snapshotIfUnknown(*health.Condition) actions.List {
+	list := ProtectDataActions(t.evidence, t.status.SnapshotCoverage.Unknown...)
+	return lists.Filter(list, func(action actions.Action) bool { return action.Kind == actions.CreateMissingSnapshots })
 }
 
-// observePartitions returns the action for partitions whose state is unknown, although no request failed.
-func (p *triage) observePartitions(c *health.Condition) actions.List {
-	hasFault := slices.ContainsFunc(p.status.Conditions, func(c health.Condition) bool { return c.Kind.IsFault() })
+// observePartitions returns the action for partitions whose state is unknown, although no request
+// failed.
+func (t *triage) observePartitions(fault *health.Condition) actions.List {
+	hasFault := slices.ContainsFunc(t.status.Conditions, func(c health.Condition) bool { return c.Kind.IsFault() })
 	switch {
-	case p.status.LostEvidence != nil || p.status.Service != health.ServiceUnknown:
-	case p.status.PartitionsUnobserved:
+	case t.status.LostEvidence != nil || t.status.Service != health.ServiceUnknown:
+	case t.status.PartitionsUnobserved:
 		return actionsOf(actions.VerifyPartitionsActive)
-	case !hasFault && p.status.Basis == health.Observed && len(c.Partitions) > 0:
+	case !hasFault && t.status.Basis == health.Observed && len(fault.Partitions) > 0:
 		return actionsOf(actions.AwaitNewLeaders) // a failover may be in progress
 	}
 	return nil
@@ -330,36 +350,38 @@ func (p *triage) observePartitions(c *health.Condition) actions.List {
 
 // repairUnreadyReplicas returns the actions for the needed replicas that do not become ready: the
 // logged error where a server log has one, and the general advice for the other nodes.
-func (p *triage) repairUnreadyReplicas(c *health.Condition) actions.List {
+func (t *triage) repairUnreadyReplicas(fault *health.Condition) actions.List {
 	// A snapshot that no replica reports may exist in a repository that the nodes cannot read.
-	mayBeUnreadable := p.snapshot.Repository == nil && p.evidence.Durability.Destinations == durability.SharedDestination &&
-		slices.ContainsFunc(p.status.SnapshotCoverage.Missing, func(id cluster.PartitionID) bool {
-			return p.evidence.Durability.Partition(id).SnapshotLSN == 0
-		})
-	if len(ProtectDataActions(p.evidence, atRiskPartitions(p.status)...)) > 0 && !mayBeUnreadable {
+	isUnreported := func(id cluster.PartitionID) bool { return t.evidence.Durability.Partition(id).SnapshotLSN == 0 }
+	mayBeUnreadable := t.snapshot.Repository == nil &&
+		t.evidence.Durability.Destinations == durability.SharedDestination &&
+		slices.ContainsFunc(t.status.SnapshotCoverage.Missing, isUnreported)
+	if len(ProtectDataActions(t.evidence, atRiskPartitions(t.status)...)) > 0 && !mayBeUnreadable {
 		return nil // the missing snapshots explain the unready replicas
 	}
 	var explained []cluster.NodeID
 	var partitions []cluster.PartitionID
-	for i := range p.snapshot.UnresolvedErrors {
-		m := &p.snapshot.UnresolvedErrors[i]
-		if node := p.snapshot.WriterOf(m); m.Kind == serverlog.ProcessorFailed && m.Quote != "" &&
-			slices.Contains(c.Nodes, node) {
-			explained, partitions = append(explained, node), append(partitions, cluster.PartitionID(m.ID))
+	for i := range t.snapshot.UnresolvedErrors {
+		logged := &t.snapshot.UnresolvedErrors[i]
+		node := t.snapshot.WriterOf(logged)
+		if logged.Kind == serverlog.ProcessorFailed && logged.Quote != "" && slices.Contains(fault.Nodes, node) {
+			explained = append(explained, node)
+			partitions = append(partitions, cluster.PartitionID(logged.ID))
 		}
 	}
-	unexplained := filter(c.Nodes, func(id cluster.NodeID) bool { return !slices.Contains(explained, id) })
-	return append(actions.FixReplicaError.UnlessEmpty(message.Partitions(sortedUnique(partitions)...)),
+	unexplained := excluding(fault.Nodes, explained)
+	return append(actions.FixReplicaError.UnlessEmpty(message.Partitions(lists.SortedUnion(partitions)...)),
 		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 
 // checkPossiblyWipedNodes returns the actions for log servers that lack the records of older
 // segments. It returns none during an outage, which is more urgent.
-func (p *triage) checkPossiblyWipedNodes(c *health.Condition) actions.List {
-	if p.status.Service == health.Outage {
+func (t *triage) checkPossiblyWipedNodes(fault *health.Condition) actions.List {
+	if t.status.Service == health.Outage {
 		return nil
 	}
-	nodes, logletsByNode := c.Nodes, p.evidence.Durability.LogStores.PossiblyEmptied
-	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()})
-	return actions.List{locate, retire.TrimAction(p.snapshot.Snapshot, logsNaming(p.snapshot, nodes...)...)}
+	nodes := fault.Nodes
+	loglets := t.evidence.Durability.LogStores.PossiblyEmptied[nodes[0]]
+	locate := actions.LocateRecords.For(message.Args{Nodes: nodes[:1], Text: loglets[0].String()})
+	return actions.List{locate, retire.TrimAction(t.snapshot.Snapshot, logsNaming(t.snapshot, nodes...)...)}
 }

@@ -9,13 +9,14 @@ import (
 
 // repairStore returns the actions for defects of the metadata store. No node may restart until
 // they are done.
-func (*triage) repairStore(c *health.Condition) (list actions.List) {
-	for _, defect := range c.Defects {
+func (*triage) repairStore(fault *health.Condition) (list actions.List) {
+	for _, defect := range fault.Defects {
 		switch defect.Kind {
 		case integrity.StoreDocumentUndecodable:
 			list = append(list, RepairDocumentActions(defect.Document)...)
 		case integrity.StoreDocumentTooLarge:
-			list = append(list, actions.ShrinkStoredDocument.For(message.Args{Document: defect.Document, Text: defect.Key}))
+			args := message.Args{Document: defect.Document, Text: defect.Key}
+			list = append(list, actions.ShrinkStoredDocument.For(args))
 		case integrity.StoreRejectsWrite:
 			list = append(list, actions.Action{Kind: actions.MakeRoomForLogMetadata})
 		case integrity.StoreFull:
@@ -29,10 +30,11 @@ func (*triage) repairStore(c *health.Condition) (list actions.List) {
 	return list
 }
 
-// setPartitionCount returns the action for a cluster without partitions. A store that lost its contents
-// may be recreated with 0 partitions, to be filled by hand, and the count cannot be changed again.
-func (p *triage) setPartitionCount(*health.Condition) actions.List {
-	if p.status.Has(health.MigratingMetadata) || len(p.status.StoreDefects) > 0 {
+// setPartitionCount returns the action for a cluster without partitions. A store that lost its
+// contents may be recreated with 0 partitions, to be filled by hand, and the count cannot be
+// changed again.
+func (t *triage) setPartitionCount(*health.Condition) actions.List {
+	if t.status.Has(health.MigratingMetadata) || len(t.status.StoreDefects) > 0 {
 		return actions.List{actions.EditConfiguration.Described(
 			"Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")}
 	}
@@ -41,5 +43,9 @@ func (p *triage) setPartitionCount(*health.Condition) actions.List {
 
 // explainRemovedVoters returns a pointer to the rule's page, because no repair has been tested.
 func (*triage) explainRemovedVoters(*health.Condition) actions.List {
-	return actions.List{{Kind: actions.Inspect, Do: message.New("Read what to do about a removed member."), Command: message.New("restate-lint explain metadata-quorum")}}
+	return actions.List{{
+		Kind:    actions.Inspect,
+		Do:      message.New("Read what to do about a removed member."),
+		Command: message.New("restate-lint explain metadata-quorum"),
+	}}
 }

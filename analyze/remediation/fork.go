@@ -8,30 +8,34 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
-// This file has the only fork of a plan. A capture does not show whether the disk of a dead, emptied
-// or absent node still exists. The first branch brings back those that do, and asks for a new
-// capture. Only the second branch, in which all of them are gone, may give up records.
+// This file has the only fork of a plan. A capture does not show whether the disk of a dead,
+// emptied or absent node still exists. The first branch brings back those that do, and asks for a
+// new capture. Only the second branch, in which all of them are gone, may give up records.
 
-// mustForkAt reports whether the step for action depends on a disk that the plan has not asked about.
+// mustForkAt reports whether the step for action depends on a disk that the plan has not asked
+// about.
 func (r *run) mustForkAt(action *actions.Action) bool {
-	a, m := definitionOf(action.Kind), &r.model
+	entry := definitionOf(action.Kind)
+	model := &r.model
 	switch {
-	case r.branch != "", m.hasDone(actions.StopWorkers):
+	case r.branch != "", model.hasDone(actions.StopWorkers):
 		return false
-	case m.needsColdStart():
+	case model.needsColdStart():
 		return !mayPrecedeColdStart(action)
-	case a.phase == phaseUseOldDisks, a.kind == actions.SnapshotForStandIn, a.kind == actions.AcceptReference:
+	case entry.phase == phaseUseOldDisks, entry.kind == actions.SnapshotForStandIn,
+		entry.kind == actions.AcceptReference:
 		return true
-	case a.kind == actions.ReplaceLostNode: // its own condition suffices if no other disk is in question
-		return len(m.oldDiskActions()) > 0 && m.mayHoldRecords(action.Args.Nodes...)
-	case !a.givesUpDisk:
+	case entry.kind == actions.ReplaceLostNode: // its own condition suffices if no other disk is in question
+		return len(model.oldDiskActions()) > 0 && model.mayHoldRecords(action.Args.Nodes...)
+	case !entry.givesUpDisk:
 		return false
 	}
-	needsLostDisk := a.kind == actions.RecreateLostNode || m.mayHoldRecords(action.Args.Nodes...)
-	mayLoseRecords := needsLostDisk && m.hasUntriedDisks()
+	needsLostDisk := entry.kind == actions.RecreateLostNode || model.mayHoldRecords(action.Args.Nodes...)
+	mayLoseRecords := needsLostDisk && model.hasUntriedDisks()
 	return mayLoseRecords || r.asksForOldDisk
 }
 
@@ -58,7 +62,9 @@ func (r *run) planFork() (kept *run) {
 	if r.model.needsColdStart() {
 		kept.planColdStart(owners, goals)
 	} else {
-		kept.queue = filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
+		kept.queue = lists.Filter(rest, func(action queuedAction) bool {
+			return action.Kind == actions.RecheckRemovable
+		})
 		kept.planStarts(usingDisks, goals)
 	}
 	kept.end(goals)
@@ -75,14 +81,14 @@ func (r *run) planFork() (kept *run) {
 // planStarts adds the steps that bring back disks while the cluster runs, and those of the queue.
 func (r *run) planStarts(usingDisks actions.List, goals []int) {
 	for _, action := range usingDisks {
-		r.enqueue(action, goals, -1)
+		r.enqueue(action, goals, noStep)
 	}
 	r.queue = r.model.expect(r.queue, diskOwners(r.model.oldDiskActions())...) // they need more than a start
 	r.planQueue()
 }
 
-// planBeforeFork adds the steps that are more urgent than the old disks, and the same whether or not
-// those exist. It leaves all other actions in the queue.
+// planBeforeFork adds the steps that are more urgent than the old disks, and the same whether or
+// not those exist. It leaves all other actions in the queue.
 func (r *run) planBeforeFork() {
 	var rest []queuedAction
 	forkRank := rankOf(&actions.Action{Kind: actions.RestoreNodeName})
@@ -91,7 +97,9 @@ func (r *run) planBeforeFork() {
 		attempt := r.clone()
 		isPlaced := attempt.place(next, 0) == nil && !attempt.needsFork && !attempt.hasEnded
 		added := attempt.done[len(r.done):]
-		dependsOnDisk := func(s doneStep) bool { return bringsBackDisk(s.action) || definitionOf(s.action.Kind).isFallback }
+		dependsOnDisk := func(s doneStep) bool {
+			return bringsBackDisk(s.action) || definitionOf(s.action.Kind).isFallback
+		}
 		if isPlaced && !slices.ContainsFunc(added, dependsOnDisk) {
 			*r = *attempt
 		} else {
@@ -114,19 +122,19 @@ func (r *run) enterBranch(branch actions.Branch, owners []cluster.NodeID) {
 
 // bringsBackDisk reports whether the action starts nodes with the data that they had.
 func bringsBackDisk(action actions.Action) bool {
-	a := definitionOf(action.Kind)
-	return a.startsNodes || a.phase == phaseUseOldDisks
+	entry := definitionOf(action.Kind)
+	return entry.startsNodes || entry.phase == phaseUseOldDisks
 }
 
 // diskOwners returns, in ascending order, the nodes whose disks the actions bring back.
 func diskOwners(list actions.List) (ids []cluster.NodeID) {
-	for _, action := range filter(list, bringsBackDisk) {
+	for _, action := range lists.Filter(list, bringsBackDisk) {
 		ids = append(ids, action.Args.OtherNodes...)
 		if action.Kind != actions.RestoreNodeName { // its Nodes are the new entry
 			ids = append(ids, action.Args.Nodes...)
 		}
 	}
-	return sortedUnique(ids)
+	return lists.SortedUnion(ids)
 }
 
 // hasUntriedDisks reports whether a disk that may hold records is not in use.
@@ -134,8 +142,8 @@ func (m *model) hasUntriedDisks() bool {
 	return len(m.oldDiskActions()) > 0 || len(diskOwners(startActions(m.status, m.deadLogServers()...))) > 0
 }
 
-// missingMembers returns, in ascending order, the members of segments with records that were down in
-// the capture, or had lost their copies, and the absent members that block a trim.
+// missingMembers returns, in ascending order, the members of segments with records that were down
+// in the capture, or had lost their copies, and the absent members that block a trim.
 func (m *model) missingMembers() []cluster.NodeID {
 	if m.missing != nil || !m.isAssessed() {
 		return m.missing
@@ -166,11 +174,11 @@ func (m *model) mayHoldRecords(ids ...cluster.NodeID) bool {
 	return len(ids) > 0 && m.segmentsOn(ids).Count(noderefs.Untrimmed) > 0
 }
 
-// deadLogServers returns, in ascending order, the log servers that were down in the capture, that the
-// cluster may need, and that Restate would let start.
+// deadLogServers returns, in ascending order, the log servers that were down in the capture, that
+// the cluster may need, and that Restate would let start.
 func (m *model) deadLogServers() []cluster.NodeID {
-	needed := union(m.missingMembers(), m.status.NodesWith(health.NodesDown))
-	return filter(excluding(needed, m.nodesOnRetainedVolumes()), func(id cluster.NodeID) bool {
+	needed := lists.SortedUnion(m.missingMembers(), m.status.NodesWith(health.NodesDown))
+	return lists.Filter(excluding(needed, m.nodesOnRetainedVolumes()), func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		return node != nil && m.status.IsUnresponsive(id) && !node.StorageState.IsOutOfService() &&
 			!m.hasTakenID(id) && m.status.RenamedNode(node) == nil
@@ -178,7 +186,8 @@ func (m *model) deadLogServers() []cluster.NodeID {
 }
 
 // oldDiskActions returns the actions that bring back the disks of the nodeset members that cannot
-// simply be started: those that are absent, disabled or renamed, or that started without their data.
+// simply be started: those that are absent, disabled or renamed, or that started without their
+// data.
 func (m *model) oldDiskActions() actions.List {
 	var absent, emptied, disabled []cluster.NodeID
 	var renames actions.List
@@ -201,20 +210,20 @@ func (m *model) oldDiskActions() actions.List {
 		actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...)))
 }
 
-// oldNamesAreFree requires that no server on the volume of a removed node has registered under a new
-// id. Measured with Restate 1.8.1: that id holds the node-name, so the old id cannot return.
+// oldNamesAreFree requires that no server on the volume of a removed node has registered under a
+// new id. Measured with Restate 1.8.1: that id holds the node-name, so the old id cannot return.
 var oldNamesAreFree = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		return yesIf(len(m.nodesOnRetainedVolumes()) == 0 || m.hasDone(actions.ReleaseNodeName))
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(len(model.nodesOnRetainedVolumes()) == 0 || model.hasDone(actions.ReleaseNodeName))
 	},
-	establish: func(m *model, _ message.Args) actions.List {
-		return actions.ReleaseNodeName.UnlessEmpty(message.Nodes(m.nodesOnRetainedVolumes()...))
+	establish: func(model *model, _ message.Args) actions.List {
+		return actions.ReleaseNodeName.UnlessEmpty(message.Nodes(model.nodesOnRetainedVolumes()...))
 	},
 	obstacle: says("{nodes} cannot return while a new node id has {its name|their names}."),
 }
 
 // nodesOnRetainedVolumes is onRetainedVolumes for all nodes that fail.
 func (m *model) nodesOnRetainedVolumes() []cluster.NodeID {
-	failing := union(m.status.Unresponsive, m.status.NodesWith(health.FaultCrashLoop))
+	failing := lists.SortedUnion(m.status.Unresponsive, m.status.NodesWith(health.FaultCrashLoop))
 	return onRetainedVolumes(m.status, failing)
 }

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -29,21 +30,23 @@ func remediesExit(kind actions.Kind) bool {
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
 // onRetainedVolumes returns those of ids, which must be down or crash-looping, that probably exit
-// because they have the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a server
-// registers under a new id, and its log server never leaves the state provisioning.
+// because they have the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a
+// server registers under a new id, and its log server never leaves the state provisioning.
 func onRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {
-	e := status.Evidence()
-	ids = filter(ids, func(id cluster.NodeID) bool { return isUnprovisionedLogServer(e.EffectiveNodes.Get(id)) })
+	facts := status.Evidence()
+	ids = lists.Filter(ids, func(id cluster.NodeID) bool {
+		return isUnprovisionedLogServer(facts.EffectiveNodes.Get(id))
+	})
 	if len(ids) == 0 {
 		return nil
 	}
-	members := membersAmong(status, sortedUnique(ids))
-	removed, hasRemoved := firstRemovedNode(e.EffectiveNodes)
-	return filter(ids, func(id cluster.NodeID) bool {
-		if exit := e.Capture.ExitError(id); exit != nil {
+	members := membersAmong(status, lists.SortedUnion(ids))
+	removed, hasRemoved := firstRemovedNode(facts.EffectiveNodes)
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
+		if exit := facts.Capture.ExitError(id); exit != nil {
 			return exit.Reason == serverlog.ReasonOtherNodesStore
 		}
-		isVoteNeeded := e.EffectiveNodes.Get(id).IsMetadataMember() && status.Metadata.State == health.Unavailable
+		isVoteNeeded := facts.EffectiveNodes.Get(id).IsMetadataMember() && status.Metadata.State == health.Unavailable
 		return hasRemoved && removed < id && !has(members, id) && !isVoteNeeded
 	})
 }
@@ -88,50 +91,53 @@ func isOtherRelease(registered cluster.Release, exit *serverlog.Message) bool {
 }
 
 // hasProcessorError reports whether a server log shows why a replica of a partition does not start.
-func (p *triage) hasProcessorError(id cluster.PartitionID) bool {
-	return p.snapshot.ProcessorError(id, 0) != nil
+func (t *triage) hasProcessorError(id cluster.PartitionID) bool {
+	return t.snapshot.ProcessorError(id, 0) != nil
 }
 
 // maxQuotes limits the server log lines that one step quotes.
 const maxQuotes = 3
 
 // quoteExitErrors is the variant that quotes the errors with which Args.Nodes exited.
-func quoteExitErrors(_ *definition, m *model, args *message.Args) message.Message {
+func quoteExitErrors(_ *definition, model *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, node := range args.Nodes {
-		errs = append(errs, m.snapshot().ExitError(node))
+		errs = append(errs, model.snapshot().ExitError(node))
 	}
-	return quoteServerLogs(m.snapshot(), errs)
+	return quoteServerLogs(model.snapshot(), errs)
 }
 
 // quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It
 // prefers the errors on Args.Nodes.
-func quoteReplicaErrors(_ *definition, m *model, args *message.Args) message.Message {
+func quoteReplicaErrors(_ *definition, model *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, partition := range args.Partitions {
-		errs = append(errs, cmp.Or(m.snapshot().ProcessorError(partition, cmp.Or(args.Nodes...)), m.snapshot().ProcessorError(partition, 0)))
+		onNode := model.snapshot().ProcessorError(partition, cmp.Or(args.Nodes...))
+		onAnyNode := model.snapshot().ProcessorError(partition, 0)
+		errs = append(errs, cmp.Or(onNode, onAnyNode))
 	}
-	return quoteServerLogs(m.snapshot(), errs)
+	return quoteServerLogs(model.snapshot(), errs)
 }
 
 // quoteServerLogs returns sentences that quote the first distinct errors of errs, which may be nil.
-func quoteServerLogs(s *evidence.Capture, errs []*serverlog.Message) (quotes message.Message) {
+func quoteServerLogs(capture *evidence.Capture, errs []*serverlog.Message) (quotes message.Message) {
 	var quoted []string
-	for _, m := range errs {
-		if m != nil && m.Quote != "" && !slices.Contains(quoted, m.Quote) && len(quoted) < maxQuotes {
-			quoted, quotes = append(quoted, m.Quote), quotes.Append(QuoteServerLog(s, m))
+	for _, logged := range errs {
+		if logged != nil && logged.Quote != "" && !slices.Contains(quoted, logged.Quote) && len(quoted) < maxQuotes {
+			quoted = append(quoted, logged.Quote)
+			quotes = quotes.Append(QuoteServerLog(capture, logged))
 		}
 	}
 	return quotes
 }
 
-// QuoteServerLog returns a sentence that quotes the logged error m, which must have a Quote.
-func QuoteServerLog(s *evidence.Capture, m *serverlog.Message) message.Message {
-	switch writer := s.WriterOf(m); {
-	case writer != 0 && m.Reason == serverlog.ReasonClusterName: // Restate does not quote the names
-		return message.New(`The server log of {} shows the right name and the wrong one: "{}".`, writer, m.Quote)
+// QuoteServerLog returns a sentence that quotes the logged error line, which must have a Quote.
+func QuoteServerLog(capture *evidence.Capture, line *serverlog.Message) message.Message {
+	switch writer := capture.WriterOf(line); {
+	case writer != 0 && line.Reason == serverlog.ReasonClusterName: // Restate does not quote the names
+		return message.New(`The server log of {} shows the right name and the wrong one: "{}".`, writer, line.Quote)
 	case writer != 0:
-		return message.New(`The server log of {} reports "{}".`, writer, m.Quote)
+		return message.New(`The server log of {} reports "{}".`, writer, line.Quote)
 	}
-	return message.New(`A server log reports "{}".`, m.Quote)
+	return message.New(`A server log reports "{}".`, line.Quote)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 )
 
 // actionsOf returns one action without arguments for each of the kinds.
@@ -25,8 +26,8 @@ func isIndependent(action *actions.Action) bool {
 	return definitionOf(action.Kind).isIndependent && action.Risk == ""
 }
 
-// An actionKey is equal for actions that one step can cover: those that differ at most in their nodes,
-// logs and partitions. It is the only definition of "the same step".
+// An actionKey is equal for actions that one step can cover: those that differ at most in their
+// nodes, logs and partitions. It is the only definition of "the same step".
 type actionKey struct {
 	kind actions.Kind
 	rest string
@@ -38,7 +39,8 @@ func keyOf(action *actions.Action) actionKey {
 	}
 	rest := action.Args
 	rest.Nodes, rest.Logs, rest.Partitions = nil, nil, nil
-	if !action.IsWorded() && rest.IsZero() && rest.Text == "" && rest.Count == 0 && rest.Total == 0 { // the usual case needs no formatting
+	hasOnlyIDs := rest.IsZero() && rest.Text == "" && rest.Count == 0 && rest.Total == 0
+	if hasOnlyIDs && !action.IsWorded() { // the usual case needs no formatting
 		return actionKey{kind: action.Kind}
 	}
 	return actionKey{action.Kind, fmt.Sprint(rest, action.Do.Key(), action.Command.Key(), action.Warning.Key())}
@@ -52,19 +54,22 @@ func mergeActions(same actions.List) actions.Action {
 		return merged
 	}
 	merged.Args.Nodes, merged.Args.Logs, merged.Args.Partitions = nil, nil, nil
-	allLogs, allPartitions := false, false
+	var allLogs, allPartitions bool
 	for i := range same {
 		args := &same[i].Args
 		merged.Args.Nodes = append(merged.Args.Nodes, args.Nodes...)
 		merged.Args.Logs = append(merged.Args.Logs, args.Logs...)
 		merged.Args.Partitions = append(merged.Args.Partitions, args.Partitions...)
-		allLogs, allPartitions = allLogs || len(args.Logs) == 0, allPartitions || len(args.Partitions) == 0
+		allLogs = allLogs || len(args.Logs) == 0
+		allPartitions = allPartitions || len(args.Partitions) == 0
 	}
-	merged.Args.Nodes = sortedUnique(merged.Args.Nodes)
-	if merged.Args.Logs = sortedUnique(merged.Args.Logs); allLogs {
+	merged.Args.Nodes = lists.SortedUnion(merged.Args.Nodes)
+	merged.Args.Logs = lists.SortedUnion(merged.Args.Logs)
+	merged.Args.Partitions = lists.SortedUnion(merged.Args.Partitions)
+	if allLogs {
 		merged.Args.Logs = nil
 	}
-	if merged.Args.Partitions = sortedUnique(merged.Args.Partitions); allPartitions {
+	if allPartitions {
 		merged.Args.Partitions = nil
 	}
 	return merged
@@ -72,22 +77,13 @@ func mergeActions(same actions.List) actions.Action {
 
 // covers reports whether the step for action also carries out other.
 func covers(action *actions.Action, other *actions.Action) bool {
-	return action.Kind == other.Kind && keyOf(action) == keyOf(other) && (definitionOf(action.Kind).isSingular ||
-		isSubset(other.Args.Nodes, action.Args.Nodes) && includes(action.Args.Logs, other.Args.Logs) &&
-			includes(action.Args.Partitions, other.Args.Partitions))
-}
-
-// includes reports whether the ascending list ids has all of part. An empty list means all ids.
-func includes[ID ~uint32](ids, part []ID) bool {
-	return len(ids) == 0 || len(part) > 0 && !slices.ContainsFunc(part, func(id ID) bool { return !has(ids, id) })
-}
-
-// has reports whether the ascending list ids has id.
-func has[ID ~uint32](ids []ID, id ID) bool {
-	_, found := slices.BinarySearch(ids, id)
-	return found
-}
-
-func isSubset[T comparable](part, whole []T) bool {
-	return !slices.ContainsFunc(part, func(item T) bool { return !slices.Contains(whole, item) })
+	if action.Kind != other.Kind || keyOf(action) != keyOf(other) {
+		return false
+	}
+	if definitionOf(action.Kind).isSingular {
+		return true
+	}
+	return isSubset(other.Args.Nodes, action.Args.Nodes) &&
+		includes(action.Args.Logs, other.Args.Logs) &&
+		includes(action.Args.Partitions, other.Args.Partitions)
 }

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -51,8 +52,8 @@ type model struct {
 	// hasLogServers and hasWorkers are true once a step has matched the number of nodes and the
 	// replication of the logs, or of the partitions.
 	hasLogServers, hasWorkers bool
-	// disksInQuestion are the nodes whose old disks decide between the branches of the plan. Of those,
-	// restoredDisks are in use again, and lostDisks are assumed to be gone.
+	// disksInQuestion are the nodes whose old disks decide between the branches of the plan. Of
+	// those, restoredDisks are in use again, and lostDisks are assumed to be gone.
 	disksInQuestion, restoredDisks, lostDisks []cluster.NodeID
 
 	// starts are the actions of the current stage that start nodes.
@@ -69,22 +70,29 @@ type selection[ID ~uint32] struct {
 
 // with returns the selection with ids added. An empty list means all ids.
 func (s selection[ID]) with(ids []ID) selection[ID] {
-	return selection[ID]{s.isAll || len(ids) == 0, union(s.ids, ids)}
+	return selection[ID]{s.isAll || len(ids) == 0, lists.SortedUnion(s.ids, ids)}
 }
 
 // includes reports whether the selection has all of ids. An empty list means all ids.
 func (s selection[ID]) includes(ids ...ID) bool {
-	return s.isAll || len(s.ids) > 0 && includes(s.ids, ids)
+	if s.isAll {
+		return true
+	}
+	return len(s.ids) > 0 && includes(s.ids, ids)
 }
 
 // capturedModel returns the model before the first step.
 func capturedModel(status *health.Status) model {
-	faults := sync.OnceValue(func() []Goal { return Goals(status) })
-	return model{simulator: &simulator{status: status}, faults: faults, destinations: status.Evidence().Durability.Destinations}
+	return model{
+		simulator:    &simulator{status: status},
+		faults:       sync.OnceValue(func() []Goal { return Goals(status) }),
+		destinations: status.Evidence().Durability.Destinations,
+	}
 }
 
 // expect records those actions of a stage that the preconditions of its other actions depend on. It
-// returns the queue without the starts of mustStayDown, and of nodes that an action forbids to start.
+// returns the queue without the starts of mustStayDown, and of nodes that an action forbids to
+// start.
 func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (allowed []queuedAction) {
 	for i := range queue {
 		if action := &queue[i].Action; action.Kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart {
@@ -96,7 +104,8 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 	}
 	m.starts = nil
 	for _, action := range queue {
-		if nodes := action.Args.Nodes; definitionOf(action.Kind).phase == phaseStartNodes {
+		if definitionOf(action.Kind).phase == phaseStartNodes {
+			nodes := action.Args.Nodes
 			action.Args.Nodes = excluding(nodes, mustStayDown)
 			if len(action.Args.Nodes) == 0 && len(nodes) > 0 {
 				continue
@@ -110,10 +119,11 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 
 // after returns the model once a step for the action has succeeded.
 func (m model) after(action *actions.Action) model {
-	a := definitionOf(action.Kind)
-	m.actions, m.hasRestarted = append(slices.Clip(m.actions), a.kind), m.hasRestarted || a.takesDown != 0
-	if a.effect != nil {
-		a.effect(&m, action.Args)
+	entry := definitionOf(action.Kind)
+	m.actions = append(slices.Clip(m.actions), entry.kind)
+	m.hasRestarted = m.hasRestarted || entry.takesDown != 0
+	if entry.effect != nil {
+		entry.effect(&m, action.Args)
 	}
 	return m
 }
@@ -129,8 +139,8 @@ func (m *model) hasDone(kinds ...actions.Kind) bool {
 	return slices.ContainsFunc(kinds, func(kind actions.Kind) bool { return slices.Contains(m.actions, kind) })
 }
 
-// hasCovered reports whether the steps so far have covered an action. For an action whose result the model
-// does not record, any step with that action counts.
+// hasCovered reports whether the steps so far have covered an action. For an action whose result
+// the model does not record, any step with that action counts.
 func (m *model) hasCovered(action *actions.Action) bool {
 	if isDone := definitionOf(action.Kind).isDone; isDone != nil {
 		return isDone(m, action.Args)
@@ -147,189 +157,210 @@ func (m *model) scenarios(restored ...cluster.NodeID) sim.Scenarios {
 // logScenarios is scenarios for questions about log servers.
 func (m *model) logScenarios(restored ...cluster.NodeID) sim.Scenarios {
 	done := m.progress
-	done.repaired = union(filter(m.repaired, m.isRestoredLogServer), restored)
+	done.repaired = lists.SortedUnion(lists.Filter(m.repaired, m.isRestoredLogServer), restored)
 	return m.stateAfter(done).scenarios
 }
 
 // isRestoredLogServer reports whether a step has brought the node id back so that it takes records.
 // Starting a node, or repairing one of its faults, does not change its storage state.
 func (m *model) isRestoredLogServer(id cluster.NodeID) bool {
+	if !has(m.repaired, id) {
+		return false
+	}
 	node := m.nodes().Get(id)
-	return has(m.repaired, id) && (node == nil || !node.StorageState.IsOutOfService() || has(m.mayStartEmpty, id) || has(m.restoredDisks, id))
+	wasOutOfService := node != nil && node.StorageState.IsOutOfService()
+	return !wasOutOfService || has(m.mayStartEmpty, id) || has(m.restoredDisks, id)
 }
 
 // An effect changes the model as a successful step with the given arguments changes the cluster.
-type effect func(m *model, args message.Args)
+type effect func(model *model, args message.Args)
 
 // effects returns an effect that has all the given ones.
 func effects(all ...effect) effect {
-	return func(m *model, args message.Args) {
+	return func(model *model, args message.Args) {
 		for _, apply := range all {
-			apply(m, args)
+			apply(model, args)
 		}
 	}
 }
 
 // leavesOutcomeOpen is the effect of a step that has the operator investigate, or that repairs
 // something outside the model. The next capture shows its outcome.
-func leavesOutcomeOpen(m *model, _ message.Args) { m.isOpenEnded = true }
+func leavesOutcomeOpen(model *model, _ message.Args) { model.isOpenEnded = true }
 
 // confirms is the effect of a step of which the model records only that it is done.
 func confirms(*model, message.Args) {}
 
-func probesNodes(m *model, args message.Args) { m.probed = union(m.probed, args.Nodes) }
+func probesNodes(model *model, args message.Args) {
+	model.probed = lists.SortedUnion(model.probed, args.Nodes)
+}
 
 // restoresNodes makes Args.Nodes working members of the cluster, even if they are not registered.
-func restoresNodes(m *model, args message.Args) { m.progress = m.withRepaired(args.Nodes) }
+func restoresNodes(model *model, args message.Args) { model.progress = model.withRepaired(args.Nodes) }
 
-func restoresOtherNodes(m *model, args message.Args) { m.progress = m.withRepaired(args.OtherNodes) }
+func restoresOtherNodes(model *model, args message.Args) {
+	model.progress = model.withRepaired(args.OtherNodes)
+}
 
 // usesOldDisks records the nodes whose old disks a step of the branch DiskKept needs.
-func usesOldDisks(m *model, args message.Args) {
+func usesOldDisks(model *model, args message.Args) {
 	if len(args.OtherNodes) > 0 {
 		args.Nodes = args.OtherNodes
 	}
-	m.restoredDisks = union(m.restoredDisks, args.Nodes)
-	restoresNodes(m, args)
+	model.restoredDisks = lists.SortedUnion(model.restoredDisks, args.Nodes)
+	restoresNodes(model, args)
 }
 
-func allowsEmptyDisks(m *model, args message.Args) {
-	m.mayStartEmpty = union(m.mayStartEmpty, args.Nodes)
+func allowsEmptyDisks(model *model, args message.Args) {
+	model.mayStartEmpty = lists.SortedUnion(model.mayStartEmpty, args.Nodes)
 }
 
-func recreatesNodes(m *model, args message.Args) { effects(allowsEmptyDisks, restoresNodes)(m, args) }
+func recreatesNodes(model *model, args message.Args) {
+	allowsEmptyDisks(model, args)
+	restoresNodes(model, args)
+}
 
-// replacesNodes is the effect of new nodes in place of Args.Nodes, if their disks are gone. Otherwise
-// the plan assumes that the old nodes have started.
-func replacesNodes(m *model, args message.Args) {
-	if intersect(args.Nodes, m.lostDisks) {
-		m.hasLogServers, m.hasWorkers = true, true
+// replacesNodes is the effect of new nodes in place of Args.Nodes, if their disks are gone.
+// Otherwise the plan assumes that the old nodes have started.
+func replacesNodes(model *model, args message.Args) {
+	if intersect(args.Nodes, model.lostDisks) {
+		model.hasLogServers, model.hasWorkers = true, true
 	}
 }
 
-func leavesMetadataStore(m *model, args message.Args) {
-	m.leftMetadata, m.joinedMetadata = union(m.leftMetadata, args.Nodes), excluding(m.joinedMetadata, args.Nodes)
+func leavesMetadataStore(model *model, args message.Args) {
+	model.leftMetadata = lists.SortedUnion(model.leftMetadata, args.Nodes)
+	model.joinedMetadata = excluding(model.joinedMetadata, args.Nodes)
 }
 
-func joinsMetadataStore(m *model, args message.Args) {
-	m.leftMetadata, m.joinedMetadata = excluding(m.leftMetadata, args.Nodes), union(m.joinedMetadata, args.Nodes)
+func joinsMetadataStore(model *model, args message.Args) {
+	model.leftMetadata = excluding(model.leftMetadata, args.Nodes)
+	model.joinedMetadata = lists.SortedUnion(model.joinedMetadata, args.Nodes)
 }
 
-// drainsLogServers keeps later segments off Args.Nodes. Segments that are already open may be on them.
-func drainsLogServers(m *model, args message.Args) {
-	m.drained, m.movedLogs = union(m.drained, args.Nodes), nil
+// drainsLogServers keeps later segments off Args.Nodes. Segments that are already open may be on
+// them.
+func drainsLogServers(model *model, args message.Args) {
+	model.drained = lists.SortedUnion(model.drained, args.Nodes)
+	model.movedLogs = nil
 }
 
-func drainsWorkers(m *model, args message.Args) {
-	m.drainedWorkers = union(m.drainedWorkers, args.Nodes)
+func drainsWorkers(model *model, args message.Args) {
+	model.drainedWorkers = lists.SortedUnion(model.drainedWorkers, args.Nodes)
 }
 
-// movesLogs gives Args.Logs a new segment, which leaves a sealed one to trim. Other logs stay trimmed.
-func movesLogs(m *model, args message.Args) {
+// movesLogs gives Args.Logs a new segment, which leaves a sealed one to trim. Other logs stay
+// trimmed.
+func movesLogs(model *model, args message.Args) {
 	staysTrimmed := func(id cluster.LogID) bool {
-		return m.trimmed.includes(id) && !includes(args.Logs, []cluster.LogID{id})
+		return model.trimmed.includes(id) && !includes(args.Logs, []cluster.LogID{id})
 	}
-	m.trimmed = selection[cluster.LogID]{ids: filter(allLogs(m.snapshot()), staysTrimmed)}
-	m.movedLogs = union(m.movedLogs, args.Logs)
+	model.trimmed = selection[cluster.LogID]{ids: lists.Filter(allLogs(model.snapshot()), staysTrimmed)}
+	model.movedLogs = lists.SortedUnion(model.movedLogs, args.Logs)
 }
 
-func matchesLogServers(m *model, _ message.Args) { m.hasLogServers, m.movedLogs = true, nil }
-
-func setsLogReplication(m *model, args message.Args) {
-	m.logReplication = args.Replication
-	matchesLogServers(m, args)
+func matchesLogServers(model *model, _ message.Args) {
+	model.hasLogServers = true
+	model.movedLogs = nil
 }
 
-// changesLogReplication is the effect of a new default, Args.Replication. Measured with Restate 1.8.1:
-// the logs move to such segments by themselves within seconds, unless that is turned off.
-func changesLogReplication(m *model, args message.Args) {
-	blocked := logsCanBeSealed.blockedLogs(m, message.Args{})
-	setsLogReplication(m, args)
-	if len(m.snapshot().Live.EnabledSettings("bifrost.disable-auto-improvement")) > 0 {
+func setsLogReplication(model *model, args message.Args) {
+	model.logReplication = args.Replication
+	matchesLogServers(model, args)
+}
+
+// changesLogReplication is the effect of a new default, Args.Replication. Measured with Restate
+// 1.8.1: the logs move to such segments by themselves within seconds, unless that is turned off.
+func changesLogReplication(model *model, args message.Args) {
+	blocked := logsCanBeSealed.blockedLogs(model, message.Args{})
+	setsLogReplication(model, args)
+	if len(model.snapshot().Live.EnabledSettings("bifrost.disable-auto-improvement")) > 0 {
 		return
 	}
-	movesLogs(m, message.Logs(filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
-		placement := m.status.Evidence().TailSegment(id).Placement
-		return !has(blocked, id) && (placement == nil || placement.Replication != args.Replication)
-	})...))
+	moving := lists.Filter(allLogs(model.snapshot()), func(id cluster.LogID) bool {
+		placement := model.status.Evidence().TailSegment(id).Placement
+		isOutdated := placement == nil || placement.Replication != args.Replication
+		return isOutdated && !has(blocked, id)
+	})
+	movesLogs(model, message.Logs(moving...))
 }
 
-func matchesWorkers(m *model, _ message.Args) { m.hasWorkers = true }
+func matchesWorkers(model *model, _ message.Args) { model.hasWorkers = true }
 
-func unfreezesLeaders(m *model, args message.Args) {
-	m.freeLeaders = union(m.freeLeaders, args.Partitions)
+func unfreezesLeaders(model *model, args message.Args) {
+	model.freeLeaders = lists.SortedUnion(model.freeLeaders, args.Partitions)
 }
 
-func unfreezesPlacement(m *model, args message.Args) {
-	m.freePlacements = union(m.freePlacements, args.Partitions)
+func unfreezesPlacement(model *model, args message.Args) {
+	model.freePlacements = lists.SortedUnion(model.freePlacements, args.Partitions)
 }
 
-func sharesRepository(m *model, _ message.Args) { m.destinations = durability.SharedDestination }
-
-func createsSnapshots(m *model, args message.Args) {
-	m.snapshotted = m.snapshotted.with(args.Partitions)
+func sharesRepository(model *model, _ message.Args) {
+	model.destinations = durability.SharedDestination
 }
 
-func snapshotsAllPartitions(m *model, _ message.Args) { m.snapshotted = m.snapshotted.with(nil) }
+func createsSnapshots(model *model, args message.Args) {
+	model.snapshotted = model.snapshotted.with(args.Partitions)
+}
 
-func trimsLogs(m *model, args message.Args) { m.trimmed = m.trimmed.with(args.Logs) }
+func snapshotsAllPartitions(model *model, _ message.Args) {
+	model.snapshotted = model.snapshotted.with(nil)
+}
+
+func trimsLogs(model *model, args message.Args) { model.trimmed = model.trimmed.with(args.Logs) }
 
 // The next functions report whether the effect of an action already holds.
 
 // areNodesCurrent reports whether the capture shows that no node has a newer nodes configuration
 // than the exported one.
-func areNodesCurrent(m *model, _ message.Args) bool {
-	exported, newest := m.snapshot().Document(documents.NodesConfig), m.snapshot().Live.ReportedVersion(documents.NodesConfig)
+func areNodesCurrent(model *model, _ message.Args) bool {
+	exported := model.snapshot().Document(documents.NodesConfig)
+	newest := model.snapshot().Live.ReportedVersion(documents.NodesConfig)
 	return exported != nil && newest != nil && newest.Version <= exported.Version
 }
 
-func haveLogServerRole(m *model, args message.Args) bool {
-	return m.hasDone(actions.AddLogServerRole) && areNodesRestored(m, args)
+func haveLogServerRole(model *model, args message.Args) bool {
+	return model.hasDone(actions.AddLogServerRole) && areNodesRestored(model, args)
 }
 
-func areNodesProbed(m *model, args message.Args) bool { return isSubset(args.Nodes, m.probed) }
+func areNodesProbed(model *model, args message.Args) bool { return isSubset(args.Nodes, model.probed) }
 
-func areNodesRestored(m *model, args message.Args) bool {
-	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), m.repaired)
+func areNodesRestored(model *model, args message.Args) bool {
+	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), model.repaired)
 }
 
-func areNodesRecreated(m *model, args message.Args) bool {
-	return areNodesRestored(m, args) && isSubset(args.Nodes, m.mayStartEmpty)
+func areNodesRecreated(model *model, args message.Args) bool {
+	return areNodesRestored(model, args) && isSubset(args.Nodes, model.mayStartEmpty)
 }
 
 // haveLeftMetadataStore is also true of nodes that have since rejoined with an empty disk.
-func haveLeftMetadataStore(m *model, args message.Args) bool {
-	rejoined := filter(m.joinedMetadata, func(id cluster.NodeID) bool { return has(m.mayStartEmpty, id) })
-	return isSubset(args.Nodes, union(m.leftMetadata, rejoined))
+func haveLeftMetadataStore(model *model, args message.Args) bool {
+	rejoined := lists.Filter(model.joinedMetadata, func(id cluster.NodeID) bool { return has(model.mayStartEmpty, id) })
+	return isSubset(args.Nodes, lists.SortedUnion(model.leftMetadata, rejoined))
 }
 
-func haveJoinedMetadataStore(m *model, args message.Args) bool {
-	return isSubset(args.Nodes, m.joinedMetadata)
+func haveJoinedMetadataStore(model *model, args message.Args) bool {
+	return isSubset(args.Nodes, model.joinedMetadata)
 }
 
-func areLogsMoved(m *model, args message.Args) bool {
-	return len(m.movedLogs) > 0 && includes(m.movedLogs, args.Logs)
+func areLogsMoved(model *model, args message.Args) bool {
+	return len(model.movedLogs) > 0 && includes(model.movedLogs, args.Logs)
 }
 
-func areLogsTrimmed(m *model, args message.Args) bool { return m.trimmed.includes(args.Logs...) }
-
-func areSnapshotsCreated(m *model, args message.Args) bool {
-	total := m.status.Partitions.Total
-	return m.snapshotted.includes(args.Partitions...) || total > 0 && len(m.snapshotted.ids) == total
+func areLogsTrimmed(model *model, args message.Args) bool {
+	return model.trimmed.includes(args.Logs...)
 }
 
-func isRepositoryShared(m *model, _ message.Args) bool {
-	return m.destinations == durability.SharedDestination
+func areSnapshotsCreated(model *model, args message.Args) bool {
+	total := model.status.Partitions.Total
+	hasEveryPartition := total > 0 && len(model.snapshotted.ids) == total
+	return hasEveryPartition || model.snapshotted.includes(args.Partitions...)
 }
 
-func areLogServersMatched(m *model, _ message.Args) bool { return m.hasLogServers }
-
-func areWorkersMatched(m *model, _ message.Args) bool { return m.hasWorkers }
-
-// union returns the ids of both lists in ascending order, in a new slice.
-func union[ID ~uint32](a, b []ID) []ID { return sortedUnique(slices.Concat(a, b)) }
-
-// excluding returns the ids that are not in excluded, in a new slice.
-func excluding(ids, excluded []cluster.NodeID) []cluster.NodeID {
-	return filter(ids, func(id cluster.NodeID) bool { return !slices.Contains(excluded, id) })
+func isRepositoryShared(model *model, _ message.Args) bool {
+	return model.destinations == durability.SharedDestination
 }
+
+func areLogServersMatched(model *model, _ message.Args) bool { return model.hasLogServers }
+
+func areWorkersMatched(model *model, _ message.Args) bool { return model.hasWorkers }

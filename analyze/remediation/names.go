@@ -6,11 +6,12 @@ import (
 	"restate-lint/snapshots"
 )
 
-// nameServers adds the names of the servers in s to the parts of a step on which the operator acts.
-// Commands keep their ids, and so do checks and verifications, which refer to the output of commands.
-func nameServers(step *actions.Step, s *snapshots.Snapshot) {
-	step.When = message.NewNamer(s).Apply(step.When)
-	namer := message.NewNamer(s)
+// nameServers adds the names of the servers in snapshot to the parts of a step on which the
+// operator acts. Commands keep their ids, and so do checks and verifications, which refer to the
+// output of commands.
+func nameServers(step *actions.Step, snapshot *snapshots.Snapshot) {
+	step.When = message.NewNamer(snapshot).Apply(step.When)
+	namer := message.NewNamer(snapshot)
 	step.Do = namer.Apply(step.Do)
 	step.Warning = namer.Apply(step.Warning)
 }

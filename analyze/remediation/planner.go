@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -50,9 +51,9 @@ type Plan struct {
 	parts [][]*placedStep // by goal
 }
 
-// Part returns, in order, the steps that carry out the actions of the given goals, with the steps that
-// they depend on. Goals are given by their index in the call of NewPlan. The result is
-// never nil.
+// Part returns, in order, the steps that carry out the actions of the given goals, with the steps
+// that they depend on. Goals are given by their index in the call of NewPlan. The result is never
+// nil.
 func (p *Plan) Part(goals ...int) []actions.Step {
 	var placed []*placedStep
 	for _, i := range goals {
@@ -75,12 +76,13 @@ type placedStep struct {
 // NewPlan merges and orders the actions of the goals, and runs them on a model of the cluster.
 //
 // Within a stage, actions are ordered by the phases of their kinds. A step whose precondition fails
-// in the model is preceded by the steps that establish it. If nothing can, the step is left out, and
-// the stage ends with a step of the kind NoKnownRepair that states what remains. A precondition that
-// is unknown becomes a check of the step. Actions that earlier steps have covered get no step.
+// in the model is preceded by the steps that establish it. If nothing can, the step is left out,
+// and the stage ends with a step of the kind NoKnownRepair that states what remains. A precondition
+// that is unknown becomes a check of the step. Actions that earlier steps have covered get no step.
 //
-// A plan has at most one fork, on old disks: see planFork. It ends with that fork, or with the stage
-// that repairs an outage. The goals that are left get its last step, which asks for a new capture.
+// A plan has at most one fork, on old disks: see planFork. It ends with that fork, or with the
+// stage that repairs an outage. The goals that are left get its last step, which asks for a new
+// capture.
 //
 // To include what the conditions of the cluster need, pass the result of Goals.
 func NewPlan(status *health.Status, goals ...Goal) *Plan {
@@ -92,8 +94,8 @@ func NewPlan(status *health.Status, goals ...Goal) *Plan {
 		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
 	position := 0
-	planStage := func(r *run, members []int, isNumbered bool) (steps []actions.Step) {
-		for _, branch := range r.planStage(goals, members) {
+	planStage := func(current *run, members []int, isNumbered bool) (steps []actions.Step) {
+		for _, branch := range current.planStage(goals, members) {
 			for _, step := range branch.done[branch.stageStart:] {
 				if step.placed.position > 0 { // it precedes the fork
 					continue
@@ -127,8 +129,9 @@ func NewPlan(status *health.Status, goals ...Goal) *Plan {
 // withExclusiveActions returns goals, or, if one of them has an exclusive action, a copy in which
 // all have the actions of that goal.
 func withExclusiveActions(goals []Goal) []Goal {
-	i := slices.IndexFunc(goals, func(r Goal) bool {
-		return r.Stage != Unnumbered && slices.ContainsFunc(r.Actions, func(action actions.Action) bool { return definitionOf(action.Kind).isExclusive })
+	isExclusive := func(action actions.Action) bool { return definitionOf(action.Kind).isExclusive }
+	i := slices.IndexFunc(goals, func(goal Goal) bool {
+		return goal.Stage != Unnumbered && slices.ContainsFunc(goal.Actions, isExclusive)
 	})
 	if i < 0 {
 		return goals
@@ -146,8 +149,8 @@ type run struct {
 	when   message.Message
 	// stageStart is the index in done of the first step of the current stage.
 	stageStart int
-	// outageGoals are the goals of the current stage that describe an outage, and waitingGoals those
-	// with an action that is left to the next report.
+	// outageGoals are the goals of the current stage that describe an outage, and waitingGoals
+	// those with an action that is left to the next report.
 	outageGoals, waitingGoals []int
 	// asksForOldDisk is true if the current stage has an action of phaseUseOldDisks.
 	asksForOldDisk bool
@@ -167,12 +170,16 @@ type run struct {
 	hasEnded bool
 }
 
-// A queuedAction is an action with its place in the order, and the indexes of the goals that have it.
+// noStep takes the place of an index in run.done if there is no such step.
+const noStep = -1
+
+// A queuedAction is an action with its place in the order, and the indexes of the goals that have
+// it.
 type queuedAction struct {
 	actions.Action
 	rank  int
 	goals []int
-	// follows is the index in run.done of the step that this action completes, or -1.
+	// follows is the index in run.done of the step that this action completes, or noStep.
 	follows int
 }
 
@@ -181,8 +188,8 @@ type doneStep struct {
 	placed *placedStep
 	action actions.Action
 	before model
-	// prerequisites are the indexes of the steps that establish its preconditions, and follows is as
-	// in a queuedAction.
+	// prerequisites are the indexes of the steps that establish its preconditions, and follows is
+	// as in a queuedAction.
 	prerequisites []int
 	follows       int
 }
@@ -195,7 +202,8 @@ type assignment struct {
 
 func (r *run) clone() *run {
 	clone := *r
-	clone.done, clone.assignments = slices.Clip(r.done), slices.Clip(r.assignments)
+	clone.done = slices.Clip(r.done)
+	clone.assignments = slices.Clip(r.assignments)
 	clone.waitingGoals = slices.Clip(r.waitingGoals)
 	return &clone
 }
@@ -222,9 +230,10 @@ const maxSteps = 50
 // them: r itself, after the run of the first branch if the stage forks.
 func (r *run) planStage(goals []Goal, members []int) []*run {
 	r.stageStart = len(r.done)
-	r.assignments, r.waitingGoals = nil, nil
+	r.assignments = nil
+	r.waitingGoals = nil
 	r.queue = r.model.expect(mergeGoals(goals, members))
-	r.outageGoals = filter(members, func(i int) bool {
+	r.outageGoals = lists.Filter(members, func(i int) bool {
 		return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage
 	})
 	r.asksForOldDisk = slices.ContainsFunc(r.queue, func(action queuedAction) bool {
@@ -252,7 +261,7 @@ func (r *run) planStage(goals []Goal, members []int) []*run {
 func (r *run) planQueue() {
 	for len(r.queue) > 0 && !r.needsFork {
 		next := r.pop()
-		isCovered := next.follows < 0 && r.reuseEarlierStep(next)
+		isCovered := next.follows == noStep && r.reuseEarlierStep(next)
 		if isCovered || r.leaveToNextReport(next) {
 			continue
 		}
@@ -270,21 +279,29 @@ func (r *run) planQueue() {
 				continue
 			}
 		}
-		attempt := r.clone()
-		if unrepaired := attempt.place(next, 0); unrepaired == nil {
-			*r = *attempt
-		} else { // steps that only prepare this one would be in vain
-			r.enqueue(*unrepaired, next.goals, -1)
-			if definitionOf(next.Kind).isPerLog && len(unrepaired.Args.Logs) > 0 && len(r.obstacles) < maxDepth {
-				r.obstacles = append(slices.Clip(r.obstacles), *unrepaired)
-				r.enqueue(next.Action, next.goals, -1)
-			}
-		}
+		r.placeOrExplain(next)
 	}
 }
 
-// leaveToNextReport reports whether the plan has ended, and then gives its last step to the goals of
-// the action.
+// placeOrExplain adds the steps for action, or else queues the statement of its obstacle. If that
+// blocks only some logs, the action is queued again for the others.
+func (r *run) placeOrExplain(action queuedAction) {
+	attempt := r.clone()
+	unrepaired := attempt.place(action, 0)
+	if unrepaired == nil {
+		*r = *attempt
+		return
+	}
+	// The attempt is discarded: steps that only prepare this one would be in vain.
+	r.enqueue(*unrepaired, action.goals, noStep)
+	if definitionOf(action.Kind).isPerLog && len(unrepaired.Args.Logs) > 0 && len(r.obstacles) < maxDepth {
+		r.obstacles = append(slices.Clip(r.obstacles), *unrepaired)
+		r.enqueue(action.Action, action.goals, noStep)
+	}
+}
+
+// leaveToNextReport reports whether the plan has ended, and then gives its last step to the goals
+// of the action.
 func (r *run) leaveToNextReport(action queuedAction) bool {
 	if r.hasEnded {
 		r.assignments = append(r.assignments, assignment{len(r.done) - 1, action.goals})
@@ -292,31 +309,34 @@ func (r *run) leaveToNextReport(action queuedAction) bool {
 	return r.hasEnded
 }
 
-// dropBlockedLogs takes the logs for which an obstacle is known out of the action, and reports whether
-// anything is left to do.
+// dropBlockedLogs takes the logs for which an obstacle is known out of the action, and reports
+// whether anything is left to do.
 func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	if len(r.obstacles) == 0 || !definitionOf(action.Kind).isPerLog {
 		return true
 	}
-	s, logs := r.model.snapshot(), action.Args.Logs
+	capture := r.model.snapshot()
+	logs := action.Args.Logs
 	if len(logs) == 0 {
-		logs = allLogs(s)
+		logs = allLogs(capture)
 	}
 	for _, obstacle := range r.obstacles {
-		if rest := filter(logs, func(id cluster.LogID) bool { return !has(obstacle.Args.Logs, id) }); len(rest) < len(logs) {
+		rest := lists.Filter(logs, func(id cluster.LogID) bool { return !has(obstacle.Args.Logs, id) })
+		if len(rest) < len(logs) {
 			logs = rest
-			r.enqueue(obstacle, action.goals, -1)
+			r.enqueue(obstacle, action.goals, noStep)
 		}
 	}
-	if action.Args.Logs = logs; action.Kind == actions.TrimLogs {
-		action.Args.Partitions = retire.PartitionsOf(s.Snapshot, logs)
+	action.Args.Logs = logs
+	if action.Kind == actions.TrimLogs {
+		action.Args.Partitions = retire.PartitionsOf(capture.Snapshot, logs)
 	}
 	return len(logs) > 0
 }
 
 // mergeGoals returns the actions that the goals with the indexes members have, merged and in order.
 func mergeGoals(goals []Goal, members []int) (queue []queuedAction) {
-	var same []actions.List
+	var same []actions.List // for each entry of queue, the actions with its key
 	indexByKey := make(map[actionKey]int)
 	for _, member := range members {
 		list := goals[member].Actions
@@ -324,10 +344,14 @@ func mergeGoals(goals []Goal, members []int) (queue []queuedAction) {
 			key := keyOf(&list[k])
 			i, known := indexByKey[key]
 			if !known {
-				i, indexByKey[key] = len(queue), len(queue)
-				queue, same = append(queue, queuedAction{rank: rank, follows: -1}), append(same, nil)
+				i = len(queue)
+				indexByKey[key] = i
+				queue = append(queue, queuedAction{rank: rank, follows: noStep})
+				same = append(same, nil)
 			}
-			if same[i] = append(same[i], list[k]); !known || queue[i].goals[len(queue[i].goals)-1] != member {
+			same[i] = append(same[i], list[k])
+			isGoalListed := known && queue[i].goals[len(queue[i].goals)-1] == member
+			if !isGoalListed {
 				queue[i].goals = append(queue[i].goals, member)
 			}
 		}
@@ -340,8 +364,8 @@ func mergeGoals(goals []Goal, members []int) (queue []queuedAction) {
 }
 
 // ranks returns the place of each action in the order of a stage. That is the place of its kind in
-// the catalog, except that an independent action stays directly behind the action that it follows in
-// the list, or else directly before the next one.
+// the catalog, except that an independent action stays directly behind the action that it follows
+// in the list, or else directly before the next one.
 func ranks(list actions.List) []int {
 	ranks := make([]int, len(list))
 	anchor := slices.IndexFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
@@ -350,7 +374,8 @@ func ranks(list actions.List) []int {
 		case anchor < 0:
 			ranks[i] = rankOf(&actions.Action{Kind: actions.EditConfiguration})
 		case !isIndependent(&list[i]):
-			ranks[i], anchor = rankOf(&list[i]), i
+			ranks[i] = rankOf(&list[i])
+			anchor = i
 		default:
 			ranks[i] = rankOf(&list[anchor]) + cmp.Compare(i, anchor)
 		}
@@ -358,13 +383,14 @@ func ranks(list actions.List) []int {
 	return ranks
 }
 
-// rankOf returns the place of the action's kind in the catalog, with room for neighbours. An action that
-// forbids restarts in its own words is read before anything else is done.
+// rankOf returns the place of the action's kind in the catalog, with room for neighbours. An action
+// that forbids restarts in its own words is read before anything else is done.
 func rankOf(action *actions.Action) int {
+	const spacing = 4 // leaves a rank on either side of each kind, and one halfway to the next
 	if action.Risk == actions.RiskRestart {
-		return 4*definitionOf(actions.RecaptureNodes).index + 2
+		return spacing*definitionOf(actions.RecaptureNodes).index + spacing/2
 	}
-	return 4 * definitionOf(action.Kind).index
+	return spacing * definitionOf(action.Kind).index
 }
 
 // enqueue adds an action to the queue, or merges it with a queued one that has the same key.
@@ -382,24 +408,28 @@ func (r *run) enqueue(action actions.Action, goals []int, follows int) {
 // takes that one out of the queue.
 func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
 	key := keyOf(&action)
-	if i := slices.IndexFunc(r.queue, func(q queuedAction) bool { return q.Kind == action.Kind && keyOf(&q.Action) == key }); i >= 0 {
-		action, goals = mergeActions(actions.List{r.queue[i].Action, action}), slices.Concat(r.queue[i].goals, goals)
+	hasSameKey := func(other queuedAction) bool { return other.Kind == action.Kind && keyOf(&other.Action) == key }
+	if i := slices.IndexFunc(r.queue, hasSameKey); i >= 0 {
+		action = mergeActions(actions.List{r.queue[i].Action, action})
+		goals = slices.Concat(r.queue[i].goals, goals)
 		r.queue = slices.Delete(slices.Clone(r.queue), i, i+1)
 	}
-	return queuedAction{action, rankOf(&action), goals, -1}
+	return queuedAction{Action: action, rank: rankOf(&action), goals: goals, follows: noStep}
 }
 
 // reuseEarlierStep reports whether the action is already done, and gives its goals the step that
 // did it, if there is one.
 func (r *run) reuseEarlierStep(action queuedAction) bool {
 	var step int
-	if isDone := definitionOf(action.Kind).isDone; isDone == nil {
-		if step = slices.IndexFunc(r.done, func(s doneStep) bool { return covers(&s.action, &action.Action) }); step < 0 {
+	switch isDone := definitionOf(action.Kind).isDone; {
+	case isDone == nil:
+		step = slices.IndexFunc(r.done, func(done doneStep) bool { return covers(&done.action, &action.Action) })
+		if step < 0 {
 			return false
 		}
-	} else if isDone(&r.model, action.Args) {
-		step = r.stepThatAchieved(func(m *model) bool { return isDone(m, action.Args) })
-	} else {
+	case isDone(&r.model, action.Args):
+		step = r.stepThatAchieved(func(model *model) bool { return isDone(model, action.Args) })
+	default:
 		return false
 	}
 	if step >= 0 {
@@ -408,15 +438,15 @@ func (r *run) reuseEarlierStep(action queuedAction) bool {
 	return true
 }
 
-// stepThatAchieved returns the index of the latest step before which holds was false, or -1. holds
-// must be true in the present model.
+// stepThatAchieved returns the index of the latest step before which holds was false, or noStep.
+// holds must be true in the present model.
 func (r *run) stepThatAchieved(holds func(*model) bool) int {
 	for i := len(r.done) - 1; i >= 0; i-- {
 		if definitionOf(r.done[i].action.Kind).effect != nil && !holds(&r.done[i].before) {
 			return i
 		}
 	}
-	return -1
+	return noStep
 }
 
 // maxDepth limits how many steps can wait for each other's preconditions.
@@ -426,10 +456,11 @@ const maxDepth = 6
 // cannot be established, it returns the action that states what remains, and the run must be
 // discarded. depth is the number of steps that wait for this one.
 func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
-	a, start := definitionOf(action.Kind), len(r.done)
+	entry := definitionOf(action.Kind)
+	start := len(r.done)
 	var attempts []*precondition
 	for {
-		isCovered := a.isDone != nil && r.reuseEarlierStep(action) // a prerequisite may have done it
+		isCovered := entry.isDone != nil && r.reuseEarlierStep(action) // a prerequisite may have done it
 		if isCovered || r.leaveToNextReport(action) {
 			return nil
 		}
@@ -437,7 +468,7 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 			r.needsFork = true
 			return nil
 		}
-		unmet := a.firstFailed(&r.model, action.Args)
+		unmet := entry.firstFailed(&r.model, action.Args)
 		if unmet == nil {
 			break
 		}
@@ -455,35 +486,48 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 			}
 		}
 	}
-	var prerequisites []int
-	for i := start; i < len(r.done); i++ {
-		prerequisites = append(prerequisites, i)
-	}
-	for _, p := range a.requires {
-		if i := r.stepThatAchieved(func(m *model) bool { return p.holds(m, action.Args) != sim.No }); i >= 0 {
-			prerequisites = append(prerequisites, i)
-		}
-	}
-	r.apply(action, prerequisites)
+	r.apply(action, r.prerequisitesOf(&action.Action, start))
 	r.complete(action, depth)
 	return nil
 }
 
+// prerequisitesOf returns the indexes of the steps that establish the preconditions of action: all
+// from the index start on, which were placed for it, and any earlier step that made one hold.
+func (r *run) prerequisitesOf(action *actions.Action, start int) (prerequisites []int) {
+	for i := start; i < len(r.done); i++ {
+		prerequisites = append(prerequisites, i)
+	}
+	for _, required := range definitionOf(action.Kind).requires {
+		mayHold := func(model *model) bool { return required.holds(model, action.Args) != sim.No }
+		if i := r.stepThatAchieved(mayHold); i != noStep {
+			prerequisites = append(prerequisites, i)
+		}
+	}
+	return prerequisites
+}
+
 // apply adds the step for an action whose preconditions hold, and applies its effect to the model.
 func (r *run) apply(action queuedAction, prerequisites []int) {
-	a, before := definitionOf(action.Kind), r.model
-	step := a.instantiate(&before, &action.Action)
+	entry := definitionOf(action.Kind)
+	before := r.model
+	step := entry.instantiate(&before, &action.Action)
 	step.Branch, step.When = r.branch, r.when
 	nameServers(&step, before.snapshot().Snapshot)
 	r.model = before.after(&action.Action)
-	r.hasEnded = a.endsPlan
+	r.hasEnded = entry.endsPlan
 	r.model.checked = slices.Concat(before.checked, step.Checks)
 	r.assignments = append(r.assignments, assignment{len(r.done), action.goals})
-	r.done = append(r.done, doneStep{&placedStep{Step: step}, action.Action, before, prerequisites, action.follows})
+	r.done = append(r.done, doneStep{
+		placed:        &placedStep{Step: step},
+		action:        action.Action,
+		before:        before,
+		prerequisites: prerequisites,
+		follows:       action.follows,
+	})
 }
 
-// applyProcedure adds one step for each action of a fixed procedure, in its order. None is merged with
-// another action, or left out. follows is as in a queuedAction.
+// applyProcedure adds one step for each action of a fixed procedure, in its order. None is merged
+// with another action, or left out. follows is as in a queuedAction.
 func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
 	for _, action := range procedure {
 		r.apply(queuedAction{Action: action, goals: goals, follows: follows}, nil)
@@ -521,20 +565,27 @@ func (r *run) complete(action queuedAction, depth int) {
 // collectParts adds to parts, by goal, the steps assigned to the goals of the current stage,
 // with those that they depend on and those that complete them.
 func (r *run) collectParts(parts [][]*placedStep) {
-	for _, c := range r.assignments {
-		related := []int{c.step}
-		for k := 0; k < len(related); k++ {
-			for i := range r.done {
-				isRelated := r.done[i].follows == related[k] || slices.Contains(r.done[related[k]].prerequisites, i)
-				if isRelated && !slices.Contains(related, i) {
-					related = append(related, i)
-				}
-			}
-		}
-		for _, goal := range c.goals {
+	for _, assigned := range r.assignments {
+		related := r.relatedSteps(assigned.step)
+		for _, goal := range assigned.goals {
 			for _, i := range related {
 				parts[goal] = append(parts[goal], r.done[i].placed)
 			}
 		}
 	}
+}
+
+// relatedSteps returns the index step, and the indexes of all steps that it depends on or that
+// complete it, directly or through others.
+func (r *run) relatedSteps(step int) []int {
+	related := []int{step}
+	for k := 0; k < len(related); k++ {
+		for i := range r.done {
+			isRelated := r.done[i].follows == related[k] || slices.Contains(r.done[related[k]].prerequisites, i)
+			if isRelated && !slices.Contains(related, i) {
+				related = append(related, i)
+			}
+		}
+	}
+	return related
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,36 +22,39 @@ import (
 // A precondition is something that must be true of the cluster for a step to succeed, and to do no
 // harm. Its functions get the model before the step, and the arguments of the step.
 type precondition struct {
-	holds func(m *model, args message.Args) sim.Tristate
-	// establish returns the actions that make a failed precondition hold, or none if no repair is known.
-	// It may be nil.
-	establish func(m *model, args message.Args) actions.List
+	holds func(model *model, args message.Args) sim.Tristate
+	// establish returns the actions that make a failed precondition hold, or none if no repair is
+	// known. It may be nil.
+	establish func(model *model, args message.Args) actions.List
 	// check is what the step has the operator confirm if holds returns Unknown.
 	check actions.Check
-	// obstacle returns a sentence that states what cannot be done, and why. It is nil if holds never
-	// returns No.
-	obstacle func(m *model, args message.Args) message.Message
-	// blockedLogs, if not nil, returns the logs for which the precondition fails. The others can go ahead.
-	blockedLogs func(m *model, args message.Args) []cluster.LogID
-	// mayPass is true if other steps can remove the obstacle, although the model does not show that.
+	// obstacle returns a sentence that states what cannot be done, and why. It is nil if holds
+	// never returns No.
+	obstacle func(model *model, args message.Args) message.Message
+	// blockedLogs, if not nil, returns the logs for which the precondition fails. The others can go
+	// ahead.
+	blockedLogs func(model *model, args message.Args) []cluster.LogID
+	// mayPass is true if other steps can remove the obstacle, although the model does not show
+	// that.
 	mayPass bool
 }
 
 // firstFailed returns the first precondition of the action that fails, or nil.
-func (a *definition) firstFailed(m *model, args message.Args) *precondition {
-	for _, p := range a.requires {
-		if p.holds(m, args) == sim.No {
-			return p
+func (d *definition) firstFailed(model *model, args message.Args) *precondition {
+	for _, required := range d.requires {
+		if required.holds(model, args) == sim.No {
+			return required
 		}
 	}
 	return nil
 }
 
 // checks returns the checks for the unknown preconditions of the action that no step has had yet.
-func (a *definition) checks(m *model, args message.Args) (checks []actions.Check) {
-	for _, p := range a.requires {
-		if p.check != "" && !slices.Contains(m.checked, p.check) && p.holds(m, args) == sim.Unknown {
-			checks = append(checks, p.check)
+func (d *definition) checks(model *model, args message.Args) (checks []actions.Check) {
+	for _, required := range d.requires {
+		isUnchecked := required.check != "" && !slices.Contains(model.checked, required.check)
+		if isUnchecked && required.holds(model, args) == sim.Unknown {
+			checks = append(checks, required.check)
 		}
 	}
 	return checks
@@ -66,13 +70,14 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	isSeal := slices.Contains(checks, actions.MembersAreUp)
 	if isSeal || slices.Contains(checks, actions.NodesAreUp) {
 		clause := "all nodes are up"
-		if excused := filter(m.status.NodesWith(health.UnderReplicated), m.isMarkedEmpty); len(excused) > 0 {
+		if excused := lists.Filter(m.status.NodesWith(health.UnderReplicated), m.isMarkedEmpty); len(excused) > 0 {
 			clause += " (apart from " + wording.JoinAnd(excused) + ")"
 		}
 		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
 			clause = "no further node is down"
 		}
-		clauses, commands = append(clauses, clause), append(commands, statusCommand)
+		clauses = append(clauses, clause)
+		commands = append(commands, statusCommand)
 	}
 	otherwise := message.Template("If not, stop here and check a full capture.")
 	if slices.Contains(checks, actions.RepositoryIsShared) {
@@ -91,22 +96,25 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	return sentences, message.Verbatim(strings.Join(commands, "; "))
 }
 
-// isMarkedEmpty reports whether a registered node has a storage state in which it serves no records,
-// and no earlier step has brought its disk back. Such a node is not expected to run.
+// isMarkedEmpty reports whether a registered node has a storage state in which it serves no
+// records, and no earlier step has brought its disk back. Such a node is not expected to run.
 func (m *model) isMarkedEmpty(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
 	return node != nil && !node.Removed && node.StorageState.HoldsNoData() && !slices.Contains(m.restoredDisks, id)
 }
 
-// unrepaired returns the action that takes the place of a step whose precondition cannot be established.
-func (p *precondition) unrepaired(m *model, args message.Args) *actions.Action {
-	action := &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(m, args)}
+// unrepaired returns the action that takes the place of a step whose precondition cannot be
+// established.
+func (p *precondition) unrepaired(model *model, args message.Args) *actions.Action {
+	action := &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(model, args)}
 	if p.blockedLogs != nil {
-		action.Args.Logs = p.blockedLogs(m, args)
+		action.Args.Logs = p.blockedLogs(model, args)
 	}
-	// A node that is still starting may remove any obstacle, and so may a repair that was not simulated.
-	if p.mayPass || m.hasDone(actions.AwaitStartup) || m.budget.IsSpent() {
-		action.Kind, action.Do = actions.CaptureAgain, action.Do.Append(message.New("Capture again after the other steps."))
+	// A node that is still starting may remove any obstacle, and so may a repair that was not
+	// simulated.
+	if p.mayPass || model.hasDone(actions.AwaitStartup) || model.budget.IsSpent() {
+		action.Kind = actions.CaptureAgain
+		action.Do = action.Do.Append(message.New("Capture again after the other steps."))
 	}
 	return action
 }
@@ -135,8 +143,8 @@ func yesIf(condition bool) sim.Tristate {
 
 // livenessIsKnown requires that the simulation of a restart rests on nodes that were seen running.
 var livenessIsKnown = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		if m.isAssessed() && m.status.Basis == health.MetadataOnly {
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		if model.isAssessed() && model.status.Basis == health.MetadataOnly {
 			return sim.Unknown
 		}
 		return sim.Yes
@@ -148,25 +156,26 @@ const noQuorumObstacle = "No step gives the metadata store a quorum, so no metad
 
 // metadataIsWritable requires a metadata quorum, without which restatectl changes nothing.
 var metadataIsWritable = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		if !m.isAssessed() {
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		if !model.isAssessed() {
 			return sim.Unknown
 		}
-		quorum := m.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum)
+		quorum := model.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum)
 		switch {
-		case quorum == sim.No && !m.isOpenEnded:
+		case quorum == sim.No && !model.isOpenEnded:
 			return sim.No
-		case quorum != sim.Yes || m.status.Basis == health.MetadataOnly:
+		case quorum != sim.Yes || model.status.Basis == health.MetadataOnly:
 			return sim.Unknown
 		}
 		return sim.Yes
 	},
-	establish: func(m *model, _ message.Args) actions.List {
-		list := m.restoreEnough(m.repairableNodes(m.progress, actions.Downtime{}), func(restored []cluster.NodeID) bool {
-			return m.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
+	establish: func(model *model, _ message.Args) actions.List {
+		candidates := model.repairableNodes(model.progress, actions.Downtime{})
+		list := model.restoreEnough(candidates, func(restored []cluster.NodeID) bool {
+			return model.scenarios(restored...).Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
 		})
 		// a node with an empty disk has no vote
-		return filter(list, func(action actions.Action) bool { return !definitionOf(action.Kind).givesUpDisk })
+		return lists.Filter(list, func(action actions.Action) bool { return !definitionOf(action.Kind).givesUpDisk })
 	},
 	check:    actions.NodesAreUp,
 	obstacle: says(noQuorumObstacle),
@@ -174,22 +183,24 @@ var metadataIsWritable = &precondition{
 
 // restartIsAllowed requires that every step is done whose warning forbids the restart.
 var restartIsAllowed = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(len(m.restartHazards(args.Nodes)) == 0 && !slices.ContainsFunc(m.deadEnds, forbidding(args.Nodes)))
+	holds: func(model *model, args message.Args) sim.Tristate {
+		hasHazards := len(model.restartHazards(args.Nodes)) > 0
+		return yesIf(!hasHazards && !slices.ContainsFunc(model.deadEnds, forbidding(args.Nodes)))
 	},
-	establish: func(m *model, args message.Args) actions.List { return m.restartHazards(args.Nodes) },
-	obstacle:  says("The steps that restart nodes are left out, because a restart is not safe until the metadata is repaired."),
+	establish: func(model *model, args message.Args) actions.List { return model.restartHazards(args.Nodes) },
+	obstacle: says("The steps that restart nodes are left out, because a restart is not safe until the metadata " +
+		"is repaired."),
 }
 
-// restartHazards returns the actions that have no step yet, and that must be done before nodes restart.
-// They come from the cluster's conditions, and from the start of nodeset members, which the
-// precondition of a later step may ask for. An empty list of nodes means any node.
+// restartHazards returns the actions that have no step yet, and that must be done before nodes
+// restart. They come from the cluster's conditions, and from the start of nodeset members, which
+// the precondition of a later step may ask for. An empty list of nodes means any node.
 func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
 	list := startActions(m.status, m.downMembers()...)
 	for _, goal := range m.faults() {
 		list = append(list, goal.Actions...)
 	}
-	return filter(list, func(action actions.Action) bool {
+	return lists.Filter(list, func(action actions.Action) bool {
 		// snapshotsMatchLogs is the precondition for abandoning snapshots, which restarts nodes too
 		return action.Kind != actions.AbandonSnapshots && forbidding(nodes)(action) && !m.hasCovered(&action)
 	})
@@ -198,9 +209,9 @@ func (m *model) restartHazards(nodes []cluster.NodeID) actions.List {
 // downMembers returns, in ascending order, the nodes that can be started, and that are members of
 // a segment without a write quorum.
 func (m *model) downMembers() []cluster.NodeID {
-	return filter(m.status.Unresponsive, func(id cluster.NodeID) bool {
-		return m.remedyFor(id) == startNode && slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(),
-			func(segment health.LogPlacement) bool { return slices.Contains(segment.Placement.Nodeset, id) })
+	return lists.Filter(m.status.Unresponsive, func(id cluster.NodeID) bool {
+		hasMember := func(segment health.LogPlacement) bool { return slices.Contains(segment.Placement.Nodeset, id) }
+		return m.remedyFor(id) == startNode && slices.ContainsFunc(m.status.SegmentsWithoutWriteQuorum(), hasMember)
 	})
 }
 
@@ -215,17 +226,20 @@ func forbidding(nodes []cluster.NodeID) func(actions.Action) bool {
 // peersAreStarted requires that the plan has started the nodes that are down, if that makes the
 // restart less harmful.
 var peersAreStarted = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		if !m.isAssessed() || len(m.starts) == 0 {
+	holds: func(model *model, args message.Args) sim.Tristate {
+		if !model.isAssessed() || len(model.starts) == 0 {
 			return sim.Yes
 		}
-		started, restart := *m, restartOf(args.Nodes...)
-		for i := range m.starts {
-			started = started.after(&m.starts[i])
+		started := *model
+		for i := range model.starts {
+			started = started.after(&model.starts[i])
 		}
-		return yesIf(m.harm(m.stateAfter(started.progress), restart) >= m.harm(m.stateAfter(m.progress), restart))
+		restart := restartOf(args.Nodes...)
+		harmAfterStarts := model.harm(model.stateAfter(started.progress), restart)
+		harmNow := model.harm(model.stateAfter(model.progress), restart)
+		return yesIf(harmAfterStarts >= harmNow)
 	},
-	establish: func(m *model, _ message.Args) actions.List { return m.starts },
+	establish: func(model *model, _ message.Args) actions.List { return model.starts },
 	obstacle:  says("The steps that restart nodes are left out, because other nodes are down."),
 	mayPass:   true,
 }
@@ -233,27 +247,29 @@ var peersAreStarted = &precondition{
 // snapshotsMatchLogs requires that no snapshot is newer than its log. A replica that moves while a
 // node restarts would import that snapshot, and Restate discards new snapshots meanwhile.
 var snapshotsMatchLogs = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		return yesIf(len(m.snapshotsAhead()) == 0 || m.hasDone(actions.AbandonSnapshots))
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(len(model.snapshotsAhead()) == 0 || model.hasDone(actions.AbandonSnapshots))
 	},
-	establish: func(m *model, _ message.Args) actions.List {
-		return actions.AbandonSnapshots.UnlessEmpty(message.Partitions(m.snapshotsAhead()...))
+	establish: func(model *model, _ message.Args) actions.List {
+		return actions.AbandonSnapshots.UnlessEmpty(message.Partitions(model.snapshotsAhead()...))
 	},
 	obstacle: says("Some snapshots are newer than their logs."),
 }
 
 func (m *model) snapshotsAhead() []cluster.PartitionID {
-	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.SnapshotAheadOfLog })
+	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
+		return p.SnapshotAheadOfLog
+	})
 }
 
-// repositoryIsShared requires that every worker can read every snapshot. After a trim, a worker that
-// cannot is unable to start a replica.
+// repositoryIsShared requires that every worker can read every snapshot. After a trim, a worker
+// that cannot is unable to start a replica.
 var repositoryIsShared = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		if m.destinations == durability.UnknownDestinations || m.destinations == durability.DifferentEndpoints {
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		if model.destinations == durability.UnknownDestinations || model.destinations == durability.DifferentEndpoints {
 			return sim.Unknown
 		}
-		return yesIf(m.destinations == durability.SharedDestination)
+		return yesIf(model.destinations == durability.SharedDestination)
 	},
 	establish: byAction(actions.ConfigureSnapshots),
 	check:     actions.RepositoryIsShared,
@@ -262,14 +278,15 @@ var repositoryIsShared = &precondition{
 
 // segmentCanBePlaced requires enough working log servers for a new segment.
 var segmentCanBePlaced = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		return yesIf(!m.isAssessed() || m.hasLogServers || m.canPlaceSegment(nil))
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(!model.isAssessed() || model.hasLogServers || model.canPlaceSegment(nil))
 	},
-	establish: func(m *model, _ message.Args) actions.List {
-		servers := m.nodes().Registered(func(n *snapshots.Node) bool {
-			return n.HasRole(cluster.RoleLogServer) && !has(m.drained, n.ID) && !n.StorageState.IsRetired() && !n.StorageState.IsDraining()
+	establish: func(model *model, _ message.Args) actions.List {
+		servers := model.nodes().Registered(func(n *snapshots.Node) bool {
+			isLeaving := has(model.drained, n.ID) || n.StorageState.IsRetired() || n.StorageState.IsDraining()
+			return n.HasRole(cluster.RoleLogServer) && !isLeaving
 		})
-		if list := m.restoreEnough(nodeIDs(servers), m.canPlaceSegment); list != nil {
+		if list := model.restoreEnough(nodeIDs(servers), model.canPlaceSegment); list != nil {
 			return list
 		}
 		return actions.List{{Kind: actions.AddLogServer}}
@@ -284,8 +301,8 @@ func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
 // logServersSuffice requires that the read-write log servers other than Args.Nodes can satisfy
 // Args.Replication, or else the configured replication.
 var logServersSuffice = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(m.logServerShortage(args) == nil)
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(model.logServerShortage(args) == nil)
 	},
 	establish: byAction(actions.AddLogServer),
 	obstacle:  says("Too few log servers would remain."),
@@ -294,14 +311,15 @@ var logServersSuffice = &precondition{
 // workersSuffice requires that the active workers other than Args.Nodes can satisfy
 // Args.Replication, or else the partition replication. Restate moves no replica until they can.
 var workersSuffice = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(m.workerShortage(args) == nil)
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(model.workerShortage(args) == nil)
 	},
-	establish: func(m *model, args message.Args) actions.List {
-		if args.Replication.Copies() > 0 || len(m.drainedWorkers) > 0 {
+	establish: func(model *model, args message.Args) actions.List {
+		if args.Replication.Copies() > 0 || len(model.drainedWorkers) > 0 {
 			return actions.List{{Kind: actions.AddWorker}}
 		}
-		return WorkerShortageActions(m.nodes(), m.snapshot().EffectiveMetadata().Partitions.Replication, args.Nodes...)
+		replication := model.snapshot().EffectiveMetadata().Partitions.Replication
+		return WorkerShortageActions(model.nodes(), replication, args.Nodes...)
 	},
 	obstacle: says("Too few workers would remain."),
 }
@@ -309,9 +327,11 @@ var workersSuffice = &precondition{
 // workersAreLeaving requires that Restate moves the partitions off Args.Nodes, because they are
 // drained, down or removed.
 var workersAreLeaving = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.activeWorkers(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.List {
-		return actions.DrainWorker.UnlessEmpty(message.Nodes(m.activeWorkers(args.Nodes)...))
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.activeWorkers(args.Nodes)) == 0)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		return actions.DrainWorker.UnlessEmpty(message.Nodes(model.activeWorkers(args.Nodes)...))
 	},
 	obstacle: says("The partitions cannot be moved off {nodes}."),
 }
@@ -323,18 +343,19 @@ var faultsOfOtherRoles = []health.Kind{
 
 // activeWorkers returns those of ids that run as workers, and have not been drained.
 func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
-	return filter(ids, func(id cluster.NodeID) bool {
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
-		return node != nil && node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !has(m.drainedWorkers, id) &&
+		wasActive := node != nil && node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive()
+		return wasActive && !has(m.drainedWorkers, id) &&
 			!m.isDown(id) && isSubset(m.status.ImpairmentsOf(id), faultsOfOtherRoles)
 	})
 }
 
 // placementIsFree requires that no partition with a replica on Args.Nodes has a frozen placement.
 var placementIsFree = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.frozenOn(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.List {
-		return actions.UnfreezePlacement.UnlessEmpty(message.Partitions(m.frozenOn(args.Nodes)...))
+	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(model.frozenOn(args.Nodes)) == 0) },
+	establish: func(model *model, args message.Args) actions.List {
+		return actions.UnfreezePlacement.UnlessEmpty(message.Partitions(model.frozenOn(args.Nodes)...))
 	},
 	obstacle: says("The placement of some partitions is frozen on {nodes}."),
 }
@@ -343,22 +364,26 @@ var placementIsFree = &precondition{
 func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
 	isOnNodes := func(c *snapshots.PartitionConfiguration) bool { return c != nil && intersect(c.ReplicaSet, nodes) }
 	for _, epoch := range m.snapshot().Epochs {
-		if epoch.PlacementFreeze != nil && !has(m.freePlacements, epoch.Partition) && (isOnNodes(epoch.Current) || isOnNodes(epoch.Next)) {
+		if epoch.PlacementFreeze == nil || has(m.freePlacements, epoch.Partition) {
+			continue
+		}
+		if isOnNodes(epoch.Current) || isOnNodes(epoch.Next) {
 			ids = append(ids, epoch.Partition)
 		}
 	}
-	return sortedUnique(ids)
+	return lists.SortedUnion(ids)
 }
 
-// partitionsCanBeRebuilt requires that a new replica of every partition can start. A draining worker
-// gives up its replica before the new one has started, and its store may be the last usable copy.
+// partitionsCanBeRebuilt requires that a new replica of every partition can start. A draining
+// worker gives up its replica before the new one has started, and its store may be the last usable
+// copy.
 var partitionsCanBeRebuilt = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate { return yesIf(len(m.unprotectedPartitions()) == 0) },
-	establish: func(m *model, _ message.Args) actions.List {
-		return ProtectDataActions(m.status.Evidence(), m.unprotectedPartitions()...)
+	holds: func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.unprotectedPartitions()) == 0) },
+	establish: func(model *model, _ message.Args) actions.List {
+		return ProtectDataActions(model.status.Evidence(), model.unprotectedPartitions()...)
 	},
-	obstacle: func(m *model, _ message.Args) message.Message {
-		return message.Partitions(m.unprotectedPartitions()...).Format(
+	obstacle: func(model *model, _ message.Args) message.Message {
+		return message.Partitions(model.unprotectedPartitions()...).Format(
 			"No replica may be moved yet, because {partition} cannot be rebuilt on another node.")
 	},
 	mayPass: true,
@@ -367,12 +392,14 @@ var partitionsCanBeRebuilt = &precondition{
 // sparesAreActive requires that no partition waits for its only spare replica on a node other than
 // Args.Nodes. A draining worker gives up its replica before the new one has started.
 var sparesAreActive = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(!m.status.MustWait() || isSubset(m.status.NodesWith(health.ReplicasCatchingUp), args.Nodes) ||
-			m.hasDone(actions.AwaitActiveReplicas))
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(!model.status.MustWait() ||
+			isSubset(model.status.NodesWith(health.ReplicasCatchingUp), args.Nodes) ||
+			model.hasDone(actions.AwaitActiveReplicas))
 	},
-	establish: func(m *model, _ message.Args) actions.List {
-		return actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(m.status.Find(health.ReplicasCatchingUp).Partitions...))
+	establish: func(model *model, _ message.Args) actions.List {
+		catchingUp := model.status.Find(health.ReplicasCatchingUp).Partitions
+		return actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(catchingUp...))
 	},
 	obstacle: says("No replica may be moved while others are catching up."),
 }
@@ -387,17 +414,20 @@ func (m *model) unprotectedPartitions() []cluster.PartitionID {
 // localSegmentsAreTrimmed requires that no log has a segment that only one node can read. Measured
 // with Restate 1.6.2: partitions moved to a new worker as soon as it joined, and never caught up.
 var localSegmentsAreTrimmed = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		logs := m.localSegments().Logs()
-		return yesIf(len(logs) == 0 || m.trimmed.includes(logs...))
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		logs := model.localSegments().Logs()
+		return yesIf(len(logs) == 0 || model.trimmed.includes(logs...))
 	},
-	establish: func(m *model, _ message.Args) (list actions.List) {
-		local := m.localSegments()
-		if m.snapshot().Logs.ReplicatedProvider().Replication.Copies() == 0 && !m.hasDone(actions.ReplicateLogs) {
-			list = actions.List{ReplicateLogsAction(len(m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)))}
+	establish: func(model *model, _ message.Args) (list actions.List) {
+		local := model.localSegments()
+		isReplicated := model.snapshot().Logs.ReplicatedProvider().Replication.Copies() != 0
+		if !isReplicated && !model.hasDone(actions.ReplicateLogs) {
+			logServers := model.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
+			list = actions.List{ReplicateLogsAction(len(logServers))}
 		}
-		return slices.Concat(list, actions.MoveLogWrites.UnlessEmpty(message.Logs(local.Filter(noderefs.Open).Logs()...)),
-			logsAreTrimmed.establish(m, message.Logs(local.Logs()...)))
+		return slices.Concat(list,
+			actions.MoveLogWrites.UnlessEmpty(message.Logs(local.Filter(noderefs.Open).Logs()...)),
+			logsAreTrimmed.establish(model, message.Logs(local.Logs()...)))
 	},
 	obstacle: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
 }
@@ -407,12 +437,15 @@ func (m *model) localSegments() noderefs.Segments {
 }
 
 // quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
-// another member takes over. A lost quorum cannot be restored by a command, so the nodes that earlier
-// steps start or repair do not count: the next capture has to show them working.
+// another member takes over. A lost quorum cannot be restored by a command, so the nodes that
+// earlier steps start or repair do not count: the next capture has to show them working.
 var quorumSurvivesRemoval = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(!m.isAssessed() || m.takesOverMetadata(args.Nodes) ||
-			m.status.Scenarios.AfterRemoval(union(m.leftMetadata, args.Nodes)...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
+	holds: func(model *model, args message.Args) sim.Tristate {
+		if !model.isAssessed() || model.takesOverMetadata(args.Nodes) {
+			return sim.Yes
+		}
+		afterRemoval := model.status.Scenarios.AfterRemoval(lists.SortedUnion(model.leftMetadata, args.Nodes)...)
+		return yesIf(afterRemoval.Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
 	},
 	obstacle: says("{nodes} cannot leave the metadata store yet, because the remaining members may have no quorum."),
 	mayPass:  true,
@@ -426,36 +459,41 @@ func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
 }
 
 // otherCopiesAreReadable requires that the capture shows the other running nodeset members at work.
-// Once Args.Nodes count as empty, a record that no working node has is permanently lost, so a repair
-// that the plan only assumes does not count. The fork of the plan covers the members that are down.
+// Once Args.Nodes count as empty, a record that no working node has is permanently lost, so a
+// repair that the plan only assumes does not count. The fork of the plan covers the members that
+// are down.
 var otherCopiesAreReadable = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(!m.mayHoldRecords(args.Nodes...) || !m.mayHoldRecords(m.unsteadyLogServers(args.Nodes)...))
+	holds: func(model *model, args message.Args) sim.Tristate {
+		if !model.mayHoldRecords(args.Nodes...) {
+			return sim.Yes
+		}
+		return yesIf(!model.mayHoldRecords(model.unsteadyLogServers(args.Nodes)...))
 	},
 	obstacle: says("Do not start {nodes} with an empty disk yet: the other log servers must work first."),
 	mayPass:  true,
 }
 
-// unsteadyLogServers returns the log servers, other than those in except, that are starting or impaired.
+// unsteadyLogServers returns the log servers, other than those in except, that are starting or
+// impaired.
 func (m *model) unsteadyLogServers(except []cluster.NodeID) []cluster.NodeID {
-	ids := union(m.status.Impaired, m.status.NodesWith(health.NodesStarting))
+	ids := lists.SortedUnion(m.status.Impaired, m.status.NodesWith(health.NodesStarting))
 	ids = excluding(ids, slices.Concat(except, m.lostDisks, m.status.NodesWith(health.FaultMetadataStandby)))
-	return filter(ids, func(id cluster.NodeID) bool { return !m.hasTakenID(id) })
+	return lists.Filter(ids, func(id cluster.NodeID) bool { return !m.hasTakenID(id) })
 }
 
-// votesAreRemoved requires that Args.Nodes are not members of the metadata store. A member that starts
-// with an empty disk stays on standby, and still counts towards the quorum.
+// votesAreRemoved requires that Args.Nodes are not members of the metadata store. A member that
+// starts with an empty disk stays on standby, and still counts towards the quorum.
 var votesAreRemoved = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.voters(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.List {
-		return actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(m.voters(args.Nodes)...))
+	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(model.voters(args.Nodes)) == 0) },
+	establish: func(model *model, args message.Args) actions.List {
+		return actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(model.voters(args.Nodes)...))
 	},
 	obstacle: says("{nodes} cannot leave the metadata store."),
 }
 
 // voters returns those of ids that are members of the metadata store.
 func (m *model) voters(ids []cluster.NodeID) []cluster.NodeID {
-	return filter(ids, func(id cluster.NodeID) bool {
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		return node != nil && node.IsMetadataMember() && !has(m.leftMetadata, id)
 	})
@@ -464,26 +502,31 @@ func (m *model) voters(ids []cluster.NodeID) []cluster.NodeID {
 // mayRejoinEmpty requires that Args.Nodes are no longer expected to have log data. Otherwise their
 // log servers exit.
 var mayRejoinEmpty = &precondition{
-	holds:     func(m *model, args message.Args) sim.Tristate { return yesIf(len(m.beforeEmptyStart(args.Nodes)) == 0) },
-	establish: func(m *model, args message.Args) actions.List { return m.beforeEmptyStart(args.Nodes) },
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.beforeEmptyStart(args.Nodes)) == 0)
+	},
+	establish: func(model *model, args message.Args) actions.List { return model.beforeEmptyStart(args.Nodes) },
 	obstacle:  says("{nodes} cannot start with an empty disk."),
 }
 
 // beforeEmptyStart returns the action that is left until the nodes ids may rejoin with empty disks.
 func (m *model) beforeEmptyStart(ids []cluster.NodeID) actions.List {
-	return actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(filter(ids, func(id cluster.NodeID) bool {
+	expectedToHaveData := lists.Filter(ids, func(id cluster.NodeID) bool {
 		node := m.nodes().Get(id)
 		return node != nil && !node.StorageState.IsProvisioning() && !has(m.mayStartEmpty, id)
-	})...))
+	})
+	return actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(expectedToHaveData...))
 }
 
 // nodesAreRunning requires that Args.Nodes are not down.
 var nodesAreRunning = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		return yesIf(!slices.ContainsFunc(args.Nodes, m.isDown))
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(!slices.ContainsFunc(args.Nodes, model.isDown))
 	},
-	establish: func(m *model, args message.Args) actions.List { return m.restoreActions(filter(args.Nodes, m.isDown)) },
-	obstacle:  says("No step starts {any}."),
+	establish: func(model *model, args message.Args) actions.List {
+		return model.restoreActions(lists.Filter(args.Nodes, model.isDown))
+	},
+	obstacle: says("No step starts {any}."),
 }
 
 func (m *model) isDown(id cluster.NodeID) bool {
@@ -492,19 +535,20 @@ func (m *model) isDown(id cluster.NodeID) bool {
 
 // nodesAreUnused requires that no segment and no partition needs Args.Nodes.
 var nodesAreUnused = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		index := noderefs.ForNodes(m.snapshot().Snapshot, args.Nodes...)
-		return yesIf(m.snapshot().IsFullyCaptured(documents.BifrostConfig) &&
+	holds: func(model *model, args message.Args) sim.Tristate {
+		index := noderefs.ForNodes(model.snapshot().Snapshot, args.Nodes...)
+		return yesIf(model.snapshot().IsFullyCaptured(documents.BifrostConfig) &&
 			!slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return index.Lookup(id).IsNeeded() }))
 	},
-	obstacle: says("{nodes} cannot be removed, because the capture does not show that no log or partition needs {it|them}."),
+	obstacle: says("{nodes} cannot be removed, because the capture does not show that no log or partition " +
+		"needs {it|them}."),
 }
 
 // logsAreTrimmed requires that a step has trimmed Args.Logs.
 var logsAreTrimmed = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(m, args)) },
-	establish: func(m *model, args message.Args) actions.List {
-		return actions.List{retire.TrimAction(m.snapshot().Snapshot, args.Logs...)}
+	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(model, args)) },
+	establish: func(model *model, args message.Args) actions.List {
+		return actions.List{retire.TrimAction(model.snapshot().Snapshot, args.Logs...)}
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }
@@ -522,9 +566,9 @@ const (
 )
 
 func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
-	node, class := m.nodes().Get(id), m.nodes().Class(id)
+	node := m.nodes().Get(id)
 	switch {
-	case m.isRestoredLogServer(id) || class != cluster.Registered || m.hasTakenID(id):
+	case m.isRestoredLogServer(id) || m.nodes().Class(id) != cluster.Registered || m.hasTakenID(id):
 		return noRemedy
 	case node.StorageState.IsOutOfService(),
 		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
@@ -547,49 +591,49 @@ const maxRestored = 16
 // restoreEnough returns the actions that bring back as few of candidates as make suffices true, by
 // the least drastic remedies. It returns nil if not even all of them suffice.
 func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restored []cluster.NodeID) bool) actions.List {
-	chosen := filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
+	chosen := lists.Filter(candidates, func(id cluster.NodeID) bool { return m.remedyFor(id) != noRemedy })
 	slices.SortStableFunc(chosen, func(a, b cluster.NodeID) int { return cmp.Compare(m.remedyFor(a), m.remedyFor(b)) })
-	if chosen = chosen[:min(len(chosen), maxRestored)]; len(chosen) == 0 || !suffices(chosen) {
+	chosen = chosen[:min(len(chosen), maxRestored)]
+	if len(chosen) == 0 || !suffices(chosen) {
 		return nil
 	}
 	for i := len(chosen) - 1; i >= 0; i-- {
-		// starting a node does no harm, so that is never spared
-		if fewer := slices.Delete(slices.Clone(chosen), i, i+1); m.remedyFor(chosen[i]) > startNode && suffices(fewer) {
+		if m.remedyFor(chosen[i]) <= startNode {
+			continue // starting a node does no harm, so that is never spared
+		}
+		if fewer := slices.Delete(slices.Clone(chosen), i, i+1); suffices(fewer) {
 			chosen = fewer
 		}
 	}
-	return m.restoreActions(sortedUnique(chosen))
+	return m.restoreActions(lists.SortedUnion(chosen))
 }
 
-// restoreActions returns the actions that bring back the nodes ids, which must be in ascending order.
+// restoreActions returns the actions that bring back the nodes ids, which must be in ascending
+// order.
 func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 	with := func(remedy nodeRemedy) []cluster.NodeID {
-		return filter(ids, func(id cluster.NodeID) bool { return m.remedyFor(id) == remedy })
+		return lists.Filter(ids, func(id cluster.NodeID) bool { return m.remedyFor(id) == remedy })
 	}
+	namesImpairedNode := func(action actions.Action) bool { return intersect(action.Args.Nodes, with(repairNode)) }
 	for _, goal := range m.faults() {
-		list = append(list, filter(goal.Actions, func(action actions.Action) bool {
-			return isNodeRepair(goal.Fault, action) && intersect(action.Args.Nodes, with(repairNode))
-		})...)
+		for _, action := range goal.Actions {
+			if isNodeRepair(goal.Fault, action) && namesImpairedNode(action) {
+				list = append(list, action)
+			}
+		}
 	}
 	down := with(startNode)
 	return slices.Concat(list,
 		startActions(m.status, down...),
-		actions.RecreateLostNode.UnlessEmpty(message.Nodes(union(down, with(recreateNode))...)),
+		actions.RecreateLostNode.UnlessEmpty(message.Nodes(lists.SortedUnion(down, with(recreateNode))...)),
 		actions.StartEmpty.UnlessEmpty(message.Nodes(with(emptyNode)...)))
-}
-
-func intersect[T comparable](a, b []T) bool {
-	return slices.ContainsFunc(a, func(item T) bool { return slices.Contains(b, item) })
 }
 
 // hasDrainCommands requires a release on which restatectl can set the state of a worker, and change
 // the members of the metadata store.
 var hasDrainCommands = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		if m.snapshot().Release().MayHave(cluster.DrainCommands) {
-			return sim.Yes
-		}
-		return sim.No
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(model.snapshot().Release().MayHave(cluster.DrainCommands))
 	},
 	obstacle: func(*model, message.Args) message.Message {
 		return message.New("The repair needs commands that work only with Restate 1.4 and newer.")

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -16,8 +17,9 @@ import (
 
 // This file has the actions that conditions, rules and preconditions share.
 
-// startActions returns the actions that start unresponsive nodes. A node that may be running behind a
-// network partition is probed first, and a hung process is killed. ids must be in ascending order.
+// startActions returns the actions that start unresponsive nodes. A node that may be running behind
+// a network partition is probed first, and a hung process is killed. ids must be in ascending
+// order.
 func startActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 	exited, list := prepareStart(status, ids)
 	return append(list, actions.StartNodes.UnlessEmpty(message.Nodes(exited...))...)
@@ -27,18 +29,20 @@ func startActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 // of nodes that logged a fatal error, or whose processes may be hung or running behind a network
 // partition.
 func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
-	e := status.Evidence()
+	facts := status.Evidence()
 	list, ids = ExitErrorActions(status, ids)
 	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
-		node := e.Node(id)
+		node := facts.Node(id)
 		return node != nil && node.Running == sim.Unknown
 	})
 	timeouts := []evidence.FailureReason{evidence.TimedOut, evidence.CaptureTimedOut, evidence.Throttled}
-	possiblyHung := filter(exited, func(id cluster.NodeID) bool {
-		node := e.Node(id)
+	possiblyHung := lists.Filter(exited, func(id cluster.NodeID) bool {
+		node := facts.Node(id)
 		return node != nil && node.Running == sim.No && slices.Contains(timeouts, node.FailureReason)
 	})
-	displaced := filter(exited, func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).AddressHeldByUnjoinedServer })
+	displaced := lists.Filter(exited, func(id cluster.NodeID) bool {
+		return facts.Node(id) != nil && facts.Node(id).AddressHeldByUnjoinedServer
+	})
 	return exited, slices.Concat(
 		list,
 		actions.StopUnjoinedServer.UnlessEmpty(message.Nodes(displaced...)),
@@ -50,18 +54,18 @@ func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster
 
 // CompactActions returns the action to free the disk space after a trim, unless the release of the
 // cluster cannot.
-func CompactActions(s *evidence.Capture, trim actions.Action) actions.List {
-	if !s.Release().MayHave(cluster.NodeTables) {
+func CompactActions(capture *evidence.Capture, trim actions.Action) actions.List {
+	if !capture.Release().MayHave(cluster.NodeTables) {
 		return nil
 	}
 	return actions.List{actions.CompactStorage.For(message.Logs(trim.Args.Logs...))}
 }
 
-// LostDataActions returns the actions of the log servers ids, which lost their data. Either their old
-// disks are restored, if those have records that are still needed, or the actions retire are done and
-// the nodes rejoin with empty disks.
+// LostDataActions returns the actions of the log servers ids, which lost their data. Either their
+// old disks are restored, if those have records that are still needed, or the actions retire are
+// done and the nodes rejoin with empty disks.
 func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.NodeID) actions.List {
-	marked := filter(ids, func(id cluster.NodeID) bool {
+	marked := lists.Filter(ids, func(id cluster.NodeID) bool {
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
 	})
 	list := slices.Concat(retire, emptyDiskActions(status, ids))
@@ -71,38 +75,49 @@ func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.
 	return list
 }
 
-// emptyDiskActions returns the actions that let nodes that lost their data rejoin with an empty disk.
+// emptyDiskActions returns the actions that let nodes that lost their data rejoin with an empty
+// disk.
 func emptyDiskActions(status *health.Status, ids []cluster.NodeID) actions.List {
-	members := filter(ids, func(id cluster.NodeID) bool { return status.Evidence().EffectiveNodes.Get(id).IsMetadataMember() })
-	return append(actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(members...)), actions.StartEmpty.For(message.Nodes(ids...)))
+	members := lists.Filter(ids, func(id cluster.NodeID) bool {
+		return status.Evidence().EffectiveNodes.Get(id).IsMetadataMember()
+	})
+	leaveStore := actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(members...))
+	return append(leaveStore, actions.StartEmpty.For(message.Nodes(ids...)))
 }
 
-// rejoinActions returns the action that gives Args.Nodes their votes back once they run with an empty
-// disk. Restate usually adds them to narrow nodesets by itself. Otherwise see widenNodesets.
-func rejoinActions(m *model, args message.Args) actions.List {
-	voters := filter(args.Nodes, func(id cluster.NodeID) bool {
+// rejoinActions returns the action that gives Args.Nodes their votes back once they run with an
+// empty disk. Restate usually adds them to narrow nodesets by itself. Otherwise see widenNodesets.
+func rejoinActions(model *model, args message.Args) actions.List {
+	voters := lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
+		node := model.nodes().Get(id)
+		if node == nil {
+			return false
+		}
 		// a node that has already been removed from the store has to rejoin too
-		node := m.nodes().Get(id)
-		return node != nil && (node.IsMetadataMember() || node.HasRole(cluster.RoleMetadataServer) && m.status.Metadata.Members > 0)
+		canVote := node.HasRole(cluster.RoleMetadataServer) && model.status.Metadata.Members > 0
+		return node.IsMetadataMember() || canVote
 	})
 	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...))
 }
 
-// RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose only
-// valid version may be the copy cached by the running nodes.
+// RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose
+// only valid version may be the copy cached by the running nodes.
 func RepairDocumentActions(kind documents.Kind) actions.List {
 	return actions.List{actions.SaveCachedMetadata.For(message.Args{Document: kind}),
 		actions.RepairStoredDocument.For(message.Args{Document: kind})}
 }
 
-// RenameActions returns the actions for a server that runs as renamed at the address of original, which
-// is down. A capture does not show whether the data of original still exists, so there are two
-// branches, unless the operator has already drained original.
+// RenameActions returns the actions for a server that runs as renamed at the address of original,
+// which is down. A capture does not show whether the data of original still exists, so there are
+// two branches, unless the operator has already drained original.
 func RenameActions(original, renamed *snapshots.Node) actions.List {
 	if original.Lifecycle() == snapshots.Drained {
 		return actions.List{actions.ContinueRemoval.For(message.Nodes(original.ID))}
 	}
-	return actions.List{restoreNameAction(original, renamed), actions.RemoveReplacedNode.For(message.Nodes(original.ID))}
+	return actions.List{
+		restoreNameAction(original, renamed),
+		actions.RemoveReplacedNode.For(message.Nodes(original.ID)),
+	}
 }
 
 func restoreNameAction(original, renamed *snapshots.Node) actions.Action {
@@ -117,48 +132,59 @@ func membersAmong(status *health.Status, ids []cluster.NodeID) []cluster.NodeID 
 		return nil
 	}
 	index := noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...)
-	return filter(ids, func(id cluster.NodeID) bool { return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0 })
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
+		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
+	})
 }
 
 // logsNaming returns, in ascending order, the logs with records in a segment that has one of ids in
 // its nodeset. A server that lost its disk lost it for all of them, whatever rows it has reported.
-func logsNaming(s *evidence.Capture, ids ...cluster.NodeID) (logs []cluster.LogID) {
-	index := noderefs.ForNodes(s.Snapshot, ids...)
+func logsNaming(capture *evidence.Capture, ids ...cluster.NodeID) (logs []cluster.LogID) {
+	index := noderefs.ForNodes(capture.Snapshot, ids...)
 	for _, id := range ids {
 		logs = append(logs, index.Lookup(id).Nodesets.Filter(noderefs.Untrimmed).Logs()...)
 	}
-	return sortedUnique(logs)
+	return lists.SortedUnion(logs)
 }
 
-// RepositoryActions returns the action to give all workers one snapshot repository, or no action unless
-// the capture shows that they lack one. A trim gets that step anyway. A caller asks for it only to
-// have the restarts done earlier.
+// RepositoryActions returns the action to give all workers one snapshot repository, or no action
+// unless the capture shows that they lack one. A trim gets that step anyway. A caller asks for it
+// only to have the restarts done earlier.
 func RepositoryActions(status *health.Status) actions.List {
-	if m := capturedModel(status); repositoryIsShared.holds(&m, message.Args{}) == sim.No {
-		return repositoryIsShared.establish(&m, message.Args{})
+	if model := capturedModel(status); repositoryIsShared.holds(&model, message.Args{}) == sim.No {
+		return repositoryIsShared.establish(&model, message.Args{})
 	}
 	return nil
 }
 
-// WorkerShortageActions returns the action of a cluster whose active workers, apart from the leaving
-// ones, cannot satisfy the partition replication. The replication is lowered only if it was too high
-// in any case, and never to a single replica in a cluster of several nodes.
-func WorkerShortageActions(nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID) actions.List {
+// WorkerShortageActions returns the action of a cluster whose active workers, apart from the
+// leaving ones, cannot satisfy the partition replication. The replication is lowered only if it was
+// too high in any case, and never to a single replica in a cluster of several nodes.
+func WorkerShortageActions(
+	nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID,
+) actions.List {
 	active := nodeIDs(nodes.Registered(nodes.ReplicaCandidateFilter()))
+	if intersect(active, leaving) {
+		return actions.List{{Kind: actions.AddWorker}}
+	}
 	drained := excluding(nodeIDs(nodes.Registered((*snapshots.Node).IsWorkerLeaving)), leaving)
-	lower, canLower := cluster.LowerForPartitions(replication, nodes.Members(active))
-	switch {
-	case intersect(active, leaving):
-	case len(drained) > 0 && cluster.SelectReplicas(nodes.Members(slices.Concat(active, drained)), replication).Possible():
-		return actions.List{actions.ReactivateWorker.For(message.Nodes(drained...))}
-	case canLower && (lower.Copies() > 1 || len(nodes.Registered(func(*snapshots.Node) bool { return true })) == 1):
-		return actions.List{actions.LowerPartitionReplication.For(message.Args{Replication: lower})}
+	if len(drained) > 0 {
+		withDrained := nodes.Members(slices.Concat(active, drained))
+		if cluster.SelectReplicas(withDrained, replication).Possible() {
+			return actions.List{actions.ReactivateWorker.For(message.Nodes(drained...))}
+		}
+	}
+	if lower, canLower := cluster.LowerForPartitions(replication, nodes.Members(active)); canLower {
+		anyNode := func(*snapshots.Node) bool { return true }
+		if lower.Copies() > 1 || len(nodes.Registered(anyNode)) == 1 {
+			return actions.List{actions.LowerPartitionReplication.For(message.Args{Replication: lower})}
+		}
 	}
 	return actions.List{{Kind: actions.AddWorker}}
 }
 
-// ReplicateLogsAction returns the action to switch to replicated logs, with two copies if there are that
-// many logServers.
+// ReplicateLogsAction returns the action to switch to replicated logs, with two copies if there are
+// that many logServers.
 func ReplicateLogsAction(logServers int) actions.Action {
 	if logServers < 2 {
 		return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 1}})
@@ -166,8 +192,8 @@ func ReplicateLogsAction(logServers int) actions.Action {
 	return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 2}})
 }
 
-// recreateAction returns the action to recreate one of equally suitable nodes, of which there must be
-// at least one. The command names a single node, because each recreation loses copies.
+// recreateAction returns the action to recreate one of equally suitable nodes, of which there must
+// be at least one. The command names a single node, because each recreation loses copies.
 func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
@@ -180,8 +206,8 @@ func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {
 }
 
 // allLogs returns the logs of the effective metadata, in ascending order.
-func allLogs(s *evidence.Capture) (ids []cluster.LogID) {
-	for log := range s.EffectiveMetadata().Logs.All() {
+func allLogs(capture *evidence.Capture) (ids []cluster.LogID) {
+	for log := range capture.EffectiveMetadata().Logs.All() {
 		ids = append(ids, log.ID)
 	}
 	return ids

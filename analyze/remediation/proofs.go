@@ -17,11 +17,11 @@ var provedActions string
 // untestedNotice ends the instruction of an action for which IsUntested is true.
 const untestedNotice = "This step is untested."
 
-// IsPassive reports whether the action leaves the running cluster as it is: the operator only looks,
-// waits, saves or edits files, or redirects clients.
+// IsPassive reports whether the action leaves the running cluster as it is: the operator only
+// looks, waits, saves or edits files, or redirects clients.
 func IsPassive(kind actions.Kind) bool {
-	a := definitions[kind]
-	return a != nil && a.isPassive
+	entry := definitions[kind]
+	return entry != nil && entry.isPassive
 }
 
 // IsUntested reports whether the action changes a cluster, and no recorded run has proved it. Its

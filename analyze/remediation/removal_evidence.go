@@ -14,35 +14,36 @@ import (
 // AddRemovalUnknowns adds to undecided what the capture would have to show before any node can be
 // called removable. The command removable and UnneededNodes both require that it adds nothing.
 func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status) {
-	s := status.Evidence().Capture
+	capture := status.Evidence().Capture
 	for _, lost := range status.LostEvidenceFor(health.ClaimRemovable) {
 		undecided.Add("live state", lost.Describe()+". To repeat the request, run: "+lost.Command)
 	}
 	if status.Inconclusive && !status.LacksEvidence(health.ClaimRemovable) {
 		undecided.Add("live state", "the capture does not show whether the cluster is available")
 	}
-	if s.MetadataStore.IsAssumed {
+	if capture.MetadataStore.IsAssumed {
 		undecided.Add("metadata store", "no member has the metadata-server role, and the capture does not show "+
 			"whether the metadata was migrated to an external store", documents.LiveConfig)
 	}
-	if integrity.ClusterMismatch(s) != nil {
+	if integrity.ClusterMismatch(capture) != nil {
 		undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}
-	if unchecked := analyze.WhyUnchecked(s.Snapshot); s.Logs == nil { // pasted tables do not suffice for a removal
+	if capture.Logs == nil { // pasted tables do not suffice for a removal
 		undecided.Add("nodesets", "the capture does not show which nodesets reference a node", documents.BifrostConfig)
-	} else if unchecked != nil {
+	} else if unchecked := analyze.WhyUnchecked(capture.Snapshot); unchecked != nil {
 		undecided.Add("input", unchecked.Reason)
 	}
-	if !s.Release().MayHave(cluster.DrainCommands) {
+	switch {
+	case !capture.Release().MayHave(cluster.DrainCommands):
 		undecided.Add("release", "restate-lint checks replicas, and plans a removal, only for Restate 1.4 and newer")
-	} else if !s.IsFullyCaptured(documents.EpochMetadata) {
+	case !capture.IsFullyCaptured(documents.EpochMetadata):
 		undecided.Add("replica sets",
 			"the capture does not show which replica sets and leadership policies reference a node",
 			documents.EpochMetadata)
-	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
+	case slices.ContainsFunc(capture.Epochs, func(epoch *snapshots.Epoch) bool { return epoch.Current == nil }):
 		undecided.Add("replica sets", "the epoch metadata has no replica sets, as in Restate 1.3 and older")
 	}
-	if !s.IsFullyCaptured(documents.PartitionTable) {
+	if !capture.IsFullyCaptured(documents.PartitionTable) {
 		undecided.Add("capacity", "the capture does not show the partition replication", documents.PartitionTable)
 	}
 	// otherwise a more specific reason is given

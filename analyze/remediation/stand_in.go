@@ -8,23 +8,24 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
 
-// This file has the fixed procedure for sealed segments that cannot be trimmed without an absent node
-// whose disk is gone. A stand-in, which is an empty log server with that id, confirms the trim and is
-// then removed. See docs/contributing/absent-nodes.md for the measurements.
+// This file has the fixed procedure for sealed segments that cannot be trimmed without an absent
+// node whose disk is gone. A stand-in, which is an empty log server with that id, confirms the trim
+// and is then removed. See docs/contributing/absent-nodes.md for the measurements.
 
 // standInProcedure returns the steps that follow SnapshotForStandIn, which has their preconditions.
 // Any log may select a stand-in for a new segment, so they apply to all logs.
-func standInProcedure(m *model, args message.Args) actions.List {
+func standInProcedure(model *model, args message.Args) actions.List {
 	return actions.List{
 		actions.StartStandIn.For(args),
 		actions.TrimWithStandIn.For(args),
 		actions.DrainStandIn.For(args),
-		actions.MoveOffStandIn.For(message.Args{Nodes: args.Nodes, Logs: allLogs(m.snapshot())}),
+		actions.MoveOffStandIn.For(message.Args{Nodes: args.Nodes, Logs: allLogs(model.snapshot())}),
 		actions.TrimAfterStandIn.For(args),
 		actions.RemoveStandIn.For(args),
 	}
@@ -38,7 +39,7 @@ func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID
 		return nil
 	}
 	scenarios := m.logScenarios(restored...)
-	return filter(segments, func(segment health.LogPlacement) bool {
+	return lists.Filter(segments, func(segment health.LogPlacement) bool {
 		hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(segment.Placement) }
 		return includes(logs, []cluster.LogID{segment.Log}) && scenarios.Worst(hasQuorum) == sim.No
 	})
@@ -46,21 +47,22 @@ func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID
 
 // ifTrimFails returns the action that follows the trim of Args.Logs if one of their segments has no
 // write quorum. It returns nil otherwise, and during an outage, which no stand-in ends.
-func ifTrimFails(m *model, args message.Args) actions.List {
+func ifTrimFails(model *model, args message.Args) actions.List {
 	var members []cluster.NodeID
-	for _, segment := range m.blockedSegments(args.Logs) {
+	for _, segment := range model.blockedSegments(args.Logs) {
 		members = append(members, segment.Placement.Nodeset...)
 	}
-	absent := filter(sortedUnique(members), m.isAbsent)
+	absent := lists.Filter(lists.SortedUnion(members), model.isAbsent)
 	switch {
-	case len(members) == 0 || m.hasOutage():
+	case len(members) == 0 || model.hasOutage():
 		return nil
-	case !isFullCapture(m.status):
+	case !isFullCapture(model.status):
 		return actionsOf(actions.CheckFullCapture)
-	case len(m.blockedSegments(args.Logs, absent...)) > 0:
+	case len(model.blockedSegments(args.Logs, absent...)) > 0:
 		return actions.List{actions.NoKnownRepair.Described(
-			"If the trim keeps failing, the old segments stay: a registered node has the id that a stand-in would need.")}
-	case slices.ContainsFunc(m.segmentsOn(absent), m.hasNoSurvivingRecord):
+			"If the trim keeps failing, the old segments stay: " +
+				"a registered node has the id that a stand-in would need.")}
+	case slices.ContainsFunc(model.segmentsOn(absent), model.hasNoSurvivingRecord):
 		return actions.List{actions.AcceptReference.For(message.Nodes(absent...))}
 	}
 	return actions.List{actions.SnapshotForStandIn.For(message.Nodes(absent...))}
@@ -81,24 +83,24 @@ func (m *model) hasNoSurvivingRecord(segment noderefs.Segment) bool {
 // clusterServes requires that the capture shows the partitions at work, and that no step has had to
 // bring back a node. A result that the plan only assumes does not justify an empty member.
 var clusterServes = &precondition{
-	holds: func(m *model, _ message.Args) sim.Tristate {
-		isServing := m.status.Service == health.ServiceAvailable || m.status.Service == health.Degraded
-		return yesIf(isServing && len(m.repaired) == 0 && len(m.unsteadyLogServers(nil)) == 0)
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		isServing := model.status.Service == health.ServiceAvailable || model.status.Service == health.Degraded
+		return yesIf(isServing && len(model.repaired) == 0 && len(model.unsteadyLogServers(nil)) == 0)
 	},
 	obstacle: says("If the trim keeps failing, it needs a stand-in for {nodes}. " +
 		"For that, a capture must show that all partitions and log servers work."),
 	mayPass: true,
 }
 
-// onlyOldSegmentsRemain requires that no open segment names Args.Nodes, that a plain trim was tried on
-// every log that does, and that all logs can move off a stand-in afterwards.
+// onlyOldSegmentsRemain requires that no open segment names Args.Nodes, that a plain trim was tried
+// on every log that does, and that all logs can move off a stand-in afterwards.
 var onlyOldSegmentsRemain = &precondition{
-	holds: func(m *model, args message.Args) sim.Tristate {
-		open := m.logsWithOpenSegment(func(segment *snapshots.Segment) bool {
+	holds: func(model *model, args message.Args) sim.Tristate {
+		open := model.logsWithOpenSegment(func(segment *snapshots.Segment) bool {
 			return has(args.Nodes, segment.Sequencer.ID) || intersect(segment.Placement.Nodeset, args.Nodes)
 		})
-		canMove := definitionOf(actions.MoveLogWrites).firstFailed(m, message.Args{}) == nil
-		return yesIf(len(open) == 0 && !m.mayHoldRecords(args.Nodes...) && canMove)
+		canMove := definitionOf(actions.MoveLogWrites).firstFailed(model, message.Args{}) == nil
+		return yesIf(len(open) == 0 && !model.mayHoldRecords(args.Nodes...) && canMove)
 	},
 	obstacle: says("If the trim keeps failing, start no empty server as {any}: " +
 		"not every log can get a new segment and a snapshot first."),

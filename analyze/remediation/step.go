@@ -9,8 +9,8 @@ import (
 
 // ForbidsRestartOf reports whether the warning of the step forbids restarting the running node id
 // until the step is done.
-func ForbidsRestartOf(s actions.Step, id cluster.NodeID) bool {
-	return forbidsRestart(s.Action, s.Risk, s.Args.Nodes, []cluster.NodeID{id})
+func ForbidsRestartOf(step actions.Step, id cluster.NodeID) bool {
+	return forbidsRestart(step.Action, step.Risk, step.Args.Nodes, []cluster.NodeID{id})
 }
 
 // ForbidsRestarts reports whether the action warns that a restart loses data or availability.
@@ -21,9 +21,10 @@ func ForbidsRestarts(action actions.Action) bool {
 // forbidsRestart reports whether an action with the given risk, applied to the nodes own, forbids
 // the restart of one of the nodes restarted. An empty list means any node.
 func forbidsRestart(kind actions.Kind, risk actions.Risk, own, restarted []cluster.NodeID) bool {
-	a := definitionOf(kind)
-	if a.forbidsRestart == ofOwnNodes || risk == actions.RiskRestart && len(own) > 0 {
+	entry := definitionOf(kind)
+	namesNodesAtRisk := risk == actions.RiskRestart && len(own) > 0
+	if entry.forbidsRestart == ofOwnNodes || namesNodesAtRisk {
 		return len(restarted) == 0 || intersect(own, restarted)
 	}
-	return a.forbidsRestart == ofAnyNode || cmp.Or(risk, a.risk) == actions.RiskRestart
+	return entry.forbidsRestart == ofAnyNode || cmp.Or(risk, entry.risk) == actions.RiskRestart
 }

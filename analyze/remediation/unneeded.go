@@ -8,22 +8,24 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-// UnusedDownNodes returns, in ascending order, the nodes that are down, and of which the capture shows
-// that no log, partition or metadata quorum uses them. It returns nil during an outage.
+// UnusedDownNodes returns, in ascending order, the nodes that are down, and of which the capture
+// shows that no log, partition or metadata quorum uses them. It returns nil during an outage.
 func UnusedDownNodes(status *health.Status) []cluster.NodeID {
-	e := status.Evidence()
-	isComplete := e.Capture.IsFullyCaptured(documents.BifrostConfig) && e.Capture.IsFullyCaptured(documents.EpochMetadata)
+	facts := status.Evidence()
+	isComplete := facts.Capture.IsFullyCaptured(documents.BifrostConfig) &&
+		facts.Capture.IsFullyCaptured(documents.EpochMetadata)
 	if len(status.Unresponsive) == 0 || status.Service == health.Outage || !isComplete {
 		return nil
 	}
-	references := noderefs.ForNodes(e.Capture.Snapshot, status.Unresponsive...)
-	return filter(status.Unresponsive, func(id cluster.NodeID) bool {
-		node := e.Node(id)
+	references := noderefs.ForNodes(facts.Capture.Snapshot, status.Unresponsive...)
+	return lists.Filter(status.Unresponsive, func(id cluster.NodeID) bool {
+		node := facts.Node(id)
 		if node == nil || node.IsMetadataMember() || references.UndecodableSegments > 0 {
 			return false
 		}
@@ -33,12 +35,13 @@ func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 }
 
 // UnneededNodes returns those of UnusedDownNodes that the cluster can do without for good: it keeps
-// their roles and enough capacity, and can rebuild every partition. The operator may start or remove them.
+// their roles and enough capacity, and can rebuild every partition. The operator may start or
+// remove them.
 func UnneededNodes(status *health.Status) []cluster.NodeID {
-	e := status.Evidence()
-	unused := filter(UnusedDownNodes(status), func(id cluster.NodeID) bool {
-		mayVote := slices.Contains(e.PossibleVoters(), id)
-		return !mayVote && !e.Node(id).StorageState.IsActive() && !hasLastRole(status, e.Node(id).Node)
+	facts := status.Evidence()
+	unused := lists.Filter(UnusedDownNodes(status), func(id cluster.NodeID) bool {
+		mayVote := slices.Contains(facts.PossibleVoters(), id)
+		return !mayVote && !facts.Node(id).StorageState.IsActive() && !hasLastRole(status, facts.Node(id).Node)
 	})
 	if len(unused) == 0 {
 		return nil
@@ -49,16 +52,16 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 		return nil
 	}
 	logServers, workers := RemovalShortages(status, unused...)
-	needsOldStore := slices.ContainsFunc(e.Durability.Partitions(), func(p *durability.Partition) bool {
+	needsOldStore := slices.ContainsFunc(facts.Durability.Partitions(), func(p *durability.Partition) bool {
 		isInactive := func(id cluster.NodeID) bool { return status.IsUp(id) && !p.IsActiveOn(id) }
-		return p.CanRebuild() != sim.Yes || slices.ContainsFunc(e.PartitionState(p.ID).Replicas, isInactive)
+		return p.CanRebuild() != sim.Yes || slices.ContainsFunc(facts.PartitionState(p.ID).Replicas, isInactive)
 	})
 	isNeeded := map[cluster.Role]bool{
 		cluster.RoleLogServer: logServers != nil,
 		cluster.RoleWorker:    workers != nil || needsOldStore,
 	}
-	return filter(unused, func(id cluster.NodeID) bool {
-		return !slices.ContainsFunc(e.Node(id).Roles, func(role cluster.Role) bool { return isNeeded[role] })
+	return lists.Filter(unused, func(id cluster.NodeID) bool {
+		return !slices.ContainsFunc(facts.Node(id).Roles, func(role cluster.Role) bool { return isNeeded[role] })
 	})
 }
 
@@ -70,7 +73,8 @@ func hasLastRole(status *health.Status, node *snapshots.Node) bool {
 }
 
 // isTooOldToReturn reports whether a running node is more than one minor release ahead of node.
-// Restate 1.8.1 refused a data directory of 1.6.2, and the replica of a 1.6.2 node did not start beside it.
+// Restate 1.8.1 refused a data directory of 1.6.2, and the replica of a 1.6.2 node did not start
+// beside it.
 func isTooOldToReturn(status *health.Status, node *snapshots.Node) bool {
 	return !node.Release.IsZero() && isAnyRunning(status, func(other *snapshots.Node) bool {
 		return other.Release.Major == node.Release.Major && other.Release.Minor > node.Release.Minor+1

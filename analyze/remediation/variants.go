@@ -18,16 +18,16 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A variant adapts an action to the cluster m and to the arguments of one step. a and args are
-// copies, so it may replace their templates, and set the Text that fills {}. It returns sentences
-// that follow the instruction, or nil.
-type variant func(a *definition, m *model, args *message.Args) message.Message
+// A variant adapts a catalog entry to the model and to the arguments of one step. entry and args
+// are copies, so it may replace their templates, and set the Text that fills {}. It returns
+// sentences that follow the instruction, or nil.
+type variant func(entry *definition, model *model, args *message.Args) message.Message
 
 // instructionIf returns the variant that replaces the instruction for some arguments.
 func instructionIf(applies func(*message.Args) bool, instruction message.Template) variant {
-	return func(a *definition, _ *model, args *message.Args) message.Message {
+	return func(entry *definition, _ *model, args *message.Args) message.Message {
 		if applies(args) {
-			a.do = instruction
+			entry.do = instruction
 		}
 		return nil
 	}
@@ -48,23 +48,23 @@ func varyStartAny(_ *definition, _ *model, args *message.Args) message.Message {
 }
 
 // varyMoveLogWrites is varyReconfigure, and names the logs.
-func varyMoveLogWrites(a *definition, m *model, args *message.Args) message.Message {
+func varyMoveLogWrites(entry *definition, model *model, args *message.Args) message.Message {
 	if hasLogs(args) {
-		a.do = "Give {log names} a new segment."
+		entry.do = "Give {log names} a new segment."
 	}
-	return varyReconfigure(a, m, args)
+	return varyReconfigure(entry, model, args)
 }
 
-// varyReconfigure passes the default replication to `logs reconfigure` if an open segment has another.
-// Without the option, restatectl 1.7.12 copies the replication of that segment.
-func varyReconfigure(a *definition, m *model, args *message.Args) message.Message {
-	args.Replication = cmp.Or(m.logReplication, m.snapshot().Logs.ReplicatedProvider().Replication)
-	outdated := m.logsWithOpenSegment(func(open *snapshots.Segment) bool {
+// varyReconfigure passes the default replication to `logs reconfigure` if an open segment has
+// another. Without the option, restatectl 1.7.12 copies the replication of that segment.
+func varyReconfigure(entry *definition, model *model, args *message.Args) message.Message {
+	args.Replication = cmp.Or(model.logReplication, model.snapshot().Logs.ReplicatedProvider().Replication)
+	outdated := model.logsWithOpenSegment(func(open *snapshots.Segment) bool {
 		return open.Placement.Replication != args.Replication
 	})
 	isSelected := func(id cluster.LogID) bool { return !hasLogs(args) || has(args.Logs, id) }
 	if args.Replication.Copies() > 0 && slices.ContainsFunc(outdated, isSelected) {
-		a.command += " --replication {replication}"
+		entry.command += " --replication {replication}"
 	}
 	return nil
 }
@@ -76,21 +76,22 @@ func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
 
 // varyStart orders two groups of nodes, offers to remove those that nothing needs, and claims no
 // records for nodes that have none.
-func varyStart(a *definition, m *model, args *message.Args) message.Message {
+func varyStart(entry *definition, model *model, args *message.Args) message.Message {
 	if hasOtherNodes(args) {
-		a.do = "Start {nodes} first, then {other nodes}, with their existing data directories. If one exits, read its server log."
+		entry.do = "Start {nodes} first, then {other nodes}, with their existing data directories. " +
+			"If one exits, read its server log."
 	}
-	all := union(args.Nodes, args.OtherNodes)
-	if !slices.ContainsFunc(all, m.mayStoreLogs) {
-		a.warning = "Never use an empty data directory."
+	all := lists.SortedUnion(args.Nodes, args.OtherNodes)
+	if !slices.ContainsFunc(all, model.mayStoreLogs) {
+		entry.warning = "Never use an empty data directory."
 	}
-	unneeded := filter(UnneededNodes(m.status), func(id cluster.NodeID) bool { return has(all, id) })
-	addition := allowEmptyStarts(a, m, all)
+	unneeded := lists.Filter(UnneededNodes(model.status), func(id cluster.NodeID) bool { return has(all, id) })
+	addition := allowEmptyStarts(entry, model, all)
 	if len(unneeded) == 0 {
 		return addition
 	}
 	if len(unneeded) == len(all) {
-		a.warning = ""
+		entry.warning = ""
 	}
 	return addition.Append(message.Nodes(unneeded...).Format(
 		"Nothing depends on {nodes}, so you may remove {it|them} instead: ask `restate-lint removable {ids}`."))
@@ -102,92 +103,101 @@ func (m *model) mayStoreLogs(id cluster.NodeID) bool {
 		len(m.localSegments()) > 0
 }
 
-// allowEmptyStarts does not forbid an empty disk to those of all that are log servers without records.
-func allowEmptyStarts(a *definition, m *model, all []cluster.NodeID) message.Message {
-	mayBeEmpty := filter(all, func(id cluster.NodeID) bool {
-		node := m.nodes().Get(id)
+// allowEmptyStarts does not forbid an empty disk to those of all that are log servers without
+// records.
+func allowEmptyStarts(entry *definition, model *model, all []cluster.NodeID) message.Message {
+	mayBeEmpty := lists.Filter(all, func(id cluster.NodeID) bool {
+		node := model.nodes().Get(id)
 		if !isUnprovisionedLogServer(node) {
 			return false
 		}
-		isVoteNeeded := node.IsMetadataMember() && m.status.Metadata.State == health.Unavailable
-		return !isVoteNeeded && !m.mayHoldRecords(id)
+		isVoteNeeded := node.IsMetadataMember() && model.status.Metadata.State == health.Unavailable
+		return !isVoteNeeded && !model.mayHoldRecords(id)
 	})
 	if len(mayBeEmpty) == 0 {
 		return nil
 	}
-	if a.warning = "Never start any other node with an empty data directory: its records would be lost."; len(mayBeEmpty) == len(all) {
-		a.warning = ""
+	entry.warning = "Never start any other node with an empty data directory: its records would be lost."
+	if len(mayBeEmpty) == len(all) {
+		entry.warning = ""
 	}
-	return message.Nodes(mayBeEmpty...).Expand("{nodes} {has|have} no log records, and may also use an empty directory.")
+	return message.Nodes(mayBeEmpty...).Expand(
+		"{nodes} {has|have} no log records, and may also use an empty directory.")
 }
 
 // varyReachability names the broken link, or else the address of the node.
-func varyReachability(a *definition, m *model, args *message.Args) message.Message {
+func varyReachability(entry *definition, model *model, args *message.Args) message.Message {
 	if len(args.OtherNodes) > 0 {
-		a.do = "Check the network link between {other nodes}, and the advertised-address of both."
-	} else if len(args.Nodes) == 1 && safeAddress(m.nodes(), args.Nodes[0]) != "" {
-		args.Text = " (currently " + safeAddress(m.nodes(), args.Nodes[0]) + ")"
+		entry.do = "Check the network link between {other nodes}, and the advertised-address of both."
+	} else if len(args.Nodes) == 1 && safeAddress(model.nodes(), args.Nodes[0]) != "" {
+		args.Text = " (currently " + safeAddress(model.nodes(), args.Nodes[0]) + ")"
 	}
 	return nil
 }
 
 // varyPreviousRelease names the release of a node that exited before it registered its new one.
-func varyPreviousRelease(a *definition, m *model, args *message.Args) message.Message {
-	if node := m.nodes().Get(first(args.Nodes)); len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, m.snapshot().ExitError(node.ID)) {
-		a.do, args.Text = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time.", node.Release.String()
+func varyPreviousRelease(entry *definition, model *model, args *message.Args) message.Message {
+	node := model.nodes().Get(first(args.Nodes))
+	if len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, model.snapshot().ExitError(node.ID)) {
+		entry.do = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
+		args.Text = node.Release.String()
 	}
-	return quoteExitErrors(a, m, args)
+	return quoteExitErrors(entry, model, args)
 }
 
 // varyClusterName names the cluster.
-func varyClusterName(a *definition, m *model, args *message.Args) message.Message {
-	if nodes := m.nodes(); nodes != nil && nodes.ClusterName != "" {
+func varyClusterName(entry *definition, model *model, args *message.Args) message.Message {
+	if nodes := model.nodes(); nodes != nil && nodes.ClusterName != "" {
 		args.Text = ", " + nodes.ClusterName.Quoted()
 	}
-	return quoteExitErrors(a, m, args)
+	return quoteExitErrors(entry, model, args)
 }
 
 // varyUnjoinedServer lists the names of the nodes.
-func varyUnjoinedServer(_ *definition, m *model, args *message.Args) message.Message {
+func varyUnjoinedServer(_ *definition, model *model, args *message.Args) message.Message {
 	var names []string
 	for _, id := range args.Nodes {
-		if node := m.nodes().Get(id); node != nil && node.Name != "" {
+		if node := model.nodes().Get(id); node != nil && node.Name != "" {
 			names = append(names, node.Name.Quoted())
 		}
 	}
-	if args.Text = wording.JoinOr(names); len(names) < len(args.Nodes) {
+	args.Text = wording.JoinOr(names)
+	if len(names) < len(args.Nodes) {
 		args.Text = "the name of one of these nodes"
 	}
 	return nil
 }
 
 // varyNodeName fills in the name of the original node.
-func varyNodeName(_ *definition, m *model, args *message.Args) message.Message {
-	if original := m.nodes().Get(first(args.OtherNodes)); original != nil {
+func varyNodeName(_ *definition, model *model, args *message.Args) message.Message {
+	if original := model.nodes().Get(first(args.OtherNodes)); original != nil {
 		args.Text = original.Name.TOMLString()
 	}
 	return nil
 }
 
 // varyProbe repeats the command for each node, or drops it if none has a usable address.
-func varyProbe(a *definition, m *model, args *message.Args) message.Message {
-	if args.Text = probeAddresses(m.nodes(), args.Nodes); args.Text == "" {
-		a.command = ""
+func varyProbe(entry *definition, model *model, args *message.Args) message.Message {
+	args.Text = probeAddresses(model.nodes(), args.Nodes)
+	if args.Text == "" {
+		entry.command = ""
 	}
 	return nil
 }
 
 // varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
-func varyHungProcess(a *definition, m *model, args *message.Args) message.Message {
-	if varyProbe(a, m, args); a.command != "" && m.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
-		a.do = "Check whether {any} is hung: it looks hung to the other nodes. " + killHungInstruction
+func varyHungProcess(entry *definition, model *model, args *message.Args) message.Message {
+	varyProbe(entry, model, args)
+	if entry.command != "" && model.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
+		entry.do = "Check whether {any} is hung: it looks hung to the other nodes. " + killHungInstruction
 	}
 	return nil
 }
 
 // varyLeadershipCommand selects the name of the subcommand for the release of the cluster.
-func varyLeadershipCommand(_ *definition, m *model, args *message.Args) message.Message {
-	if args.Text = "leadership"; !m.snapshot().Release().MayHave(cluster.LeadershipCommand) {
+func varyLeadershipCommand(_ *definition, model *model, args *message.Args) message.Message {
+	args.Text = "leadership"
+	if !model.snapshot().Release().MayHave(cluster.LeadershipCommand) {
 		args.Text = "leader"
 	}
 	return nil
@@ -200,9 +210,13 @@ func varyKillInvocations(_ *definition, _ *model, args *message.Args) message.Me
 }
 
 // varyProvision adds the address that the capture used.
-func varyProvision(_ *definition, m *model, args *message.Args) message.Message {
-	if record := m.snapshot().Record; record != nil && len(record.Addresses) > 0 && message.IsShellSafeAddress(string(record.Addresses[0])) {
-		args.Text = " --address " + string(record.Addresses[0])
+func varyProvision(_ *definition, model *model, args *message.Args) message.Message {
+	record := model.snapshot().Record
+	if record == nil || len(record.Addresses) == 0 {
+		return nil
+	}
+	if address := string(record.Addresses[0]); message.IsShellSafeAddress(address) {
+		args.Text = " --address " + address
 	}
 	return nil
 }
@@ -214,12 +228,12 @@ func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message 
 }
 
 // varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps.
-func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Message {
-	switch unprotected := m.unprotectedPartitions(); {
+func varySnapshotWarning(entry *definition, model *model, args *message.Args) message.Message {
+	switch unprotected := model.unprotectedPartitions(); {
 	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return has(unprotected, id) }):
-		a.warning = ""
-	case m.hasRestarted:
-		a.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds: " +
+		entry.warning = ""
+	case model.hasRestarted:
+		entry.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds: " +
 			"they hold the only copies."
 	}
 	return nil
@@ -227,40 +241,43 @@ func varySnapshotWarning(a *definition, m *model, args *message.Args) message.Me
 
 // varyMetadataRole covers the voters that cannot register their roles without a quorum, and the
 // migrated store that metadata cannot rule out.
-func varyMetadataRole(a *definition, m *model, _ *message.Args) message.Message {
-	if m.status.Basis == health.MetadataOnly {
-		a.warning = "Skip this after `restatectl metadata migrate`: a server with the role would not start."
+func varyMetadataRole(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.status.Basis == health.MetadataOnly {
+		entry.warning = "Skip this after `restatectl metadata migrate`: a server with the role would not start."
 	}
-	if m.status.Metadata.State != health.Unavailable {
+	if model.status.Metadata.State != health.Unavailable {
 		return nil
 	}
-	a.takesDown = 0 // the simulation would ask for a quorum first
-	return message.New("Do the same for any other voter whose configuration lacks the role, even if it is still starting. " +
-		"More partitions may stop until the quorum is back.")
+	entry.takesDown = 0 // the simulation would ask for a quorum first
+	return message.New("Do the same for any other voter whose configuration lacks the role, " +
+		"even if it is still starting. More partitions may stop until the quorum is back.")
 }
 
 // warnOfMissingCopies adds a warning to keep disks and log servers if records are, or may be,
 // under-replicated.
-func warnOfMissingCopies(a *definition, m *model, args *message.Args) message.Message {
-	if former := m.formerDisks(); len(former) > 0 {
-		a.warning, args.Nodes = "Until the logs are trimmed, keep any old disk of {nodes}, and remove no log server.", former
-	} else if len(m.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)) > 0 ||
-		slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-		a.warning = "Until the logs are trimmed, remove no log server."
+func warnOfMissingCopies(entry *definition, model *model, args *message.Args) message.Message {
+	if former := model.formerDisks(); len(former) > 0 {
+		entry.warning = "Until the logs are trimmed, keep any old disk of {nodes}, and remove no log server."
+		args.Nodes = former
+		return nil
+	}
+	mayLackCopies := len(model.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)) > 0
+	if mayLackCopies || slices.ContainsFunc(model.status.Unresponsive, model.isDown) {
+		entry.warning = "Until the logs are trimmed, remove no log server."
 	}
 	return nil
 }
 
 // varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
-func varyTrim(a *definition, m *model, args *message.Args) message.Message {
-	if hasLogs(args) && len(args.Logs) < m.snapshot().Logs.Len() {
-		a.do = "Create snapshots and trim {log names}."
+func varyTrim(entry *definition, model *model, args *message.Args) message.Message {
+	if hasLogs(args) && len(args.Logs) < model.snapshot().Logs.Len() {
+		entry.do = "Create snapshots and trim {log names}."
 	}
-	mayFail := len(m.blockedSegments(args.Logs)) > 0
+	mayFail := len(model.blockedSegments(args.Logs)) > 0
 	// A report does not show all segments that an emptied server lacks, and a drain has no finding.
-	stores := &m.status.Evidence().Durability.LogStores
-	hasNoFinding := len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
-	warnOfMissingCopies(a, m, args)
+	stores := &model.status.Evidence().Durability.LogStores
+	hasNoFinding := len(model.mayStartEmpty)+len(model.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
+	warnOfMissingCopies(entry, model, args)
 	switch {
 	case mayFail:
 		return message.New("Run this twice, while clients send requests. " +
@@ -273,17 +290,18 @@ func varyTrim(a *definition, m *model, args *message.Args) message.Message {
 }
 
 // varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.
-func varyCheckAgain(a *definition, m *model, args *message.Args) message.Message {
-	if !m.hasOutage() {
+func varyCheckAgain(entry *definition, model *model, args *message.Args) message.Message {
+	if !model.hasOutage() {
 		return nil
 	}
-	if !m.status.IsDataIntact() && !m.hasDone(actions.CopyDataDirs) {
-		a.warning = "Keep all disks and snapshots, including the old disks of removed or emptied nodes."
+	if !model.status.IsDataIntact() && !model.hasDone(actions.CopyDataDirs) {
+		entry.warning = "Keep all disks and snapshots, including the old disks of removed or emptied nodes."
 	}
-	// The plan ends before the step that would say this, and both commands are tempting in an outage.
-	if logs := incompleteLogs(m); len(logs) > 0 {
+	// The plan ends before the step that would say this, and both commands are tempting in an
+	// outage.
+	if logs := incompleteLogs(model); len(logs) > 0 {
 		args.Logs = logs
-		a.warning = "Keep all disks and snapshots. Do not trim or reconfigure {log names}: " +
+		entry.warning = "Keep all disks and snapshots. Do not trim or reconfigure {log names}: " +
 			"replicas have applied records that are missing there."
 	}
 	return message.New("If the same steps come back although you have done them, ask Restate's developers.")
@@ -297,9 +315,9 @@ func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Messag
 }
 
 // varyReplaceLostNode drops the condition of the step if that of its branch has settled it.
-func varyReplaceLostNode(a *definition, m *model, args *message.Args) message.Message {
-	if len(m.lostDisks) > 0 && isSubset(args.Nodes, m.lostDisks) {
-		a.do = "Add {a new node|new nodes}, and get the steps to remove {nodes}."
+func varyReplaceLostNode(entry *definition, model *model, args *message.Args) message.Message {
+	if len(model.lostDisks) > 0 && isSubset(args.Nodes, model.lostDisks) {
+		entry.do = "Add {a new node|new nodes}, and get the steps to remove {nodes}."
 	} else if hasSeveralNodes(args) {
 		return message.New("List only the lost nodes.")
 	}
@@ -317,83 +335,91 @@ func (m *model) peerVerification(ids []cluster.NodeID) message.Message {
 	if len(peers) == 0 { // only admin nodes answer queries
 		return message.Nodes(ids...).Format(verifyNoFault)
 	}
-	return message.Nodes(ids...).Format("A peer shows {nodes} as alive: `"+peerQuery+"`.", safeAddress(m.nodes(), peers[0].ID))
+	address := safeAddress(m.nodes(), peers[0].ID)
+	return message.Nodes(ids...).Format("A peer shows {nodes} as alive: `"+peerQuery+"`.", address)
 }
 
 // varyReplicateLogs warns if the capture does not show whether localLogsAreInPlace holds.
-func varyReplicateLogs(a *definition, m *model, _ *message.Args) message.Message {
-	if m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.LeftLocalLog == sim.Unknown }) != nil {
-		a.warning = "If a partition has moved to another node, this drops the records on its former node."
+func varyReplicateLogs(entry *definition, model *model, _ *message.Args) message.Message {
+	mayHaveMoved := func(p *durability.Partition) bool { return p.LeftLocalLog == sim.Unknown }
+	if model.status.Evidence().Durability.PartitionsWhere(mayHaveMoved) != nil {
+		entry.warning = "If a partition has moved to another node, this drops the records on its former node."
 	}
 	return nil
 }
 
-// varyConfigureSnapshots warns if the logs may have been trimmed beyond the snapshots that a worker can read.
-func varyConfigureSnapshots(a *definition, m *model, _ *message.Args) message.Message {
-	if m.destinations == durability.DifferentDestinations || len(m.status.DataRisks) > 0 {
-		a.warning = "Never use SIGKILL: a killed node may need records that were already trimmed."
+// varyConfigureSnapshots warns if the logs may have been trimmed beyond the snapshots that a worker
+// can read.
+func varyConfigureSnapshots(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.destinations == durability.DifferentDestinations || len(model.status.DataRisks) > 0 {
+		entry.warning = "Never use SIGKILL: a killed node may need records that were already trimmed."
 	}
 	return nil
 }
 
 // varyEmptyDisk states what the old records of the nodes are still needed for.
-func varyEmptyDisk(a *definition, m *model, args *message.Args) message.Message {
-	switch loss := m.status.Find(health.UnderReplicated); {
-	case !intersect(loss.Nodes, args.Nodes) && m.status.IsDataIntact():
-		a.do, a.warning, a.risk = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records.", "", ""
-	case !m.trimmed.includes(loss.DamagedLogs...):
-		a.warning = "After this command, a record is permanently lost unless a running node has a copy. " +
+func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.Message {
+	switch loss := model.status.Find(health.UnderReplicated); {
+	case !intersect(loss.Nodes, args.Nodes) && model.status.IsDataIntact():
+		entry.do = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
+		entry.warning = ""
+		entry.risk = ""
+	case !model.trimmed.includes(loss.DamagedLogs...):
+		entry.warning = "After this command, a record is permanently lost unless a running node has a copy. " +
 			"Keep the other log servers and their disks until the logs are trimmed."
 	}
 	return nil
 }
 
 // varyStartEmpty has the operator stop the nodes that still run.
-func varyStartEmpty(a *definition, m *model, args *message.Args) message.Message {
-	if slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return !m.status.IsUnresponsive(id) || has(m.repaired, id) }) {
-		a.do = "Stop {nodes}, move {its|their} data {directory|directories} aside, and start the {node|nodes} with {an empty one|empty ones}."
+func varyStartEmpty(entry *definition, model *model, args *message.Args) message.Message {
+	isRunning := func(id cluster.NodeID) bool { return !model.isDown(id) }
+	if slices.ContainsFunc(args.Nodes, isRunning) {
+		entry.do = "Stop {nodes}, move {its|their} data {directory|directories} aside, " +
+			"and start the {node|nodes} with {an empty one|empty ones}."
 	}
 	return nil
 }
 
 // varyJoin explains the step where it does not conclude the start of an empty node.
-func varyJoin(a *definition, m *model, _ *message.Args) message.Message {
-	if !m.hasDone(actions.StartEmpty, actions.ReplaceRetainedVolume) {
-		a.do = "Add {nodes} to the metadata store as its third member, so that the store can survive a node failure."
+func varyJoin(entry *definition, model *model, _ *message.Args) message.Message {
+	if !model.hasDone(actions.StartEmpty, actions.ReplaceRetainedVolume) {
+		entry.do = "Add {nodes} to the metadata store as its third member, " +
+			"so that the store can survive a node failure."
 	}
 	return nil
 }
 
 // varyLowerReplication names the old and the new replication, and warns if the copies are no longer
 // spread over zones.
-func varyLowerReplication(a *definition, m *model, args *message.Args) message.Message {
-	before := m.snapshot().Logs.ReplicatedProvider().Replication
-	if table := m.snapshot().Partitions; a.kind == actions.LowerPartitionReplication && table != nil {
+func varyLowerReplication(entry *definition, model *model, args *message.Args) message.Message {
+	before := model.snapshot().Logs.ReplicatedProvider().Replication
+	if table := model.snapshot().Partitions; entry.kind == actions.LowerPartitionReplication && table != nil {
 		before = table.Replication
 	}
 	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
-		a.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
+		entry.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
 	}
 	if before.Copies() == 0 {
 		return nil
 	}
-	if a.kind == actions.LowerLogReplication && m.mayRejectNodesets() {
+	if entry.kind == actions.LowerLogReplication && model.mayRejectNodesets() {
 		// There are enough nodes already, so restoring the replication would restore the fault.
-		a.do = "Change the log replication to one that every selected nodeset satisfies."
-		a.warning = "The new replication may spread the copies over fewer zones."
+		entry.do = "Change the log replication to one that every selected nodeset satisfies."
+		entry.warning = "The new replication may spread the copies over fewer zones."
 		return nil
 	}
 	subject := "log"
-	if a.kind == actions.LowerPartitionReplication {
+	if entry.kind == actions.LowerPartitionReplication {
 		subject = "partition"
 	}
-	a.do = "Lower the {}."
+	entry.do = "Lower the {}."
 	args.Text = fmt.Sprintf("%s replication from %v to %v", subject, before, args.Replication)
 	return message.New("Once there are enough nodes, set it back to {} in the same way.", before)
 }
 
-// mayRejectNodesets reports whether, with the captured log replication, Restate can select a nodeset
-// and then reject it.
+// mayRejectNodesets reports whether, with the captured log replication, Restate can select a
+// nodeset and then reject it.
 func (m *model) mayRejectNodesets() bool {
 	provider := m.snapshot().Logs.ReplicatedProvider()
 	servers := m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
@@ -401,11 +427,12 @@ func (m *model) mayRejectNodesets() bool {
 }
 
 // varyNoKnownRepair completes the statement of what remains.
-func varyNoKnownRepair(_ *definition, m *model, _ *message.Args) message.Message {
-	if m.hasDone(actions.NoKnownRepair) {
+func varyNoKnownRepair(_ *definition, model *model, _ *message.Args) message.Message {
+	if model.hasDone(actions.NoKnownRepair) {
 		return message.New("No tested repair is known for that either: keep all disks and snapshots.")
 	}
-	return message.New("No tested repair is known. Keep all disks and snapshots, and send this capture to Restate's developers.")
+	return message.New("No tested repair is known. " +
+		"Keep all disks and snapshots, and send this capture to Restate's developers.")
 }
 
 // maxProbes is the largest number of nodes that one step has a command to query.
@@ -416,7 +443,8 @@ const maxProbes = 8
 func probeAddresses(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) string {
 	var addresses []string
 	for _, id := range ids {
-		if address := safeAddress(nodes, id); address != "" && len(addresses) < maxProbes && !slices.Contains(addresses, address) {
+		address := safeAddress(nodes, id)
+		if address != "" && len(addresses) < maxProbes && !slices.Contains(addresses, address) {
 			addresses = append(addresses, address)
 		}
 	}
