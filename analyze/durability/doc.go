@@ -2,6 +2,11 @@
 // could be built from it. The health assessment, the simulation, the rules and the planners all
 // query this one model.
 //
+// [New] compares the rows of the log servers with the log metadata (log_stores.go), and reads the
+// workers' settings (settings.go). For each partition, it then finds the holes in the log (log.go),
+// and whether a snapshot covers them (snapshot.go). Read partition.go first: it combines these
+// results into [Partition.Safety].
+//
 // # The model
 //
 // A record of a partition can exist in three places:

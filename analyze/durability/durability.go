@@ -61,23 +61,25 @@ type Model struct {
 	partitions         []*Partition
 }
 
-// New builds the model for capture s. mayStillStart reports whether a replica that is in the state
+// New builds the model for a capture. mayStillStart reports whether a replica that is in the state
 // starting has not yet had enough time to open its store.
-func New(s *evidence.Capture, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) *Model {
-	m := &Model{capture: s, LogStores: inspectLogStores(s)}
-	m.readSettings()
-	metadata := s.EffectiveMetadata()
-	m.nodes = metadata.Nodes
-	m.firstWorker = firstWorker(m.nodes)
+func New(capture *evidence.Capture, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) *Model {
+	model := &Model{capture: capture, LogStores: inspectLogStores(capture)}
+	model.readSettings()
+	metadata := capture.EffectiveMetadata()
+	model.nodes = metadata.Nodes
+	model.firstWorker = firstWorker(model.nodes)
 	for partition := range metadata.Partitions.All() {
-		m.partitions = append(m.partitions, m.newPartition(partition.ID, metadata.Logs.Get(partition.Log), mayStillStart))
+		log := metadata.Logs.Get(partition.Log)
+		model.partitions = append(model.partitions, model.newPartition(partition.ID, log, mayStillStart))
 	}
 	if metadata.Partitions.Len() == 0 {
 		for log := range metadata.Logs.All() {
-			m.partitions = append(m.partitions, m.newPartition(cluster.PartitionID(log.ID), log, mayStillStart))
+			id := cluster.PartitionID(log.ID)
+			model.partitions = append(model.partitions, model.newPartition(id, log, mayStillStart))
 		}
 	}
-	return m
+	return model
 }
 
 // Partitions returns all partitions in ascending order. Without a partition table, there is one
@@ -87,7 +89,9 @@ func (m *Model) Partitions() []*Partition { return m.partitions }
 // Partition returns the partition with the given id, or a partition without holes and replicas if
 // there is none.
 func (m *Model) Partition(id cluster.PartitionID) *Partition {
-	i, found := slices.BinarySearchFunc(m.partitions, id, func(p *Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
+	i, found := slices.BinarySearchFunc(m.partitions, id, func(p *Partition, id cluster.PartitionID) int {
+		return cmp.Compare(p.ID, id)
+	})
 	if !found {
 		return &Partition{ID: id, model: m}
 	}

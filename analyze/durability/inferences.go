@@ -34,17 +34,20 @@ var (
 var inferences = []*Inference{
 	{
 		Name: "trimmed-log", MeasuredOn: on181,
-		Source:    "A segment leaves the chain once its last LSN is trimmed, and a returning log server keeps its old trim point.",
+		Source: "A segment leaves the chain once its last LSN is trimmed, " +
+			"and a returning log server keeps its old trim point.",
 		appliesTo: func(p *Partition) bool { return p.Trimmed != nil },
 	},
 	{
 		Name: "trimmed-by-design", MeasuredOn: on1712And181,
-		Source:    "In the mode replica-set-only, which is the default for one worker, Restate trimmed beyond the newest snapshot.",
+		Source: "In the mode replica-set-only, which is the default for one worker, " +
+			"Restate trimmed beyond the newest snapshot.",
 		appliesTo: func(p *Partition) bool { return p.TrimmedByDesign },
 	},
 	{
 		Name: "missing-records", MeasuredOn: on181,
-		Source:    "After three volumes were replaced in turn, no member had records of a segment that the next base LSN shows had some.",
+		Source: "After three volumes were replaced in turn, " +
+			"no member had records of a segment that the next base LSN shows had some.",
 		appliesTo: func(p *Partition) bool { return p.Missing != nil },
 	},
 	{
@@ -53,8 +56,9 @@ var inferences = []*Inference{
 		appliesTo: func(p *Partition) bool { return p.hasLogletIn(p.model.LogStores.Damaged) },
 	},
 	{
-		Name:   "possibly-emptied-log-store",
-		Source: "A log server has no records of the segments that were written while it was down, just as if it had lost its disk.",
+		Name: "possibly-emptied-log-store",
+		Source: "A log server has no records of the segments that were written while it was down, " +
+			"just as if it had lost its disk.",
 		Doubt: "{nodes} {has|have} none of the older records, " +
 			"because of a lost disk, a reused id, or downtime while they were written.",
 		appliesTo: func(p *Partition) bool { return p.hasLogletIn(p.model.LogStores.PossiblyEmptied) },
@@ -66,24 +70,31 @@ var inferences = []*Inference{
 	},
 	{
 		Name: "left-local-log", MeasuredOn: on181,
-		Source:    "A second worker led a partition on an empty local log of its own. The state was gone, and requests succeeded.",
-		Doubt:     "A partition with a local log loses its state if it moves to another node, and the capture does not show whether one did.",
+		Source: "A second worker led a partition on an empty local log of its own. " +
+			"The state was gone, and requests succeeded.",
+		Doubt: "A partition with a local log loses its state if it moves to another node, " +
+			"and the capture does not show whether one did.",
 		appliesTo: func(p *Partition) bool { return p.LeftLocalLog != No },
 	},
 	{
 		Name: "no-destination", MeasuredOn: on181,
-		Source:    "After a log was trimmed by hand in a cluster without a snapshot destination, a new replica never started.",
+		Source: "After a log was trimmed by hand in a cluster without a snapshot destination, " +
+			"a new replica never started.",
 		appliesTo: func(p *Partition) bool { return p.LastHole() != nil && p.model.Destinations == NoDestination },
 	},
 	{
 		Name: "different-destinations", MeasuredOn: on181,
-		Source:    "With different destinations, Restate trimmed without a warning, and only the node that took a snapshot could use it.",
-		appliesTo: func(p *Partition) bool { return p.LastHole() != nil && p.model.Destinations == DifferentDestinations },
+		Source: "With different destinations, Restate trimmed without a warning, " +
+			"and only the node that took a snapshot could use it.",
+		appliesTo: func(p *Partition) bool {
+			return p.LastHole() != nil && p.model.Destinations == DifferentDestinations
+		},
 	},
 	{
-		Name:      "different-endpoints",
-		Source:    "Two endpoints may be two object stores, or two addresses of one.",
-		Doubt:     "The workers reach the snapshot repository through different endpoints, which may be different object stores.",
+		Name:   "different-endpoints",
+		Source: "Two endpoints may be two object stores, or two addresses of one.",
+		Doubt: "The workers reach the snapshot repository through different endpoints, " +
+			"which may be different object stores.",
 		appliesTo: func(p *Partition) bool { return p.LastHole() != nil && p.model.Destinations == DifferentEndpoints },
 	},
 	{
@@ -103,12 +114,14 @@ var inferences = []*Inference{
 	},
 	{
 		Name: "defective-snapshot", MeasuredOn: on1712And181,
-		Source:    "archived_log_lsn outlived a snapshot whose files were deleted, so a captured repository takes precedence.",
+		Source: "archived_log_lsn outlived a snapshot whose files were deleted, " +
+			"so a captured repository takes precedence.",
 		appliesTo: (*Partition).hasDefectiveSnapshot,
 	},
 	{
 		Name: "snapshot-ahead-of-log", MeasuredOn: on181,
-		Source:    "After a restore from backup, a replica that was rebuilt from a newer snapshot mixed both histories.",
+		Source: "After a restore from backup, " +
+			"a replica that was rebuilt from a newer snapshot mixed both histories.",
 		appliesTo: func(p *Partition) bool { return p.SnapshotAheadOfLog },
 	},
 	{
@@ -118,7 +131,8 @@ var inferences = []*Inference{
 	},
 	{
 		Name: "former-replica", MeasuredOn: on181,
-		Source: "A replica that left the replica set kept its store and resumed from it. No table showed that store meanwhile.",
+		Source: "A replica that left the replica set kept its store and resumed from it. " +
+			"No table showed that store meanwhile.",
 		appliesTo: func(p *Partition) bool {
 			hole := p.LastHole()
 			return hole != nil && len(hole.Holders) == 0 && len(hole.PossibleHolders) > 0
@@ -148,7 +162,8 @@ func (p *Partition) hasLogletIn(byNode map[cluster.NodeID][]cluster.LogletID) bo
 		return false
 	}
 	for _, loglets := range byNode {
-		if i, _ := slices.BinarySearch(loglets, cluster.NewLogletID(p.Log.ID, 0)); i < len(loglets) && loglets[i].Log() == p.Log.ID {
+		i, _ := slices.BinarySearch(loglets, cluster.NewLogletID(p.Log.ID, 0))
+		if i < len(loglets) && loglets[i].Log() == p.Log.ID {
 			return true
 		}
 	}

@@ -24,12 +24,14 @@ func sealedRange(log *snapshots.Log, i int, trimPoint cluster.LSN) (records Rang
 	if i+1 == len(log.Segments) {
 		return records, false
 	}
-	base, end := log.Segments[i].BaseLSN, log.Segments[i+1].BaseLSN
-	return Range{max(base, trimPoint+1), end - 1}, base < end && trimPoint < end-1
+	base := log.Segments[i].BaseLSN
+	end := log.Segments[i+1].BaseLSN
+	records = Range{First: max(base, trimPoint+1), Last: end - 1}
+	return records, base < end && trimPoint < records.Last
 }
 
-// SegmentWith returns the segment that holds the record lsn, or nil if that record is trimmed or not
-// known to exist.
+// SegmentWith returns the segment that holds the record lsn, or nil if that record is trimmed or
+// not known to exist.
 func (p *Partition) SegmentWith(lsn cluster.LSN) *snapshots.Segment {
 	if p.Log == nil || lsn <= p.TrimPoint() || lsn > p.Tail {
 		return nil
@@ -57,19 +59,26 @@ func firstWorker(nodes *snapshots.NodesConfiguration) cluster.NodeID {
 }
 
 // hasLeftLocalLog returns the value for Partition.LeftLocalLog. The metadata does not name the node
-// of a local segment. It is taken to be the worker with the lowest id, which provisioned the cluster.
+// of a local segment. It is taken to be the worker with the lowest id, which provisioned the
+// cluster.
 func (p *Partition) hasLeftLocalLog() Tristate {
-	if kind := p.Log.Tail().Kind; kind != snapshots.Local && kind != snapshots.InMemory || p.model.firstWorker == 0 {
+	kind := p.Log.Tail().Kind
+	isOnOneNode := kind == snapshots.Local || kind == snapshots.InMemory
+	owner := p.model.firstWorker
+	if !isOnOneNode || owner == 0 {
 		return No
 	}
-	epoch, first := p.model.capture.Epoch(p.ID), p.model.firstWorker
+	epoch := p.model.capture.Epoch(p.ID)
 	if epoch == nil || epoch.Current == nil || len(epoch.Current.ReplicaSet) == 0 {
 		return Unknown
 	}
-	switch set := epoch.Current; {
-	case set.Version == 1 && len(set.ReplicaSet) == 1:
+	current := epoch.Current
+	hasOtherLeader := epoch.Leader != nil && epoch.Leader.Node.ID != owner
+	runsElsewhere := !slices.Contains(current.ReplicaSet, owner) || hasOtherLeader
+	switch {
+	case current.Version == 1 && len(current.ReplicaSet) == 1:
 		return No
-	case set.Version > 1 && (!slices.Contains(set.ReplicaSet, first) || epoch.Leader != nil && epoch.Leader.Node.ID != first):
+	case current.Version > 1 && runsElsewhere:
 		return Yes
 	}
 	return Unknown // it may have moved and returned
@@ -102,15 +111,18 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 			continue
 		}
 		servers := p.model.capture.Live.LogletWorkers(segment)
-		records, ok := sealedRange(p.Log, i, trimPoint)
+		records, hasRecords := sealedRange(p.Log, i, trimPoint)
 		if p.Log.IsOpen(i) && len(servers) == 0 && trimPoint < cluster.MaxLSN {
 			first := max(segment.BaseLSN, trimPoint+1)
 			records = Range{first, p.Tail}
-			ok = first <= p.Tail // an open segment can be empty
+			hasRecords = first <= p.Tail // an open segment can be empty
 		}
-		if ok {
-			if end, known := p.model.endOfCopies(segment, servers, laterSegmentReported); known && end <= records.Last {
-				missing.First, missing.Last, found = max(records.First, end), max(missing.Last, records.Last), true
+		if hasRecords {
+			end, known := p.model.endOfCopies(segment, servers, laterSegmentReported)
+			if known && end <= records.Last {
+				missing.First = max(records.First, end)
+				missing.Last = max(missing.Last, records.Last)
+				found = true
 			}
 		}
 		laterSegmentReported = laterSegmentReported || len(servers) > 0
@@ -134,7 +146,8 @@ func (p *Partition) hasLostOpenSegment() bool {
 func (m *Model) endOfCopies(
 	segment *snapshots.Segment, servers []*evidence.LogletWorker, rowsAreFinal bool,
 ) (end cluster.LSN, known bool) {
-	if len(servers) == 0 && segment.Placement.MemberCounts.Lost == 0 || len(segment.Placement.Nodeset) == 0 {
+	hasEvidence := len(servers) > 0 || segment.Placement.MemberCounts.Lost > 0
+	if !hasEvidence || len(segment.Placement.Nodeset) == 0 {
 		return 0, false
 	}
 	end = segment.BaseLSN
@@ -142,12 +155,18 @@ func (m *Model) endOfCopies(
 		i, reported := slices.BinarySearchFunc(servers, id, func(row *evidence.LogletWorker, id cluster.NodeID) int {
 			return cmp.Compare(row.Node.ID, id)
 		})
-		switch {
-		case reported && servers[i].LocalTail > 0 && (rowsAreFinal || servers[i].Sealed):
-			end = max(end, servers[i].LocalTail.LSN(segment.BaseLSN))
-		case reported || !m.IsMarkedLost(id):
+		if !reported {
+			if m.IsMarkedLost(id) {
+				continue
+			}
 			return 0, false
 		}
+		row := servers[i]
+		isFinal := rowsAreFinal || row.Sealed
+		if row.LocalTail == 0 || !isFinal {
+			return 0, false
+		}
+		end = max(end, row.LocalTail.LSN(segment.BaseLSN))
 	}
 	return end, true
 }

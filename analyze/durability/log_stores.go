@@ -24,14 +24,16 @@ type LogStores struct {
 	// another server under the same id.
 	PossiblyEmptied map[cluster.NodeID][]cluster.LogletID
 	// Foreign are the servers that run on the log store of another cluster, or of another history
-	// of this one, each with a row that shows it. Loglet ids are the same in all clusters, so such a
-	// server offers foreign records (Restate 1.7.12 and 1.8.1). It is in none of the other maps.
+	// of this one, each with a row that shows it. Loglet ids are the same in all clusters, so such
+	// a server offers foreign records (Restate 1.7.12 and 1.8.1). It is in none of the other maps.
 	Foreign map[cluster.NodeID]*evidence.LogletWorker
 	// Short are the servers that lack the end of a sealed segment which too few members have, if no
-	// damaged server explains that. At least one of them lost records. The others may have been down.
+	// damaged server explains that. At least one of them lost records. The others may have been
+	// down.
 	Short map[cluster.NodeID][]cluster.LogletID
 	// Disputed are the segments whose members agree with each other on the sequencer, but not with
-	// the log metadata, in ascending order. The metadata may be wrong, so they make no server Foreign.
+	// the log metadata, in ascending order. The metadata may be wrong, so they make no server
+	// Foreign.
 	Disputed []Dispute
 }
 
@@ -80,8 +82,8 @@ type storeHistory struct {
 	empty []cluster.LogletID
 	// truncated are the segments of which the server lacks records that its own node sequenced.
 	truncated []cluster.LogletID
-	// mayBeNeeded is true if the other members may have too few copies of a segment in empty, and the
-	// server is known to lack the older segments of that log too.
+	// mayBeNeeded is true if the other members may have too few copies of a segment in empty, and
+	// the server is known to lack the older segments of that log too.
 	mayBeNeeded    bool
 	sequencedEmpty bool // the node sequenced one of the segments in empty
 	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
@@ -100,9 +102,10 @@ func (h *storeHistory) looksEmptied() bool { return !h.hasOldRecords && len(h.em
 // servers. A server that has no record of any sealed segment was therefore emptied or absent, and
 // it cannot have been absent if it sequenced one of them. A single segment proves nothing, since
 // sealing does not wait for the last server, and neither do segments with a replication factor of
-// 1. Newer records do not clear a server, which may have received them after the loss. A server that
-// may have been absent is under suspicion only if the others may lack the copies that are required.
-func inspectLogStores(s *evidence.Capture) LogStores {
+// 1. Newer records do not clear a server, which may have received them after the loss. A server
+// that may have been absent is under suspicion only if the others may lack the copies that are
+// required.
+func inspectLogStores(capture *evidence.Capture) LogStores {
 	stores := LogStores{
 		Damaged:         make(map[cluster.NodeID][]cluster.LogletID),
 		Restored:        make(map[cluster.NodeID]bool),
@@ -110,40 +113,47 @@ func inspectLogStores(s *evidence.Capture) LogStores {
 		Foreign:         make(map[cluster.NodeID]*evidence.LogletWorker),
 		Short:           make(map[cluster.NodeID][]cluster.LogletID),
 	}
-	if s.Live == nil || len(s.Live.Loglets) == 0 {
+	if capture.Live == nil || len(capture.Live.Loglets) == 0 {
 		return stores
 	}
 	histories := make(map[cluster.NodeID]*storeHistory)
-	neverRestarted, hasAllRows := make(map[cluster.NodeID]bool), s.IsFullyCaptured(documents.LiveLoglets)
-	for i := range s.Live.Loglets {
-		row := &s.Live.Loglets[i]
+	neverRestarted := make(map[cluster.NodeID]bool)
+	hasAllRows := capture.IsFullyCaptured(documents.LiveLoglets)
+	for i := range capture.Live.Loglets {
+		row := &capture.Live.Loglets[i]
 		if histories[row.Node.ID] == nil {
 			histories[row.Node.ID] = new(storeHistory)
 		}
 		neverRestarted[row.Node.ID] = row.Node.Generation == 1 && hasAllRows
 	}
-	for log := range s.Logs.All() {
-		stores.inspectLog(s, log, histories, neverRestarted)
+	for log := range capture.Logs.All() {
+		stores.inspectLog(capture, log, histories, neverRestarted)
 	}
-	for id, h := range histories {
-		switch {
-		case h.foreign != nil:
-			stores.Foreign[id] = h.foreign
-		case h.restored:
-			stores.Damaged[id], stores.Restored[id] = sortedUnion(h.truncated), true
-		case len(h.truncated) > 0, h.looksEmptied() && h.sequencedEmpty:
-			stores.Damaged[id] = sortedUnion(h.truncated, h.empty)
-		case h.looksEmptied() && h.mayBeNeeded:
-			stores.PossiblyEmptied[id] = sortedUnion(h.empty)
-		}
+	for id, history := range histories {
+		stores.classify(id, history)
 	}
 	stores.Disputed = slices.DeleteFunc(stores.Disputed, func(dispute Dispute) bool {
 		return lists.All(dispute.Members, func(id cluster.NodeID) bool { return stores.Foreign[id] != nil })
 	})
 	if len(stores.Foreign) == 0 { // otherwise, segments may have been sealed at foreign tails
-		stores.addShortfalls(findShortfalls(s), histories)
+		stores.addShortfalls(findShortfalls(capture), histories)
 	}
 	return stores
+}
+
+// classify lists log server id under the most severe defect that its history shows, if any.
+func (stores *LogStores) classify(id cluster.NodeID, history *storeHistory) {
+	switch {
+	case history.foreign != nil:
+		stores.Foreign[id] = history.foreign
+	case history.restored:
+		stores.Damaged[id] = lists.SortedUnion(history.truncated)
+		stores.Restored[id] = true
+	case len(history.truncated) > 0, history.looksEmptied() && history.sequencedEmpty:
+		stores.Damaged[id] = lists.SortedUnion(history.truncated, history.empty)
+	case history.looksEmptied() && history.mayBeNeeded:
+		stores.PossiblyEmptied[id] = lists.SortedUnion(history.empty)
+	}
 }
 
 // findDispute returns the dispute about the sequencer of segment i of log, or nil if there is none.
@@ -174,10 +184,12 @@ func namesOtherSequencer(row *evidence.LogletWorker, segment *snapshots.Segment)
 }
 
 // inspectLog adds the evidence in the rows of one log to the histories of the log servers that
-// reported any row. A server has a row for each loglet that it has been asked about since its start,
-// so only for the servers in neverRestarted does a missing row mean that they have no records.
+// reported any row. A server has a row for each loglet that it has been asked about since its
+// start, so only for the servers in neverRestarted does a missing row mean that they have no
+// records.
 func (stores *LogStores) inspectLog(
-	s *evidence.Capture, log *snapshots.Log, histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
+	capture *evidence.Capture, log *snapshots.Log,
+	histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
 ) {
 	trimPoint := TrimPoint(log)
 	lacksOlder := make(map[cluster.NodeID]bool)
@@ -186,21 +198,13 @@ func (stores *LogStores) inspectLog(
 	for i := range log.Segments {
 		segment := &log.Segments[i]
 		records, isNeeded := sealedRange(log, i, trimPoint)
-		rows := s.Live.LogletWorkers(segment)
+		rows := capture.Live.LogletWorkers(segment)
 		if dispute := findDispute(log, i, rows); dispute != nil {
 			stores.Disputed = append(stores.Disputed, *dispute)
 			continue
 		}
-		// a sealed row shows that the tables were not read before the segment was written
-		if isNeeded && slices.ContainsFunc(rows, func(row *evidence.LogletWorker) bool { return row.Sealed }) {
-			for _, id := range segment.Placement.Nodeset {
-				// an absent row alone never proves a loss, so leave out the sequencer
-				if neverRestarted[id] && id != segment.Sequencer.ID && rowOf(rows, id) == nil {
-					rows = append(rows, &evidence.LogletWorker{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}, LocalTail: 1})
-				}
-			}
-		}
 		if isNeeded && segment.Placement != nil {
+			rows = appendImpliedRows(rows, segment, neverRestarted)
 			for _, id := range segment.Placement.Nodeset {
 				if !neverRestarted[id] && rowOf(rows, id) == nil {
 					mayHaveOlder[id] = true
@@ -208,30 +212,53 @@ func (stores *LogStores) inspectLog(
 			}
 		}
 		sequencers[segment.Sequencer] = true
-		isReplicated := sync.OnceValue(func() bool { return isFullyReplicated(s, segment, records, sequencers) })
+		isReplicated := sync.OnceValue(func() bool { return isFullyReplicated(capture, segment, records, sequencers) })
 		for _, row := range rows {
 			id := row.Node.ID
-			h, isMember := histories[id], slices.Contains(segment.Placement.Nodeset, id)
-			if h.foreign == nil && namesOtherSequencer(row, segment) {
-				h.foreign = row
+			history := histories[id]
+			isMember := slices.Contains(segment.Placement.Nodeset, id)
+			if history.foreign == nil && namesOtherSequencer(row, segment) {
+				history.foreign = row
 			}
-			if (isNeeded || log.IsOpen(i)) && isMember && lacksOwnRecords(row, segment, records) {
-				h.truncated = append(h.truncated, segment.Loglet)
+			isNeededOrOpen := isNeeded || log.IsOpen(i)
+			if isNeededOrOpen && isMember && lacksOwnRecords(row, segment, records) {
+				history.truncated = append(history.truncated, segment.Loglet)
 				// An emptied store does not know the sequencer of a segment that it never wrote.
-				h.restored = h.restored || row.Sequencer.ID == id
+				history.restored = history.restored || row.Sequencer.ID == id
 			}
 			switch {
 			case log.IsOpen(i):
+				// An open segment shows nothing about older records.
 			case row.LocalTail > 1:
-				h.hasOldRecords = h.hasOldRecords || !lacksOlder[id]
+				history.hasOldRecords = history.hasOldRecords || !lacksOlder[id]
 			case isNeeded && isMember && segment.Placement.Replication.Copies() > 1:
-				h.empty, lacksOlder[id] = append(h.empty, segment.Loglet), true
+				history.empty = append(history.empty, segment.Loglet)
+				lacksOlder[id] = true
 				isSuspect := !mayHaveOlder[id] && !isReplicated()
-				h.mayBeNeeded = h.mayBeNeeded || isSuspect
-				h.sequencedEmpty = h.sequencedEmpty || segment.Sequencer.ID == id
+				history.mayBeNeeded = history.mayBeNeeded || isSuspect
+				history.sequencedEmpty = history.sequencedEmpty || segment.Sequencer.ID == id
 			}
 		}
 	}
+}
+
+// appendImpliedRows appends to the rows of a sealed segment a row without records for each member
+// that is in neverRestarted and reported no row.
+func appendImpliedRows(
+	rows []*evidence.LogletWorker, segment *snapshots.Segment, neverRestarted map[cluster.NodeID]bool,
+) []*evidence.LogletWorker {
+	// a sealed row shows that the tables were not read before the segment was written
+	if !slices.ContainsFunc(rows, func(row *evidence.LogletWorker) bool { return row.Sealed }) {
+		return rows
+	}
+	for _, id := range segment.Placement.Nodeset {
+		// an absent row alone never proves a loss, so leave out the sequencer
+		if neverRestarted[id] && id != segment.Sequencer.ID && rowOf(rows, id) == nil {
+			node := cluster.GenerationalNodeID{ID: id, Generation: 1}
+			rows = append(rows, &evidence.LogletWorker{Node: node, LocalTail: 1})
+		}
+	}
+	return rows
 }
 
 // isFullyReplicated reports whether the log servers that hold all records of a sealed segment
@@ -241,27 +268,31 @@ func (stores *LogStores) inspectLog(
 // 1.8.1, one that had been down lacked 63 of 70 records below its tail. Unless the segment has
 // only a few records, a server therefore counts only if it cannot have been stopped meanwhile.
 func isFullyReplicated(
-	s *evidence.Capture, segment *snapshots.Segment, records Range, sequencers map[cluster.GenerationalNodeID]bool,
+	capture *evidence.Capture, segment *snapshots.Segment, records Range,
+	sequencers map[cluster.GenerationalNodeID]bool,
 ) bool {
 	count := uint64(records.Last-segment.BaseLSN) + 1
 	holdsAll := make(map[cluster.NodeID]bool)
-	for _, row := range s.Live.LogletWorkers(segment) {
+	for _, row := range capture.Live.LogletWorkers(segment) {
 		wasUp := row.Node.Generation == 1 || row.Node.ID == segment.Sequencer.ID || sequencers[row.Node]
-		holdsAll[row.Node.ID] = uint64(row.LocalTail) > count && (wasUp || count <= maxSequencerLag)
+		hasLastRecord := uint64(row.LocalTail) > count
+		hasNoGaps := wasUp || count <= maxSequencerLag
+		holdsAll[row.Node.ID] = hasLastRecord && hasNoGaps
 	}
-	checker := cluster.NewChecker(s.Nodes.Members(segment.Placement.Nodeset), segment.Placement.Replication)
+	checker := cluster.NewChecker(capture.Nodes.Members(segment.Placement.Nodeset), segment.Placement.Replication)
 	return checker.WriteQuorum(func(member cluster.Member) bool { return holdsAll[member.Node] })
 }
 
 // lacksOwnRecords reports whether the log server of row lacks records of segment that its own node
 // sequenced in an earlier generation. sealed is the range of a sealed segment, and otherwise zero.
 func lacksOwnRecords(row *evidence.LogletWorker, segment *snapshots.Segment, sealed Range) bool {
-	if segment.Sequencer.ID != row.Node.ID || segment.Sequencer.Generation >= row.Node.Generation ||
-		row.RejectsWrites || row.LocalTail == 0 {
+	sequencedEarlier := segment.Sequencer.ID == row.Node.ID && segment.Sequencer.Generation < row.Node.Generation
+	if !sequencedEarlier || row.RejectsWrites || row.LocalTail == 0 {
 		return false
 	}
 	end := uint64(row.GlobalTail)
 	if sealed.Last > 0 {
+		// Offsets start at 1, and a tail is the offset after the last record.
 		end = uint64(sealed.Last-segment.BaseLSN) + 2
 	}
 	return end > uint64(row.LocalTail)+maxSequencerLag
@@ -275,8 +306,4 @@ func rowOf(rows []*evidence.LogletWorker, id cluster.NodeID) *evidence.LogletWor
 		}
 	}
 	return nil
-}
-
-func sortedUnion(loglets ...[]cluster.LogletID) []cluster.LogletID {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(loglets...))))
 }

@@ -18,7 +18,10 @@ func (m *Model) Members(segment *snapshots.Segment) []cluster.Member {
 // all segments.
 func (m *Model) MembersInto(buffer []cluster.Member, segment *snapshots.Segment) []cluster.Member {
 	members := m.nodes.MembersInto(buffer, segment.Placement.Nodeset)
-	for i := 0; i < len(members) && !m.LogStores.isEmpty(); i++ {
+	if m.LogStores.isEmpty() {
+		return members
+	}
+	for i := range members {
 		if defect := m.LogStores.defectOf(members[i].Node, segment.Loglet); defect != 0 {
 			members[i].Defect = defect
 		}
@@ -59,7 +62,12 @@ func (p *Partition) NeededSegments() iter.Seq[int] {
 		}
 		for i := range p.Log.Segments {
 			isStored := p.Log.Segments[i].Placement != nil || p.Log.Segments[i].Kind == snapshots.Local
-			if _, hasRecords := sealedRange(p.Log, i, obsolete); isStored && (hasRecords || p.Log.IsOpen(i)) && !yield(i) {
+			_, hasRecords := sealedRange(p.Log, i, obsolete)
+			isNeeded := hasRecords || p.Log.IsOpen(i)
+			if !isStored || !isNeeded {
+				continue
+			}
+			if !yield(i) {
 				return
 			}
 		}
@@ -91,7 +99,8 @@ func (m *Model) IsReadable(segment *snapshots.Segment, isUp func(cluster.NodeID)
 	for _, member := range m.Members(segment) {
 		holding, _ := member.Holding()
 		serves := member.MayHaveCopies() && member.Defect != cluster.LacksRole && isUp(member.Node)
-		if maySupply = maySupply || serves; !serves || holding != cluster.HoldsCopies {
+		maySupply = maySupply || serves
+		if !serves || holding != cluster.HoldsCopies {
 			others = append(others, member)
 		}
 	}

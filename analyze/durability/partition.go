@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -38,8 +39,8 @@ type Partition struct {
 	// without a snapshot, but a new replica still needs one. A defective snapshot is never by
 	// design, because the operator relies on a backup that does not exist.
 	TrimmedByDesign bool
-	// LeftLocalLog is whether the partition has moved to another node while its open segment is local
-	// or in memory. It then runs on an empty log of that node, without its earlier state.
+	// LeftLocalLog is whether the partition has moved to another node while its open segment is
+	// local or in memory. It then runs on an empty log of that node, without its earlier state.
 	LeftLocalLog Tristate
 
 	model      *Model
@@ -76,43 +77,62 @@ const maxPossibleHolders = 16
 func (m *Model) newPartition(
 	id cluster.PartitionID, log *snapshots.Log, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool,
 ) *Partition {
-	p := &Partition{ID: id, Log: log, model: m, processors: m.capture.Live.ProcessorsOf(id)}
-	if len(m.LogStores.Foreign) > 0 { // the partition stores on such a disk are foreign too
-		p.processors = slices.DeleteFunc(slices.Clone(p.processors), func(processor evidence.ProcessorStatus) bool {
-			return m.LogStores.Foreign[processor.Node.ID] != nil
+	partition := &Partition{ID: id, Log: log, model: m}
+	partition.readReplicas(mayStillStart)
+	if log == nil || log.Head() == nil {
+		return partition
+	}
+	partition.Tail = partition.findTail()
+	partition.LeftLocalLog = partition.hasLeftLocalLog()
+	partition.OpenSegmentLost = partition.hasLostOpenSegment()
+	partition.readSnapshot()
+	partition.findHoles()
+	partition.lastLocalLSN = lastLocalLSN(log, TrimPoint(log))
+	partition.TrimmedByDesign = partition.isTrimmedByDesign()
+	return partition
+}
+
+// readReplicas sets processors, opening and AheadOfLog. See New for mayStillStart.
+func (p *Partition) readReplicas(mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) {
+	p.processors = p.model.capture.Live.ProcessorsOf(p.ID)
+	if foreign := p.model.LogStores.Foreign; len(foreign) > 0 { // the partition stores on such a disk are foreign too
+		p.processors = lists.Filter(p.processors, func(processor evidence.ProcessorStatus) bool {
+			return foreign[processor.Node.ID] == nil
 		})
 	}
 	for i := range p.processors {
 		switch processor := &p.processors[i]; {
 		case processor.IsAheadOfLog():
 			p.AheadOfLog = append(p.AheadOfLog, processor.Node.ID)
-		case processor.ReplayStatus == cluster.ReplayStarting && mayStillStart(id, processor.Node.ID):
+		case processor.ReplayStatus == cluster.ReplayStarting && mayStillStart(p.ID, processor.Node.ID):
 			if p.opening == nil {
 				p.opening = make(map[cluster.NodeID]bool)
 			}
 			p.opening[processor.Node.ID] = true
 		}
 	}
-	if log == nil || log.Head() == nil {
-		return p
-	}
-	p.Tail, p.LeftLocalLog = p.findTail(), p.hasLeftLocalLog()
-	p.OpenSegmentLost = p.hasLostOpenSegment()
-	p.readSnapshot()
-	trimPoint := TrimPoint(log)
+}
+
+// findHoles sets Trimmed and Missing. It requires Tail and the results of readSnapshot.
+func (p *Partition) findHoles() {
+	trimPoint := TrimPoint(p.Log)
 	if trimPoint > 0 {
 		p.Trimmed = p.newHole(Range{cluster.OldestLSN, trimPoint}, true)
 	}
 	if missing, found := p.findMissingRecords(trimPoint); found {
 		p.Missing = p.newHole(missing, false)
-		if missing.Last >= log.Tail().BaseLSN { // the open segment may have had later records too
+		if missing.Last >= p.Log.Tail().BaseLSN { // the open segment may have had later records too
 			p.Missing.Covered = min(p.Missing.Covered, Unknown)
 		}
 	}
-	p.lastLocalLSN = lastLocalLSN(log, trimPoint)
-	p.TrimmedByDesign = m.Mode == ReplicaSetOnly && p.Trimmed != nil && p.Missing == nil && p.allReplicasFlushed(trimPoint) &&
-		!p.hasDefectiveSnapshot()
-	return p
+}
+
+func (p *Partition) isTrimmedByDesign() bool {
+	isOnlyTrimmed := p.Trimmed != nil && p.Missing == nil
+	if p.model.Mode != ReplicaSetOnly || !isOnlyTrimmed {
+		return false
+	}
+	return p.allReplicasFlushed(p.TrimPoint()) && !p.hasDefectiveSnapshot()
 }
 
 // newHole determines which snapshots and replicas have the given records. trimmed is true if the
@@ -133,7 +153,8 @@ func (p *Partition) newHole(records Range, trimmed bool) *Hole {
 	}
 	if hole.Covered != Yes {
 		hole.PossibleHolders = p.possibleHolders(hole, trimmed)
-		hole.lost = len(p.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0 && !p.anySnapshotMayCover(records.Last)
+		isInNoReplica := len(p.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0
+		hole.lost = isInNoReplica && !p.anySnapshotMayCover(records.Last)
 	}
 	return hole
 }
@@ -143,8 +164,11 @@ func (p *Partition) newHole(records Range, trimmed bool) *Hole {
 func (p *Partition) possibleHolders(hole *Hole, trimmed bool) (nodes []cluster.NodeID) {
 	for i := range p.processors {
 		processor := &p.processors[i]
-		_, isHolder := slices.BinarySearch(hole.Holders, processor.Node.ID)
-		if !isHolder && (trimmed && p.isOutdated(processor) || processor.BrokenReason != "" || p.opening[processor.Node.ID]) {
+		if _, isHolder := slices.BinarySearch(hole.Holders, processor.Node.ID); isHolder {
+			continue
+		}
+		predatesTrim := trimmed && p.isOutdated(processor)
+		if predatesTrim || processor.BrokenReason != "" || p.opening[processor.Node.ID] {
 			nodes = append(nodes, processor.Node.ID)
 		}
 	}
@@ -178,9 +202,10 @@ func (p *Partition) allReplicasFlushed(lsn cluster.LSN) bool {
 
 // processorOn returns the status of the partition's replica on a node, or nil if none was reported.
 func (p *Partition) processorOn(node cluster.NodeID) *evidence.ProcessorStatus {
-	i, found := slices.BinarySearchFunc(p.processors, node, func(processor evidence.ProcessorStatus, node cluster.NodeID) int {
+	byNode := func(processor evidence.ProcessorStatus, node cluster.NodeID) int {
 		return cmp.Compare(processor.Node.ID, node)
-	})
+	}
+	i, found := slices.BinarySearchFunc(p.processors, node, byNode)
 	if !found {
 		return nil
 	}
@@ -231,9 +256,9 @@ func (p *Partition) Safety() Safety {
 	switch hole := p.LastHole(); {
 	case hole != nil && hole.lost:
 		return Lost
-	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.Missing != nil && p.Missing.Covered != Yes, p.LeftLocalLog == Yes:
+	case p.SnapshotAheadOfLog, len(p.AheadOfLog) > 0, p.LeftLocalLog == Yes:
 		return AtRisk
-	case p.OpenSegmentLost:
+	case p.Missing != nil && p.Missing.Covered != Yes, p.OpenSegmentLost:
 		return AtRisk
 	case hole == nil, hole.Covered == Yes, p.TrimmedByDesign && len(hole.Holders) > 0:
 		if p.LeftLocalLog == Unknown {
@@ -252,7 +277,9 @@ func (p *Partition) Safety() Safety {
 func (p *Partition) DisksToKeep() []cluster.NodeID {
 	nodes := slices.Clone(p.AheadOfLog)
 	if p.LeftLocalLog == Yes { // each node that has led the partition has a part of its history
-		nodes = slices.Concat(nodes, []cluster.NodeID{p.model.firstWorker}, p.model.Workers[:min(len(p.model.Workers), maxPossibleHolders)])
+		workers := p.model.Workers
+		nodes = append(nodes, p.model.firstWorker)
+		nodes = append(nodes, workers[:min(len(workers), maxPossibleHolders)]...)
 	}
 	if hole := p.LastHole(); hole != nil && hole.Covered != Yes {
 		nodes = append(nodes, hole.Holders...)
@@ -281,20 +308,31 @@ type Start struct {
 // replica continues from its applied LSN if that is at or above the trim point, even if a newer
 // snapshot exists. Any other node is assumed to have no store, and starts from the newest snapshot.
 func (p *Partition) StartOn(node cluster.NodeID) Start {
-	processor, hole := p.processorOn(node), p.LastHole()
-	switch {
-	case processor != nil && processor.BrokenReason != "":
+	switch processor := p.processorOn(node); {
+	case processor == nil:
+		return p.startWithoutStore(node)
+	case processor.BrokenReason != "":
 		return Start{Possible: No}
-	case p.IsActiveOn(node):
+	case processor.ReplayStatus == cluster.ReplayActive:
 		return Start{Possible: Yes, ReplayAfter: max(processor.LastAppliedLSN, p.TrimPoint())}
-	case processor != nil && processor.ReplayStatus != cluster.ReplayStarting && processor.LastAppliedLSN >= p.TrimPoint():
-		start := Start{Possible: p.canReadLocalSegments(node, processor.LastAppliedLSN), ReplayAfter: processor.LastAppliedLSN}
-		if p.Missing != nil && start.ReplayAfter < p.Missing.Last {
-			// the replica waits for the missing records instead of importing a snapshot
-			start.Possible = No
-		}
-		return start
+	case processor.ReplayStatus != cluster.ReplayStarting && processor.LastAppliedLSN >= p.TrimPoint():
+		return p.catchUp(node, processor.LastAppliedLSN)
 	}
+	return p.startWithoutStore(node)
+}
+
+// catchUp is StartOn for a running replica that continues after the LSN applied.
+func (p *Partition) catchUp(node cluster.NodeID, applied cluster.LSN) Start {
+	if p.Missing != nil && applied < p.Missing.Last {
+		// the replica waits for the missing records instead of importing a snapshot
+		return Start{Possible: No, ReplayAfter: applied}
+	}
+	return Start{Possible: p.canReadLocalSegments(node, applied), ReplayAfter: applied}
+}
+
+// startWithoutStore is StartOn for a node that has no usable partition store.
+func (p *Partition) startWithoutStore(node cluster.NodeID) Start {
+	hole := p.LastHole()
 	start := Start{Possible: Yes, NeedsSnapshot: hole != nil, ReplayAfter: max(p.SnapshotLSN, p.TrimPoint())}
 	switch {
 	case p.SnapshotAheadOfLog:
@@ -305,7 +343,8 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 		start.Possible = hole.Covered
 	}
 	if readable := p.canReadLocalSegments(node, start.ReplayAfter); readable != Yes {
-		start.Possible = min(start.Possible, max(readable, p.snapshotCoversFor(node, p.lastLocalLSN)))
+		getsLocalRecords := max(readable, p.snapshotCoversFor(node, p.lastLocalLSN))
+		start.Possible = min(start.Possible, getsLocalRecords)
 	}
 	if p.opening[node] {
 		// the node may have a store from an earlier run
@@ -318,12 +357,13 @@ func (p *Partition) StartOn(node cluster.NodeID) Start {
 // in segments of the local provider. Such a segment is on one node, which the metadata does not
 // name. It is on another node if the replica of that node has read it.
 func (p *Partition) canReadLocalSegments(node cluster.NodeID, applied cluster.LSN) Tristate {
+	isOtherReader := func(other evidence.ProcessorStatus) bool {
+		return other.Node.ID != node && other.LastAppliedLSN >= p.lastLocalLSN
+	}
 	switch {
 	case applied >= p.lastLocalLSN, len(p.model.Workers) < 2:
 		return Yes
-	case slices.ContainsFunc(p.processors, func(other evidence.ProcessorStatus) bool {
-		return other.Node.ID != node && other.LastAppliedLSN >= p.lastLocalLSN
-	}):
+	case slices.ContainsFunc(p.processors, isOtherReader):
 		return No
 	}
 	return Unknown

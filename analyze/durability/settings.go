@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -47,8 +48,8 @@ const (
 	// DifferentEndpoints means that the workers have the same S3 URL, but reach it through
 	// different endpoints. These may or may not lead to the same object store.
 	DifferentEndpoints
-	// PartlyUnknownDestinations means that some workers have no destination, and that the others did
-	// not report their settings.
+	// PartlyUnknownDestinations means that some workers have no destination, and that the others
+	// did not report their settings.
 	PartlyUnknownDestinations
 )
 
@@ -57,19 +58,26 @@ func (m *Model) readSettings() {
 	m.draining = make(map[cluster.NodeID]bool)
 	if nodes := m.capture.EffectiveMetadata().Nodes; nodes != nil {
 		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
-			m.Workers, m.draining[node.ID] = append(m.Workers, node.ID), node.WorkerState.IsDraining()
+			m.Workers = append(m.Workers, node.ID)
+			m.draining[node.ID] = node.WorkerState.IsDraining()
 		}
 	}
 	m.Mode = m.effectiveMode()
 	retained := m.workerSettings(evidence.SettingSnapshotsRetained)
 	m.retainsOneSnapshot = len(retained) >= max(1, len(m.Workers)) &&
-		!slices.ContainsFunc(retained, func(s *evidence.Setting) bool { return s.Value != "1" })
+		lists.All(retained, func(s *evidence.Setting) bool { return s.Value == "1" })
+	m.readDestinations()
+}
 
-	m.destinationOf, m.activeDestinations = make(map[cluster.NodeID]string), make(map[string]bool)
+// readDestinations sets the fields that describe the snapshot destinations. It requires Workers.
+func (m *Model) readDestinations() {
+	m.destinationOf = make(map[cluster.NodeID]string)
+	m.activeDestinations = make(map[string]bool)
 	distinct := make(map[string]bool)
 	for _, setting := range m.workerSettings(evidence.SettingSnapshotDestination) {
 		destination := setting.URLKey()
-		m.destinationOf[setting.Node], distinct[destination] = destination, true
+		m.destinationOf[setting.Node] = destination
+		distinct[destination] = true
 		if !m.draining[setting.Node] {
 			m.activeDestinations[destination] = true
 		}
@@ -91,10 +99,11 @@ func (m *Model) readSettings() {
 // haveDifferentEndpoints reports whether the workers with an S3 destination differ in its endpoint.
 // The table config omits an unset endpoint, which stands for AWS.
 func (m *Model) haveDifferentEndpoints() bool {
-	endpointOf, distinct := make(map[cluster.NodeID]string), make(map[string]bool)
+	endpointOf := make(map[cluster.NodeID]string)
 	for _, setting := range m.workerSettings(evidence.SettingSnapshotEndpoint) {
 		endpointOf[setting.Node] = strings.ToLower(setting.URLKey())
 	}
+	distinct := make(map[string]bool)
 	for node, destination := range m.destinationOf {
 		isKnown := endpointOf[node] != "" || !m.capture.LacksRows(documents.LiveConfig, node)
 		if isKnown && strings.HasPrefix(strings.ToLower(destination), "s3:") {
@@ -123,7 +132,9 @@ func (m *Model) effectiveMode() Mode {
 			return mode
 		}
 	}
-	if table := m.capture.EffectiveMetadata().Partitions; len(m.Workers) == 1 && (table == nil || table.Replication.Copies() <= 1) {
+	table := m.capture.EffectiveMetadata().Partitions
+	hasOneReplica := table == nil || table.Replication.Copies() <= 1
+	if len(m.Workers) == 1 && hasOneReplica {
 		return ReplicaSetOnly
 	}
 	return Balanced

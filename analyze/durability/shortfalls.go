@@ -18,19 +18,20 @@ type shortfall struct {
 }
 
 // findShortfalls returns the shortfalls of all untrimmed segments.
-func findShortfalls(s *evidence.Capture) (found []shortfall) {
-	for log := range s.Logs.All() {
-		// The chain may have been read after the rows, which are final only once the log has moved on.
+func findShortfalls(capture *evidence.Capture) (found []shortfall) {
+	for log := range capture.Logs.All() {
+		// The chain may have been read after the rows, which are final only once the log has moved
+		// on.
 		laterSegmentReported := false
 		for i := len(log.Segments) - 1; i >= 0; i-- {
 			segment := &log.Segments[i]
-			rows := s.Live.LogletWorkers(segment)
+			rows := capture.Live.LogletWorkers(segment)
 			if len(rows) == 0 {
 				continue
 			}
 			records, isNeeded := sealedRange(log, i, TrimPoint(log))
 			if isNeeded && laterSegmentReported {
-				if short := shortMembers(s.Nodes, segment, records.Last, rows); short != nil {
+				if short := shortMembers(capture.Nodes, segment, records.Last, rows); short != nil {
 					found = append(found, shortfall{segment.Loglet, short})
 				}
 			}
@@ -93,7 +94,7 @@ func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[clu
 	}
 	for _, byNode := range []map[cluster.NodeID][]cluster.LogletID{stores.Damaged, stores.Short} {
 		for id, loglets := range byNode {
-			byNode[id] = sortedUnion(loglets)
+			byNode[id] = lists.SortedUnion(loglets)
 			delete(stores.PossiblyEmptied, id)
 		}
 	}

@@ -13,15 +13,18 @@ import (
 
 // readSnapshot sets SnapshotLSN and SnapshotAheadOfLog. It requires Tail.
 func (p *Partition) readSnapshot() {
-	s := p.model.capture
-	latest, archived := s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)
+	capture := p.model.capture
+	latest := capture.Repository.Get(p.ID)
+	archived := capture.Live.LatestArchived(p.ID)
 	takenBeforeTail := slices.ContainsFunc(p.processors, p.isArchivedBeyondLog)
 	switch {
-	case latest != nil && integrity.FindSnapshotDefect(s, latest) == "":
+	case latest != nil && integrity.FindSnapshotDefect(capture, latest) == "":
 		p.SnapshotLSN = latest.MinAppliedLSN
 		// The repository may have been captured later than the tables.
-		takenBeforeTail = takenBeforeTail ||
-			s.Live != nil && !latest.CreatedAt.IsZero() && s.Live.Time.Sub(latest.CreatedAt) > maxClockDifference
+		hasTimestamps := capture.Live != nil && !latest.CreatedAt.IsZero()
+		if hasTimestamps && capture.Live.Time.Sub(latest.CreatedAt) > maxClockDifference {
+			takenBeforeTail = true
+		}
 	case latest == nil && archived != nil && !p.isAbsentFromRepository():
 		p.SnapshotLSN = archived.ArchivedLSN
 	}
@@ -42,8 +45,10 @@ func (p *Partition) isArchivedBeyondLog(replica evidence.ProcessorStatus) bool {
 	if replica.ArchivedLSN <= p.Tail {
 		return false
 	}
-	isIdle := replica.IdleDuration >= minIdleTime && replica.LastAppliedLSN == p.Tail && replica.SampledLSN == cluster.InvalidLSN
-	return replica.EarlierArchivedLSN > p.Tail || isIdle || replica.ArchivedLSN-p.Tail > min(max(p.Tail, minUnseenRecords), maxUnseenRecords)
+	isIdle := replica.IdleDuration >= minIdleTime && replica.LastAppliedLSN == p.Tail &&
+		replica.SampledLSN == cluster.InvalidLSN
+	maxGrowth := min(max(p.Tail, minUnseenRecords), maxUnseenRecords)
+	return replica.EarlierArchivedLSN > p.Tail || isIdle || replica.ArchivedLSN-p.Tail > maxGrowth
 }
 
 // maxClockDifference is the margin for comparing timestamps that different nodes produced.
@@ -53,17 +58,18 @@ const maxClockDifference = time.Minute
 // the open segment reported an active leader with its applied LSN.
 func (p *Partition) isTailCurrent() bool {
 	tail := p.Log.Tail()
-	return slices.ContainsFunc(p.processors, func(leader evidence.ProcessorStatus) bool {
-		return leader.EffectiveMode == cluster.Leader && leader.ReplayStatus == cluster.ReplayActive &&
-			leader.LastAppliedLSN >= tail.BaseLSN && (tail.Placement == nil || tail.Sequencer.ID == leader.Node.ID)
+	return slices.ContainsFunc(p.processors, func(replica evidence.ProcessorStatus) bool {
+		isActiveLeader := replica.EffectiveMode == cluster.Leader && replica.ReplayStatus == cluster.ReplayActive
+		isSequencer := tail.Placement == nil || tail.Sequencer.ID == replica.Node.ID
+		return isActiveLeader && isSequencer && replica.LastAppliedLSN >= tail.BaseLSN
 	})
 }
 
 // isAbsentFromRepository reports whether the whole repository was captured and has no file of the
 // partition.
 func (p *Partition) isAbsentFromRepository() bool {
-	s := p.model.capture
-	return s.IsFullyCaptured(documents.SnapshotRepository) && !s.Repository.HasPartition(p.ID)
+	capture := p.model.capture
+	return capture.IsFullyCaptured(documents.SnapshotRepository) && !capture.Repository.HasPartition(p.ID)
 }
 
 // snapshotCoversForAll reports whether every worker that can be given a new replica can read a
@@ -86,6 +92,7 @@ func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Tristate {
 		}
 		switch active := p.model.activeDestinations; {
 		case served == len(active):
+			return p.snapshotCovers(lsn)
 		case len(active) == 1 && !active[""]: // only draining workers differ
 			return min(p.snapshotCovers(lsn), Unknown)
 		default:
@@ -132,7 +139,9 @@ func (p *Partition) snapshotCoversFor(node cluster.NodeID, lsn cluster.LSN) Tris
 func (p *Partition) destinationsWithSnapshot(lsn cluster.LSN) map[string]bool {
 	destinations := make(map[string]bool)
 	for i := range p.processors {
-		if destination := p.model.destinationOf[p.processors[i].Node.ID]; destination != "" && p.processors[i].ArchivedLSN >= lsn {
+		replica := &p.processors[i]
+		destination := p.model.destinationOf[replica.Node.ID]
+		if destination != "" && replica.ArchivedLSN >= lsn {
 			destinations[destination] = true
 		}
 	}
@@ -170,18 +179,20 @@ func (p *Partition) snapshotCovers(lsn cluster.LSN) Tristate {
 // or later. The chain names these nodes as its sequencers. If each of them still has a replica, and
 // no replica can have created the snapshot, it does not exist.
 func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
-	if len(p.processors) == 0 || p.SnapshotLSN == 0 && p.model.Destinations == UnknownDestinations ||
-		slices.ContainsFunc(p.processors, func(replica evidence.ProcessorStatus) bool { return p.mayHaveCreatedSnapshot(&replica, lsn) }) {
+	areSnapshotsUnobserved := p.SnapshotLSN == 0 && p.model.Destinations == UnknownDestinations
+	if len(p.processors) == 0 || areSnapshotsUnobserved {
 		return false
 	}
-	if p.hasUnreportedReplica() {
+	mayBeCreator := func(replica evidence.ProcessorStatus) bool { return p.mayHaveCreatedSnapshot(&replica, lsn) }
+	if slices.ContainsFunc(p.processors, mayBeCreator) || p.hasUnreportedReplica() {
 		return false
 	}
 	if len(p.model.Workers) == 1 && p.model.capture.EffectiveMetadata().Nodes.MaxID() == 1 {
 		return true // the cluster never had another node
 	}
 	for _, segment := range slices.Backward(p.Log.Segments) {
-		if segment.Kind != snapshots.SealMarker && (segment.Placement == nil || p.processorOn(segment.Sequencer.ID) == nil) {
+		sequencerHasReplica := segment.Placement != nil && p.processorOn(segment.Sequencer.ID) != nil
+		if segment.Kind != snapshots.SealMarker && !sequencerHasReplica {
 			return false
 		}
 		if segment.BaseLSN <= lsn {
@@ -195,7 +206,10 @@ func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 // a snapshot.
 func (p *Partition) hasUnreportedReplica() bool {
 	epoch := p.model.capture.Epoch(p.ID)
-	return epoch != nil && epoch.Current != nil && slices.ContainsFunc(epoch.Current.ReplicaSet, func(id cluster.NodeID) bool {
+	if epoch == nil || epoch.Current == nil {
+		return false
+	}
+	return slices.ContainsFunc(epoch.Current.ReplicaSet, func(id cluster.NodeID) bool {
 		node := p.model.capture.Live.Node(id)
 		return node != nil && node.State == evidence.Alive && p.processorOn(id) == nil
 	})
@@ -210,5 +224,6 @@ func (p *Partition) mayHaveCreatedSnapshot(replica *evidence.ProcessorStatus, ls
 	}
 	// Without a sample, the status may be older than the end of the upload and the trim after it.
 	mayBeUnreported := replica.SampledLSN == cluster.InvalidLSN && replica.MayBeUploadingSnapshot()
-	return replica.DurableLSN >= lsn && (replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot || mayBeUnreported)
+	mayHaveNewerSnapshot := replica.ArchivedLSN == 0 || !p.model.retainsOneSnapshot || mayBeUnreported
+	return replica.DurableLSN >= lsn && mayHaveNewerSnapshot
 }
