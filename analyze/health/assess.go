@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -18,13 +19,14 @@ import (
 // is writable but cannot be sealed becomes unavailable if the cluster controller can replace its
 // dead replicas, and stays available if the controller cannot, for lack of a metadata quorum or of
 // workers.
-func Assess(s *evidence.Capture, assumedDown ...cluster.NodeID) *Status {
-	return AssessEvidence(sim.NewEvidence(s), assumedDown...)
+func Assess(capture *evidence.Capture, assumedDown ...cluster.NodeID) *Status {
+	return AssessEvidence(sim.NewEvidence(capture), assumedDown...)
 }
 
 // AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
-func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Status {
-	st := &Status{
+func AssessEvidence(facts *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Status {
+	isSealed := func(id cluster.LogID) bool { return facts.TailSegment(id).Kind == snapshots.SealMarker }
+	status := &Status{
 		FaultTolerance:   ToleranceUnknown,
 		Data:             DataUnknown,
 		Basis:            MetadataOnly,
@@ -33,102 +35,128 @@ func AssessEvidence(e *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Stat
 		Logs:             newGroup[cluster.LogID](),
 		Partitions:       newGroup[cluster.PartitionID](),
 		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
-		SealedLogs:       logsWhere(e.Capture, func(id cluster.LogID) bool { return e.TailSegment(id).Kind == snapshots.SealMarker }),
-		StoreDefects:     integrity.StoreDefects(e.Capture),
-		evidence:         e,
+		SealedLogs:       logsWhere(facts.Capture, isSealed),
+		StoreDefects:     integrity.StoreDefects(facts.Capture),
+		evidence:         facts,
 	}
-	switch _, listed := e.EffectiveNodes.UnreadableIDs(); {
-	case len(st.StoreDefects) > 0 && (e.Capture.Nodes == nil || st.HasStoreDefect(integrity.StoreForeign)):
-		st.add(Condition{Kind: NotAssessed, Cause: causeStoreDefective})
-		st.addStoreDefects()
-	case e.Capture.Nodes == nil:
-		st.addReasonWithoutNodes(e.Capture)
-		st.Data = st.dataEvidence.conclude(st.assessPartitionData())
-		st.addDataRisks()
-		st.LostEvidence = st.findLostEvidence()
-	case integrity.ClusterMismatch(e.Capture) != nil:
-		st.add(Condition{Kind: NotAssessed, Cause: CauseMixedClusters})
-	case HasUnparsedTopology(e.Capture):
-		st.add(Condition{Kind: NotAssessed, Cause: causeNotUnderstood})
-	case !listed:
-		st.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
+	_, areNodesListed := facts.EffectiveNodes.UnreadableIDs()
+	lacksOwnNodes := facts.Capture.Nodes == nil || status.HasStoreDefect(integrity.StoreForeign)
+	switch {
+	case len(status.StoreDefects) > 0 && lacksOwnNodes:
+		status.add(Condition{Kind: NotAssessed, Cause: causeStoreDefective})
+		status.addStoreDefects()
+	case facts.Capture.Nodes == nil:
+		status.addReasonWithoutNodes(facts.Capture)
+		status.Data = status.dataEvidence.conclude(status.assessPartitionData())
+		status.addDataRisks()
+		status.LostEvidence = status.findLostEvidence()
+	case integrity.ClusterMismatch(facts.Capture) != nil:
+		status.add(Condition{Kind: NotAssessed, Cause: CauseMixedClusters})
+	case HasUnparsedTopology(facts.Capture):
+		status.add(Condition{Kind: NotAssessed, Cause: causeNotUnderstood})
+	case !areNodesListed:
+		status.add(Condition{Kind: NotAssessed, Cause: causePartlyReadable})
 	default:
-		newAssessor(st, assumedDown).assess()
+		newAssessor(status, assumedDown).assess()
 	}
-	if len(st.LostEvidence) > 0 {
-		st.add(Condition{Kind: RequestsFailed, Requests: st.LostEvidence})
+	if len(status.LostEvidence) > 0 {
+		status.add(Condition{Kind: RequestsFailed, Requests: status.LostEvidence})
 	}
-	st.conclude()
-	st.Inconclusive = st.isInconclusive()
-	return st
+	status.conclude()
+	status.Inconclusive = status.isInconclusive()
+	return status
 }
 
 // HasUnparsedTopology reports whether a newer release wrote a value about nodes, logs or partitions
 // that did not parse. A simulation would take it for an absent zone, replica or replication.
-func HasUnparsedTopology(s *evidence.Capture) bool {
+func HasUnparsedTopology(capture *evidence.Capture) bool {
 	return slices.ContainsFunc([]documents.Kind{
 		documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata,
-	}, s.HasUnparsedValue)
+	}, capture.HasUnparsedValue)
 }
 
 // newAssessor returns the assessor for a capture with a complete nodes configuration. It records in
-// st which nodes are up, and how they are connected.
-func newAssessor(st *Status, assumedDown []cluster.NodeID) *assessor {
-	e := st.evidence
-	if e.HasLivenessData {
-		st.Basis = Observed
+// status which nodes are up, and how they are connected.
+func newAssessor(status *Status, assumedDown []cluster.NodeID) *assessor {
+	facts := status.evidence
+	if facts.HasLivenessData {
+		status.Basis = Observed
 	}
-	st.Scenarios, st.AssumedDown = e.Scenarios().Without(assumedDown...), assumedDown
-	a := &assessor{
-		snapshot:     e.Capture,
-		evidence:     e,
-		status:       st,
-		unresponsive: make(nodeSet),
-		copies:       findLogCopies(e),
-		backingOff:   logsWhere(e.Capture, e.IsSequencerInBackoff),
+	status.Scenarios = facts.Scenarios().Without(assumedDown...)
+	status.AssumedDown = assumedDown
+	assessment := &assessor{
+		capture:    facts.Capture,
+		evidence:   facts,
+		status:     status,
+		copies:     findLogCopies(facts),
+		backingOff: logsWhere(facts.Capture, facts.IsSequencerInBackoff),
 	}
-	for i := range e.NodeStates {
-		if node := &e.NodeStates[i]; node.Running != sim.Yes || slices.Contains(assumedDown, node.ID) {
-			a.unresponsive[node.ID], a.status.hasAssumedFailures = true, a.status.hasAssumedFailures || node.Running == sim.Yes
-			st.Unresponsive = append(st.Unresponsive, node.ID)
+	assessment.findUnresponsiveNodes()
+	assessment.findComponents()
+	return assessment
+}
+
+// findUnresponsiveNodes sets Unresponsive, PossiblyRunning and hasAssumedFailures of the status.
+func (a *assessor) findUnresponsiveNodes() {
+	status := a.status
+	for i := range a.evidence.NodeStates {
+		node := &a.evidence.NodeStates[i]
+		if node.Running == sim.Yes && !slices.Contains(status.AssumedDown, node.ID) {
+			continue
+		}
+		status.Unresponsive = append(status.Unresponsive, node.ID)
+		if node.Running == sim.Yes {
+			status.hasAssumedFailures = true
 		}
 	}
-	st.PossiblyRunning = a.nodesWhere(func(n *sim.Node) bool { return a.unresponsive[n.ID] && a.isPossiblyRunning(n) })
-	groups := filter(e.ConnectedGroups(), func(group []cluster.NodeID) bool { return slices.ContainsFunc(group, st.IsUp) })
+	status.PossiblyRunning = a.nodesWhere(a.isPossiblyRunning) // needs all of Unresponsive
+}
+
+// findComponents sets Status.Components and a.isEvenSplit. It requires Status.Unresponsive.
+func (a *assessor) findComponents() {
+	status := a.status
+	hasUpNode := func(group []cluster.NodeID) bool { return slices.ContainsFunc(group, status.IsUp) }
+	groups := lists.Filter(a.evidence.ConnectedGroups(), hasUpNode)
 	for _, group := range groups {
-		st.Components = append(st.Components, filter(group, st.IsUp))
+		status.Components = append(status.Components, lists.Filter(group, status.IsUp))
 	}
-	a.isEvenSplit = len(groups) > 1 && e.CompareGroups(groups[0], groups[1]) == 0
-	return a
+	a.isEvenSplit = len(groups) > 1 && a.evidence.CompareGroups(groups[0], groups[1]) == 0
 }
 
 // assess decides the states, and then derives the conditions from them. Each step uses the results
 // of the steps before it, and none revises them.
 func (a *assessor) assess() {
-	st, e := a.status, a.evidence
+	status := a.status
 	a.addImpairedNodes()
-	st.LostEvidence = st.findLostEvidence()
+	status.LostEvidence = status.findLostEvidence()
 	a.decideStates()
-	st.PartitionsUnobserved = e.HasLivenessData && (e.Capture.Live == nil || len(e.Capture.Live.Processors) == 0) &&
-		slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool {
-			return !e.RespondedToRead(p.ID) && e.ObservedAvailability(p.ID) == sim.Unknown
-		})
+	status.PartitionsUnobserved = a.arePartitionsUnobserved()
 	a.assessData()
 	a.recordObservations()
 
 	a.addOutages()
 	a.addUnknownAvailability()
 	a.addLogFaults()
-	st.addStoreDefects()
+	status.addStoreDefects()
 	a.addNodeFaults()
 	a.addUnprovenAllClear()
 	if a.hasOnlyDataDirs() {
-		st.add(Condition{Kind: OnlyDataDirs})
+		status.add(Condition{Kind: OnlyDataDirs})
 	}
-	st.addDisputes()
-	st.addMissingCopies(a.copies)
-	st.addDataRisks()
-	st.FaultTolerance = a.faultTolerance()
+	status.addDisputes()
+	status.addMissingCopies(a.copies)
+	status.addDataRisks()
+	status.FaultTolerance = a.faultTolerance()
 	a.addRedundancy()
 	a.addScope()
+}
+
+// arePartitionsUnobserved decides Status.PartitionsUnobserved.
+func (a *assessor) arePartitionsUnobserved() bool {
+	if !a.evidence.HasLivenessData || a.hasProcessorRows() {
+		return false
+	}
+	return slices.ContainsFunc(a.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
+		return !a.evidence.RespondedToRead(p.ID) && a.evidence.ObservedAvailability(p.ID) == sim.Unknown
+	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -19,14 +20,12 @@ func anyNode(*snapshots.Node) bool { return true }
 // An assessor fills in a Status by evaluating the scenarios of package sim, each of which fixes the
 // state of every node and link.
 type assessor struct {
-	snapshot   *evidence.Capture
+	capture    *evidence.Capture
 	evidence   *sim.ClusterEvidence
 	status     *Status
 	budget     sim.Budget // for all simulated failures
 	copies     *logCopies
 	backingOff []cluster.LogID // see backoffLogs
-	// unresponsive is Status.Unresponsive as a set.
-	unresponsive nodeSet
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
 	// component as the cluster from which the others are isolated.
 	isEvenSplit         bool
@@ -55,8 +54,8 @@ func (a *assessor) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID)
 }
 
 // logsWhere returns the logs of the effective metadata for which match is true, in ascending order.
-func logsWhere(s *evidence.Capture, match func(cluster.LogID) bool) (ids []cluster.LogID) {
-	for log := range s.EffectiveMetadata().Logs.All() {
+func logsWhere(capture *evidence.Capture, match func(cluster.LogID) bool) (ids []cluster.LogID) {
+	for log := range capture.EffectiveMetadata().Logs.All() {
 		if match(log.ID) {
 			ids = append(ids, log.ID)
 		}
@@ -73,6 +72,14 @@ func (a *assessor) upNodesWithRole(role cluster.Role) []cluster.NodeID {
 	return a.upNodes(func(n *snapshots.Node) bool { return n.HasRole(role) })
 }
 
+func (a *assessor) hasNodeRows() bool {
+	return a.capture.Live != nil && len(a.capture.Live.Nodes) > 0
+}
+
+func (a *assessor) hasProcessorRows() bool {
+	return a.capture.Live != nil && len(a.capture.Live.Processors) > 0
+}
+
 // isDownOrImpaired reports whether a node is either not up or not dependable.
 func (a *assessor) isDownOrImpaired(id cluster.NodeID) bool {
 	return !a.status.IsUp(id) || a.status.IsImpaired(id)
@@ -82,8 +89,8 @@ func (a *assessor) isDownOrImpaired(id cluster.NodeID) bool {
 // restatectl failed, it returns the node on which restatectl ran.
 func (a *assessor) brokenLinkPeers(id cluster.NodeID) []cluster.NodeID {
 	ends := a.status.UnreachablePeers(id)
-	if len(ends) == 0 && a.evidence.Node(id).Flaky && a.snapshot.Record != nil && a.snapshot.Record.Node != 0 {
-		return []cluster.NodeID{a.snapshot.Record.Node}
+	if len(ends) == 0 && a.evidence.Node(id).Flaky && a.capture.Record != nil && a.capture.Record.Node != 0 {
+		return []cluster.NodeID{a.capture.Record.Node}
 	}
 	return ends
 }
@@ -98,7 +105,7 @@ func (a *assessor) singleBrokenLink(unreachable []cluster.NodeID) (ends []cluste
 		}
 		ends = append(ends, id, peers[0])
 	}
-	ends = sortedUnique(ends)
+	ends = lists.SortedUnion(ends)
 	if len(ends) != 2 {
 		return nil
 	}
@@ -107,7 +114,8 @@ func (a *assessor) singleBrokenLink(unreachable []cluster.NodeID) (ends []cluste
 
 // predictStates sets a.predicted, and finds the critical nodes.
 func (a *assessor) predictStates() {
-	scenarios, fragile := a.status.Scenarios, a.findCriticalNodes()
+	scenarios := a.status.Scenarios
+	fragile := a.findCriticalNodes()
 	predict := func(part sim.Part) State {
 		if fragile[part] {
 			return NoRedundancy
@@ -115,19 +123,19 @@ func (a *assessor) predictStates() {
 		return stateByAvailability[scenarios.Availability(part).Unanimous]
 	}
 	a.predicted.metadata = metadataIn(scenarios, predict(sim.Part{Kind: sim.MetadataPart}))
-	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
-		a.predicted.logs.add(log.ID, predict(sim.Part{Kind: sim.LogPart, Log: log.ID, Partition: a.evidence.PartitionOfLog(log.ID)}))
+	for log := range a.capture.EffectiveMetadata().Logs.All() {
+		part := sim.Part{Kind: sim.LogPart, Log: log.ID, Partition: a.evidence.PartitionOfLog(log.ID)}
+		a.predicted.logs.add(log.ID, predict(part))
 	}
 	isolated := a.isolatedSequencers()
+	isIsolated := func(id cluster.NodeID) bool { return slices.Contains(isolated, id) }
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
 		partitionState := a.evidence.PartitionState(partition.ID)
 		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.ReplicasKnown
 		state := predict(sim.Part{Kind: sim.PartitionPart, Log: partition.Log, Partition: partition.ID})
 		isInferred := a.status.hasAssumedFailures || a.evidence.ObservedAvailability(partition.ID) == sim.Unknown
-		if state != Unavailable && isInferred && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
-			return slices.Contains(isolated, id)
-		}) {
+		if state != Unavailable && isInferred && slices.ContainsFunc(partitionState.Replicas, isIsolated) {
 			state = Unknown // that replica may become leader at any time, and cannot write
 		}
 		a.predicted.partitions.add(partition.ID, state)
@@ -137,30 +145,39 @@ func (a *assessor) predictStates() {
 // stateByAvailability maps the result of an availability query to a State.
 var stateByAvailability = [...]State{sim.No: Unavailable, sim.Unknown: Unknown, sim.Yes: Available}
 
-// findCriticalNodes simulates the failure of each node that is up, and records the critical ones. It
-// returns the available parts that depend on one of them.
+// findCriticalNodes simulates the failure of each node that is up, and records the critical ones.
+// It returns the available parts that depend on one of them.
 func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
-	st, scenarios := a.status, a.status.Scenarios
+	status := a.status
+	scenarios := status.Scenarios
 	// If quorum and placement are both known, an unknown outcome after a failure means that a
 	// partition may not be able to bootstrap. That does not count as redundancy.
 	isClusterKnown := scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
 		scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
 	isKnown := func(part sim.Part) bool {
-		return part.Kind == sim.MetadataPart ||
-			isClusterKnown && (part.Kind == sim.LogPart || a.evidence.PartitionState(part.Partition).ReplicasKnown)
+		switch part.Kind {
+		case sim.MetadataPart:
+			return true
+		case sim.LogPart:
+			return isClusterKnown
+		}
+		return isClusterKnown && a.evidence.PartitionState(part.Partition).ReplicasKnown
 	}
-	st.critical, fragile = make(nodeSet), make(map[sim.Part]bool)
+	status.critical = make(nodeSet)
+	fragile = make(map[sim.Part]bool)
 	for _, id := range a.upNodes(anyNode) {
-		loss := st.LossWithout(&a.budget, id)
-		st.RedundancyIncomplete = st.RedundancyIncomplete || loss.Incomplete
+		loss := status.LossWithout(&a.budget, id)
+		status.RedundancyIncomplete = status.RedundancyIncomplete || loss.Incomplete
 		if loss.IsCertain() {
-			st.critical[id] = true
+			status.critical[id] = true
 		}
 		isQuorumInDoubt := a.evidence.HasStaleMemberStates() && a.evidence.IsVoter(id)
 		for effect := range loss.Effects {
 			isAtRisk := isKnown(effect.Part) && !isQuorumInDoubt
-			if effect.Before == sim.Yes && (effect.After.Worst == sim.No || isAtRisk) {
-				st.critical[id], fragile[effect.Part] = true, true
+			mayStop := effect.After.Worst == sim.No || isAtRisk
+			if effect.Before == sim.Yes && mayStop {
+				status.critical[id] = true
+				fragile[effect.Part] = true
 			}
 		}
 	}
@@ -170,7 +187,8 @@ func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
 // metadataIn describes a metadata store that has the given state in scenarios.
 func metadataIn(scenarios sim.Scenarios, state State) Metadata {
 	store := Metadata{State: state}
-	if store.Alive, store.Members = scenarios[0].MetadataVoters(); store.Members > 0 {
+	store.Alive, store.Members = scenarios[0].MetadataVoters()
+	if store.Members > 0 {
 		store.Quorum = cluster.Majority(store.Members)
 	}
 	if state == Unavailable && store.Alive >= store.Quorum { // the failure detectors have not caught up yet
@@ -191,40 +209,50 @@ func (a *assessor) isOutageOneSided() bool {
 // log replication requires. One of them is enough to prevent new segments.
 func (a *assessor) unlocatedLogServers() []cluster.NodeID {
 	candidates := a.evidence.EffectiveNodes.Candidates((*snapshots.Node).IsNodesetCandidate)
-	return cluster.SelectNodeset(candidates, a.snapshot.Logs.ReplicatedProvider().Replication, 0).Unlocated
+	return cluster.SelectNodeset(candidates, a.capture.Logs.ReplicatedProvider().Replication, 0).Unlocated
 }
 
 // missingNodes returns the unresponsive nodes that the cluster still depends on.
 func (a *assessor) missingNodes() []cluster.NodeID {
-	return filter(a.status.Unresponsive, a.status.IsInService)
+	return lists.Filter(a.status.Unresponsive, a.status.IsInService)
 }
 
 // IsInService reports whether the cluster is degraded without the registered node id. It is not if
 // the node was drained for removal.
 func (st *Status) IsInService(id cluster.NodeID) bool {
-	n := st.evidence.Node(id)
-	if n == nil {
+	node := st.evidence.Node(id)
+	if node == nil {
 		return false
 	}
-	drainable := n.HasRole(cluster.RoleLogServer) || n.HasRole(cluster.RoleWorker)
-	runsPartitions := n.HasRole(cluster.RoleWorker) && (n.WorkerState.IsActive() || !n.WorkerState.Known())
-	storesRecords := n.IsNodesetCandidate() || n.StorageState.IsDraining() || n.StorageState.AwaitsRepair()
-	return n.HasRole(cluster.RoleLogServer) && storesRecords || runsPartitions ||
-		n.IsMetadataMember() || !drainable && n.Lifecycle() != snapshots.Decommissioned
+	isLogServer := node.HasRole(cluster.RoleLogServer)
+	isWorker := node.HasRole(cluster.RoleWorker)
+	storesRecords := node.IsNodesetCandidate() || node.StorageState.IsDraining() || node.StorageState.AwaitsRepair()
+	mayRunPartitions := node.WorkerState.IsActive() || !node.WorkerState.Known()
+	switch {
+	case isLogServer && storesRecords, isWorker && mayRunPartitions, node.IsMetadataMember():
+		return true
+	case isLogServer, isWorker:
+		return false // drained
+	}
+	return node.Lifecycle() != snapshots.Decommissioned
 }
 
 // isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a
 // network partition, no peer reported it dead, or the connection attempt was throttled.
 func (a *assessor) isPossiblyRunning(node *sim.Node) bool {
-	unconfirmed := a.snapshot.Live.Node(node.ID) == nil ||
-		node.FailureReason == evidence.Throttled && a.status.RenamedNode(node.Node) == nil
-	return node.Running == sim.Unknown || node.Running == sim.No && unconfirmed
+	switch {
+	case node.Running == sim.Yes:
+		return false
+	case node.Running == sim.Unknown, a.capture.Live.Node(node.ID) == nil:
+		return true
+	}
+	return node.FailureReason == evidence.Throttled && a.status.RenamedNode(node.Node) == nil
 }
 
 // unreadyReplicas returns the healthy nodes whose replicas do not become ready, and the partitions
 // that are unavailable or without redundancy and have such a replica.
 func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
-	if !a.snapshot.CanReadSchema(a.evidence.Release()) {
+	if !a.capture.CanReadSchema(a.evidence.Release()) {
 		return nil, nil // no replica can start, with or without a snapshot
 	}
 	for i := range a.evidence.EffectivePartitions {
@@ -234,20 +262,23 @@ func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []clust
 			continue
 		}
 		late := slices.DeleteFunc(slices.Clone(overdue), a.isDownOrImpaired)
-		if state := a.status.Partitions.State(partition.ID); len(late) > 0 && (state == NoRedundancy || state == Unavailable) {
-			nodes, partitions = append(nodes, late...), append(partitions, partition.ID)
+		state := a.status.Partitions.State(partition.ID)
+		needsReplica := state == NoRedundancy || state == Unavailable
+		if len(late) > 0 && needsReplica {
+			nodes = append(nodes, late...)
+			partitions = append(partitions, partition.ID)
 		}
 	}
-	return sortedUnique(nodes), partitions
+	return lists.SortedUnion(nodes), partitions
 }
 
 // missingDataDirs returns the log servers that are absent from a capture of data directories. Their
 // records cannot be checked.
 func (a *assessor) missingDataDirs() []cluster.NodeID {
-	if len(a.snapshot.Markers) == 0 || a.evidence.HasLivenessData || a.snapshot.Live != nil && len(a.snapshot.Live.Nodes) > 0 {
+	if len(a.capture.Markers) == 0 || a.evidence.HasLivenessData || a.hasNodeRows() {
 		return nil
 	}
-	disks := filter(a.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
+	disks := lists.Filter(a.capture.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
 	servers := a.nodesWhere(func(n *sim.Node) bool {
 		return n.StorageState.IsActive() || n.StorageState.IsDraining()
 	})
@@ -255,8 +286,8 @@ func (a *assessor) missingDataDirs() []cluster.NodeID {
 		return nil
 	}
 	captured := make(nodeSet)
-	if a.snapshot.Live != nil {
-		for _, loglet := range a.snapshot.Live.Loglets {
+	if a.capture.Live != nil {
+		for _, loglet := range a.capture.Live.Loglets {
 			captured[loglet.Node.ID] = true
 		}
 	}
@@ -271,10 +302,10 @@ func (a *assessor) startingNodes() []cluster.NodeID {
 // hasOnlyDataDirs reports whether the capture has server databases but no live node state.
 // Operators copy data directories when no node responds.
 func (a *assessor) hasOnlyDataDirs() bool {
-	return (a.snapshot.Live == nil || len(a.snapshot.Live.Nodes) == 0) &&
-		slices.ContainsFunc(a.snapshot.Stores, func(s *stores.Store) bool {
-			return s.Kind == stores.MetadataServer || s.Kind == stores.LogServer
-		})
+	isServerDatabase := func(store *stores.Store) bool {
+		return store.Kind == stores.MetadataServer || store.Kind == stores.LogServer
+	}
+	return !a.hasNodeRows() && slices.ContainsFunc(a.capture.Stores, isServerDatabase)
 }
 
 // wholeZoneName returns the name of the zone that consists of exactly the given nodes. It returns
@@ -298,43 +329,58 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 // of its connections. A failed request is a fault of its own only if no other explains it.
 // flakyCount is the number of flaky nodes in the cluster.
 func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyCount int) (faults []Kind) {
-	if !node.CrashLooping && (node.Running != sim.Yes || node.ConsidersItselfDead) {
+	isAlive := node.Running == sim.Yes && !node.ConsidersItselfDead
+	if !isAlive && !node.CrashLooping {
 		return nil
 	}
-	addIf := func(has bool, fault Kind) {
-		if has {
-			faults = append(faults, fault)
-		}
-	}
 	isolation := a.causeOfIsolation(node)
-	addIf(isolation != "", isolation)
-	if a.snapshot.Live.RejectsWrites(node.ID) {
+	if isolation != "" {
+		faults = append(faults, isolation)
+	}
+	if a.capture.Live.RejectsWrites(node.ID) {
 		faults = append(faults, a.causeOfRejectedWrites(node.ID))
 	}
-	addIf(node.LacksLogServerRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID], FaultNoLogServerRole)
-	addIf(node.IsMetadataMember() && a.snapshot.Observations.IsStandby(node.ID) && !node.CrashLooping, FaultMetadataStandby)
-	addIf(node.MetadataStoreUnreachable && isolation == "", FaultStoreUnreachable)
+	if node.LacksLogServerRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID] {
+		faults = append(faults, FaultNoLogServerRole)
+	}
+	if node.IsMetadataMember() && a.capture.Observations.IsStandby(node.ID) && !node.CrashLooping {
+		faults = append(faults, FaultMetadataStandby)
+	}
+	if node.MetadataStoreUnreachable && isolation == "" {
+		faults = append(faults, FaultStoreUnreachable)
+	}
+	if len(faults) > 0 {
+		return faults
+	}
+	if fault := a.causeOfFailedRequests(node, flakyCount); fault != "" {
+		return []Kind{fault}
+	}
+	return nil
+}
+
+// causeOfFailedRequests returns the fault that failed requests to a node indicate, or "" if there
+// is none. flakyCount is the number of flaky nodes in the cluster.
+func (a *assessor) causeOfFailedRequests(node *sim.Node, flakyCount int) Kind {
 	switch {
-	case len(faults) > 0:
 	case node.Flaky && node.FailureReason == evidence.TimedOut:
-		return []Kind{FaultHanging}
+		return FaultHanging
 	// several flaky nodes would indicate packet loss instead
 	case node.Flaky && node.FailureReason == evidence.Unreachable && flakyCount == 1:
-		return []Kind{FaultUnreachable}
+		return FaultUnreachable
 	case node.Flaky:
-		return []Kind{FaultFlaky}
+		return FaultFlaky
 	case node.UnreachableFromClient:
-		return []Kind{FaultUnreachableFromClient}
+		return FaultUnreachableFromClient
 	// a network partition would explain the failure
 	case node.UnexplainedFailure && len(a.status.Components) < 2:
-		return []Kind{FaultUnexplained}
+		return FaultUnexplained
 	}
-	return faults
+	return ""
 }
 
 // causeOfRejectedWrites returns the fault of a log server that reports that it accepts no writes.
 func (a *assessor) causeOfRejectedWrites(id cluster.NodeID) Kind {
-	for _, setting := range a.snapshot.Live.SettingsOf(evidence.SettingLogServerReadOnly) {
+	for _, setting := range a.capture.Live.SettingsOf(evidence.SettingLogServerReadOnly) {
 		if setting.Node == id && setting.Value == "true" {
 			return FaultReadOnlyOption
 		}
@@ -348,7 +394,7 @@ func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 	switch components := a.status.Components; {
 	case node.CrashLooping:
 		return FaultCrashLoop
-	case a.evidence.IsVoter(node.ID) && a.snapshot.Observations.IsUnprovisioned(node.ID):
+	case a.evidence.IsVoter(node.ID) && a.capture.Observations.IsUnprovisioned(node.ID):
 		return FaultUnprovisioned
 	case node.GenerationReused:
 		return FaultGenerationReused
@@ -356,9 +402,11 @@ func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 		return FaultClockSkew
 	case node.ClockSkewed:
 		return FaultConsideredDead
-	case len(components) > 1 && (a.isEvenSplit || !slices.Contains(components[0], node.ID)):
+	case a.isEvenSplit:
+		return FaultPartitioned
+	case len(components) > 1 && !slices.Contains(components[0], node.ID):
 		// a single isolated node may have a wrong address
-		if len(components) == 2 && len(components[1]) == 1 && !a.isEvenSplit {
+		if len(components) == 2 && len(components[1]) == 1 {
 			return FaultUnreachable
 		}
 		return FaultPartitioned
@@ -371,7 +419,7 @@ func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 // membersOfOpenNodesets returns the nodes that are in the nodeset of some open segment.
 func (a *assessor) membersOfOpenNodesets() nodeSet {
 	members := make(nodeSet)
-	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+	for log := range a.capture.EffectiveMetadata().Logs.All() {
 		if placement := a.evidence.TailSegment(log.ID).Placement; placement != nil {
 			for _, id := range placement.Nodeset {
 				members[id] = true
@@ -391,20 +439,24 @@ func (a *assessor) backoffLogs() []cluster.LogID {
 }
 
 // isolatedSequencers returns the nodes whose sequencers are backing off although all their log
-// servers have been up and healthy throughout, which indicates a network partition between them. It omits nodes that are
-// log servers themselves, whose backoff may stem from a recent outage of their peers.
+// servers have been up and healthy throughout, which indicates a network partition between them. It
+// omits nodes that are log servers themselves, whose backoff may stem from a recent outage of their
+// peers.
 func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
 	for _, log := range a.backoffLogs() {
 		tail := a.evidence.TailSegment(log)
 		sequencer := a.evidence.Node(tail.Sequencer.ID)
-		if sequencer != nil && !sequencer.HasRole(cluster.RoleLogServer) &&
-			!slices.ContainsFunc(tail.Placement.Nodeset, func(id cluster.NodeID) bool {
-				return a.isDownOrImpaired(id) || a.mayHaveRestartedDuringBackoff(id, sequencer.ID)
-			}) {
+		if sequencer == nil || sequencer.HasRole(cluster.RoleLogServer) {
+			continue
+		}
+		explainsBackoff := func(id cluster.NodeID) bool {
+			return a.isDownOrImpaired(id) || a.mayHaveRestartedDuringBackoff(id, sequencer.ID)
+		}
+		if !slices.ContainsFunc(tail.Placement.Nodeset, explainsBackoff) {
 			nodes = append(nodes, sequencer.ID)
 		}
 	}
-	return sortedUnique(nodes)
+	return lists.SortedUnion(nodes)
 }
 
 // maxBackoff bounds how long after the return of a log server a sequencer may still be waiting to
@@ -415,24 +467,27 @@ const maxBackoff = 90 * time.Second
 // began to back off. That is ruled out if the log server never restarted, or has been up for longer
 // than a backoff lasts or than the sequencer's node.
 func (a *assessor) mayHaveRestartedDuringBackoff(logServer, sequencer cluster.NodeID) bool {
-	uptime := a.snapshot.Observations.Uptime
-	return a.evidence.Node(logServer).Generation.Generation > 1 && uptime(logServer) < min(maxBackoff, cmp.Or(uptime(sequencer), maxBackoff))
+	if a.evidence.Node(logServer).Generation.Generation <= 1 {
+		return false
+	}
+	sequencerUptime := cmp.Or(a.capture.Observations.Uptime(sequencer), maxBackoff)
+	return a.capture.Observations.Uptime(logServer) < min(maxBackoff, sequencerUptime)
 }
 
 // unjoinedPeerAddresses returns the addresses of the other metadata servers that the only node of a
 // cluster is configured with, if auto-provision is on. That node provisioned its own cluster, and
 // each of the other servers may have done the same.
 func (a *assessor) unjoinedPeerAddresses() (others []string) {
-	autoProvisions := slices.ContainsFunc(a.snapshot.Live.SettingsOf("auto-provision"), func(s *evidence.Setting) bool {
+	autoProvisions := slices.ContainsFunc(a.capture.Live.SettingsOf("auto-provision"), func(s *evidence.Setting) bool {
 		return s.Value == "true"
 	})
 	if len(a.evidence.NodeStates) != 1 || !autoProvisions {
 		return nil
 	}
-	for _, setting := range a.snapshot.Live.SettingsOf(evidence.SettingMetadataAddresses) {
+	ownAddress := strings.TrimSuffix(string(a.evidence.NodeStates[0].Address), "/")
+	for _, setting := range a.capture.Live.SettingsOf(evidence.SettingMetadataAddresses) {
 		for _, address := range setting.StringList() {
-			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(a.evidence.NodeStates[0].Address), "/") &&
-				message.IsShellSafeAddress(address) {
+			if strings.TrimSuffix(address, "/") != ownAddress && message.IsShellSafeAddress(address) {
 				others = append(others, address)
 			}
 		}

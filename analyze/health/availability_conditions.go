@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -14,54 +15,63 @@ import (
 
 // addOutages adds a condition for each part of the cluster that is unavailable.
 func (a *assessor) addOutages() {
-	st := a.status
+	status := a.status
 	if a.evidence.MigratingMetadata {
-		st.add(Condition{Kind: MigratingMetadata})
+		status.add(Condition{Kind: MigratingMetadata})
 	}
-	if a.snapshot.HasNoPartitions() {
-		st.add(Condition{Kind: NoPartitions})
+	if a.capture.HasNoPartitions() {
+		status.add(Condition{Kind: NoPartitions})
 	}
-	if st.Basis == SingleObserver {
-		logs, partitions := st.StoppedIn(st.Scenarios[:1])
-		st.add(Condition{Kind: OneSidedOutage, Logs: logs, Partitions: partitions})
+	if status.Basis == SingleObserver {
+		logs, partitions := status.StoppedIn(status.Scenarios[:1])
+		status.add(Condition{Kind: OneSidedOutage, Logs: logs, Partitions: partitions})
 	}
-	if len(st.Partitions.Unavailable) > 0 {
-		c := Condition{Kind: PartitionsUnavailable, Partitions: st.Partitions.Unavailable, total: st.Partitions.Total}
-		if c.Cause = a.causeOfUnavailablePartitions(); c.Cause == causeSchemaUnreadable {
-			c.Name = a.evidence.Release().String()
+	if len(status.Partitions.Unavailable) > 0 {
+		condition := Condition{
+			Kind:       PartitionsUnavailable,
+			Cause:      a.causeOfUnavailablePartitions(),
+			Partitions: status.Partitions.Unavailable,
+			total:      status.Partitions.Total,
 		}
-		st.add(c)
-	}
-	st.addIfAny(Condition{Kind: LogsUnwritable, Logs: st.Logs.Unavailable})
-	if st.Metadata.State == Unavailable {
-		c := Condition{Kind: MetadataUnavailable}
-		switch {
-		case st.Metadata.Members > 0 || !a.snapshot.Record.MetadataStoreUnresponsive():
-		case st.HasStoreDefect(integrity.StoreLostEncoding):
-			c.Cause = causeStoreUnreadable
-		default:
-			c.Cause, c.Name = causeStoreUnresponsive, a.snapshot.MetadataStore.Type.Name()
+		if condition.Cause == causeSchemaUnreadable {
+			condition.Name = a.evidence.Release().String()
 		}
-		st.add(c)
+		status.add(condition)
 	}
+	status.addIfAny(Condition{Kind: LogsUnwritable, Logs: status.Logs.Unavailable})
+	if status.Metadata.State == Unavailable {
+		status.add(a.metadataOutage())
+	}
+}
+
+// metadataOutage returns the condition for an unavailable metadata store.
+func (a *assessor) metadataOutage() Condition {
+	switch {
+	case a.status.Metadata.Members > 0 || !a.capture.Record.MetadataStoreUnresponsive():
+		return Condition{Kind: MetadataUnavailable}
+	case a.status.HasStoreDefect(integrity.StoreLostEncoding):
+		return Condition{Kind: MetadataUnavailable, Cause: causeStoreUnreadable}
+	}
+	store := a.capture.MetadataStore.Type.Name()
+	return Condition{Kind: MetadataUnavailable, Cause: causeStoreUnresponsive, Name: store}
 }
 
 // causeOfUnavailablePartitions returns the cause that all unavailable partitions share, or "" if
 // there is none apart from their logs and nodes.
 func (a *assessor) causeOfUnavailablePartitions() Cause {
-	st := a.status
-	all := func(match func(cluster.PartitionID) bool) bool {
-		return len(filter(st.Partitions.Unavailable, match)) == len(st.Partitions.Unavailable)
-	}
+	status := a.status
+	unavailable := status.Partitions.Unavailable
+	cannotStart := func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }
 	switch {
-	case len(st.Logs.Unavailable) >= len(st.Partitions.Unavailable):
-	case !a.snapshot.CanReadSchema(a.evidence.Release()):
+	case len(status.Logs.Unavailable) >= len(unavailable):
+		return ""
+	case !a.capture.CanReadSchema(a.evidence.Release()):
 		return causeSchemaUnreadable
 	case a.isRuledOut((*sim.Scenario).HasIngress) && len(a.upNodes(anyNode)) > 0:
 		return causeNoIngress
-	case all(st.IsBlockedByFreeze):
+	case lists.All(unavailable, status.IsBlockedByFreeze):
 		return causeElectionFrozen
-	case st.HasForeignSnapshots() && all(func(id cluster.PartitionID) bool { return a.evidence.PartitionState(id).CannotStart }):
+	case status.HasForeignSnapshots() && lists.All(unavailable, cannotStart):
 		return causeForeignSnapshots
 	}
 	return ""
@@ -70,54 +80,60 @@ func (a *assessor) causeOfUnavailablePartitions() Cause {
 // addUnknownAvailability adds the main reason why the capture does not show whether the cluster is
 // available, if there is one.
 func (a *assessor) addUnknownAvailability() {
-	st := a.status
-	st.addIfAny(Condition{Kind: DataDirsMissing, Nodes: a.missingDataDirs()})
-	c := Condition{Kind: AvailabilityUnknown, Logs: st.Logs.Unknown, Partitions: st.Partitions.Unknown, Requests: a.lostAvailability}
-	switch {
-	case len(c.Requests) > 0:
-		c.Cause = causeLostEvidence
-	case st.Metadata.State == Unknown:
-		c.Cause = causeQuorumUnknown
-	case a.mayLackServices():
-		c.Cause = causeServicesUnknown
-	case len(c.Logs)+len(c.Partitions) > 0:
-	case st.Logs.Total > 0:
-		return
-	case st.PartitionsUnobserved:
-		c.Cause = causePartitionsUnobserved
+	status := a.status
+	status.addIfAny(Condition{Kind: DataDirsMissing, Nodes: a.missingDataDirs()})
+	condition := Condition{
+		Kind:       AvailabilityUnknown,
+		Logs:       status.Logs.Unknown,
+		Partitions: status.Partitions.Unknown,
+		Requests:   a.lostAvailability,
 	}
-	st.add(c)
+	switch {
+	case len(condition.Requests) > 0:
+		condition.Cause = causeLostEvidence
+	case status.Metadata.State == Unknown:
+		condition.Cause = causeQuorumUnknown
+	case a.mayLackServices():
+		condition.Cause = causeServicesUnknown
+	case len(condition.Logs)+len(condition.Partitions) > 0:
+		// Status.UnknownReasons has the causes.
+	case status.Logs.Total > 0:
+		return
+	case status.PartitionsUnobserved:
+		condition.Cause = causePartitionsUnobserved
+	}
+	status.add(condition)
 }
 
 // addUnprovenAllClear adds the reason why a cluster that shows no fault cannot be called available,
 // if there is one.
 func (a *assessor) addUnprovenAllClear() {
-	c := Condition{Kind: AvailabilityUnknown}
+	condition := Condition{Kind: AvailabilityUnknown}
 	switch {
 	case a.status.service() != ServiceAvailable:
 		return
 	case a.status.PartitionsUnobserved:
-		c.Cause = causePartitionsUnobserved
-	case a.snapshot.HasDamagedFiles():
-		c.Cause = causeDamagedCapture
-	case len(a.snapshot.UnknownValues) > 0:
-		c.Cause = causeNotUnderstood
+		condition.Cause = causePartitionsUnobserved
+	case a.capture.HasDamagedFiles():
+		condition.Cause = causeDamagedCapture
+	case len(a.capture.UnknownValues) > 0:
+		condition.Cause = causeNotUnderstood
 	case a.status.Basis == Observed && len(a.evidence.EffectivePartitions) == 0:
-		c.Cause = causePartitionsUnobserved
+		condition.Cause = causePartitionsUnobserved
 	case a.status.Basis == Observed && a.hasUnknownPlacement && a.predatesReplicaSets():
-		c.Cause = causeReleaseTooOld
+		condition.Cause = causeReleaseTooOld
 	case a.status.Basis == Observed && a.evidence.Release().MayHave(cluster.IngressNeedsRole) &&
 		len(a.upNodesWithRole(cluster.RoleHTTPIngress)) == 0:
-		c.Cause = causeNoIngress
+		condition.Cause = causeNoIngress
 	default:
 		return
 	}
-	a.status.add(c)
+	a.status.add(condition)
 }
 
 // predatesReplicaSets reports whether the epoch metadata is that of Restate 1.3 or older.
 func (a *assessor) predatesReplicaSets() bool {
-	return slices.ContainsFunc(a.snapshot.Epochs, func(epoch *snapshots.Epoch) bool { return epoch.Current == nil })
+	return slices.ContainsFunc(a.capture.Epochs, func(epoch *snapshots.Epoch) bool { return epoch.Current == nil })
 }
 
 // mayLackServices reports whether running nodes cannot read the schema registry from the store. A
@@ -130,38 +146,48 @@ func (a *assessor) mayLackServices() bool {
 
 // addLogFaults adds the conditions that keep logs from getting new segments.
 func (a *assessor) addLogFaults() {
-	st := a.status
-	reopenable := filter(st.SealedLogs, func(id cluster.LogID) bool { return st.Logs.State(id) != Unavailable })
-	st.addIfAny(Condition{Kind: LogsSealed, Logs: reopenable})
+	status := a.status
+	reopenable := lists.Filter(status.SealedLogs, func(id cluster.LogID) bool {
+		return status.Logs.State(id) != Unavailable
+	})
+	status.addIfAny(Condition{Kind: LogsSealed, Logs: reopenable})
 	if !a.isRuledOut((*sim.Scenario).CanPlaceSegment) {
 		return
 	}
-	c := Condition{Kind: TooFewLogServers, Nodes: a.unlocatedLogServers()}
-	if len(c.Nodes) > 0 {
-		c.Cause = causeNoZone
+	condition := Condition{Kind: TooFewLogServers, Nodes: a.unlocatedLogServers()}
+	if len(condition.Nodes) > 0 {
+		condition.Cause = causeNoZone
 	}
-	servers, copies := len(a.upNodes((*snapshots.Node).IsNodesetCandidate)), a.snapshot.Logs.ReplicatedProvider().Replication.Copies()
-	if len(st.Logs.Unavailable) > 0 && len(a.missingNodes()) == 0 && copies > servers {
-		c = Condition{Kind: ReplicationTooHigh, count: servers, total: copies}
+	servers := len(a.upNodes((*snapshots.Node).IsNodesetCandidate))
+	copies := a.capture.Logs.ReplicatedProvider().Replication.Copies()
+	if len(status.Logs.Unavailable) > 0 && len(a.missingNodes()) == 0 && copies > servers {
+		condition = Condition{Kind: ReplicationTooHigh, count: servers, total: copies}
 	}
-	st.add(c)
+	status.add(condition)
 }
 
 // addStoreDefects adds a condition for each defect of the metadata store. All outdated documents
 // form one condition.
 func (st *Status) addStoreDefects() {
-	outdated := filter(st.StoreDefects, func(d integrity.StoreDefect) bool { return d.Kind == integrity.StoreOutdated })
+	isOutdated := func(defect integrity.StoreDefect) bool { return defect.Kind == integrity.StoreOutdated }
+	firstOutdated := slices.IndexFunc(st.StoreDefects, isOutdated)
 	for i, defect := range st.StoreDefects {
-		c := Condition{Kind: StoreDefective, Cause: Cause(defect.Kind), Document: defect.Document, Defects: st.StoreDefects[i : i+1]}
-		switch defect.Kind {
-		case integrity.StoreDocumentUndecodable:
-			c.Kind, c.Cause = DocumentUndecodable, ""
-		case integrity.StoreOutdated:
-			c.Defects, outdated = outdated, nil
+		condition := Condition{
+			Kind:     StoreDefective,
+			Cause:    Cause(defect.Kind),
+			Document: defect.Document,
+			Defects:  st.StoreDefects[i : i+1],
 		}
-		if c.Defects != nil {
-			st.add(c)
+		switch {
+		case defect.Kind == integrity.StoreDocumentUndecodable:
+			condition.Kind = DocumentUndecodable
+			condition.Cause = ""
+		case i == firstOutdated:
+			condition.Defects = lists.Filter(st.StoreDefects, isOutdated)
+		case isOutdated(defect):
+			continue
 		}
+		st.add(condition)
 	}
 	if len(st.StoreDefects) > 0 {
 		st.add(Condition{Kind: RestartUnsafe})
@@ -175,28 +201,27 @@ func (st *Status) HasStoreDefect(kind integrity.StoreDefectKind) bool {
 
 // addNodeFaults adds the conditions about nodes and their replicas.
 func (a *assessor) addNodeFaults() {
-	st := a.status
+	status := a.status
 	if peers := a.unjoinedPeerAddresses(); len(peers) > 0 {
-		st.add(Condition{Kind: SelfProvisioned, Nodes: []cluster.NodeID{a.evidence.NodeStates[0].ID}, Name: peers[0]})
+		onlyNode := a.evidence.NodeStates[0].ID
+		status.add(Condition{Kind: SelfProvisioned, Nodes: []cluster.NodeID{onlyNode}, Name: peers[0]})
 	}
-	st.addIfAny(Condition{Kind: ForeignDisks, Nodes: sortedIDs(a.evidence.Durability.LogStores.Foreign)})
+	status.addIfAny(Condition{Kind: ForeignDisks, Nodes: sortedIDs(a.evidence.Durability.LogStores.Foreign)})
 	a.addMissingNodes()
 	a.addHangingIngresses()
 	nodes, partitions := a.unreadyReplicas()
-	st.addIfAny(Condition{Kind: ReplicasUnready, Nodes: nodes, Partitions: partitions})
-	st.addIfAny(Condition{Kind: SchedulerDisabled, Nodes: a.disabledSchedulers()})
-	st.addIfAny(Condition{Kind: SequencersIsolated, Nodes: a.isolatedSequencers()})
-	st.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
-	st.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
-	st.addIfAny(Condition{Kind: NodesRestarted, Nodes: a.nodesWhere(func(n *sim.Node) bool {
-		return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID)
-	})})
+	status.addIfAny(Condition{Kind: ReplicasUnready, Nodes: nodes, Partitions: partitions})
+	status.addIfAny(Condition{Kind: SchedulerDisabled, Nodes: a.disabledSchedulers()})
+	status.addIfAny(Condition{Kind: SequencersIsolated, Nodes: a.isolatedSequencers()})
+	status.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
+	status.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
+	restarted := a.nodesWhere(func(n *sim.Node) bool { return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID) })
+	status.addIfAny(Condition{Kind: NodesRestarted, Nodes: restarted})
 	nodes, partitions = a.catchingUpReplicas()
-	st.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
-	voters := sortedUnique(a.snapshot.Observations.MetadataMembers())
-	st.addIfAny(Condition{Kind: RemovedVoters, Nodes: filter(voters, func(id cluster.NodeID) bool {
-		return a.evidence.EffectiveNodes.Class(id).MayBeRemoved()
-	})})
+	status.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
+	voters := lists.SortedUnion(a.capture.Observations.MetadataMembers())
+	mayBeRemoved := func(id cluster.NodeID) bool { return a.evidence.EffectiveNodes.Class(id).MayBeRemoved() }
+	status.addIfAny(Condition{Kind: RemovedVoters, Nodes: lists.Filter(voters, mayBeRemoved)})
 }
 
 // disabledSchedulers returns the nodes that are up and run with worker.disable-scheduler.
@@ -214,6 +239,7 @@ func (a *assessor) addMissingNodes() {
 		case node.StorageState.AwaitsRepair():
 			lostData = append(lostData, id)
 		case a.status.IsImpaired(id):
+			continue
 		case node.Running == sim.Yes:
 			down[causeAssumed] = append(down[causeAssumed], id)
 		case node.Running == sim.Unknown:
@@ -225,7 +251,8 @@ func (a *assessor) addMissingNodes() {
 		}
 	}
 	for _, cause := range []Cause{"", causeAssumed, causeUnconfirmed, causePossiblyPartitioned} {
-		a.status.addIfAny(Condition{Kind: NodesDown, Cause: cause, Nodes: down[cause], Name: a.wholeZoneName(down[cause])})
+		nodes := down[cause]
+		a.status.addIfAny(Condition{Kind: NodesDown, Cause: cause, Nodes: nodes, Name: a.wholeZoneName(nodes)})
 	}
 	a.status.addIfAny(Condition{Kind: NodesLostData, Nodes: lostData})
 }
@@ -237,34 +264,43 @@ func (a *assessor) addImpairedNodes() {
 	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
 	nodes := make(map[Kind][]cluster.NodeID)
 	for i := range a.evidence.NodeStates {
-		if node := &a.evidence.NodeStates[i]; !slices.Contains(a.status.AssumedDown, node.ID) {
-			for _, kind := range a.faultsOf(node, inOpenNodeset, flakyCount) {
-				nodes[kind], a.status.Impaired = append(nodes[kind], node.ID), append(a.status.Impaired, node.ID)
-			}
+		node := &a.evidence.NodeStates[i]
+		if slices.Contains(a.status.AssumedDown, node.ID) {
+			continue
+		}
+		for _, kind := range a.faultsOf(node, inOpenNodeset, flakyCount) {
+			nodes[kind] = append(nodes[kind], node.ID)
+			a.status.Impaired = append(a.status.Impaired, node.ID)
 		}
 	}
 	a.status.Impaired = slices.Compact(a.status.Impaired)
 	for _, known := range faultTexts {
-		c := Condition{Kind: known.fault, Nodes: nodes[known.fault]}
-		switch {
-		case c.Kind == FaultClockSkew && len(c.Nodes) == 1:
-			c.count = int(a.evidence.Node(c.Nodes[0]).ClockLead / time.Second)
-		case c.Kind == FaultUnreachable:
-			if ends := a.singleBrokenLink(c.Nodes); ends != nil {
-				c.Cause, c.Peers = causeBrokenLink, filter(ends, func(id cluster.NodeID) bool { return !slices.Contains(c.Nodes, id) })
-			}
-		}
-		a.status.addIfAny(c)
+		a.status.addIfAny(a.impairment(known.fault, nodes[known.fault]))
 	}
 }
 
-// BrokenLink returns the two nodes that cannot connect to each other, if that link is the only reason
-// for FaultUnreachable. Otherwise it returns nil.
+// impairment returns the condition for the nodes that have the given fault.
+func (a *assessor) impairment(fault Kind, nodes []cluster.NodeID) Condition {
+	condition := Condition{Kind: fault, Nodes: nodes}
+	switch {
+	case fault == FaultClockSkew && len(nodes) == 1:
+		condition.count = int(a.evidence.Node(nodes[0]).ClockLead / time.Second)
+	case fault == FaultUnreachable:
+		if ends := a.singleBrokenLink(nodes); ends != nil {
+			condition.Cause = causeBrokenLink
+			condition.Peers = lists.Filter(ends, func(id cluster.NodeID) bool { return !slices.Contains(nodes, id) })
+		}
+	}
+	return condition
+}
+
+// BrokenLink returns the two nodes that cannot connect to each other, if that link is the only
+// reason for FaultUnreachable. Otherwise it returns nil.
 func (c *Condition) BrokenLink() []cluster.NodeID {
 	if c.Cause != causeBrokenLink {
 		return nil
 	}
-	return sortedUnique(slices.Concat(c.Nodes, c.Peers))
+	return lists.SortedUnion(c.Nodes, c.Peers)
 }
 
 // addHangingIngresses adds the ingresses that miss a leader, unless the fault of a node explains
@@ -276,6 +312,6 @@ func (a *assessor) addHangingIngresses() {
 	}
 	reached, _ := a.countReachedLeaders()
 	reachesNone := func(id cluster.NodeID) bool { return reached[id] == 0 }
-	a.status.addIfAny(Condition{Kind: IngressHangs, Cause: causeAllReads, Nodes: filter(hanging, reachesNone)})
+	a.status.addIfAny(Condition{Kind: IngressHangs, Cause: causeAllReads, Nodes: lists.Filter(hanging, reachesNone)})
 	a.status.addIfAny(Condition{Kind: IngressHangs, Nodes: slices.DeleteFunc(hanging, reachesNone)})
 }

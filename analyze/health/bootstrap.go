@@ -36,77 +36,100 @@ const (
 )
 
 // Bootstraps determines whether each partition could be rebuilt if only the workers' partition
-// stores were lost, and groups the partitions by result. The nodes in Unresponsive supply no records.
-// The result is empty if the capture has no nodes configuration or mixes two clusters.
+// stores were lost, and groups the partitions by result. The nodes in Unresponsive supply no
+// records. The result is empty if the capture has no nodes configuration or mixes two clusters.
 func (st *Status) Bootstraps() []Bootstrap {
-	list, e := []Bootstrap{}, st.evidence
-	if e.Capture.Nodes == nil || integrity.ClusterMismatch(e.Capture) != nil {
+	facts := st.evidence
+	list := []Bootstrap{}
+	if facts.Capture.Nodes == nil || integrity.ClusterMismatch(facts.Capture) != nil {
 		return list
 	}
-	scenarios := e.Scenarios()
-	for i := range e.EffectivePartitions {
-		partition := &e.EffectivePartitions[i]
+	scenarios := facts.Scenarios()
+	for i := range facts.EffectivePartitions {
+		partition := &facts.EffectivePartitions[i]
 		source, reason := st.bootstrapSource(scenarios, partition)
-		i := slices.IndexFunc(list, func(other Bootstrap) bool { return other.Source == source && other.Reason.Equal(reason) })
-		if i < 0 {
-			i = len(list)
+		group := slices.IndexFunc(list, func(other Bootstrap) bool {
+			return other.Source == source && other.Reason.Equal(reason)
+		})
+		if group < 0 {
+			group = len(list)
 			list = append(list, Bootstrap{Source: source, Reason: reason})
 		}
-		list[i].Partitions = append(list[i].Partitions, partition.ID)
+		list[group].Partitions = append(list[group].Partitions, partition.ID)
 	}
 	return list
 }
 
 // bootstrapSource returns what a new replica of the partition would start from. reason is nil if
 // the replica could start.
-func (st *Status) bootstrapSource(scenarios sim.Scenarios, partition *snapshots.Partition) (source BootstrapSource, reason message.Message) {
-	e := st.evidence
-	latest, leader := e.Capture.Repository.Get(partition.ID), e.LeaderStatus(partition.ID)
-	if latest != nil { // Restate prefers a snapshot even if the log is complete
-		if flaw := integrity.FindSnapshotDefect(e.Capture, latest); flaw != "" {
+func (st *Status) bootstrapSource(
+	scenarios sim.Scenarios, partition *snapshots.Partition,
+) (source BootstrapSource, reason message.Message) {
+	facts := st.evidence
+	// Restate prefers a snapshot even if the log is complete.
+	if latest := facts.Capture.Repository.Get(partition.ID); latest != nil {
+		if flaw := integrity.FindSnapshotDefect(facts.Capture, latest); flaw != "" {
 			return FromNothing, message.New("the newest snapshot {}", flaw)
 		}
 	}
-	state, known := e.PartitionState(partition.ID), e.Capture.IsFullyCaptured(documents.SnapshotRepository)
-	log := e.Capture.EffectiveMetadata().Logs.Get(partition.Log)
-	overdue, _ := e.OverdueSnapshot(partition.ID)
-	data := e.Durability.Partition(partition.ID)
-	switch covered, readable := data.CanRebuild(), data.CanReadLog(st.isResponsive); {
+	state := facts.PartitionState(partition.ID)
+	overdue, _ := facts.OverdueSnapshot(partition.ID)
+	data := facts.Durability.Partition(partition.ID)
+	covered := data.CanRebuild()
+	readable := data.CanReadLog(st.isResponsive)
+	canReplay := func(scenario *sim.Scenario) sim.Tristate { return scenario.CanReplayLog(partition) }
+	switch {
 	case covered == sim.No:
-		return FromNothing, rebuildObstacle(e, data)
+		return FromNothing, rebuildObstacle(facts, data)
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the snapshot repository may be unreachable")
 	case state.CannotStart || len(state.OverdueReplicas) > 0:
 		return FromNothing, message.New("a replica is trying to start, but does not become ready")
-	case readable == sim.No, scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanReplayLog(partition) }) == sim.No:
+	case readable == sim.No, scenarios.Unanimous(canReplay) == sim.No:
 		return FromNothing, message.New("the only copies of some records are on nodes that are down")
 	case readable == sim.Unknown:
 		return FromUndecided, message.New("some records may have no copy on the nodes that are up")
 	case covered == sim.Unknown:
-		return FromUndecided, message.New("the capture does not show the newest snapshot (use restate-lint capture --snapshots BUCKET)")
-	case data.LastHole() != nil || e.Capture.Repository.HasPartition(partition.ID) ||
-		!known && leader != nil && leader.ArchivedLSN > 0:
+		return FromUndecided, message.New("the capture does not show the newest snapshot" + captureSnapshotsHint)
+	case data.LastHole() != nil:
+		return FromSnapshot, nil
+	}
+	return sourceWithoutHoles(facts, partition)
+}
+
+const captureSnapshotsHint = " (use restate-lint capture --snapshots BUCKET)"
+
+// sourceWithoutHoles is bootstrapSource for a partition whose log is readable and has no known
+// hole.
+func sourceWithoutHoles(facts *sim.ClusterEvidence, partition *snapshots.Partition) (BootstrapSource, message.Message) {
+	log := facts.Capture.EffectiveMetadata().Logs.Get(partition.Log)
+	leader := facts.LeaderStatus(partition.ID)
+	leaderKnowsSnapshot := leader != nil && leader.ArchivedLSN > 0
+	isRepositoryCaptured := facts.Capture.IsFullyCaptured(documents.SnapshotRepository)
+	switch {
+	case facts.Capture.Repository.HasPartition(partition.ID), !isRepositoryCaptured && leaderKnowsSnapshot:
 		return FromSnapshot, nil
 	case log == nil || log.TrimPoint.Report == nil:
 		return FromUndecided, message.New("the capture does not show the trim point of the log")
-	// The archived LSN is null after each restart and change of leader, until the next snapshot. A new
-	// replica asks the repository first, and starts from whatever snapshot it finds there.
-	case !known && e.Durability.Destinations != durability.NoDestination:
-		return FromUndecided, message.New("the capture does not show whether snapshots exist (use restate-lint capture --snapshots BUCKET)")
+		// The archived LSN is null after each restart and change of leader, until the next
+		// snapshot. A new replica asks the repository first, and starts from whatever snapshot it
+		// finds there.
+	case !isRepositoryCaptured && facts.Durability.Destinations != durability.NoDestination:
+		return FromUndecided, message.New("the capture does not show whether snapshots exist" + captureSnapshotsHint)
 	}
 	return FromLog, nil
 }
 
 // rebuildObstacle explains why no correct replica of a partition can be built.
-func rebuildObstacle(e *sim.ClusterEvidence, p *durability.Partition) message.Message {
-	switch destinations := e.Durability.Destinations; {
-	case p.SnapshotAheadOfLog:
+func rebuildObstacle(facts *sim.ClusterEvidence, partition *durability.Partition) message.Message {
+	switch destinations := facts.Durability.Destinations; {
+	case partition.SnapshotAheadOfLog:
 		return message.New("the newest snapshot is newer than the log")
-	case p.Missing != nil, len(p.AheadOfLog) > 0:
+	case partition.Missing != nil, len(partition.AheadOfLog) > 0:
 		return message.New("the log has lost records")
 	case destinations == durability.DifferentDestinations:
 		return message.New("the log was trimmed, and the workers do not share a snapshot repository")
-	case destinations == durability.NoDestination, p.SnapshotLSN == 0:
+	case destinations == durability.NoDestination, partition.SnapshotLSN == 0:
 		return message.New("the log was trimmed, and there is no snapshot")
 	}
 	return message.New("the log was trimmed beyond the newest snapshot")

@@ -6,14 +6,15 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// A Condition is one fact about the health of a cluster: a fault, its consequence, or a limit of the
-// capture. The verdict, the findings and the plan all follow from the one list of conditions. Which
-// fields are set depends on Kind, and lists of ids are in ascending order.
+// A Condition is one fact about the health of a cluster: a fault, its consequence, or a limit of
+// the capture. The verdict, the findings and the plan all follow from the one list of conditions.
+// Which fields are set depends on Kind, and lists of ids are in ascending order.
 type Condition struct {
 	Kind Kind `json:"kind"`
 	// Cause refines Kind where the capture shows more. It is empty otherwise.
@@ -95,8 +96,8 @@ const (
 	SelfProvisioned Kind = "self-provisioned"
 	// TooFewLogServers means that no new segment can be placed on the log servers that are up.
 	TooFewLogServers Kind = "too-few-log-servers"
-	// ReplicationTooHigh takes its place if logs have stopped, and need more copies than the cluster has
-	// log servers.
+	// ReplicationTooHigh takes its place if logs have stopped, and need more copies than the
+	// cluster has log servers.
 	ReplicationTooHigh Kind = "replication-too-high"
 	LogsSealed         Kind = "logs-sealed"
 	SchedulerDisabled  Kind = "scheduler-disabled"
@@ -121,11 +122,11 @@ const (
 	// ReplicasCatchingUp means that Partitions have no active spare replica, because their replicas
 	// on Nodes are starting or replaying the log.
 	ReplicasCatchingUp Kind = "replicas-catching-up"
-	// ForeignDisks means that Nodes run on the data of another cluster, or of another history of this
-	// one.
+	// ForeignDisks means that Nodes run on the data of another cluster, or of another history of
+	// this one.
 	ForeignDisks Kind = "foreign-disks"
-	// SequencerDisputed means that Nodes agree with each other on the sequencers of segments of Logs,
-	// but not with the log metadata.
+	// SequencerDisputed means that Nodes agree with each other on the sequencers of segments of
+	// Logs, but not with the log metadata.
 	SequencerDisputed Kind = "sequencer-disputed"
 	// RemovedVoters means that removed nodes still count toward the metadata quorum.
 	RemovedVoters Kind = "removed-voters"
@@ -140,10 +141,11 @@ const (
 	// UnderReplicated means that the copies of some records on Nodes are missing.
 	UnderReplicated Kind = "under-replicated"
 	RecordsLost     Kind = "records-lost"
-	// ReplicasParked means that Partitions have a replica that is parked as ahead_of_log, and are not
-	// known to be unavailable. Their logs may have lost records.
+	// ReplicasParked means that Partitions have a replica that is parked as ahead_of_log, and are
+	// not known to be unavailable. Their logs may have lost records.
 	ReplicasParked Kind = "replicas-parked"
-	// LastCopiesMissing means that some records may have had all their copies on Nodes, which lost them.
+	// LastCopiesMissing means that some records may have had all their copies on Nodes, which lost
+	// them.
 	LastCopiesMissing Kind = "last-copies-missing"
 	// LocalLogsLeft means that Partitions moved away from the node that stores their logs.
 	LocalLogsLeft Kind = "local-logs-left"
@@ -155,8 +157,8 @@ const (
 	CannotRebuild Kind = "cannot-rebuild"
 	// DisksNeeded means that the disks of Nodes may hold the only copy of some data.
 	DisksNeeded Kind = "disks-needed"
-	// PossiblyWiped means that Nodes have no records of some sealed segments, either because they lost
-	// their disks or because they were down while the records were written.
+	// PossiblyWiped means that Nodes have no records of some sealed segments, either because they
+	// lost their disks or because they were down while the records were written.
 	PossiblyWiped Kind = "possibly-wiped"
 )
 
@@ -168,11 +170,11 @@ const (
 	// CriticalNodes means that the loss of any one of Nodes would, or could, cause an outage.
 	CriticalNodes Kind = "critical-nodes"
 	SingleNode    Kind = "single-node"
-	// CriticalDomain means that any one node can be lost, but not the zones or regions in Name, over
-	// which the replication spreads copies.
+	// CriticalDomain means that any one node can be lost, but not the zones or regions in Name,
+	// over which the replication spreads copies.
 	CriticalDomain Kind = "critical-domain"
-	// SoleCopies means that the cluster stays available without any one node, but that records which a
-	// new replica needs are, or may be, on only one node that is up.
+	// SoleCopies means that the cluster stays available without any one node, but that records
+	// which a new replica needs are, or may be, on only one node that is up.
 	SoleCopies Kind = "sole-copies"
 	// FaultTolerant means that any one node can be lost. Name is a zone that cannot.
 	FaultTolerant Kind = "fault-tolerant"
@@ -188,7 +190,8 @@ const (
 	ClaimsUnknown Kind = "claims-unknown"
 	// RequestsFailed means that Requests of the capture have to be repeated.
 	RequestsFailed Kind = "requests-failed"
-	// ExternalStoreAssumed is described at evidence.MetadataStore.IsAssumed. No gate passes with it.
+	// ExternalStoreAssumed is described at evidence.MetadataStore.IsAssumed. No gate passes with
+	// it.
 	ExternalStoreAssumed Kind = "external-store-assumed"
 	// LivenessUnknown means that every registered node is assumed to be up.
 	LivenessUnknown Kind = "liveness-unknown"
@@ -269,8 +272,10 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("{nodes} provisioned its own cluster, which no other node has joined.")},
 
 	{kind: NoResponse, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
-	{kind: ServersUnjoined, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: say("{} {has|have} not joined a cluster.")},
-	{kind: MembersWithoutQuorum, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: sayMembersWithoutQuorum},
+	{kind: ServersUnjoined, topic: lint.TopicOutage, service: Outage, isFault: true,
+		sentence: say("{} {has|have} not joined a cluster.")},
+	{kind: MembersWithoutQuorum, topic: lint.TopicOutage, service: Outage, isFault: true,
+		sentence: sayMembersWithoutQuorum},
 	{kind: MigratingMetadata, topic: lint.TopicOutage, service: Outage, isFault: true,
 		sentence: say("The cluster serves no requests: all nodes run in metadata migration mode.")},
 	{kind: NoPartitions, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
@@ -282,14 +287,16 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: sayLogsUnwritable},
 	{kind: ReplicationTooHigh, topic: lint.TopicOutage,
 		sentence: say("The configured log replication needs {total} log servers, but the cluster has only {count}.")},
-	{kind: MetadataUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true, sentence: sayMetadataUnavailable},
+	{kind: MetadataUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
+		sentence: sayMetadataUnavailable},
 
 	{kind: NothingCaptured, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNothingCaptured},
 	{kind: NotAssessed, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
 	{kind: ConfigurationOnly, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
 	{kind: DataDirsMissing, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
 		"The input has only data directories, and lacks the log data of {nodes}.")},
-	{kind: AvailabilityUnknown, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true, sentence: sayAvailabilityUnknown},
+	{kind: AvailabilityUnknown, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true,
+		sentence: sayAvailabilityUnknown},
 
 	{kind: ForeignDisks, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {runs|run} on the data of another cluster, or of another history of this one.")},
@@ -302,7 +309,8 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: SchedulerDisabled, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} {runs|run} with the maintenance option worker.disable-scheduler.")},
 	{kind: StoreDefective, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayStoreDefect},
-	{kind: DocumentUndecodable, topic: lint.TopicFault, sentence: say("Only running servers may still have the valid {document}.")},
+	{kind: DocumentUndecodable, topic: lint.TopicFault,
+		sentence: say("Only running servers may still have the valid {document}.")},
 	{kind: RestartUnsafe, topic: lint.TopicFault, sentence: say("Do not restart any node.")},
 	{kind: NodesDown, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayNodesDown},
 	{kind: NodesLostData, topic: lint.TopicFault, service: Degraded, isFault: true,
@@ -318,21 +326,25 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("Replicas on {nodes} are still catching up, which leaves {partition} without a spare.")},
 	{kind: RemovedVoters, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} {was|were} removed, but still {counts|count} toward the metadata quorum.")},
-	{kind: SequencersIsolated, topic: lint.TopicFault, isFault: true, sentence: say("{nodes} cannot reach enough log servers.")},
+	{kind: SequencersIsolated, topic: lint.TopicFault, isFault: true,
+		sentence: say("{nodes} cannot reach enough log servers.")},
 	{kind: SequencersBackingOff, topic: lint.TopicFault},
 
 	{kind: UnderReplicated, topic: lint.TopicData, sentence: sayUnderReplicated},
-	{kind: LastCopiesMissing, topic: lint.TopicData, sentence: say("Some records may have no copy left without {nodes}.")},
+	{kind: LastCopiesMissing, topic: lint.TopicData,
+		sentence: say("Some records may have no copy left without {nodes}.")},
 	{kind: RecordsLost, topic: lint.TopicData, isFault: true,
 		sentence: sayRecordsLost},
 	{kind: ReplicasParked, topic: lint.TopicData, isFault: true,
 		sentence: say("{Partition} {has|have} a replica that is ahead of its log, so records may be lost.")},
 	{kind: LocalLogsLeft, topic: lint.TopicData, isFault: true,
-		sentence: say("{Partition} moved away from {its local log|their local logs}, so {its|their} earlier state is out of reach.")},
+		sentence: say("{Partition} moved away from {its local log|their local logs}, " +
+			"so {its|their} earlier state is out of reach.")},
 	{kind: ReplicasAhead, topic: lint.TopicData,
 		sentence: say("The {log|logs} of {partition} {has|have} lost records that replicas had applied.")},
 	{kind: SnapshotsAhead, topic: lint.TopicData, isFault: true,
-		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} and must not be used.")},
+		sentence: say("The {snapshot|snapshots} of {partition} {is|are} newer than the {log|logs} " +
+			"and must not be used.")},
 	{kind: CannotRebuild, topic: lint.TopicData, isFault: true,
 		sentence: say("The {log|logs} of {partition} {was|were} trimmed without a usable snapshot.")},
 	{kind: DisksNeeded, topic: lint.TopicData, sentence: sayDisksNeeded},
@@ -345,16 +357,20 @@ var kindTable = slices.Concat([]kindTraits{
 		"": "Losing {} would cause an outage.", causeUncertain: "Losing {} could cause an outage.",
 	})},
 	{kind: SoleCopies, topic: lint.TopicRedundancy, sentence: sayByCause(map[Cause]message.Template{
-		"": "Losing one node can leave some log records unreadable.", causeUncertain: "Losing one node might leave some log records unreadable.",
+		"":             "Losing one node can leave some log records unreadable.",
+		causeUncertain: "Losing one node might leave some log records unreadable.",
 	})},
 	{kind: FaultTolerant, topic: lint.TopicRedundancy, sentence: sayFaultTolerant},
 
 	{kind: ClaimsUnknown, topic: lint.TopicScope, sentence: sayClaimsUnknown},
 	{kind: RequestsFailed, topic: lint.TopicScope},
 	{kind: ExternalStoreAssumed, topic: lint.TopicScope, sentence: say(
-		"No member has the metadata-server role, so this report assumes that the metadata was migrated to an external store.")},
-	{kind: AllAvailable, topic: lint.TopicScope, sentence: say("All logs are writable and all partitions are available.")},
-	{kind: LivenessUnknown, topic: lint.TopicScope, yields: true, sentence: say("The capture does not show which nodes are running.")},
+		"No member has the metadata-server role, " +
+			"so this report assumes that the metadata was migrated to an external store.")},
+	{kind: AllAvailable, topic: lint.TopicScope,
+		sentence: say("All logs are writable and all partitions are available.")},
+	{kind: LivenessUnknown, topic: lint.TopicScope, yields: true,
+		sentence: say("The capture does not show which nodes are running.")},
 })
 
 // kindIndex maps each kind to its index in kindTable.
@@ -413,7 +429,7 @@ func (st *Status) NodesWith(kinds ...Kind) (nodes []cluster.NodeID) {
 			nodes = append(nodes, st.Conditions[i].Nodes...)
 		}
 	}
-	return sortedUnique(nodes)
+	return lists.SortedUnion(nodes)
 }
 
 // add records a condition.
@@ -445,11 +461,14 @@ func (st *Status) conclude() {
 	}
 	hasMainProblem := false
 	for i := range st.Conditions {
-		c := &st.Conditions[i]
-		if traits := c.Kind.traits(); traits.sentence != nil && (!traits.yields || !hasMainProblem) {
-			c.Text = traits.sentence(st, c)
-			hasMainProblem = hasMainProblem || traits.yields || traits.topic == lint.TopicOutage
+		condition := &st.Conditions[i]
+		traits := condition.Kind.traits()
+		isSuperseded := traits.yields && hasMainProblem
+		if traits.sentence == nil || isSuperseded {
+			continue
 		}
+		condition.Text = traits.sentence(st, condition)
+		hasMainProblem = hasMainProblem || traits.yields || traits.topic == lint.TopicOutage
 	}
 }
 

@@ -15,32 +15,33 @@ import (
 
 // assessData determines Status.Data, the snapshot coverage and the lost copies of records.
 func (a *assessor) assessData() {
-	st := a.status
+	status := a.status
 	copies := a.copies
-	st.withoutWriteQuorum = sync.OnceValue(func() []LogPlacement {
-		allUp := len(st.Unresponsive)+len(st.Impaired) == 0
-		return copies.withoutQuorum(st.Scenarios, allUp, (*sim.Scenario).HasWriteQuorum)
+	status.withoutWriteQuorum = sync.OnceValue(func() []LogPlacement {
+		allUp := len(status.Unresponsive)+len(status.Impaired) == 0
+		return copies.withoutWriteQuorum(status.Scenarios, allUp)
 	})
-	corrupt := filter(st.Unresponsive, a.exitedWithCorruptFiles)
-	st.LostDisks = sortedUnique(append(filter(st.Unresponsive, a.evidence.Durability.IsMarkedLost), corrupt...))
-	voters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) })
-	st.dataEvidence = dataEvidence{
+	corrupt := lists.Filter(status.Unresponsive, a.exitedWithCorruptFiles)
+	markedLost := lists.Filter(status.Unresponsive, a.evidence.Durability.IsMarkedLost)
+	status.LostDisks = lists.SortedUnion(markedLost, corrupt)
+	unprovenVoters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) })
+	status.dataEvidence = dataEvidence{
 		allSegmentsRead:   a.hasReadAllSegments(),
-		allValuesKnown:    len(a.snapshot.UnknownValues) == 0,
+		allValuesKnown:    len(a.capture.UnknownValues) == 0,
 		allRequestsServed: a.hasAllDataResponses(),
 		membersHoldCopies: len(copies.lost.nodes)+len(copies.unproven)+len(corrupt) == 0,
 		membersMatchLogs:  len(a.evidence.Durability.LogStores.Disputed) == 0,
-		votersHaveDisks:   len(voters) == 0,
+		votersHaveDisks:   len(unprovenVoters) == 0,
 		copiesAreMissing:  len(copies.lost.nodes) > 0,
 	}
-	st.Data = st.dataEvidence.conclude(st.assessPartitionData())
-	if st.Data == DataUnknown {
-		a.explainUnknownData(corrupt, voters)
+	status.Data = status.dataEvidence.conclude(status.assessPartitionData())
+	if status.Data == DataUnknown {
+		a.explainUnknownData(corrupt, unprovenVoters)
 	}
 }
 
-// dataEvidence lists what a capture shows about the data. The zero value shows nothing. The disks of
-// unresponsive nodes are assumed to be intact, and so are those about which nothing was asked.
+// dataEvidence lists what a capture shows about the data. The zero value shows nothing. The disks
+// of unresponsive nodes are assumed to be intact, and so are those about which nothing was asked.
 type dataEvidence struct {
 	allSegmentsRead   bool // the nodes and the nodesets of all segments are known
 	allValuesKnown    bool // each state and status is one that restate-lint understands
@@ -69,14 +70,14 @@ func (shown dataEvidence) conclude(partitions durability.Safety) Data {
 }
 
 func (a *assessor) hasReadAllSegments() bool {
-	s := a.snapshot
+	capture := a.capture
 	// Without live state, the nodesets are all the evidence. A damaged file counts only through the
 	// documents that it leaves incomplete.
-	restsOnNodesets := a.status.Basis == MetadataOnly && !s.HasDamagedFiles()
-	if restsOnNodesets && analyze.WhyUnchecked(s.Snapshot) != nil {
+	restsOnNodesets := a.status.Basis == MetadataOnly && !capture.HasDamagedFiles()
+	if restsOnNodesets && analyze.WhyUnchecked(capture.Snapshot) != nil {
 		return false
 	}
-	return s.IsFullyCaptured(documents.NodesConfig) && s.IsFullyCaptured(documents.BifrostConfig) &&
+	return capture.IsFullyCaptured(documents.NodesConfig) && capture.IsFullyCaptured(documents.BifrostConfig) &&
 		!a.copies.hasUndecodable
 }
 
@@ -88,73 +89,81 @@ func (a *assessor) hasAllDataResponses() bool {
 // hasMetadataDisk reports whether a voter has shown that it belongs to the cluster, or gave no sign
 // either way. A server on an empty disk responds too, but cannot finish its start without a quorum.
 func (a *assessor) hasMetadataDisk(voter *sim.Node) bool {
-	seen := a.snapshot.Observations.ForTarget(voter.ID)
+	seen := a.capture.Observations.ForTarget(voter.ID)
 	if seen.IsUnprovisioned(voter.ID) {
 		return false
 	}
-	awaitsQuorum := voter.Starting && a.snapshot.Record.MetadataStoreUnresponsive()
+	awaitsQuorum := voter.Starting && a.capture.Record.MetadataStoreUnresponsive()
 	return seen.ShowsMetadataRole(voter.ID) || !awaitsQuorum
 }
 
 // hasUnobservedSnapshots reports whether the cluster may have snapshots, and the query that shows
 // them returned no rows. A snapshot that is ahead of its log would then go unnoticed.
 func (a *assessor) hasUnobservedSnapshots() bool {
-	return a.snapshot.HasQueryResult(documents.LiveProcessors) && a.evidence.Durability.Destinations != durability.NoDestination
+	return a.capture.HasQueryResult(documents.LiveProcessors) &&
+		a.evidence.Durability.Destinations != durability.NoDestination
 }
 
 // exitedWithCorruptFiles reports whether a node is down, and its log ends with an error about
 // corrupt files.
 func (a *assessor) exitedWithCorruptFiles(id cluster.NodeID) bool {
-	exit := a.snapshot.ExitError(id)
+	exit := a.capture.ExitError(id)
 	return exit != nil && exit.Reason == serverlog.ReasonCorruptFiles && a.evidence.Node(id).Running != sim.Yes
 }
 
 // assessPartitionData adds the risks of all partitions, and returns the safety of the worst one. It
 // needs no nodes configuration.
 func (st *Status) assessPartitionData() (worst durability.Safety) {
-	e := st.evidence
-	for _, p := range e.Durability.Partitions() {
+	facts := st.evidence
+	for _, partition := range facts.Durability.Partitions() {
 		// Without a partition table, a log that is merely trimmed may belong to no partition.
-		isInUse := p.Missing != nil || len(p.AheadOfLog) > 0 || p.SnapshotLSN > 0 || e.Capture.Repository.Get(p.ID) != nil
-		if len(e.EffectivePartitions) > 0 || isInUse || p.LeftLocalLog != sim.No {
-			st.addPartitionData(p)
-			worst = max(worst, p.Safety())
+		isInUse := partition.Missing != nil || len(partition.AheadOfLog) > 0 || partition.SnapshotLSN > 0 ||
+			facts.Capture.Repository.Get(partition.ID) != nil
+		if len(facts.EffectivePartitions) > 0 || isInUse || partition.LeftLocalLog != sim.No {
+			st.addPartitionData(partition)
+			worst = max(worst, partition.Safety())
 		}
 	}
 	return worst
 }
 
 // addPartitionData adds the durability of one partition to SnapshotCoverage and DataRisks.
-func (st *Status) addPartitionData(p *durability.Partition) {
-	verdict, gap := p.Safety(), p.LastHole()
+func (st *Status) addPartitionData(partition *durability.Partition) {
+	verdict := partition.Safety()
 	switch {
-	case verdict == durability.Safe, verdict == durability.Undecided && p.CanRebuild() == sim.Yes:
+	case verdict == durability.Safe, verdict == durability.Undecided && partition.CanRebuild() == sim.Yes:
 		return
 	case verdict == durability.Undecided:
-		st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, p.ID)
+		st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, partition.ID)
 		return
 	}
-	risk := DataRisk{Partition: p.ID, Data: AtRisk, KeepDisks: append([]cluster.NodeID{}, p.DisksToKeep()...)}
+	risk := DataRisk{Partition: partition.ID, Data: AtRisk}
+	risk.KeepDisks = append([]cluster.NodeID{}, partition.DisksToKeep()...) // never null in JSON
 	if verdict == durability.Lost {
 		risk.Data = Lost
 	}
+	hole := partition.LastHole()
+	isUncovered := hole != nil && hole.Covered != sim.Yes
 	switch {
-	case p.LeftLocalLog == sim.Yes:
+	case partition.LeftLocalLog == sim.Yes:
 		risk.Cause = LeftLocalLog
-	case p.SnapshotAheadOfLog:
-		risk.Cause, risk.Records = SnapshotAheadOfLog, &durability.Range{First: p.Tail + 1, Last: p.SnapshotLSN}
-	case gap != nil && gap.Covered != sim.Yes && (gap == p.Missing || len(p.AheadOfLog) == 0):
-		risk.Cause, risk.Records = RecordsTrimmed, &gap.Range
-		if gap == p.Missing {
-			risk.Cause = RecordsMissing
-		}
-		st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, p.ID)
-	case len(p.AheadOfLog) > 0:
+	case partition.SnapshotAheadOfLog:
+		risk.Cause = SnapshotAheadOfLog
+		risk.Records = &durability.Range{First: partition.Tail + 1, Last: partition.SnapshotLSN}
+	case isUncovered && hole == partition.Missing:
+		risk.Cause = RecordsMissing
+	case len(partition.AheadOfLog) > 0:
 		risk.Cause = ReplicaAheadOfLog
+	case isUncovered:
+		risk.Cause = RecordsTrimmed
 	default: // the open segment is lost, which LastCopiesMissing states
 		return
 	}
-	for _, inference := range p.Inferences() {
+	if risk.Cause == RecordsMissing || risk.Cause == RecordsTrimmed {
+		risk.Records = &hole.Range
+		st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, partition.ID)
+	}
+	for _, inference := range partition.Inferences() {
 		risk.Inferences = append(risk.Inferences, inference.Name)
 	}
 	st.DataRisks = append(st.DataRisks, risk)
@@ -169,35 +178,39 @@ func (st *Status) addDataRisks() {
 		if risk.Cause == ReplicaAheadOfLog && st.Partitions.State(risk.Partition) == Unavailable {
 			kind = ReplicasAhead
 		}
-		partitions[kind], keep = append(partitions[kind], risk.Partition), append(keep, risk.KeepDisks...)
-		if p := st.evidence.Durability.Partition(risk.Partition); kind != CannotRebuild && p.Trimmed != nil &&
-			p.Trimmed.Covered == sim.No && !p.TrimmedByDesign {
-			partitions[CannotRebuild] = append(partitions[CannotRebuild], p.ID) // a second fault
+		partitions[kind] = append(partitions[kind], risk.Partition)
+		keep = append(keep, risk.KeepDisks...)
+		data := st.evidence.Durability.Partition(risk.Partition)
+		hasTrimGap := data.Trimmed != nil && data.Trimmed.Covered == sim.No && !data.TrimmedByDesign
+		if kind != CannotRebuild && hasTrimGap {
+			partitions[CannotRebuild] = append(partitions[CannotRebuild], data.ID) // a second fault
 		}
 	}
-	for _, kind := range []Kind{RecordsLost, ReplicasParked, LocalLogsLeft, ReplicasAhead, SnapshotsAhead, CannotRebuild} {
+	kinds := []Kind{RecordsLost, ReplicasParked, LocalLogsLeft, ReplicasAhead, SnapshotsAhead, CannotRebuild}
+	for _, kind := range kinds {
 		st.addIfAny(Condition{Kind: kind, Partitions: partitions[kind]})
 	}
 	if st.Has(RecordsLost) || st.Has(ReplicasParked) { // the old disks of the missing members would have the records
 		keep = append(keep, st.NodesWith(UnderReplicated)...)
 	}
-	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: sortedUnique(keep)})
+	st.addIfAny(Condition{Kind: DisksNeeded, Nodes: lists.SortedUnion(keep)})
 }
 
 // addMissingCopies adds the nodeset members that lack copies of records, or may.
 func (st *Status) addMissingCopies(copies *logCopies) {
-	c := copies.lost.condition(UnderReplicated)
+	condition := copies.lost.condition(UnderReplicated)
 	runsDamaged := func(id cluster.NodeID) bool {
 		node := st.evidence.Node(id)
 		return node != nil && node.Running == sim.Yes && st.evidence.Durability.LogStores.Damaged[id] != nil
 	}
-	if lists.All(c.Nodes, runsDamaged) {
-		c.Cause = causeUndetectedLoss
+	if lists.All(condition.Nodes, runsDamaged) {
+		condition.Cause = causeUndetectedLoss
 	}
-	if copies.mayHaveNoCopy && !slices.ContainsFunc(st.DataRisks, func(r DataRisk) bool { return r.Cause == RecordsMissing }) {
-		st.addIfAny(Condition{Kind: LastCopiesMissing, Nodes: c.Nodes})
+	isProvenLoss := func(risk DataRisk) bool { return risk.Cause == RecordsMissing }
+	if copies.mayHaveNoCopy && !slices.ContainsFunc(st.DataRisks, isProvenLoss) {
+		st.addIfAny(Condition{Kind: LastCopiesMissing, Nodes: condition.Nodes})
 	}
-	st.addIfAny(c)
+	st.addIfAny(condition)
 	st.addIfAny(Condition{Kind: PossiblyWiped, Nodes: sortedIDs(st.evidence.Durability.LogStores.PossiblyEmptied)})
 }
 
@@ -209,7 +222,7 @@ func (st *Status) addDisputes() {
 		nodes = append(nodes, dispute.Members...)
 		logs = append(logs, dispute.Log.ID)
 	}
-	st.addIfAny(Condition{Kind: SequencerDisputed, Nodes: sortedUnique(nodes), Logs: sortedUnique(logs)})
+	st.addIfAny(Condition{Kind: SequencerDisputed, Nodes: lists.SortedUnion(nodes), Logs: lists.SortedUnion(logs)})
 }
 
 func (st *Status) hasLostRecords() bool { return st.Has(RecordsLost) || st.Has(ReplicasAhead) }

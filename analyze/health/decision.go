@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -16,8 +17,8 @@ type Decision struct {
 	Obstacle Obstacle `json:"obstacle,omitempty"`
 	// Loss is what would stop without the nodes, whatever the answer.
 	Loss sim.Loss `json:"loss"`
-	// Causes are the conditions of the captured cluster behind Obstacle, the most urgent first, such as
-	// NodesStarting. Status.Describe puts one into words. The list may be empty.
+	// Causes are the conditions of the captured cluster behind Obstacle, the most urgent first,
+	// such as NodesStarting. Status.Describe puts one into words. The list may be empty.
 	Causes []Condition `json:"-"`
 }
 
@@ -73,51 +74,57 @@ func (st *Status) LossWithout(budget *sim.Budget, ids ...cluster.NodeID) sim.Los
 // Decide decides whether nodes may stop whose failure causes loss.
 func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
 	decision := func(answer Answer, obstacle Obstacle, causes []Condition) Decision {
-		return Decision{answer, obstacle, loss, causes}
+		return Decision{Answer: answer, Obstacle: obstacle, Loss: loss, Causes: causes}
 	}
-	on := func(topic lint.Topic) []Condition {
-		return filter(st.Conditions, func(c Condition) bool { return c.Kind.Topic() == topic })
+	onTopic := func(topic lint.Topic) []Condition {
+		return lists.Filter(st.Conditions, func(c Condition) bool { return c.Kind.Topic() == topic })
 	}
-	of := func(kinds ...Kind) []Condition {
-		return filter(st.Conditions, func(c Condition) bool { return slices.Contains(kinds, c.Kind) })
+	ofKinds := func(kinds ...Kind) []Condition {
+		return lists.Filter(st.Conditions, func(c Condition) bool { return slices.Contains(kinds, c.Kind) })
 	}
 	lacksEvidence := st.LacksEvidence(ClaimRestartable) || st.LacksEvidence(ClaimDataSafe)
 	switch service := st.service(); {
 	case len(st.StoreDefects) > 0:
-		return decision(No, StoreDefect, of(StoreDefective, DocumentUndecodable))
+		return decision(No, StoreDefect, ofKinds(StoreDefective, DocumentUndecodable))
 	case service == Outage:
-		return decision(No, CurrentOutage, on(lint.TopicOutage))
+		return decision(No, CurrentOutage, onTopic(lint.TopicOutage))
 	case st.MustWait():
 		return decision(Wait, Recovering, st.Awaited())
 	case loss.IsCertain() && service == ServiceAvailable && !lacksEvidence:
-		return decision(No, TooLittleRedundancy, of(SinglePointOfFailure, SingleNode))
+		return decision(No, TooLittleRedundancy, ofKinds(SinglePointOfFailure, SingleNode))
 	case loss.IsCertain():
-		return decision(No, PredictedOutage, on(lint.TopicFault))
+		return decision(No, PredictedOutage, onTopic(lint.TopicFault))
 	case st.isDataAtRisk():
-		return decision(No, DataAtRisk, on(lint.TopicData))
+		return decision(No, DataAtRisk, onTopic(lint.TopicData))
 	case objections.IsForbidden:
-		return decision(No, RestartForbidden, on(lint.TopicFault))
-	case service == ServiceUnknown, loss.LeavesUnknown(), st.PartitionsUnobserved, len(st.HangingIngresses()) > 0,
-		st.evidence.Capture.MetadataStore.IsAssumed, len(st.evidence.Capture.UnknownValues) > 0:
-		return decision(Undecided, UnknownAvailability, slices.Concat(on(lint.TopicUnknown), of(IngressHangs, ExternalStoreAssumed)))
+		return decision(No, RestartForbidden, onTopic(lint.TopicFault))
+	case service == ServiceUnknown, loss.LeavesUnknown(), st.isPredictionUnreliable():
+		causes := slices.Concat(onTopic(lint.TopicUnknown), ofKinds(IngressHangs, ExternalStoreAssumed))
+		return decision(Undecided, UnknownAvailability, causes)
 	case st.Has(SequencerDisputed): // a failover would seal the segment by metadata that may be wrong
-		return decision(Undecided, UnknownAvailability, of(SequencerDisputed))
+		return decision(Undecided, UnknownAvailability, ofKinds(SequencerDisputed))
 	case lacksEvidence, objections.IsUnchecked:
-		return decision(Undecided, MissingEvidence, of(ClaimsUnknown))
+		return decision(Undecided, MissingEvidence, ofKinds(ClaimsUnknown))
 	}
 	return decision(Yes, "", nil)
+}
+
+// isPredictionUnreliable reports whether the cluster may have a fault that the scenarios omit.
+func (st *Status) isPredictionUnreliable() bool {
+	capture := st.evidence.Capture
+	return st.PartitionsUnobserved || len(st.HangingIngresses()) > 0 ||
+		capture.MetadataStore.IsAssumed || len(capture.UnknownValues) > 0
 }
 
 func (st *Status) isDataAtRisk() bool { return st.Data == AtRisk || st.Data == Lost }
 
 // Awaited returns the conditions that end unaided, and for which the next restart has to wait.
 func (st *Status) Awaited() []Condition {
-	return filter(st.Conditions, func(c Condition) bool { return c.Kind.traits().isTransient })
+	return lists.Filter(st.Conditions, func(c Condition) bool { return c.Kind.traits().isTransient })
 }
 
 // MustWait reports whether the cluster is available and still recovering from a restart, and has no
 // fault that forbids the next restart anyway.
 func (st *Status) MustWait() bool {
-	service := st.service()
-	return (service == ServiceAvailable || service == Degraded) && !st.isDataAtRisk() && len(st.StoreDefects) == 0 && len(st.Awaited()) > 0
+	return st.service().isServing() && !st.isDataAtRisk() && len(st.StoreDefects) == 0 && len(st.Awaited()) > 0
 }

@@ -3,6 +3,13 @@
 //
 // Assess evaluates the metadata store, each log and each partition in all scenarios that package
 // sim derives from the capture, and summarizes the result as a Status with typed conditions.
-// Package remediation plans the steps that follow from a Status, and rules consult it instead of computing quorums
-// themselves.
+// Package remediation plans the steps that follow from a Status, and rules consult it instead of
+// computing quorums themselves.
+//
+// Read assess.go first: assessor.assess lists the steps in order. They find the impaired nodes
+// (assessor.go) and the evidence that failed requests lost (requirements.go). They then decide the
+// state of each part (states.go), the safety of the data (data.go) and the fault tolerance
+// (tolerance.go), and record each fact as a [Condition]. The table in conditions.go gives each kind
+// its urgency, its sentence and its effect on the overall availability. [Status.Decide] answers
+// whether nodes may stop.
 package health

@@ -27,11 +27,11 @@ const minDomainsForQuorum = 3
 // each scope over which the replication of logs or partitions spreads copies. If not, it adds that
 // as a condition.
 func (a *assessor) survivesAtReplicationScope() sim.Tristate {
-	st := a.status
+	status := a.status
 	for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
-		logCopies, _ := a.snapshot.Logs.ReplicatedProvider().Replication.Factor(scope)
+		logCopies, _ := a.capture.Logs.ReplicatedProvider().Replication.Factor(scope)
 		replicas := 0
-		if table := a.snapshot.EffectiveMetadata().Partitions; table != nil {
+		if table := a.capture.EffectiveMetadata().Partitions; table != nil {
 			replicas, _ = table.Replication.Factor(scope)
 		}
 		if max(logCopies, replicas) < 2 {
@@ -40,22 +40,29 @@ func (a *assessor) survivesAtReplicationScope() sim.Tristate {
 		domains := a.upNodesByDomain(scope)
 		switch critical, doubtful := a.simulateDomains(domains); {
 		case len(critical) > 0:
-			found := &CriticalDomains{Scope: scope, Locations: critical, Total: len(domains), Needed: max(logCopies, 1) + 1}
-			if st.Metadata.Members > 0 {
-				found.Needed = max(found.Needed, minDomainsForQuorum)
+			needed := max(logCopies, 1) + 1
+			if status.Metadata.Members > 0 {
+				needed = max(needed, minDomainsForQuorum)
 			}
-			st.add(Condition{Kind: CriticalDomain, Name: scope.String() + " " + wording.JoinOr(critical), Domains: found})
+			found := &CriticalDomains{Scope: scope, Locations: critical, Total: len(domains), Needed: needed}
+			status.add(Condition{Kind: CriticalDomain, Name: nameDomains(scope, critical), Domains: found})
 			return sim.No
 		case len(doubtful) > 0:
-			st.add(Condition{Kind: CriticalDomain, Cause: causeUncertain, Name: scope.String() + " " + wording.JoinOr(doubtful)})
+			status.add(Condition{Kind: CriticalDomain, Cause: causeUncertain, Name: nameDomains(scope, doubtful)})
 			return sim.Unknown
 		}
 	}
 	return sim.Yes
 }
 
-// criticalZone returns the first zone whose loss would cause an outage, whatever the replication. It
-// returns "" if there is none, if the cluster has only one zone, or if the caller assumed failures.
+// nameDomains returns a phrase such as "zone eu.a or eu.b".
+func nameDomains(scope cluster.Scope, domains []cluster.Location) string {
+	return scope.String() + " " + wording.JoinOr(domains)
+}
+
+// criticalZone returns the first zone whose loss would cause an outage, whatever the replication.
+// It returns "" if there is none, if the cluster has only one zone, or if the caller assumed
+// failures.
 func (a *assessor) criticalZone() string {
 	if zones := a.upNodesByDomain(cluster.ZoneScope); len(zones) > 1 && !a.status.hasAssumedFailures {
 		if critical, _ := a.simulateDomains(zones); len(critical) > 0 {
@@ -76,9 +83,11 @@ func (a *assessor) upNodesByDomain(scope cluster.Scope) map[cluster.Location][]c
 	return domains
 }
 
-// simulateDomains returns, in ascending order, the domains whose loss would cause an outage, and the
-// others whose loss could.
-func (a *assessor) simulateDomains(domains map[cluster.Location][]cluster.NodeID) (critical, doubtful []cluster.Location) {
+// simulateDomains returns, in ascending order, the domains whose loss would cause an outage, and
+// the others whose loss could.
+func (a *assessor) simulateDomains(
+	domains map[cluster.Location][]cluster.NodeID,
+) (critical, doubtful []cluster.Location) {
 	for _, domain := range slices.SortedFunc(maps.Keys(domains), cluster.Location.Compare) {
 		if loss := a.status.LossWithout(&a.budget, domains[domain]...); loss.IsCertain() {
 			critical = append(critical, domain)

@@ -35,8 +35,8 @@ const (
 	// FaultReadOnlyOption means that the node's log server rejects writes because it runs with the
 	// option log-server.read-only.
 	FaultReadOnlyOption Kind = "read-only-option"
-	// FaultUnprovisioned means that the node is a voter, but its metadata server has no data and waits
-	// to be provisioned.
+	// FaultUnprovisioned means that the node is a voter, but its metadata server has no data and
+	// waits to be provisioned.
 	FaultUnprovisioned Kind = "unprovisioned"
 	// FaultNoLogServerRole means that the node is in the nodeset of an open segment, but runs
 	// without the log-server role.
@@ -69,19 +69,24 @@ type faultText struct {
 var faultTexts = []faultText{
 	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
 	{FaultUnprovisioned, "{runs|run} without {its|their} data, and {waits|wait} to be provisioned", "empty disk"},
-	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using a stale generation", "reused node id"},
-	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew", "clock skew"},
-	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead", "considered dead"},
+	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using a stale generation",
+		"reused node id"},
+	{FaultClockSkew, "{is|are} running, but {its|their} peers consider {it|them} dead because of clock skew",
+		"clock skew"},
+	{FaultConsideredDead, "{accepts|accept} connections, but {its|their} peers consider {it|them} dead",
+		"considered dead"},
 	{FaultPartitioned, "{is|are} running, but affected by a network partition", "network partition"},
 	{FaultUnreachable, "{is|are} running, but unreachable from other nodes", "unreachable"},
-	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed", "disk full"},
+	{FaultWritesRejected, "{rejects|reject} log writes because {its disk|their disks} filled up or failed",
+		"disk full"},
 	{FaultReadOnlyOption, "{rejects|reject} log writes because of the option log-server.read-only", "read-only option"},
 	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but nodesets still reference {it|them}", "no log server"},
 	{FaultMetadataStandby, "{is|are} on standby and {does|do} not vote in the metadata store", "metadata standby"},
 	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},
 	{FaultHanging, "{accepts|accept} connections, but requests to {it|them} time out", "timing out"},
 	{FaultFlaky, "{responds|respond} only intermittently", "flaky"},
-	{FaultUnreachableFromClient, "{responds|respond} to other nodes, but did not respond to restatectl", "client cannot connect"},
+	{FaultUnreachableFromClient, "{responds|respond} to other nodes, but did not respond to restatectl",
+		"client cannot connect"},
 	{FaultUnexplained, "failed to respond to {a request|requests} for an unknown reason", "request failed"},
 }
 
@@ -89,7 +94,8 @@ var faultTexts = []faultText{
 func impairmentKinds() (kinds []kindTraits) {
 	for _, known := range faultTexts {
 		kinds = append(kinds, kindTraits{
-			kind: known.fault, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayFault(known.description),
+			kind: known.fault, topic: lint.TopicFault, service: Degraded, isFault: true,
+			sentence: sayFault(known.description),
 		})
 	}
 	return kinds
@@ -102,7 +108,8 @@ func (k Kind) text() faultText {
 	return faultText{}
 }
 
-// Describe returns a verb phrase for an impairment, to follow the names of the given number of nodes.
+// Describe returns a verb phrase for an impairment, to follow the names of the given number of
+// nodes.
 func (k Kind) Describe(nodes int) string {
 	return k.text().description.Inflect(nodes)
 }

@@ -20,7 +20,8 @@ type logCopies struct {
 	// allServersHoldCopies is true if no registered node can be unproven, whatever its segments.
 	allServersHoldCopies bool
 	hasUndecodable       bool
-	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all copies.
+	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all
+	// copies.
 	mayHaveNoCopy bool
 	// members is a buffer for addLog.
 	members []cluster.Member
@@ -40,7 +41,8 @@ func (m *absentMembers) add(id cluster.NodeID, log *snapshots.Log, i int) {
 		}
 		return append(logs, log.ID)
 	}
-	m.nodes[id], m.logs = true, with(m.logs)
+	m.nodes[id] = true
+	m.logs = with(m.logs)
 	if log.IsOpen(i) {
 		m.openLogs = with(m.openLogs)
 	}
@@ -50,50 +52,55 @@ func (m *absentMembers) condition(kind Kind) Condition {
 	return Condition{Kind: kind, Nodes: sortedIDs(m.nodes), DamagedLogs: m.logs, OpenLogs: m.openLogs}
 }
 
-func findLogCopies(e *sim.ClusterEvidence) *logCopies {
-	c := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unproven: nodeSet{}}
-	c.allServersHoldCopies = !slices.ContainsFunc(e.NodeStates, func(node sim.Node) bool {
-		member := e.EffectiveNodes.Member(node.ID)
+func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
+	copies := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unproven: nodeSet{}}
+	copies.allServersHoldCopies = !slices.ContainsFunc(facts.NodeStates, func(node sim.Node) bool {
+		member := facts.EffectiveNodes.Member(node.ID)
 		return !member.IsLost() && !holdsCopies(member)
 	})
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
 	}
-	for log := range e.Capture.Logs.All() {
+	for log := range facts.Capture.Logs.All() {
 		if isUndecodable(log) {
-			if cached := e.Capture.EffectiveMetadata().Logs.Get(log.ID); cached != nil {
+			if cached := facts.Capture.EffectiveMetadata().Logs.Get(log.ID); cached != nil {
 				log = cached
 			}
-			c.hasUndecodable = c.hasUndecodable || isUndecodable(log)
+			copies.hasUndecodable = copies.hasUndecodable || isUndecodable(log)
 		}
-		c.addLog(e, log)
+		copies.addLog(facts, log)
 	}
-	return c
+	return copies
 }
 
 // addLog checks the untrimmed segments of a log for missing copies.
-func (c *logCopies) addLog(e *sim.ClusterEvidence, log *snapshots.Log) {
+func (c *logCopies) addLog(facts *sim.ClusterEvidence, log *snapshots.Log) {
 	c.logs = append(c.logs, log)
-	model, trimmed := e.Durability, e.TrimPoint(log.ID)
-	archived := model.Partition(e.PartitionOfLog(log.ID)).SnapshotLSN
+	model := facts.Durability
+	trimPoint := facts.TrimPoint(log.ID)
+	archived := model.Partition(facts.PartitionOfLog(log.ID)).SnapshotLSN
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
 		if i+1 < len(log.Segments) {
 			end = log.Segments[i+1].BaseLSN
 		}
-		if segment.Placement == nil || end <= segment.BaseLSN || end-1 <= trimmed {
+		if segment.Placement == nil || end <= segment.BaseLSN || end-1 <= trimPoint {
 			continue
 		}
 		needsInspection := model.MayLackCopies(&segment) || !c.allServersHoldCopies
-		if needsInspection && e.Capture.Nodes != nil {
-			c.members = model.MembersInto(c.members, &segment)
-			c.mayHaveNoCopy = c.mayHaveNoCopy || end-1 > archived && durability.MayHaveNoCopy(&segment, c.members)
-			for _, member := range c.members {
-				if member.IsLost() {
-					c.lost.add(member.Node, log, i)
-				} else if !holdsCopies(member) {
-					c.unproven[member.Node] = true
-				}
+		if !needsInspection || facts.Capture.Nodes == nil {
+			continue
+		}
+		c.members = model.MembersInto(c.members, &segment)
+		isInSnapshot := end-1 <= archived
+		if !c.mayHaveNoCopy && !isInSnapshot {
+			c.mayHaveNoCopy = durability.MayHaveNoCopy(&segment, c.members)
+		}
+		for _, member := range c.members {
+			if member.IsLost() {
+				c.lost.add(member.Node, log, i)
+			} else if !holdsCopies(member) {
+				c.unproven[member.Node] = true
 			}
 		}
 	}
@@ -116,23 +123,28 @@ type LogPlacement struct {
 	IsOpen bool
 }
 
-// withoutQuorum returns the placements for which quorum is No in some scenario, by ascending log.
-// With allUp, it examines only those with a member that has lost its copies.
-func (c *logCopies) withoutQuorum(
-	scenarios sim.Scenarios, allUp bool, quorum func(*sim.Scenario, *snapshots.Placement) sim.Tristate,
-) (list []LogPlacement) {
-	lacks, listed := make(map[*snapshots.Placement]bool), make(map[LogPlacement]bool)
+// withoutWriteQuorum returns the placements that have no write quorum in some scenario, by
+// ascending log. With allUp, it examines only those with a member that has lost its copies.
+func (c *logCopies) withoutWriteQuorum(scenarios sim.Scenarios, allUp bool) (list []LogPlacement) {
+	lacksQuorum := make(map[*snapshots.Placement]bool)
+	listed := make(map[LogPlacement]bool)
 	for _, log := range c.logs {
 		for i := range log.Segments {
 			placement := log.Segments[i].Placement
-			if placement == nil || allUp && placement.MemberCounts.Lost == 0 {
+			if placement == nil {
 				continue
 			}
-			if _, known := lacks[placement]; !known {
-				lacks[placement] = scenarios.Worst(func(s *sim.Scenario) sim.Tristate { return quorum(s, placement) }) == sim.No
+			if allUp && placement.MemberCounts.Lost == 0 {
+				continue
 			}
-			if entry := (LogPlacement{log.ID, placement, log.IsOpen(i)}); lacks[placement] && !listed[entry] {
-				list, listed[entry] = append(list, entry), true
+			if _, known := lacksQuorum[placement]; !known {
+				hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(placement) }
+				lacksQuorum[placement] = scenarios.Worst(hasQuorum) == sim.No
+			}
+			entry := LogPlacement{Log: log.ID, Placement: placement, IsOpen: log.IsOpen(i)}
+			if lacksQuorum[placement] && !listed[entry] {
+				listed[entry] = true
+				list = append(list, entry)
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -15,7 +16,8 @@ import (
 
 // LostEvidence is a request of the capture that failed, and without which some claims are unknown.
 type LostEvidence struct {
-	// Request names the request, such as "`restatectl status`" or "the query for log server status".
+	// Request names the request, such as "`restatectl status`" or "the query for log server
+	// status".
 	Request string `json:"request"`
 	// Error is the beginning of the error output. It is empty if rows are missing without a
 	// warning.
@@ -39,7 +41,8 @@ type LostEvidence struct {
 func (l *LostEvidence) Describe() string {
 	if len(l.MissingNodes) > 0 {
 		return wording.JoinAnd(l.MissingNodes) + " did not respond to " + l.Request
-	} else if l.OutputLost {
+	}
+	if l.OutputLost {
 		return l.Request + " has no readable output"
 	}
 	return l.Request + " failed"
@@ -51,12 +54,7 @@ func (l *LostEvidence) IsExplainedByFault() bool { return l.explained }
 
 // LostEvidenceFor returns the failed requests that leave claim unknown, or nil if there are none.
 func (st *Status) LostEvidenceFor(claim Claim) (list []LostEvidence) {
-	for _, lost := range st.LostEvidence {
-		if slices.Contains(lost.Unknown, claim) {
-			list = append(list, lost)
-		}
-	}
-	return list
+	return lists.Filter(st.LostEvidence, func(lost LostEvidence) bool { return slices.Contains(lost.Unknown, claim) })
 }
 
 // LacksEvidence reports whether a failed request leaves claim unknown.
@@ -65,7 +63,10 @@ func (st *Status) LacksEvidence(claim Claim) bool { return st.LostEvidenceFor(cl
 // LacksRowsOf reports whether the lost evidence includes the rows of node id in table.
 func (st *Status) LacksRowsOf(table documents.Kind, id cluster.NodeID) bool {
 	return slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
-		return lost.kind == table && (len(lost.MissingNodes) == 0 || slices.Contains(lost.MissingNodes, id))
+		if lost.kind != table {
+			return false
+		}
+		return len(lost.MissingNodes) == 0 || slices.Contains(lost.MissingNodes, id)
 	})
 }
 
@@ -73,9 +74,10 @@ func (st *Status) LacksRowsOf(table documents.Kind, id cluster.NodeID) bool {
 // "`restatectl status` failed". It returns "" if there are none.
 func (st *Status) DescribeLostEvidence(claim Claim) string {
 	lost := st.LostEvidenceFor(claim)
-	// With clock skew, the rows of healthy nodes are missing. Naming them would suggest a second fault.
+	// With clock skew, the rows of healthy nodes are missing. Naming them would suggest a second
+	// fault.
 	hasClockSkew := len(st.NodesWith(FaultClockSkew))+len(st.NodesWith(FaultConsideredDead)) > 0
-	onlyLacksRows := !slices.ContainsFunc(lost, func(l LostEvidence) bool { return len(l.MissingNodes) == 0 })
+	onlyLacksRows := lists.All(lost, func(l LostEvidence) bool { return len(l.MissingNodes) > 0 })
 	if len(lost) > 0 && hasClockSkew && onlyLacksRows {
 		return lost[0].Request + " returned only partial results"
 	}
@@ -94,7 +96,8 @@ func describeAll(lost []LostEvidence) string {
 		}
 		return lost[0].Describe() + ", and " + lost[1].Describe()
 	default:
-		return lost[0].Describe() + ", and " + wording.Count(len(lost)-1, "other request") + " failed or returned partial results"
+		others := wording.Count(len(lost)-1, "other request")
+		return lost[0].Describe() + ", and " + others + " failed or returned partial results"
 	}
 }
 
@@ -105,23 +108,30 @@ func (st *Status) isInconclusive() bool {
 	if st.Data == DataUnknown && len(st.LostEvidence) > 0 {
 		return true
 	}
-	if st.Service != ServiceUnknown || slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Cause == causeReleaseTooOld }) {
+	isReleaseTooOld := func(c Condition) bool { return c.Cause == causeReleaseTooOld }
+	if st.Service != ServiceUnknown || slices.ContainsFunc(st.Conditions, isReleaseTooOld) {
 		return false
 	}
-	s := st.evidence.Capture
-	hasFailures := len(s.FailedRequests()) > 0 || len(integrity.FailedRereads(s)) > 0
-	return st.LacksEvidence(ClaimAvailable) || s.NoResponseReason() != "" ||
-		s.WasRequested(documents.LiveProcessors) && (st.Basis == Observed && s.Logs != nil || hasFailures)
+	capture := st.evidence.Capture
+	if st.LacksEvidence(ClaimAvailable) || capture.NoResponseReason() != "" {
+		return true
+	}
+	if !capture.WasRequested(documents.LiveProcessors) {
+		return false // the capture did not try to determine the availability
+	}
+	showsNodesAndLogs := st.Basis == Observed && capture.Logs != nil
+	return showsNodesAndLogs || len(capture.FailedRequests()) > 0 || len(integrity.FailedRereads(capture)) > 0
 }
 
 // findLostEvidence returns the failed requests of the capture whose evidence some claim needs, in
 // the order of Requirements. Of several failed requests of one kind, it returns only the first.
 func (st *Status) findLostEvidence() (list []LostEvidence) {
-	e := st.evidence
-	if e.Capture.NoResponseReason() != "" {
+	facts := st.evidence
+	if facts.Capture.NoResponseReason() != "" {
 		return nil // the headline names the one cause of all failed requests
 	}
-	requests := slices.Concat(e.Capture.FailedRequests(), integrity.FailedRereads(e.Capture), silentFailures(e))
+	requests := slices.Concat(facts.Capture.FailedRequests(), integrity.FailedRereads(facts.Capture),
+		silentFailures(facts))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
 			failed := st.firstLoss(requests, kind, requirement)
@@ -130,16 +140,23 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 			}
 			i := slices.IndexFunc(list, func(lost LostEvidence) bool { return lost.kind == kind })
 			if i < 0 {
-				i, list = len(list), append(list, newLostEvidence(e, failed))
+				i = len(list)
+				list = append(list, newLostEvidence(facts, failed))
 			}
-			list[i].mayRefuteOutage = list[i].mayRefuteOutage || requirement.mayRefuteOutage
-			list[i].Unknown = filter(Claims, func(claim Claim) bool {
-				needed := slices.Contains(requirement.NeededBy, claim) && !(claim == ClaimAvailable && list[i].explained)
-				return needed || slices.Contains(list[i].Unknown, claim)
-			})
+			list[i].addRequirement(requirement)
 		}
 	}
 	return list
+}
+
+// addRequirement records that the failed request loses the evidence of requirement too.
+func (l *LostEvidence) addRequirement(requirement Requirement) {
+	l.mayRefuteOutage = l.mayRefuteOutage || requirement.mayRefuteOutage
+	l.Unknown = lists.Filter(Claims, func(claim Claim) bool {
+		followsFromFault := claim == ClaimAvailable && l.explained
+		isNeeded := slices.Contains(requirement.NeededBy, claim) && !followsFromFault
+		return isNeeded || slices.Contains(l.Unknown, claim)
+	})
 }
 
 // maxFailuresPerKind limits how many failed requests of one kind are examined. The capture script
@@ -148,13 +165,16 @@ const maxFailuresPerKind = 128
 
 // firstLoss returns the first of failures that has the given kind and loses the evidence of
 // requirement, or nil.
-func (st *Status) firstLoss(failures []evidence.FailedRequest, kind documents.Kind, requirement Requirement) *evidence.FailedRequest {
+func (st *Status) firstLoss(
+	failures []evidence.FailedRequest, kind documents.Kind, requirement Requirement,
+) *evidence.FailedRequest {
 	examined := 0
 	for i := range failures {
 		if failures[i].Kind != kind {
 			continue
 		}
-		if examined++; examined > maxFailuresPerKind || requirement.isLost(st, &failures[i]) {
+		examined++
+		if examined > maxFailuresPerKind || requirement.isLost(st, &failures[i]) {
 			return &failures[i]
 		}
 	}
@@ -167,48 +187,52 @@ var queryNames = map[documents.Kind]string{
 	documents.LiveProcessors: "the query for partition status",
 }
 
-// newLostEvidence describes a failed request. The command is built from constants and checked
-// values, because the commands in a capture record are untrusted.
-func newLostEvidence(e *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
+func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
 	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost}
 	for _, id := range failed.MissingNodes {
-		if node := e.Node(id); node != nil && node.Running == sim.Yes {
+		if node := facts.Node(id); node != nil && node.Running == sim.Yes {
 			lost.MissingNodes = append(lost.MissingNodes, id)
 		}
 	}
-	lost.explained = isExplainedByFault(e, failed.Kind, lost.MissingNodes)
+	lost.explained = isExplainedByFault(facts, failed.Kind, lost.MissingNodes)
+	lost.Request, lost.Command = describeRequest(facts, failed)
+	return lost
+}
+
+// describeRequest returns the name of a failed request, and the command that repeats it. The
+// command is built from constants and checked values, because the commands in a capture record are
+// untrusted.
+func describeRequest(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) (name, command string) {
 	address := "ADDRESS"
-	if node := e.Node(failed.Through); node != nil && message.IsShellSafeAddress(string(node.Address)) {
+	if node := facts.Node(failed.Through); node != nil && message.IsShellSafeAddress(string(node.Address)) {
 		address = string(node.Address)
 	}
 	switch table, isTable := failed.Kind.Table(); {
 	case failed.Kind == documents.LiveConfig: // the values may be secrets
-		lost.Request, lost.Command = "the query for node settings", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
+		return "the query for node settings", "restatectl sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case isTable:
-		lost.Request = cmp.Or(queryNames[failed.Kind], "the query of the "+table+" table")
-		lost.Command = "restatectl sql 'SELECT * FROM " + table + "'"
+		name = cmp.Or(queryNames[failed.Kind], "the query of the "+table+" table")
+		return name, "restatectl sql 'SELECT * FROM " + table + "'"
 	case failed.Kind.IsStored():
-		lost.Request, lost.Command = "the request for "+failed.Key, "restatectl metadata get --key "+failed.Key
+		return "the request for " + failed.Key, "restatectl metadata get --key " + failed.Key
 	case failed.Kind == evidence.FinalVersionRequest:
-		lost.Request, lost.Command = "the second request for "+failed.Key, "restatectl metadata get --key "+failed.Key
+		return "the second request for " + failed.Key, "restatectl metadata get --key " + failed.Key
 	case failed.Kind == evidence.StatusRequest:
-		lost.Request, lost.Command = "`restatectl status`", "restatectl status"
+		return "`restatectl status`", "restatectl status"
 	case failed.Kind == evidence.MetadataServersRequest:
-		lost.Request, lost.Command = "`restatectl metadata-server list-servers`", "restatectl metadata-server list-servers"
+		return "`restatectl metadata-server list-servers`", "restatectl metadata-server list-servers"
 	case failed.Kind == evidence.LivenessProbe:
-		lost.Request = "the liveness query to " + failed.Through.String()
-		lost.Command = "restatectl --address " + address + " sql 'SELECT plain_node_id, state FROM nodes'"
+		return "the liveness query to " + failed.Through.String(),
+			"restatectl --address " + address + " sql 'SELECT plain_node_id, state FROM nodes'"
 	case failed.Kind == evidence.LinkProbe:
-		lost.Request = "the connectivity query to " + failed.Through.String()
-		lost.Command = "restatectl --address " + address + " sql 'SELECT DISTINCT plain_node_id FROM config'"
+		return "the connectivity query to " + failed.Through.String(),
+			"restatectl --address " + address + " sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case failed.Kind == evidence.StoreProbe:
-		lost.Request = "the metadata request through " + failed.Through.String()
-		lost.Command = "restatectl --single-address " + address + " metadata get --key nodes_config"
-	default:
-		capture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
-		lost.Request, lost.Command = "the listing of the snapshot repository", capture.SparingInputs(e.Capture.Snapshot).String()
+		return "the metadata request through " + failed.Through.String(),
+			"restatectl --single-address " + address + " metadata get --key nodes_config"
 	}
-	return lost
+	recapture := message.New("restate-lint capture --snapshots BUCKET | sh").RedirectTo("capture.tar")
+	return "the listing of the snapshot repository", recapture.SparingInputs(facts.Capture.Snapshot).String()
 }
 
 // lostAvailabilityEvidence returns the failed requests without which the status cannot state that
@@ -216,30 +240,41 @@ func newLostEvidence(e *sim.ClusterEvidence, failed *evidence.FailedRequest) Los
 // a prediction, which needs more evidence.
 func (a *assessor) lostAvailabilityEvidence() []LostEvidence {
 	if a.status.hasAssumedFailures {
-		return filter(a.status.LostEvidenceFor(ClaimFaultTolerant), func(lost LostEvidence) bool { return !lost.explained })
+		isUnexplained := func(lost LostEvidence) bool { return !lost.explained }
+		return lists.Filter(a.status.LostEvidenceFor(ClaimFaultTolerant), isUnexplained)
 	}
-	return filter(a.status.LostEvidenceFor(ClaimAvailable), func(lost LostEvidence) bool { return !a.concernsNoLeader(&lost) })
+	mayConcernLeader := func(lost LostEvidence) bool { return !a.concernsNoLeader(&lost) }
+	return lists.Filter(a.status.LostEvidenceFor(ClaimAvailable), mayConcernLeader)
 }
 
 // isExplainedByFault reports whether a result lacks only rows that a fault of the cluster withheld:
 // the link to their node is broken, or the nodes consider each other dead because of clock skew.
 // Such a result is an observation, from which the scenarios derive the availability.
-func isExplainedByFault(e *sim.ClusterEvidence, table documents.Kind, missing []cluster.NodeID) bool {
-	hasProgress := e.Capture.Progress != nil
+func isExplainedByFault(facts *sim.ClusterEvidence, table documents.Kind, missing []cluster.NodeID) bool {
 	if len(missing) == 0 {
 		// Only admin nodes serve SQL. Without one, the ingress reads take the place of these
 		// tables.
-		return hasProgress && (table == documents.LiveLoglets || table == documents.LiveConfig) &&
-			!slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool { return n.Running == sim.Yes && n.HasRole(cluster.RoleAdmin) })
+		isReplaceable := table == documents.LiveLoglets || table == documents.LiveConfig
+		servesSQL := func(n sim.Node) bool { return n.Running == sim.Yes && n.HasRole(cluster.RoleAdmin) }
+		return facts.Capture.Progress != nil && isReplaceable && !slices.ContainsFunc(facts.NodeStates, servesSQL)
 	}
-	if slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool { return n.ClockSkewed }) {
+	if slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool { return n.ClockSkewed }) {
 		return true
 	}
 	// An unreliable connection is explanation enough for settings, but not for state that the same
 	// fault may have changed, unless the capture observed that state in another way.
-	anyFailureExplains := hasCompleteSamples(e.Capture) || table == documents.LiveConfig || len(e.ConnectedGroups()) > 1 ||
-		e.Capture.Record != nil && len(e.UnreachablePeers(e.Capture.Record.Node)) > 0
-	return !slices.ContainsFunc(missing, func(id cluster.NodeID) bool {
-		return e.Node(id).FailureReason == "" || !anyFailureExplains && len(e.UnreachablePeers(id)) == 0
+	anyFailureExplains := hasCompleteSamples(facts.Capture) || table == documents.LiveConfig ||
+		len(facts.ConnectedGroups()) > 1 || hasBrokenLinkAtObserver(facts)
+	return lists.All(missing, func(id cluster.NodeID) bool {
+		if facts.Node(id).FailureReason == "" {
+			return false
+		}
+		return anyFailureExplains || len(facts.UnreachablePeers(id)) > 0
 	})
+}
+
+// hasBrokenLinkAtObserver reports whether the node on which restatectl ran has a broken link.
+func hasBrokenLinkAtObserver(facts *sim.ClusterEvidence) bool {
+	record := facts.Capture.Record
+	return record != nil && len(facts.UnreachablePeers(record.Node)) > 0
 }

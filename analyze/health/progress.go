@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -50,30 +51,33 @@ func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 // states have been determined. They describe the captured cluster, so they stay empty if failures
 // are assumed.
 func (a *assessor) recordObservations() {
-	st, e := a.status, a.evidence
-	st.IngressReadsFailed = a.snapshot.IngressReadsFailed && !a.status.hasAssumedFailures &&
+	status := a.status
+	facts := a.evidence
+	status.IngressReadsFailed = a.capture.IngressReadsFailed && !a.status.hasAssumedFailures &&
 		len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
-	if a.snapshot.Progress == nil || a.status.hasAssumedFailures {
+	if a.capture.Progress == nil || a.status.hasAssumedFailures {
 		return
 	}
-	st.Observed = &ObservedStates{Logs: []cluster.LogID{}, Partitions: []cluster.PartitionID{}}
-	if st.Metadata.State == Unavailable {
-		st.Observed.Metadata = a.snapshot.Record.MetadataStoreUnresponsive()
-	} else if st.Metadata.State != Unknown {
-		st.Observed.Metadata = a.snapshot.Record.MetadataStoreResponded()
+	status.Observed = &ObservedStates{Logs: []cluster.LogID{}, Partitions: []cluster.PartitionID{}}
+	if status.Metadata.State == Unavailable {
+		status.Observed.Metadata = a.capture.Record.MetadataStoreUnresponsive()
+	} else if status.Metadata.State != Unknown {
+		status.Observed.Metadata = a.capture.Record.MetadataStoreResponded()
 	}
-	for _, partition := range e.EffectivePartitions {
-		observed, state := e.ObservedAvailability(partition.ID), st.Partitions.State(partition.ID)
-		if observed != sim.Unknown && state != Unknown && (observed == sim.No) == (state == Unavailable) {
-			st.Observed.Partitions = append(st.Observed.Partitions, partition.ID)
+	for _, partition := range facts.EffectivePartitions {
+		observed := facts.ObservedAvailability(partition.ID)
+		state := status.Partitions.State(partition.ID)
+		agreeOnOutage := (observed == sim.No) == (state == Unavailable)
+		if observed != sim.Unknown && state != Unknown && agreeOnOutage {
+			status.Observed.Partitions = append(status.Observed.Partitions, partition.ID)
 		}
-		if observed == sim.Yes && st.Logs.Total > 0 && st.Logs.State(partition.Log) != Unknown {
-			st.Observed.Logs = append(st.Observed.Logs, partition.Log)
+		if observed == sim.Yes && status.Logs.Total > 0 && status.Logs.State(partition.Log) != Unknown {
+			status.Observed.Logs = append(status.Observed.Logs, partition.Log)
 		}
 	}
-	slices.Sort(st.Observed.Logs)
-	st.Observed.Logs = slices.Compact(st.Observed.Logs)
-	st.Ingresses = a.summarizeIngresses()
+	slices.Sort(status.Observed.Logs)
+	status.Observed.Logs = slices.Compact(status.Observed.Logs)
+	status.Ingresses = a.summarizeIngresses()
 }
 
 // summarizeIngresses returns the ingresses whose reads show whether they reach the leaders, in
@@ -83,9 +87,13 @@ func (a *assessor) recordObservations() {
 func (a *assessor) summarizeIngresses() (list []Ingress) {
 	timedOut := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, partition := range a.evidence.EffectivePartitions {
+		if a.status.Partitions.State(partition.ID) == Unavailable || a.capture.Leadership(partition.ID).HasChanged {
+			continue
+		}
 		reads := a.evidence.IngressReads(partition.ID)
-		if a.status.Partitions.State(partition.ID) == Unavailable || a.snapshot.Leadership(partition.ID).HasChanged ||
-			!slices.ContainsFunc(reads, hasResponded) && a.evidence.LeaderProgress(&partition).Trend != evidence.Advancing {
+		wasSeenToWork := slices.ContainsFunc(reads, hasResponded) ||
+			a.evidence.LeaderProgress(&partition).Trend == evidence.Advancing
+		if !wasSeenToWork {
 			continue
 		}
 		for _, read := range reads {
@@ -99,7 +107,8 @@ func (a *assessor) summarizeIngresses() (list []Ingress) {
 	}
 	reached, leaders := a.countReachedLeaders()
 	for _, id := range slices.Sorted(maps.Keys(timedOut)) {
-		list = append(list, Ingress{id, timedOut[id], len(timedOut[id]) == 0 && reached[id] == leaders})
+		reachesAll := len(timedOut[id]) == 0 && reached[id] == leaders
+		list = append(list, Ingress{Node: id, TimedOut: timedOut[id], ReachesAllLeaders: reachesAll})
 	}
 	return list
 }
@@ -123,7 +132,7 @@ func (a *assessor) countReachedLeaders() (reached map[cluster.NodeID]int, total 
 		if ingresses[key] == nil {
 			ingresses[key] = make(nodeSet)
 		}
-		for _, read := range filter(a.evidence.IngressReads(partition.ID), hasResponded) {
+		for _, read := range lists.Filter(a.evidence.IngressReads(partition.ID), hasResponded) {
 			ingresses[key][read.Node] = true
 		}
 	}
@@ -140,47 +149,55 @@ func (a *assessor) countReachedLeaders() (reached map[cluster.NodeID]int, total 
 // the lost settings cannot have disabled: its own rows are not lost, or its release lacks the
 // option.
 func (a *assessor) advancesWithScheduler(id cluster.PartitionID, lost *LostEvidence) bool {
-	e := a.evidence
-	if e.ObservedAvailability(id) != sim.Yes {
+	facts := a.evidence
+	if facts.ObservedAvailability(id) != sim.Yes {
 		return false
 	}
-	leader := e.Node(e.LeaderProgress(a.snapshot.EffectiveMetadata().Partitions.Get(id)).Leader)
-	return leader != nil && (len(lost.MissingNodes) > 0 && !slices.Contains(lost.MissingNodes, leader.ID) ||
-		!leader.Releases.MayHave(cluster.DisableSchedulerOption))
+	partition := a.capture.EffectiveMetadata().Partitions.Get(id)
+	leader := facts.Node(facts.LeaderProgress(partition).Leader)
+	if leader == nil {
+		return false
+	}
+	hasLeaderRows := len(lost.MissingNodes) > 0 && !slices.Contains(lost.MissingNodes, leader.ID)
+	return hasLeaderRows || !leader.Releases.MayHave(cluster.DisableSchedulerOption)
 }
 
 // lacksOnlyOwnRows reports whether lost is a part of a result that concerns only the partitions
 // which the missing nodes lead or sequence, in a capture that observed the other partitions.
 func (a *assessor) lacksOnlyOwnRows(lost *LostEvidence) bool {
-	return a.snapshot.Progress != nil && len(lost.MissingNodes) > 0 && lost.kind == documents.LiveConfig
+	return a.capture.Progress != nil && len(lost.MissingNodes) > 0 && lost.kind == documents.LiveConfig
 }
 
 // isUnaffectedBy reports whether the state of partition id holds without the rows of lost, for
-// which lacksOnlyOwnRows must be true. These rows could only show a disabled scheduler. A leader that
-// was seen to work is not suspected of that, unless another node has the option.
+// which lacksOnlyOwnRows must be true. These rows could only show a disabled scheduler. A leader
+// that was seen to work is not suspected of that, unless another node has the option.
 func (a *assessor) isUnaffectedBy(id cluster.PartitionID, lost *LostEvidence) bool {
 	wasSeenToWork := a.evidence.ObservedAvailability(id) == sim.Yes || a.evidence.RespondedToRead(id)
-	return wasSeenToWork && len(a.snapshot.Live.EnabledSettings(evidence.SettingDisableScheduler)) == 0 ||
-		a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
+	if wasSeenToWork && len(a.capture.Live.EnabledSettings(evidence.SettingDisableScheduler)) == 0 {
+		return true
+	}
+	return a.advancesWithScheduler(id, lost) || a.isLedByOthers(id, lost.MissingNodes)
 }
 
 // concernsNoLeader reports whether lost lacks only rows that the state of no partition depends on.
 func (a *assessor) concernsNoLeader(lost *LostEvidence) bool {
-	return a.lacksOnlyOwnRows(lost) &&
-		!slices.ContainsFunc(a.evidence.EffectivePartitions, func(p snapshots.Partition) bool { return !a.isUnaffectedBy(p.ID, lost) })
+	isUnaffected := func(p snapshots.Partition) bool { return a.isUnaffectedBy(p.ID, lost) }
+	return a.lacksOnlyOwnRows(lost) && lists.All(a.evidence.EffectivePartitions, isUnaffected)
 }
 
 // isLedByOthers reports whether the leader of partition id reported its status, and neither that
 // leader nor the sequencer of its log is among nodes.
 func (a *assessor) isLedByOthers(id cluster.PartitionID, nodes []cluster.NodeID) bool {
-	e, log := a.evidence, a.snapshot.EffectiveMetadata().Partitions.Get(id).Log
-	return e.LeaderStatus(id) != nil && !slices.Contains(nodes, e.PartitionState(id).Leader) &&
-		!slices.Contains(nodes, e.TailSegment(log).Sequencer.ID)
+	facts := a.evidence
+	log := a.capture.EffectiveMetadata().Partitions.Get(id).Log
+	return facts.LeaderStatus(id) != nil && !slices.Contains(nodes, facts.PartitionState(id).Leader) &&
+		!slices.Contains(nodes, facts.TailSegment(log).Sequencer.ID)
 }
 
 func hasResponded(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
 
 // hasCompleteSamples reports whether some observer took all its progress samples.
-func hasCompleteSamples(s *evidence.Capture) bool {
-	return len(s.Progress.CompleteObservers(s.Live != nil && len(s.Live.Loglets) > 0)) > 0
+func hasCompleteSamples(capture *evidence.Capture) bool {
+	hasLogletRows := capture.Live != nil && len(capture.Live.Loglets) > 0
+	return len(capture.Progress.CompleteObservers(hasLogletRows)) > 0
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -23,7 +24,7 @@ func (st *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 	peers := st.evidence.UnreachablePeers(id)
 	for _, component := range st.Components {
 		if len(peers) > 0 && slices.Contains(component, id) {
-			return filter(peers, func(other cluster.NodeID) bool { return slices.Contains(component, other) })
+			return lists.Filter(peers, func(other cluster.NodeID) bool { return slices.Contains(component, other) })
 		}
 	}
 	return nil
@@ -82,13 +83,18 @@ func (st *Status) HasOutageIn(scenarios sim.Scenarios) bool {
 // NodesToKeepRunning returns the critical nodes, except those whose repair takes, or may take, a
 // restart. An unreachable node may need one to correct its address, unless only one link is broken.
 func (st *Status) NodesToKeepRunning() []cluster.NodeID {
-	restarted := slices.Concat(st.NodesWith(FaultCrashLoop, FaultWritesRejected, FaultGenerationReused, FaultNoLogServerRole),
-		st.NodesWith(FaultReadOnlyOption, FaultUnprovisioned),
-		filter(st.NodesWith(FaultUnreachable), func(id cluster.NodeID) bool { return len(st.UnreachablePeers(id)) != 1 }))
+	restarted := st.NodesWith(FaultCrashLoop, FaultWritesRejected, FaultGenerationReused, FaultNoLogServerRole,
+		FaultReadOnlyOption, FaultUnprovisioned)
+	for _, id := range st.NodesWith(FaultUnreachable) {
+		if len(st.UnreachablePeers(id)) != 1 {
+			restarted = append(restarted, id)
+		}
+	}
 	return slices.DeleteFunc(st.CriticalNodes(), func(id cluster.NodeID) bool { return slices.Contains(restarted, id) })
 }
 
 // HasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.
 func (st *Status) HasForeignSnapshots() bool {
-	return st.evidence.Capture.LoggedError(func(m *serverlog.Message) bool { return m.Reason == serverlog.ReasonForeignSnapshots }) != nil
+	isForeign := func(m *serverlog.Message) bool { return m.Reason == serverlog.ReasonForeignSnapshots }
+	return st.evidence.Capture.LoggedError(isForeign) != nil
 }

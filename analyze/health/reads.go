@@ -19,22 +19,23 @@ type UnreadableSegments struct {
 
 // UnreadableSegments returns the needed segments that are unreadable without the nodes in
 // Unresponsive.
-func (st *Status) UnreadableSegments() (u UnreadableSegments) {
+func (st *Status) UnreadableSegments() (unreadable UnreadableSegments) {
 	model := st.evidence.Durability
-	for _, p := range model.Partitions() {
-		for i := range p.NeededSegments() {
-			segment := &p.Log.Segments[i]
-			switch id := cluster.NewLogletID(p.Log.ID, segment.Index); model.IsReadable(segment, st.isResponsive) {
+	for _, partition := range model.Partitions() {
+		for i := range partition.NeededSegments() {
+			segment := &partition.Log.Segments[i]
+			id := cluster.NewLogletID(partition.Log.ID, segment.Index)
+			switch model.IsReadable(segment, st.isResponsive) {
 			case sim.No:
-				u.Certain = append(u.Certain, id)
+				unreadable.Certain = append(unreadable.Certain, id)
 			case sim.Unknown:
-				u.Possible = append(u.Possible, id)
+				unreadable.Possible = append(unreadable.Possible, id)
 			}
 		}
 	}
-	slices.Sort(u.Certain)
-	slices.Sort(u.Possible)
-	return u
+	slices.Sort(unreadable.Certain)
+	slices.Sort(unreadable.Possible)
+	return unreadable
 }
 
 func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsive(id) }
@@ -42,7 +43,7 @@ func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsi
 // readsAfterAnyFailure reports whether all needed segments stay readable if one more node fails. It
 // assumes that no member has lost its copies.
 func (st *Status) readsAfterAnyFailure() sim.Tristate {
-	model, answer := st.evidence.Durability, sim.Yes
+	model := st.evidence.Durability
 	// Only these nodes and the one that fails may be unable to supply their copies.
 	doubtful := make(nodeSet)
 	for i := range st.evidence.NodeStates {
@@ -50,25 +51,28 @@ func (st *Status) readsAfterAnyFailure() sim.Tristate {
 		holding, _ := st.evidence.EffectiveNodes.Member(id).Holding()
 		doubtful[id] = holding != cluster.HoldsCopies || st.IsUnresponsive(id)
 	}
+	isDoubtful := func(id cluster.NodeID) bool { return doubtful[id] }
+	answer := sim.Yes
 	var latest *snapshots.Placement // consecutive segments often share a placement
-	for _, p := range model.Partitions() {
-		for i := range p.NeededSegments() {
-			segment := &p.Log.Segments[i]
+	for _, partition := range model.Partitions() {
+		for i := range partition.NeededSegments() {
+			segment := &partition.Log.Segments[i]
 			placement := segment.Placement
 			if placement == nil {
 				answer = min(answer, sim.Unknown)
 				continue
-			} else if placement == latest {
+			}
+			if placement == latest {
 				continue
 			}
 			latest = placement
-			if placement.Replication.Copies() > 1 &&
-				!slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool { return doubtful[id] }) {
+			if placement.Replication.Copies() > 1 && !slices.ContainsFunc(placement.Nodeset, isDoubtful) {
 				continue
 			}
 			for _, failed := range placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)] {
 				isUp := func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) }
-				if answer = min(answer, model.IsReadable(segment, isUp)); answer == sim.No {
+				answer = min(answer, model.IsReadable(segment, isUp))
+				if answer == sim.No {
 					return answer
 				}
 			}

@@ -80,17 +80,10 @@ var Requirements = []Requirement{
 	{
 		Evidence: "the stored metadata, from which a node starts and a failover is planned", NeededBy: predictions,
 		Sources: []documents.Kind{
-			documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry, evidence.StoreProbe,
+			documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry,
+			evidence.StoreProbe,
 		},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			s := st.evidence.Capture
-			if s.Record.MetadataStoreUnresponsive() {
-				return false // the failure is the observation of an outage
-			} else if failed.Kind == evidence.StoreProbe {
-				return !s.Record.MetadataStoreResponded() // the capture then requests no document
-			}
-			return s.Document(failed.Kind) == nil
-		},
+		isLost: lacksStoredDocument,
 	},
 	{
 		Evidence: "that the store is not older than the nodes' metadata", NeededBy: predictions,
@@ -100,120 +93,152 @@ var Requirements = []Requirement{
 	{
 		Evidence: "which nodes are running", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveNodes, evidence.LivenessProbe, evidence.StatusRequest},
-		isLost:  func(st *Status, _ *evidence.FailedRequest) bool { return !st.evidence.HasLivenessData },
+		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return !status.evidence.HasLivenessData },
 	},
 	{
 		Evidence: "the state of a node on which observations disagree", NeededBy: allButData, mayRefuteOutage: true,
-		Sources: []documents.Kind{documents.LiveNodes, evidence.StatusRequest, evidence.LivenessProbe, evidence.LinkProbe},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return len(failed.MissingNodes) == 0 && (failed.Through == 0 || isSporadic(st.evidence, failed)) &&
-				(len(st.disputedNodes()) > 0 || failed.Through != 0 && len(st.Unresponsive) > 0)
+		Sources: []documents.Kind{
+			documents.LiveNodes, evidence.StatusRequest, evidence.LivenessProbe, evidence.LinkProbe,
 		},
+		isLost: mayHideNodeState,
 	},
 	{
 		Evidence: "that the leader of each partition is active", NeededBy: allButData, mayRefuteOutage: true,
 		Sources: []documents.Kind{documents.LiveProcessors},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return lacksRows(st.evidence, failed, runsProcessors) &&
-				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
-					return !isLeaderObserved(st.evidence, p.ID)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, runsProcessors) &&
+				slices.ContainsFunc(status.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
+					return !isLeaderObserved(status.evidence, p.ID)
 				})
 		},
 	},
 	{
 		Evidence: "the state of every replica, and the snapshots that its leader knows", NeededBy: allButAvailability,
 		Sources: []documents.Kind{documents.LiveProcessors},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return lacksRows(st.evidence, failed, runsProcessors)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, runsProcessors)
 		},
 	},
 	{
 		Evidence: "that each log accepts appends", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveLoglets},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return lacksRows(st.evidence, failed, reportsLoglets) &&
-				slices.ContainsFunc(st.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
-					return mayHideStoppedLog(st.evidence, p.ID, p.Log, failed.MissingNodes)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, reportsLoglets) &&
+				slices.ContainsFunc(status.evidence.EffectivePartitions, func(p snapshots.Partition) bool {
+					return mayHideStoppedLog(status.evidence, p.ID, p.Log, failed.MissingNodes)
 				})
 		},
 	},
 	{
 		Evidence: "the records and the trim points on every log server", NeededBy: allButAvailability,
 		Sources: []documents.Kind{documents.LiveLoglets},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return lacksRows(st.evidence, failed, reportsLoglets)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, reportsLoglets)
 		},
 	},
 	{
 		Evidence: "the settings of every node", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveConfig},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return lacksRows(st.evidence, failed, hasNodeTables)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, hasNodeTables)
 		},
 	},
 	{
 		Evidence: "the snapshot settings, if a log was trimmed", NeededBy: dataAndOperations,
 		Sources: []documents.Kind{documents.LiveConfig},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return lacksRows(st.evidence, failed, hasNodeTables) && hasTrimmedLog(st.evidence)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, hasNodeTables) && hasTrimmedLog(status.evidence)
 		},
 	},
 	{
 		Evidence: "which metadata servers vote", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.StatusRequest, evidence.MetadataServersRequest},
-		isLost: func(st *Status, _ *evidence.FailedRequest) bool {
-			return slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
-				return n.Running == sim.Yes && n.IsMetadataMember() && !st.evidence.Capture.Observations.ShowsMetadataRole(n.ID)
+		isLost: func(status *Status, _ *evidence.FailedRequest) bool {
+			return slices.ContainsFunc(status.evidence.NodeStates, func(n sim.Node) bool {
+				return n.Running == sim.Yes && n.IsMetadataMember() &&
+					!status.evidence.Capture.Observations.ShowsMetadataRole(n.ID)
 			})
 		},
 	},
 	{
 		Evidence: "that no node is crash-looping", NeededBy: allButData,
 		Sources: []documents.Kind{evidence.StatusRequest},
-		isLost:  func(st *Status, _ *evidence.FailedRequest) bool { return st.evidence.MayHideCrashLoop() },
+		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return status.evidence.MayHideCrashLoop() },
 	},
 	{
 		Evidence: "for how long a replica has been starting", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.StatusRequest},
-		isLost: func(st *Status, _ *evidence.FailedRequest) bool {
-			s := st.evidence.Capture
-			return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p evidence.ProcessorStatus) bool {
-				return sim.IsReplicaWaiting(&p) && s.Observations.Uptime(p.Node.ID) == 0
-			})
+		isLost: func(status *Status, _ *evidence.FailedRequest) bool {
+			capture := status.evidence.Capture
+			waitsWithoutUptime := func(replica evidence.ProcessorStatus) bool {
+				return sim.IsReplicaWaiting(&replica) && capture.Observations.Uptime(replica.Node.ID) == 0
+			}
+			return capture.Live != nil && slices.ContainsFunc(capture.Live.Processors, waitsWithoutUptime)
 		},
 	},
 	{
 		Evidence: "which peers each admin node reaches", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.LinkProbe, evidence.LivenessProbe},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			return len(failed.MissingNodes) == 0 && len(st.evidence.NodeStates) > 1 && isSporadic(st.evidence, failed)
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return len(failed.MissingNodes) == 0 && len(status.evidence.NodeStates) > 1 &&
+				isSporadic(status.evidence, failed)
 		},
 	},
 	{
 		Evidence: "that every node reaches an external metadata store", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.StoreProbe},
-		isLost: func(st *Status, failed *evidence.FailedRequest) bool {
-			node := st.evidence.Node(failed.Through)
-			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable && st.evidence.Capture.MetadataStore.IsExternal
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			node := status.evidence.Node(failed.Through)
+			return node != nil && node.Running == sim.Yes && !node.MetadataStoreUnreachable &&
+				status.evidence.Capture.MetadataStore.IsExternal
 		},
 	},
 	{
 		Evidence: "the snapshots of trimmed logs", NeededBy: dataAndOperations,
 		Sources: []documents.Kind{documents.SnapshotRepository},
-		isLost:  func(st *Status, _ *evidence.FailedRequest) bool { return hasTrimmedLog(st.evidence) },
+		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return hasTrimmedLog(status.evidence) },
 	},
 }
 
 // lacksDocument returns a test for the loss of a metadata document, for which the copy that a node
 // has cached can substitute.
 func lacksDocument(kind documents.Kind) func(*Status, *evidence.FailedRequest) bool {
-	return func(st *Status, _ *evidence.FailedRequest) bool { return !st.evidence.Capture.IsFullyCaptured(kind) }
+	return func(status *Status, _ *evidence.FailedRequest) bool {
+		return !status.evidence.Capture.IsFullyCaptured(kind)
+	}
+}
+
+// lacksStoredDocument reports whether failed leaves the capture without a document as the metadata
+// store has it.
+func lacksStoredDocument(status *Status, failed *evidence.FailedRequest) bool {
+	capture := status.evidence.Capture
+	switch {
+	case capture.Record.MetadataStoreUnresponsive():
+		return false // the failure is the observation of an outage
+	case failed.Kind == evidence.StoreProbe:
+		return !capture.Record.MetadataStoreResponded() // the capture then requests no document
+	}
+	return capture.Document(failed.Kind) == nil
+}
+
+// mayHideNodeState reports whether a request failed as a whole that could have shown the state of a
+// disputed node. A probe through one node could also have shown that of an unresponsive node.
+func mayHideNodeState(status *Status, failed *evidence.FailedRequest) bool {
+	switch {
+	case len(failed.MissingNodes) > 0:
+		return false
+	case failed.Through == 0:
+		return len(status.disputedNodes()) > 0
+	case !isSporadic(status.evidence, failed):
+		return false
+	}
+	return len(status.disputedNodes()) > 0 || len(status.Unresponsive) > 0
 }
 
 // lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
 // node that is starting or crash-looping does not count, because the scenarios do not rely on it.
-func lacksRows(e *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
-	return slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
+func lacksRows(facts *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
+	return slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool {
 		return n.Running == sim.Yes && !n.CrashLooping && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
 	})
 }
@@ -223,24 +248,30 @@ func lacksRows(e *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRows f
 // rows of a node that writes or stores the open segment. Rows that a failed connection withheld
 // always count, because the network fault may affect other nodes too. missing are nodes whose rows
 // are absent although the capture record may not say so.
-func mayHideStoppedLog(e *sim.ClusterEvidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID) bool {
-	if e.HasRecentProgress(partition) {
+func mayHideStoppedLog(
+	facts *sim.ClusterEvidence, partition cluster.PartitionID, log cluster.LogID, missing []cluster.NodeID,
+) bool {
+	if facts.HasRecentProgress(partition) {
 		return false
 	}
-	tail := e.TailSegment(log)
-	if tail.Placement == nil || slices.ContainsFunc(e.NodeStates, func(n sim.Node) bool {
-		return n.Running == sim.Yes && n.FailureReason != "" && e.Capture.LacksRows(documents.LiveLoglets, n.ID)
-	}) {
+	tail := facts.TailSegment(log)
+	hasWithheldRows := func(n sim.Node) bool {
+		return n.Running == sim.Yes && n.FailureReason != "" && facts.Capture.LacksRows(documents.LiveLoglets, n.ID)
+	}
+	if tail.Placement == nil || slices.ContainsFunc(facts.NodeStates, hasWithheldRows) {
 		return true
 	}
-	involved := append([]cluster.NodeID{tail.Sequencer.ID, e.PartitionState(partition).Leader}, tail.Placement.Nodeset...)
+	leader := facts.PartitionState(partition).Leader
+	involved := append([]cluster.NodeID{tail.Sequencer.ID, leader}, tail.Placement.Nodeset...)
 	return slices.ContainsFunc(involved, func(id cluster.NodeID) bool {
-		return slices.Contains(missing, id) || e.Capture.LacksRows(documents.LiveLoglets, id)
+		return slices.Contains(missing, id) || facts.Capture.LacksRows(documents.LiveLoglets, id)
 	})
 }
 
-func hasTrimmedLog(e *sim.ClusterEvidence) bool {
-	return slices.ContainsFunc(e.EffectivePartitions, func(p snapshots.Partition) bool { return e.TrimPoint(p.Log) > 0 })
+func hasTrimmedLog(facts *sim.ClusterEvidence) bool {
+	return slices.ContainsFunc(facts.EffectivePartitions, func(p snapshots.Partition) bool {
+		return facts.TrimPoint(p.Log) > 0
+	})
 }
 
 func runsProcessors(n *sim.Node) bool { return n.HasRole(cluster.RoleWorker) }
@@ -253,19 +284,21 @@ func hasNodeTables(n *sim.Node) bool { return n.Releases.MayHave(cluster.NodeTab
 
 // isLeaderObserved reports whether the partition's leader reported its status or responded to a
 // read, or a replica shows that the leader makes progress.
-func isLeaderObserved(e *sim.ClusterEvidence, id cluster.PartitionID) bool {
-	return e.LeaderStatus(id) != nil || e.HasRecentProgress(id) || e.RespondedToRead(id)
+func isLeaderObserved(facts *sim.ClusterEvidence, id cluster.PartitionID) bool {
+	return facts.LeaderStatus(id) != nil || facts.HasRecentProgress(id) || facts.RespondedToRead(id)
 }
 
 // isSporadic reports whether failed is the only probe that the node did not answer. A node that
 // answers no probe is down, unreachable or without the admin role, which is an observation.
-func isSporadic(e *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
-	node := e.Node(failed.Through)
-	return node != nil && node.Running == sim.Yes && node.HasRole(cluster.RoleAdmin) &&
-		!slices.ContainsFunc(e.Capture.FailedRequests(), func(other evidence.FailedRequest) bool {
-			return other.Through == failed.Through && other.Kind != failed.Kind && other.Kind != evidence.StoreProbe &&
-				len(other.MissingNodes) == 0
-		})
+func isSporadic(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
+	node := facts.Node(failed.Through)
+	if node == nil || node.Running != sim.Yes || !node.HasRole(cluster.RoleAdmin) {
+		return false
+	}
+	return !slices.ContainsFunc(facts.Capture.FailedRequests(), func(other evidence.FailedRequest) bool {
+		isOtherProbe := other.Kind != failed.Kind && other.Kind != evidence.StoreProbe
+		return other.Through == failed.Through && isOtherProbe && len(other.MissingNodes) == 0
+	})
 }
 
 // disputedNodes returns the nodes that one observation shows as running, and another as dead or

@@ -19,23 +19,30 @@ type sentenceFunc func(*Status, *Condition) message.Message
 
 // say returns the sentenceFunc for a kind with one template.
 func say(template message.Template) sentenceFunc {
-	return func(st *Status, c *Condition) message.Message { return st.format(template, c, c.Name) }
+	return func(status *Status, condition *Condition) message.Message {
+		return status.format(template, condition, condition.Name)
+	}
 }
 
 // sayByCause returns the sentenceFunc for a kind with one template for each cause.
 func sayByCause(templates map[Cause]message.Template) sentenceFunc {
-	return func(st *Status, c *Condition) message.Message { return st.format(templates[c.Cause], c, c.Name) }
+	return func(status *Status, condition *Condition) message.Message {
+		return status.format(templates[condition.Cause], condition, condition.Name)
+	}
 }
 
-// format fills in template with the fields of c, and its {} with value.
-func (st *Status) format(template message.Template, c *Condition, value string) message.Message {
+// format fills in template with the fields of condition, and its {} with value.
+func (st *Status) format(template message.Template, condition *Condition, value string) message.Message {
 	return message.Args{
-		Nodes: c.Nodes, OtherNodes: c.Peers, Logs: c.Logs, Partitions: c.Partitions, Document: c.Document, Text: value,
-		Count: cmp.Or(c.count, len(c.Partitions), len(c.Logs)), Total: c.total,
-	}.Expand(
-
-		template)
-
+		Nodes:      condition.Nodes,
+		OtherNodes: condition.Peers,
+		Logs:       condition.Logs,
+		Partitions: condition.Partitions,
+		Document:   condition.Document,
+		Text:       value,
+		Count:      cmp.Or(condition.count, len(condition.Partitions), len(condition.Logs)),
+		Total:      condition.total,
+	}.Expand(template)
 }
 
 // sayCaptureFailure has a template for each key of captureFailureKinds.
@@ -46,40 +53,43 @@ var sayCaptureFailure = sayByCause(map[Cause]message.Template{
 	Cause(evidence.Unreachable):       "No connection to {} could be established.",
 	Cause(evidence.CaptureTimedOut):   "No response came from {} in time.",
 	Cause(evidence.Unprovisioned):     "The server at {} is running, but does not belong to a cluster yet.",
-	Cause(evidence.Joining):           "The server at {} is waiting to join its cluster: too few metadata servers respond.",
-	Cause(evidence.NotReady):          "The server at {} is running, but has not found its cluster.",
-	Cause(evidence.TLSMismatch):       "Nothing was captured: the cluster uses TLS, and this restatectl does not.",
-	Cause(evidence.WrongPort):         "Nothing was captured: {} is not a node port, but perhaps the ingress or the admin API.",
-	Cause(evidence.UnknownHost):       "Nothing was captured: the host name in {} cannot be resolved.",
-	Cause(evidence.ConnectionClosed):  "Nothing was captured: the connection to {} was closed without a response.",
-	Cause(evidence.UnknownReason):     "restatectl got no response from {}: its error message is in capture.json.",
+	Cause(evidence.Joining): "The server at {} is waiting to join its cluster: " +
+		"too few metadata servers respond.",
+	Cause(evidence.NotReady):    "The server at {} is running, but has not found its cluster.",
+	Cause(evidence.TLSMismatch): "Nothing was captured: the cluster uses TLS, and this restatectl does not.",
+	Cause(evidence.WrongPort): "Nothing was captured: {} is not a node port, " +
+		"but perhaps the ingress or the admin API.",
+	Cause(evidence.UnknownHost):      "Nothing was captured: the host name in {} cannot be resolved.",
+	Cause(evidence.ConnectionClosed): "Nothing was captured: the connection to {} was closed without a response.",
+	Cause(evidence.UnknownReason):    "restatectl got no response from {}: its error message is in capture.json.",
 })
 
-func sayNothingCaptured(st *Status, c *Condition) message.Message {
-	if evidence.FailureReason(c.Cause).IsTimeout() {
-		return sayCaptureFailure(st, c).Append(message.New("Other nodes may be working."))
+func sayNothingCaptured(status *Status, condition *Condition) message.Message {
+	if evidence.FailureReason(condition.Cause).IsTimeout() {
+		return sayCaptureFailure(status, condition).Append(message.New("Other nodes may be working."))
 	}
-	return sayCaptureFailure(st, c)
+	return sayCaptureFailure(status, condition)
 }
 
 // sayMembersWithoutQuorum says which members wait for which others, and at which addresses.
-func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {
+func sayMembersWithoutQuorum(_ *Status, condition *Condition) message.Message {
 	var waiting, awaited, addresses []string
-	for _, m := range c.members {
-		name := m.ID.String()
-		if m.Name != "" {
-			name = m.Name + " (" + name + ")"
+	for _, member := range condition.members {
+		name := member.ID.String()
+		if member.Name != "" {
+			name = member.Name + " (" + name + ")"
 		}
-		if m.IsWaiting {
+		if member.IsWaiting {
 			waiting = append(waiting, name)
 		} else {
 			awaited = append(awaited, name)
 		}
 		switch {
-		case m.HasMoved:
-			addresses = append(addresses, m.ID.String()+" at "+m.Address+" (it now listens at "+m.ListenAddress+")")
-		case m.Address != "":
-			addresses = append(addresses, m.ID.String()+" at "+m.Address)
+		case member.HasMoved:
+			moved := " (it now listens at " + member.ListenAddress + ")"
+			addresses = append(addresses, member.ID.String()+" at "+member.Address+moved)
+		case member.Address != "":
+			addresses = append(addresses, member.ID.String()+" at "+member.Address)
 		}
 	}
 	if len(awaited) == 0 {
@@ -88,7 +98,8 @@ func sayMembersWithoutQuorum(_ *Status, c *Condition) message.Message {
 	sentence := message.New("The metadata store has no quorum: {} for {}.",
 		wording.ListWithVerb(waiting, "waits", "wait"), wording.JoinAnd(awaited))
 	if len(addresses) == 0 {
-		return sentence.Append(message.New("The members look for each other at the addresses that they had before the restart."))
+		return sentence.Append(
+			message.New("The members look for each other at the addresses that they had before the restart."))
 	}
 	return sentence.Append(message.New("The members look for {}.", wording.JoinAnd(addresses)))
 }
@@ -102,33 +113,32 @@ var sayNotAssessed = sayByCause(map[Cause]message.Template{
 	CauseOnlyRepository: "The capture contains only partition snapshots, which do not show the state of the cluster.",
 })
 
-func sayConfigurationOnly(_ *Status, c *Condition) message.Message {
-	if c.count == 0 {
+func sayConfigurationOnly(_ *Status, condition *Condition) message.Message {
+	if condition.count == 0 {
 		return message.New("No Restate server was recognized in these files.")
 	}
-	if c.Cause == causeReleaseTooOld {
-		return message.New("The names and the defaults of settings were not checked: they are known only for Restate 1.5 and newer.")
+	if condition.Cause == causeReleaseTooOld {
+		return message.New("The names and the defaults of settings were not checked: " +
+			"they are known only for Restate 1.5 and newer.")
 	}
 	return message.New("This is the configuration of {}, which does not show the state of the cluster.",
-		wording.Plural(c.count, "a server", wording.Count(c.count, "server")))
+		wording.Plural(condition.count, "a server", wording.Count(condition.count, "server")))
 }
 
-func sayOneSidedOutage(st *Status, c *Condition) message.Message {
+func sayOneSidedOutage(status *Status, condition *Condition) message.Message {
 	const partly = " on the nodes that responded, but may still "
 	switch {
-	case len(c.Partitions) > 0:
-		return message.Args{Count: len(c.Partitions), Total: st.Partitions.Total}.Expand(
+	case len(condition.Partitions) > 0:
+		return message.Args{Count: len(condition.Partitions), Total: status.Partitions.Total}.Expand(
 			"{count} of {total} partitions {is|are} unavailable" + partly + "work on the other nodes.")
-
-	case len(c.Logs) > 0:
-		return message.Args{Count: len(c.Logs), Total: st.Logs.Total}.Expand(
+	case len(condition.Logs) > 0:
+		return message.Args{Count: len(condition.Logs), Total: status.Logs.Total}.Expand(
 			"{count} of {total} logs {is|are} not writable" + partly + "be writable on the other nodes.")
-
 	}
 	return message.New("The responsive nodes have no metadata quorum.")
 }
 
-func sayPartitionsUnavailable(st *Status, c *Condition) message.Message {
+func sayPartitionsUnavailable(status *Status, condition *Condition) message.Message {
 	const count = "{count} of {total} partitions {is|are} unavailable"
 	template := map[Cause]message.Template{
 		"":                    count + " ({partition}).",
@@ -136,93 +146,98 @@ func sayPartitionsUnavailable(st *Status, c *Condition) message.Message {
 		causeNoIngress:        "The cluster accepts no requests: no node with the http-ingress role is up.",
 		causeElectionFrozen:   count + ": leader election is frozen.",
 		causeForeignSnapshots: count + ": the snapshot repository holds snapshots of another cluster.",
-	}[c.Cause]
-	if c.Cause == "" && len(c.Partitions) == c.total {
+	}[condition.Cause]
+	if condition.Cause == "" && len(condition.Partitions) == condition.total {
 		template = count + "."
 	}
-	return st.format(template, c, c.Name)
+	return status.format(template, condition, condition.Name)
 }
 
-func sayLogsUnwritable(st *Status, c *Condition) message.Message {
-	if len(c.Logs) == st.Logs.Total && len(c.Logs) > 1 {
+func sayLogsUnwritable(status *Status, condition *Condition) message.Message {
+	if len(condition.Logs) == status.Logs.Total && len(condition.Logs) > 1 {
 		return message.New("No log is writable.")
 	}
-	return st.format("{} {is|are} not writable.", c, wording.NounWithIDs("Log", c.Logs))
+	return status.format("{} {is|are} not writable.", condition, wording.NounWithIDs("Log", condition.Logs))
 }
 
-func sayLogsSealed(st *Status, c *Condition) message.Message {
-	if slices.ContainsFunc(c.Logs, func(id cluster.LogID) bool { return st.Logs.State(id) == Unknown }) {
-		return st.format("{} {is|are} sealed.", c, wording.NounWithIDs("Log", c.Logs))
+func sayLogsSealed(status *Status, condition *Condition) message.Message {
+	subject := wording.NounWithIDs("Log", condition.Logs)
+	if slices.ContainsFunc(condition.Logs, func(id cluster.LogID) bool { return status.Logs.State(id) == Unknown }) {
+		return status.format("{} {is|are} sealed.", condition, subject)
 	}
-	return st.format("{} {is|are} sealed until the next write opens a new segment.", c, wording.NounWithIDs("Log", c.Logs))
+	return status.format("{} {is|are} sealed until the next write opens a new segment.", condition, subject)
 }
 
-func sayMetadataUnavailable(st *Status, c *Condition) message.Message {
+func sayMetadataUnavailable(status *Status, condition *Condition) message.Message {
 	opening := message.Template("All partitions are available, but the ")
-	if len(st.Partitions.Unknown) > 0 || st.Partitions.Total == 0 {
+	if len(status.Partitions.Unknown) > 0 || status.Partitions.Total == 0 {
 		opening = "The "
 	}
 	template := message.Template("The metadata store has no quorum, so the cluster cannot be reconfigured.")
 	switch {
-	case c.Cause == causeStoreUnreadable:
+	case condition.Cause == causeStoreUnreadable:
 		template = opening + "nodes cannot read their metadata, so the cluster cannot be reconfigured."
-	case c.Cause == causeStoreUnresponsive && c.Name != "":
-		template = opening + "metadata store ({}) is unresponsive: no node can restart, and the cluster cannot be reconfigured."
-	case c.Cause == causeStoreUnresponsive:
+	case condition.Cause == causeStoreUnresponsive && condition.Name != "":
+		template = opening + "metadata store ({}) is unresponsive: " +
+			"no node can restart, and the cluster cannot be reconfigured."
+	case condition.Cause == causeStoreUnresponsive:
 		template = "The metadata store is unresponsive, so the cluster cannot be reconfigured, " +
 			"and some nodes may be down although their peers still consider them alive."
 	}
-	return st.format(template, c, c.Name)
+	return status.format(template, condition, condition.Name)
 }
 
 const partitionsUnobservedText = "The capture does not show the state of the partitions."
 
-func sayAvailabilityUnknown(st *Status, c *Condition) message.Message {
+func sayAvailabilityUnknown(status *Status, condition *Condition) message.Message {
 	const unknown = "The capture does not show whether "
 	template := message.Template(unknown + "all logs and partitions are available.")
 	switch {
-	case c.Cause == causeLostEvidence && st.hasAssumedFailures:
+	case condition.Cause == causeLostEvidence && status.hasAssumedFailures:
 		template = unknown + "the cluster would stay available: {}."
-	case c.Cause == causeLostEvidence && len(c.Logs) > 0 && len(c.Partitions) == 0:
+	case condition.Cause == causeLostEvidence && len(condition.Logs) > 0 && len(condition.Partitions) == 0:
 		template = unknown + "all logs are writable: {}."
-	case c.Cause == causeLostEvidence:
+	case condition.Cause == causeLostEvidence:
 		template = unknown + "the cluster is available: {}."
-	case c.Cause == causeQuorumUnknown:
+	case condition.Cause == causeQuorumUnknown:
 		template = unknown + "the metadata store has a quorum."
-	case c.Cause == causeServicesUnknown:
+	case condition.Cause == causeServicesUnknown:
 		template = "A node that restarted recently may have no services."
-	case c.Cause == causePartitionsUnobserved:
+	case condition.Cause == causePartitionsUnobserved:
 		template = partitionsUnobservedText
-	case c.Cause == causeReleaseTooOld:
+	case condition.Cause == causeReleaseTooOld:
 		template = "The nodesets were checked, but restate-lint judges availability only for Restate 1.4 and newer."
-	case c.Cause == causeNotUnderstood:
+	case condition.Cause == causeNotUnderstood:
 		template = unknown + "the cluster is available."
-	case c.Cause == causeNoIngress:
-		template = unknown + "the cluster accepts requests: since Restate 1.5, that takes a node with the http-ingress role."
-	case c.Cause == causeDamagedCapture:
+	case condition.Cause == causeNoIngress:
+		template = unknown + "the cluster accepts requests: " +
+			"since Restate 1.5, that takes a node with the http-ingress role."
+	case condition.Cause == causeDamagedCapture:
 		template = "Part of the capture is unreadable, and the rest shows no outage."
-	case len(c.Partitions) > 0:
+	case len(condition.Partitions) > 0:
 		template = unknown + "{partition} {is|are} available."
-	case len(c.Logs) > 0:
+	case len(condition.Logs) > 0:
 		template = unknown + "{log names} {is|are} writable."
 	}
-	return st.format(template, c, describeAll(c.Requests))
+	return status.format(template, condition, describeAll(condition.Requests))
 }
 
 var sayTooFewLogServers = sayByCause(map[Cause]message.Template{
-	"":          "There are too few log servers for the log replication, so logs can become unwritable at any time.",
-	causeNoZone: "The log replication needs zones, but {nodes} {has|have} no zone, so logs can become unwritable at any time.",
+	"": "There are too few log servers for the log replication, so logs can become unwritable at any time.",
+	causeNoZone: "The log replication needs zones, but {nodes} {has|have} no zone, " +
+		"so logs can become unwritable at any time.",
 })
 
-func sayOnlyDataDirs(st *Status, _ *Condition) message.Message {
-	if len(st.StoreDefects) > 0 { // a restart may lose the last valid metadata
+func sayOnlyDataDirs(status *Status, _ *Condition) message.Message {
+	if len(status.StoreDefects) > 0 { // a restart may lose the last valid metadata
 		return message.New("The capture contains only data directories.")
 	}
 	return message.New("The capture contains only data directories: if the cluster is down, start all its nodes.")
 }
 
 var sayStoreDefect = sayByCause(map[Cause]message.Template{
-	Cause(integrity.StoreOutdated): "The metadata store is older than the metadata that the nodes use: it was restored or replaced.",
+	Cause(integrity.StoreOutdated): "The metadata store is older than the metadata that the nodes use: " +
+		"it was restored or replaced.",
 	Cause(integrity.StoreForeign): "The metadata store belongs to another cluster than the running nodes, " +
 		"unless files of this capture were replaced.",
 	Cause(integrity.StoreFull):             "etcd is full and rejects all writes (alarm NOSPACE).",
@@ -232,42 +247,43 @@ var sayStoreDefect = sayByCause(map[Cause]message.Template{
 	Cause(integrity.StoreDocumentTooLarge): "The {document} in the metadata store is too large for the nodes to read.",
 })
 
-func sayNodesDown(st *Status, c *Condition) message.Message {
+func sayNodesDown(status *Status, condition *Condition) message.Message {
 	subject := message.Template("{nodes} {is|are} ")
-	if c.Name != "" {
+	if condition.Name != "" {
 		subject = "All nodes in zone {} {is|are} "
 	}
-	return st.format(subject+map[Cause]message.Template{
+	predicate := map[Cause]message.Template{
 		"":                       "down.",
 		causeAssumed:             "assumed down.",
 		causeUnconfirmed:         "unresponsive.",
 		causePossiblyPartitioned: "unresponsive: either down or behind a network partition.",
 		causeOffline:             "down or behind a network partition.",
-	}[c.Cause], c, c.Name)
+	}[condition.Cause]
+	return status.format(subject+predicate, condition, condition.Name)
 }
 
-func sayReplicasUnready(st *Status, c *Condition) message.Message {
-	if len(c.Nodes) == 1 && len(c.Partitions) == 1 {
-		return st.format("The replica of {partition} on {nodes} is not ready.", c, "")
+func sayReplicasUnready(status *Status, condition *Condition) message.Message {
+	if len(condition.Nodes) == 1 && len(condition.Partitions) == 1 {
+		return status.format("The replica of {partition} on {nodes} is not ready.", condition, "")
 	}
-	return st.format("Some partition replicas on {nodes} are not ready.", c, "")
+	return status.format("Some partition replicas on {nodes} are not ready.", condition, "")
 }
 
 // sayFault returns the sentenceFunc for impaired nodes, whose fault has the given verb phrase.
 func sayFault(phrase message.Template) sentenceFunc {
-	return func(st *Status, c *Condition) message.Message {
+	return func(status *Status, condition *Condition) message.Message {
 		template := "{nodes} " + phrase + "."
 		switch {
-		case c.Kind == FaultPartitioned:
-			return message.Args{Groups: st.Components}.Expand("{network partition}")
-		case c.Kind == FaultClockSkew && c.count > 0:
+		case condition.Kind == FaultPartitioned:
+			return message.Args{Groups: status.Components}.Expand("{network partition}")
+		case condition.Kind == FaultClockSkew && condition.count > 0:
 			template = "The clock of {nodes} is at least {count} s ahead, so the other nodes consider {ids} dead."
-		case c.Cause == causeBrokenLink && len(c.Peers) > 0:
+		case condition.Cause == causeBrokenLink && len(condition.Peers) > 0:
 			template = "{nodes} is running, but unreachable from {other nodes}."
-		case c.Cause == causeBrokenLink && len(c.Nodes) == 2:
+		case condition.Cause == causeBrokenLink && len(condition.Nodes) == 2:
 			template = "{nodes} cannot connect to each other."
 		}
-		return st.format(template, c, "")
+		return status.format(template, condition, "")
 	}
 }
 
@@ -276,23 +292,24 @@ var sayIngressHangs = sayByCause(map[Cause]message.Template{
 	causeAllReads: "All test requests through the ingress of {nodes} timed out.",
 })
 
-func sayUnderReplicated(st *Status, c *Condition) message.Message {
+func sayUnderReplicated(status *Status, condition *Condition) message.Message {
 	switch {
-	case st.Data == Lost || st.hasLostRecords() || st.Has(LastCopiesMissing): // it would understate the loss
+	// The sentence would understate the loss.
+	case status.Data == Lost || status.hasLostRecords() || status.Has(LastCopiesMissing):
 		return nil
-	case c.Cause == causeUndetectedLoss:
-		return st.format("{nodes} {has|have} lost log data, so some records are under-replicated.", c, "")
+	case condition.Cause == causeUndetectedLoss:
+		return status.format("{nodes} {has|have} lost log data, so some records are under-replicated.", condition, "")
 	}
-	return st.format("The copies of some records on {nodes} are missing.", c, "")
+	return status.format("The copies of some records on {nodes} are missing.", condition, "")
 }
 
 var sayRecordsLost = say("The {log|logs} of {partition} {has|have} lost records.")
 
-func sayDisksNeeded(st *Status, c *Condition) message.Message {
-	if st.hasLostRecords() {
-		return st.format("Keep the {disk|disks} of {nodes}, which may have the lost data.", c, "")
+func sayDisksNeeded(status *Status, condition *Condition) message.Message {
+	if status.hasLostRecords() {
+		return status.format("Keep the {disk|disks} of {nodes}, which may have the lost data.", condition, "")
 	}
-	return st.format("Keep the {disk|disks} of {nodes}.", c, "")
+	return status.format("Keep the {disk|disks} of {nodes}.", condition, "")
 }
 
 var saySinglePointOfFailure = sayByCause(map[Cause]message.Template{
@@ -302,54 +319,55 @@ var saySinglePointOfFailure = sayByCause(map[Cause]message.Template{
 	causeOnlyIngress:        "Only {nodes} accepts ingress requests.",
 })
 
-func sayCriticalNodes(st *Status, c *Condition) message.Message {
+func sayCriticalNodes(status *Status, condition *Condition) message.Message {
 	template := message.Template("Losing any running node would cause an outage.")
 	switch {
-	case c.Cause == causeUncertain:
+	case condition.Cause == causeUncertain:
 		template = "Losing {any} could cause an outage."
-	case c.Cause != causeAllNodes:
+	case condition.Cause != causeAllNodes:
 		template = "Losing {any} would cause an outage."
-	case len(st.Impaired) > 0:
+	case len(status.Impaired) > 0:
 		template = "{nodes} must keep running."
-	case st.Basis == MetadataOnly:
+	case status.Basis == MetadataOnly:
 		template = "Losing any node would cause an outage."
 	}
-	return st.format(template, c, "")
+	return status.format(template, condition, "")
 }
 
-func sayFaultTolerant(st *Status, c *Condition) message.Message {
+func sayFaultTolerant(status *Status, condition *Condition) message.Message {
 	template := message.Template("The cluster tolerates the loss of any one node")
-	if len(st.Unresponsive) > 0 {
+	if len(status.Unresponsive) > 0 {
 		template = "The cluster still tolerates the loss of one more node"
-	} else if st.Service == Degraded {
+	} else if status.Service == Degraded {
 		template = "The cluster still tolerates the loss of any one node"
 	}
-	if c.Name != "" {
+	if condition.Name != "" {
 		template += ", but not of the whole zone {}"
 	}
-	if st.IsStoreAccessUnverified() {
+	if status.IsStoreAccessUnverified() {
 		template += ", assuming that every node can connect to the external metadata store"
-	} else if st.Basis == MetadataOnly {
+	} else if status.Basis == MetadataOnly {
 		template += ", assuming that the other nodes are up"
 	}
-	return st.format(template+".", c, c.Name)
+	return status.format(template+".", condition, condition.Name)
 }
 
-func sayClaimsUnknown(st *Status, c *Condition) message.Message {
-	dataUnknown := st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe)
-	hasCriticalNodes := slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Kind == CriticalNodes || c.Kind == SingleNode })
+func sayClaimsUnknown(status *Status, condition *Condition) message.Message {
+	dataUnknown := status.Data == DataUnknown && status.LacksEvidence(ClaimDataSafe)
+	hasCriticalNodes := status.Has(CriticalNodes) || status.Has(SingleNode)
 	switch {
-	case c.Cause == causeTooLarge:
+	case condition.Cause == causeTooLarge:
 		return message.New("The cluster is too large to simulate the failure of every node.")
-	case c.Cause == causePartitionsUnobserved:
+	case condition.Cause == causePartitionsUnobserved:
 		return message.New(partitionsUnobservedText)
-	case dataUnknown && st.LacksEvidence(ClaimFaultTolerant) && !hasCriticalNodes:
-		return st.format("Data safety and fault tolerance are unknown: {}.", c, st.DescribeLostEvidence(ClaimDataSafe))
+	case dataUnknown && status.LacksEvidence(ClaimFaultTolerant) && !hasCriticalNodes:
+		return status.format("Data safety and fault tolerance are unknown: {}.", condition,
+			status.DescribeLostEvidence(ClaimDataSafe))
 	case dataUnknown:
-		return st.format("Data safety is unknown: {}.", c, st.DescribeLostEvidence(ClaimDataSafe))
+		return status.format("Data safety is unknown: {}.", condition, status.DescribeLostEvidence(ClaimDataSafe))
 	case hasCriticalNodes:
-		return st.format("The effect of losing {any} is unknown: {}.", c,
-			st.DescribeLostEvidence(ClaimFaultTolerant))
+		return status.format("The effect of losing {any} is unknown: {}.", condition,
+			status.DescribeLostEvidence(ClaimFaultTolerant))
 	}
-	return st.format("Fault tolerance is unknown: {}.", c, st.DescribeLostEvidence(ClaimFaultTolerant))
+	return status.format("Fault tolerance is unknown: {}.", condition, status.DescribeLostEvidence(ClaimFaultTolerant))
 }

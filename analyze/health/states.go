@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -27,34 +28,49 @@ type prediction struct {
 // decideStates sets Metadata, Logs, Partitions and Basis of the status, with the reasons for the
 // unknown states.
 func (a *assessor) decideStates() {
-	st := a.status
+	status := a.status
 	proof := a.outageProof()
-	st.simulator = sim.NewSimulator(slices.Concat(st.Scenarios, proof))
+	status.simulator = sim.NewSimulator(slices.Concat(status.Scenarios, proof))
 	a.predictStates()
 	a.explainUnknownPredictions()
 	a.lostAvailability = a.lostAvailabilityEvidence()
 
-	st.Metadata = a.decideMetadata(proof)
-	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+	status.Metadata = a.decideMetadata(proof)
+	for log := range a.capture.EffectiveMetadata().Logs.All() {
 		state, reason := a.decideLog(log.ID, proof)
-		if st.Logs.add(log.ID, state); reason != nil {
-			unknown := st.unknownReason(reason, nil)
+		status.Logs.add(log.ID, state)
+		if reason != nil {
+			unknown := status.unknownReason(reason, nil)
 			unknown.Logs = append(unknown.Logs, log.ID)
 		}
 	}
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
 		state, reason := a.decidePartition(partition, proof)
-		if st.Partitions.add(partition.ID, state); reason != nil {
-			unknown := st.unknownReason(reason, nil)
+		status.Partitions.add(partition.ID, state)
+		if reason != nil {
+			unknown := status.unknownReason(reason, nil)
 			unknown.Partitions = append(unknown.Partitions, partition.ID)
 		}
 	}
-	if up := a.upNodes(anyNode); !st.hasAssumedFailures && len(up) > 0 && a.isOutageOneSided() && (proof == nil || st.HasOutageIn(proof[:1])) {
-		st.Basis, st.Observer = SingleObserver, up[0]
-		if a.snapshot.Record != nil && st.IsUp(a.snapshot.Record.Node) {
-			st.Observer = a.snapshot.Record.Node
-		}
+	a.decideObserver(proof)
+}
+
+// decideObserver sets Status.Observer and the basis SingleObserver, if an outage is proven only for
+// the responsive nodes. proof is the result of outageProof.
+func (a *assessor) decideObserver(proof sim.Scenarios) {
+	status := a.status
+	up := a.upNodes(anyNode)
+	if status.hasAssumedFailures || len(up) == 0 || !a.isOutageOneSided() {
+		return
+	}
+	if proof != nil && !status.HasOutageIn(proof[:1]) {
+		return
+	}
+	status.Basis = SingleObserver
+	status.Observer = up[0]
+	if record := a.capture.Record; record != nil && status.IsUp(record.Node) {
+		status.Observer = record.Node
 	}
 }
 
@@ -62,21 +78,22 @@ func (a *assessor) decideStates() {
 // them, the disputed and the starting nodes work, as lost evidence might have shown. The result is
 // nil if no such evidence was lost.
 func (a *assessor) outageProof() sim.Scenarios {
-	st := a.status
-	justStarted := filter(a.startingNodes(), func(id cluster.NodeID) bool { return a.evidence.Node(id).ConsidersItselfDead })
-	disputed := append(st.disputedNodes(), justStarted...)
-	if len(disputed) == 0 || !slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool {
-		return lost.mayRefuteOutage && !lost.explained
-	}) {
+	status := a.status
+	justStarted := lists.Filter(a.startingNodes(), func(id cluster.NodeID) bool {
+		return a.evidence.Node(id).ConsidersItselfDead
+	})
+	disputed := append(status.disputedNodes(), justStarted...)
+	mayRefuteOutage := func(lost LostEvidence) bool { return lost.mayRefuteOutage && !lost.explained }
+	if len(disputed) == 0 || !slices.ContainsFunc(status.LostEvidence, mayRefuteOutage) {
 		return nil
 	}
-	return st.Scenarios.AfterRepair(&lint.Repair{Nodes: disputed}).Without(st.AssumedDown...)
+	return status.Scenarios.AfterRepair(&lint.Repair{Nodes: disputed}).Without(status.AssumedDown...)
 }
 
 func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 	store := a.predicted.metadata
 	if store.State == Unavailable && proof != nil && proof.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
-		!a.snapshot.Record.MetadataStoreUnresponsive() {
+		!a.capture.Record.MetadataStoreUnresponsive() {
 		store.State = Unknown
 	}
 	votesLost := slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool {
@@ -92,33 +109,44 @@ func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 // model nor Status.LostEvidence gives the reason.
 func (a *assessor) decideLog(id cluster.LogID, proof sim.Scenarios) (state State, reason *sim.ModelRule) {
 	partition := a.evidence.PartitionOfLog(id)
-	switch state = a.predicted.logs.State(id); {
-	case state != Unavailable && slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool { return a.hidesLog(&lost, partition) }):
+	state = a.predicted.logs.State(id)
+	hidesLog := func(lost LostEvidence) bool { return a.hidesLog(&lost, partition) }
+	switch {
+	case state != Unavailable && slices.ContainsFunc(a.lostAvailability, hidesLog):
 		return Unknown, nil
 	case state != Unavailable:
 		return state, nil
 	case proof != nil && !proof.IsLogUnwritable(id):
 		return Unknown, nil
 	}
-	if reader := a.predicted.partitions.State(partition); !a.status.hasAssumedFailures && a.evidence.HasRecentProgress(partition) &&
-		reader != Unavailable && reader != Unknown {
+	partitionState := a.predicted.partitions.State(partition)
+	isPartitionAvailable := partitionState != Unavailable && partitionState != Unknown
+	if !a.status.hasAssumedFailures && a.evidence.HasRecentProgress(partition) && isPartitionAvailable {
 		return Unknown, ruleProgressContradictsLog
 	}
 	return Unavailable, nil
 }
 
 // decidePartition is like decideLog for a partition.
-func (a *assessor) decidePartition(partition *snapshots.Partition, proof sim.Scenarios) (state State, reason *sim.ModelRule) {
+func (a *assessor) decidePartition(
+	partition *snapshots.Partition, proof sim.Scenarios,
+) (state State, reason *sim.ModelRule) {
 	id := partition.ID
-	state, observed := a.predicted.partitions.State(id), a.evidence.ObservedAvailability(id)
+	state = a.predicted.partitions.State(id)
+	observed := a.evidence.ObservedAvailability(id)
 	if state == Unavailable {
-		isUnproven := proof != nil && proof.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) }) != sim.No
-		if observed != sim.No && (isUnproven || a.isLeaderLossRefuted(partition)) {
+		if observed == sim.No {
+			return Unavailable, nil
+		}
+		isAvailable := func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) }
+		isUnproven := proof != nil && proof.Unanimous(isAvailable) != sim.No
+		if isUnproven || a.isLeaderLossRefuted(partition) {
 			return Unknown, nil
 		}
 		return Unavailable, nil
 	}
-	// A recent record may be the last before the log lost its write quorum (seen with Restate 1.8.1).
+	// A recent record may be the last before the log lost its write quorum (seen with Restate
+	// 1.8.1).
 	if _, doubt := a.decideLog(partition.Log, proof); doubt != nil && observed != sim.Yes {
 		return Unknown, doubt
 	}
@@ -137,29 +165,36 @@ func (a *assessor) decidePartition(partition *snapshots.Partition, proof sim.Sce
 // the statuses of processors are lost or its running leader reported none. The model may then have
 // guessed the wrong leader.
 func (a *assessor) isLeaderLossRefuted(partition *snapshots.Partition) bool {
-	st, e := a.status, a.evidence
-	leader := e.PartitionState(partition.ID).Leader
-	isGuess := slices.ContainsFunc(st.LostEvidence, func(lost LostEvidence) bool { return lost.kind == documents.LiveProcessors }) ||
-		st.IsUp(leader) && !e.IsInMinority(leader) && e.LeaderStatus(partition.ID) == nil
-	return isGuess && !st.hasAssumedFailures && slices.ContainsFunc(e.IngressReads(partition.ID), hasResponded) &&
+	status := a.status
+	facts := a.evidence
+	leader := facts.PartitionState(partition.ID).Leader
+	areStatusesLost := slices.ContainsFunc(status.LostEvidence, func(lost LostEvidence) bool {
+		return lost.kind == documents.LiveProcessors
+	})
+	isLeaderUnreported := status.IsUp(leader) && !facts.IsInMinority(leader) && facts.LeaderStatus(partition.ID) == nil
+	isGuess := areStatusesLost || isLeaderUnreported
+	if !isGuess || status.hasAssumedFailures {
+		return false
+	}
+	return slices.ContainsFunc(facts.IngressReads(partition.ID), hasResponded) &&
 		a.predicted.logs.State(partition.Log) != Unavailable
 }
 
 // hidesLog reports whether the state of the log of partition id is unknown without lost, because no
 // other source shows that the log is writable.
 func (a *assessor) hidesLog(lost *LostEvidence, id cluster.PartitionID) bool {
-	e := a.evidence
+	facts := a.evidence
 	switch {
 	case a.status.hasAssumedFailures:
 		return true
 	case lost.kind == documents.LiveProcessors, lost.kind == documents.LiveConfig:
 		return false
 	case lost.kind == documents.LiveLoglets:
-		if partition := a.snapshot.EffectiveMetadata().Partitions.Get(id); partition != nil {
-			return mayHideStoppedLog(e, id, partition.Log, lost.MissingNodes)
+		if partition := a.capture.EffectiveMetadata().Partitions.Get(id); partition != nil {
+			return mayHideStoppedLog(facts, id, partition.Log, lost.MissingNodes)
 		}
 	}
-	return !e.HasRecentProgress(id)
+	return !facts.HasRecentProgress(id)
 }
 
 // hidesPartition is like hidesLog for the partition itself.
@@ -188,8 +223,8 @@ var (
 	ruleSchedulerNotCaptured = &sim.ModelRule{
 		Name:   "scheduler-not-captured",
 		Source: "A leader with a disabled scheduler applies records too.",
-		Doubt: "The leader applies records, but the query of its settings failed. With " + evidence.SettingDisableScheduler +
-			", it would run no invocations.",
+		Doubt: "The leader applies records, but the query of its settings failed. With " +
+			evidence.SettingDisableScheduler + ", it would run no invocations.",
 	}
 )
 
@@ -200,7 +235,8 @@ func (st *Status) unknownReason(rule *sim.ModelRule, nodes []cluster.NodeID) *Un
 	if i < 0 {
 		i = len(st.UnknownReasons)
 		sentence := message.Nodes(nodes...).Expand(message.Template(rule.Doubt))
-		st.UnknownReasons = append(st.UnknownReasons, UnknownReason{Rule: rule.Name, Reason: sentence, MeasuredOn: rule.MeasuredOn})
+		reason := UnknownReason{Rule: rule.Name, Reason: sentence, MeasuredOn: rule.MeasuredOn}
+		st.UnknownReasons = append(st.UnknownReasons, reason)
 	}
 	return &st.UnknownReasons[i]
 }

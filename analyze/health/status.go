@@ -15,18 +15,19 @@ import (
 // A Status describes the availability and data safety of a cluster. Its lists of ids are in
 // ascending order.
 type Status struct {
-	// Availability is what reports state. It is ServiceUnknown unless the nodes were observed, or the
-	// capture proves an outage.
+	// Availability is what reports state. It is ServiceUnknown unless the nodes were observed, or
+	// the capture proves an outage.
 	Availability Service
-	// Service is the availability under the assumptions of Basis, from which rules and plans reason.
+	// Service is the availability under the assumptions of Basis, from which rules and plans
+	// reason.
 	Service Service
 	Data    Data
 	Basis   Basis
 	// Observer is the node through which the outage was observed. It is 0 unless Basis is
 	// SingleObserver.
 	Observer cluster.NodeID
-	// FaultTolerance says whether the cluster survives the failure of one more node, and of one zone or
-	// region if its replication asks for that.
+	// FaultTolerance says whether the cluster survives the failure of one more node, and of one
+	// zone or region if its replication asks for that.
 	FaultTolerance FaultTolerance
 	// Inconclusive is true if the capture tried to determine the availability of the cluster and
 	// could not, or if lost evidence leaves the safety of its data unknown. Input that was never
@@ -215,7 +216,8 @@ func (st *Status) SegmentsWithoutWriteQuorum() []LogPlacement {
 }
 
 // UntrimmableLogs returns, in ascending order, the logs with a sealed segment that has no write
-// quorum. Measured with Restate 1.7.12 and 1.8.1: that segment and all later ones stay in the chain.
+// quorum. Measured with Restate 1.7.12 and 1.8.1: that segment and all later ones stay in the
+// chain.
 func (st *Status) UntrimmableLogs() (ids []cluster.LogID) {
 	for _, segment := range st.SegmentsWithoutWriteQuorum() {
 		if !segment.IsOpen {
@@ -239,6 +241,9 @@ const (
 )
 
 var serviceBySeverity = []Service{ServiceAvailable, Degraded, ServiceUnknown, Outage}
+
+// isServing reports whether the cluster is available, with or without its full redundancy.
+func (s Service) isServing() bool { return s == ServiceAvailable || s == Degraded }
 
 // Data is the safety of a cluster's log records, assuming that the disks of unresponsive nodes are
 // intact.
@@ -304,13 +309,17 @@ type Group[ID ~uint32] struct {
 
 // State returns the state of one log or partition.
 func (g *Group[ID]) State(id ID) State {
-	for _, in := range []struct {
-		state State
-		ids   []ID
-	}{{Unavailable, g.Unavailable}, {NoRedundancy, g.NoRedundancy}, {Unknown, g.Unknown}} {
-		if _, found := slices.BinarySearch(in.ids, id); found {
-			return in.state
-		}
+	isIn := func(ids []ID) bool {
+		_, found := slices.BinarySearch(ids, id)
+		return found
+	}
+	switch {
+	case isIn(g.Unavailable):
+		return Unavailable
+	case isIn(g.NoRedundancy):
+		return NoRedundancy
+	case isIn(g.Unknown):
+		return Unknown
 	}
 	return Available
 }
@@ -331,28 +340,20 @@ func (g *Group[ID]) add(id ID, state State) {
 	}
 }
 
-// filter returns the items for which keep is true, in a new slice.
-func filter[T any](items []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
-}
-
-// sortedUnique returns ids in ascending order without duplicates, in a new slice.
-func sortedUnique[ID ~uint32](ids []ID) []ID {
-	return slices.Compact(slices.Sorted(slices.Values(ids)))
-}
-
 // DescribeQuorum returns a clause such as "2 of 3 members are up, quorum is 2". It returns "" if
 // the metadata store has no known members.
 func (st *Status) DescribeQuorum() string {
-	m, state := &st.Metadata, "up"
+	store := &st.Metadata
+	state := "up"
 	switch {
-	case m.Members == 0:
+	case store.Members == 0:
 		return ""
 	case st.Basis == MetadataOnly:
 		state = "usable"
 	case len(st.NodesWith(FaultPartitioned)) > 0:
 		state = "connected" // the other members may be up too
 	}
-	return fmt.Sprintf("%d of %s %s %s, quorum is %d", m.Alive, wording.Count(m.Members, "member"), wording.Plural(m.Alive, "is", "are"),
-		state, m.Quorum)
+	members := wording.Count(store.Members, "member")
+	verb := wording.Plural(store.Alive, "is", "are")
+	return fmt.Sprintf("%d of %s %s %s, quorum is %d", store.Alive, members, verb, state, store.Quorum)
 }

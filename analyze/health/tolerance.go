@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -36,7 +37,8 @@ func (st *Status) ObservedFaultTolerance() FaultTolerance {
 
 // catchingUpReplicas returns the partitions that have at most one active replica and are about to
 // get another, and the nodes of those replicas. Measured with Restate 1.8.1: a partition whose
-// spare was 10,000 records behind was silent for 3.6 s after its leader stopped, the others for 0.7 s.
+// spare was 10,000 records behind was silent for 3.6 s after its leader stopped, the others for
+// 0.7 s.
 func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
 	if a.status.hasAssumedFailures || a.status.service() == Outage {
 		return nil, nil
@@ -44,38 +46,47 @@ func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cl
 	for i := range a.evidence.EffectivePartitions {
 		id := a.evidence.EffectivePartitions[i].ID
 		active, catchingUp := a.evidence.ReplicaProgress(id)
-		active, catchingUp = filter(active, a.status.IsUp), slices.DeleteFunc(catchingUp, a.isDownOrImpaired)
+		active = lists.Filter(active, a.status.IsUp)
+		catchingUp = slices.DeleteFunc(catchingUp, a.isDownOrImpaired)
 		if len(active) < 2 && len(catchingUp) > 0 && len(active)+len(catchingUp) > 1 {
-			nodes, partitions = append(nodes, catchingUp...), append(partitions, id)
+			nodes = append(nodes, catchingUp...)
+			partitions = append(partitions, id)
 		}
 	}
-	return sortedUnique(nodes), partitions
+	return lists.SortedUnion(nodes), partitions
 }
 
 // faultTolerance decides Status.FaultTolerance. It requires that each node may stop. Unlike a
 // restart, a failure can be permanent and can hit a whole zone, so it also requires that all needed
 // records stay readable, and that the cluster survives at the scope of its replication.
 func (a *assessor) faultTolerance() FaultTolerance {
-	st := a.status
+	status := a.status
 	answers := make(map[Answer]bool)
 	for _, id := range a.upNodes(anyNode) {
-		decision := st.Decide(st.LossWithout(&a.budget, id), Objections{})
-		if decision.Obstacle != MissingEvidence || st.LacksEvidence(ClaimFaultTolerant) {
+		decision := status.Decide(status.LossWithout(&a.budget, id), Objections{})
+		if decision.Obstacle != MissingEvidence || status.LacksEvidence(ClaimFaultTolerant) {
 			answers[decision.Answer] = true
 		}
 	}
+	showsNoWeakness := len(status.Unresponsive)+len(status.Impaired) == 0 && status.Metadata.State != NoRedundancy
 	// a node can seem critical only because the rows of the others are lost
-	isLossUnproven := st.service() == ServiceUnknown ||
-		st.LacksEvidence(ClaimFaultTolerant) && len(st.Unresponsive)+len(st.Impaired) == 0 && st.Metadata.State != NoRedundancy
+	mayBeDueToLostRows := status.LacksEvidence(ClaimFaultTolerant) && showsNoWeakness
+	isLossUnproven := status.service() == ServiceUnknown || mayBeDueToLostRows
 	switch {
 	case answers[Wait]:
 		return TolerancePending
-	case st.Decide(sim.Loss{}, Objections{}).Answer == No, st.Has(TooFewLogServers), answers[No] && !isLossUnproven:
+	case status.Decide(sim.Loss{}, Objections{}).Answer == No: // no node may stop, even if nothing depends on it
 		return ToleratesNone
-	case isLossUnproven, answers[Undecided], st.Has(PossiblyWiped), st.Has(OnlyDataDirs), a.isPlacementUnobserved():
+	case status.Has(TooFewLogServers), answers[No] && !isLossUnproven:
+		return ToleratesNone
+	case isLossUnproven, answers[Undecided],
+		status.Has(PossiblyWiped), status.Has(OnlyDataDirs), a.isPlacementUnobserved():
 		return ToleranceUnknown
 	}
-	return toleranceByAnswer[min(a.keepsRecordsReadable(), a.survivesAtReplicationScope())]
+	// Both checks run, because each adds its own condition.
+	readable := a.keepsRecordsReadable()
+	survives := a.survivesAtReplicationScope()
+	return toleranceByAnswer[min(readable, survives)]
 }
 
 // keepsRecordsReadable reports whether all needed records stay readable without any one node. If
@@ -91,80 +102,95 @@ func (a *assessor) keepsRecordsReadable() sim.Tristate {
 	return readable
 }
 
-var toleranceByAnswer = [...]FaultTolerance{sim.No: ToleratesNone, sim.Unknown: ToleranceUnknown, sim.Yes: ToleratesAnyNode}
+var toleranceByAnswer = [...]FaultTolerance{
+	sim.No: ToleratesNone, sim.Unknown: ToleranceUnknown, sim.Yes: ToleratesAnyNode,
+}
 
 // isPlacementUnobserved reports whether the capture does not show which replicas could take over.
 func (a *assessor) isPlacementUnobserved() bool {
-	return a.hasUnknownPlacement || a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0)
+	lacksProcessors := a.status.Basis == Observed && !a.hasProcessorRows()
+	return a.hasUnknownPlacement || lacksProcessors
 }
 
 // addRedundancy adds the effect of one more node failure. That effect is of no interest while the
 // cluster may have an outage, or while no node may restart anyway.
 func (a *assessor) addRedundancy() {
-	st, service := a.status, a.status.service()
-	if st.Has(StoreDefective) || service != Degraded && (service != ServiceAvailable || st.Has(OnlyDataDirs)) {
+	status := a.status
+	service := status.service()
+	isProbablyDown := service == ServiceAvailable && status.Has(OnlyDataDirs)
+	if status.Has(StoreDefective) || !service.isServing() || isProbablyDown {
 		return
 	}
-	critical := Condition{Kind: CriticalNodes, Nodes: st.CriticalNodes()}
+	critical := status.CriticalNodes()
 	switch {
-	case st.FaultTolerance == ToleratesAnyNode:
-		st.add(Condition{Kind: FaultTolerant, Name: a.criticalZone()})
-	case len(critical.Nodes) == 0 && st.FaultTolerance == ToleranceUnknown && a.isPlacementUnobserved() &&
-		!st.LacksEvidence(ClaimFaultTolerant):
-		st.add(Condition{Kind: ClaimsUnknown, Cause: causePartitionsUnobserved})
-	case len(critical.Nodes) == 0:
-	case len(a.evidence.NodeStates) == 1 && len(st.Impaired) == 0:
-		st.add(Condition{Kind: SingleNode, Nodes: critical.Nodes})
-	default:
-		if slices.ContainsFunc(critical.Nodes, func(id cluster.NodeID) bool { return !st.LossWithout(&a.budget, id).IsCertain() }) {
-			critical.Cause = causeUncertain
-		} else if len(critical.Nodes) == len(a.upNodes(anyNode)) {
-			critical.Cause = causeAllNodes
+	case status.FaultTolerance == ToleratesAnyNode:
+		status.add(Condition{Kind: FaultTolerant, Name: a.criticalZone()})
+	case len(critical) == 0:
+		isUnobserved := status.FaultTolerance == ToleranceUnknown && a.isPlacementUnobserved()
+		if isUnobserved && !status.LacksEvidence(ClaimFaultTolerant) {
+			status.add(Condition{Kind: ClaimsUnknown, Cause: causePartitionsUnobserved})
 		}
-		st.add(critical)
+	case len(a.evidence.NodeStates) == 1 && len(status.Impaired) == 0:
+		status.add(Condition{Kind: SingleNode, Nodes: critical})
+	default:
+		status.add(Condition{Kind: CriticalNodes, Cause: a.causeOfCriticalNodes(critical), Nodes: critical})
 		a.addSinglePointsOfFailure(service)
 	}
-	if st.RedundancyIncomplete {
-		st.add(Condition{Kind: ClaimsUnknown, Cause: causeTooLarge})
+	if status.RedundancyIncomplete {
+		status.add(Condition{Kind: ClaimsUnknown, Cause: causeTooLarge})
 	}
+}
+
+func (a *assessor) causeOfCriticalNodes(critical []cluster.NodeID) Cause {
+	causesOutage := func(id cluster.NodeID) bool { return a.status.LossWithout(&a.budget, id).IsCertain() }
+	switch {
+	case !lists.All(critical, causesOutage):
+		return causeUncertain
+	case len(critical) == len(a.upNodes(anyNode)):
+		return causeAllNodes
+	}
+	return ""
 }
 
 // addSinglePointsOfFailure adds the reasons why nodes are critical, where no fault explains it.
 func (a *assessor) addSinglePointsOfFailure(service Service) {
-	st := a.status
-	if len(a.evidence.NodeStates) == 1 || st.MustWait() {
+	status := a.status
+	if len(a.evidence.NodeStates) == 1 || status.MustWait() {
 		return
 	}
 	voters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) })
-	if len(voters) == 1 && st.IsCritical(voters[0]) {
-		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyMetadataServer, Nodes: voters})
+	if len(voters) == 1 && status.IsCritical(voters[0]) {
+		status.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyMetadataServer, Nodes: voters})
 	}
-	if service == ServiceAvailable && len(voters) == 2 && st.Metadata.State == NoRedundancy {
-		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeTwoVoters, Nodes: voters})
+	if service == ServiceAvailable && len(voters) == 2 && status.Metadata.State == NoRedundancy {
+		status.add(Condition{Kind: SinglePointOfFailure, Cause: causeTwoVoters, Nodes: voters})
 	}
-	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); len(ingress) == 1 && st.IsCritical(ingress[0]) {
-		st.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyIngress, Nodes: ingress})
+	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); len(ingress) == 1 && status.IsCritical(ingress[0]) {
+		status.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyIngress, Nodes: ingress})
 	}
-	if service == ServiceAvailable && !st.Has(SinglePointOfFailure) {
-		st.addIfAny(Condition{Kind: SinglePointOfFailure, Partitions: st.Partitions.NoRedundancy})
+	if service == ServiceAvailable && !status.Has(SinglePointOfFailure) {
+		status.addIfAny(Condition{Kind: SinglePointOfFailure, Partitions: status.Partitions.NoRedundancy})
 	}
 }
 
 // addScope adds what the capture does not show about a cluster that may be available.
 func (a *assessor) addScope() {
-	st := a.status
-	if service := st.service(); service == ServiceAvailable || service == Degraded {
-		unproven := slices.DeleteFunc(a.upNodes(anyNode), st.IsCritical)
-		if st.Data == DataUnknown && st.LacksEvidence(ClaimDataSafe) || st.LacksEvidence(ClaimFaultTolerant) && len(unproven) > 0 {
-			st.add(Condition{Kind: ClaimsUnknown, Cause: causeLostEvidence, Nodes: unproven})
+	status := a.status
+	if status.service().isServing() {
+		unproven := slices.DeleteFunc(a.upNodes(anyNode), status.IsCritical)
+		isDataUnproven := status.Data == DataUnknown && status.LacksEvidence(ClaimDataSafe)
+		isToleranceUnproven := status.LacksEvidence(ClaimFaultTolerant) && len(unproven) > 0
+		if isDataUnproven || isToleranceUnproven {
+			status.add(Condition{Kind: ClaimsUnknown, Cause: causeLostEvidence, Nodes: unproven})
 		}
 	}
-	if a.snapshot.MetadataStore.IsAssumed {
-		st.add(Condition{Kind: ExternalStoreAssumed})
+	if a.capture.MetadataStore.IsAssumed {
+		status.add(Condition{Kind: ExternalStoreAssumed})
 	}
-	if st.Basis == MetadataOnly {
-		st.add(Condition{Kind: LivenessUnknown})
-	} else if !slices.ContainsFunc(st.Conditions, func(c Condition) bool { return c.Kind.traits().sentence != nil }) {
-		st.add(Condition{Kind: AllAvailable})
+	hasSentence := func(c Condition) bool { return c.Kind.traits().sentence != nil }
+	if status.Basis == MetadataOnly {
+		status.add(Condition{Kind: LivenessUnknown})
+	} else if !slices.ContainsFunc(status.Conditions, hasSentence) {
+		status.add(Condition{Kind: AllAvailable})
 	}
 }

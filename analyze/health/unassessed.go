@@ -11,21 +11,21 @@ import (
 
 // addReasonWithoutNodes adds the condition for a capture without a nodes configuration, which says
 // what the capture contains instead.
-func (st *Status) addReasonWithoutNodes(s *evidence.Capture) {
-	if members := serverlog.MembersWithoutQuorum(s.ServerLogs); members != nil {
+func (st *Status) addReasonWithoutNodes(capture *evidence.Capture) {
+	if members := serverlog.MembersWithoutQuorum(capture.ServerLogs); members != nil {
 		st.addMembersWithoutQuorum(members)
-	} else if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
+	} else if unjoined := serverlog.UnjoinedServers(capture.ServerLogs); len(unjoined) > 0 {
 		st.add(Condition{Kind: ServersUnjoined, Name: wording.JoinAnd(unjoined), count: len(unjoined)})
-	} else if reason := s.NoResponseReason(); reason != "" {
-		st.addCaptureFailure(s, reason)
-	} else if s.HasOnlyRepository() {
+	} else if reason := capture.NoResponseReason(); reason != "" {
+		st.addCaptureFailure(capture, reason)
+	} else if capture.HasOnlyRepository() {
 		st.add(Condition{Kind: NotAssessed, Cause: CauseOnlyRepository})
-	} else if s.HasOnlySettings() {
-		c := Condition{Kind: ConfigurationOnly, count: countConfiguredServers(s)}
-		if !lists.All(s.Configs, (*serverconfig.Server).HasKnownDefaults) {
-			c.Cause = causeReleaseTooOld
+	} else if capture.HasOnlySettings() {
+		condition := Condition{Kind: ConfigurationOnly, count: countConfiguredServers(capture)}
+		if !lists.All(capture.Configs, (*serverconfig.Server).HasKnownDefaults) {
+			condition.Cause = causeReleaseTooOld
 		}
-		st.add(c)
+		st.add(condition)
 		st.Basis = ConfigFilesOnly
 	} else {
 		st.add(Condition{Kind: NotAssessed})
@@ -33,19 +33,19 @@ func (st *Status) addReasonWithoutNodes(s *evidence.Capture) {
 }
 
 func (st *Status) addMembersWithoutQuorum(members []serverlog.Member) {
-	c := Condition{Kind: MembersWithoutQuorum, members: members}
+	condition := Condition{Kind: MembersWithoutQuorum, members: members}
 	for _, member := range members {
 		if member.IsWaiting {
-			c.Nodes = append(c.Nodes, member.ID)
+			condition.Nodes = append(condition.Nodes, member.ID)
 		} else {
-			c.Peers = append(c.Peers, member.ID)
+			condition.Peers = append(condition.Peers, member.ID)
 		}
 	}
-	st.add(c)
+	st.add(condition)
 }
 
-func countConfiguredServers(s *evidence.Capture) (servers int) {
-	for _, config := range s.Configs {
+func countConfiguredServers(capture *evidence.Capture) (servers int) {
+	for _, config := range capture.Configs {
 		if config.Container != nil {
 			servers += config.Container.Replicas
 		} else if !config.Mounted {
@@ -75,30 +75,31 @@ var captureFailureKinds = map[evidence.FailureReason]Kind{
 
 // addCaptureFailure handles a capture in which no node returned metadata. An unlisted reason is
 // treated like a refused connection.
-func (st *Status) addCaptureFailure(s *evidence.Capture, reason evidence.FailureReason) {
+func (st *Status) addCaptureFailure(capture *evidence.Capture, reason evidence.FailureReason) {
 	if captureFailureKinds[reason] == "" {
 		reason = evidence.ConnectionRefused
 	}
-	c := Condition{Kind: captureFailureKinds[reason], Cause: Cause(reason), Name: "this address"}
-	if m := s.Record; m != nil && len(m.Addresses) > 0 {
-		c.Name = wording.JoinOr(m.Addresses)
+	condition := Condition{Kind: captureFailureKinds[reason], Cause: Cause(reason), Name: "this address"}
+	if record := capture.Record; record != nil && len(record.Addresses) > 0 {
+		condition.Name = wording.JoinOr(record.Addresses)
 	}
 	// One address may be a name for all nodes, and lead to the only one that hangs.
-	askedSeveral := s.Record != nil && len(s.Record.Addresses) > 1
+	askedSeveral := capture.Record != nil && len(capture.Record.Addresses) > 1
 	if reason.IsTimeout() && !askedSeveral {
-		c.Kind = NothingCaptured
+		condition.Kind = NothingCaptured
 	}
-	st.add(c)
+	st.add(condition)
 	if reason != evidence.NoControlPlane {
 		return
 	}
 	// Some nodes are running, but only metadata servers and admin nodes can report on the cluster.
 	var offline []cluster.NodeID
-	for i := range s.Observations {
-		if s.Observations[i].State == evidence.Offline {
-			offline = append(offline, s.Observations[i].Target.ID)
+	for i := range capture.Observations {
+		if capture.Observations[i].State == evidence.Offline {
+			offline = append(offline, capture.Observations[i].Target.ID)
 		}
 	}
-	st.Metadata.State, st.PossiblyRunning = Unavailable, sortedUnique(offline)
+	st.Metadata.State = Unavailable
+	st.PossiblyRunning = lists.SortedUnion(offline)
 	st.addIfAny(Condition{Kind: NodesDown, Cause: causeOffline, Nodes: st.PossiblyRunning})
 }

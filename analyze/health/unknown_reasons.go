@@ -31,7 +31,8 @@ type UnknownReason struct {
 var ruleIsolatedReplica = &sim.ModelRule{
 	Name:   "isolated-replica",
 	Source: "A replica may become leader at any time, and then has to write to the log.",
-	Doubt:  "The partition may be working now, but it will stop if {nodes} becomes its leader, which can happen at any time.",
+	Doubt: "The partition may be working now, but it will stop if {nodes} becomes its leader, " +
+		"which can happen at any time.",
 }
 
 var ruleReleaseTooOld = &sim.ModelRule{
@@ -64,7 +65,7 @@ func (a *assessor) explainUnknownPredictions() {
 		if slices.ContainsFunc(a.evidence.PartitionState(id).Replicas, isIsolated) {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
 		}
-		if epoch := a.snapshot.Epoch(id); epoch != nil && epoch.Current == nil {
+		if epoch := a.capture.Epoch(id); epoch != nil && epoch.Current == nil {
 			// the first reason is always printed
 			reasons = append([]sim.Reason{{Rule: ruleReleaseTooOld}}, reasons...)
 		}
@@ -72,8 +73,8 @@ func (a *assessor) explainUnknownPredictions() {
 	}
 }
 
-// ruleCorruptFiles and the next two rules are the reasons for unknown data safety that the assessment
-// adds to those of package durability.
+// ruleCorruptFiles and the next two rules are the reasons for unknown data safety that the
+// assessment adds to those of package durability.
 var ruleCorruptFiles = &sim.ModelRule{
 	Name: "corrupt-files", MeasuredOn: []string{"1.8.1"},
 	Source: "A node with a damaged RocksDB database exited at every start, so its copies of records could not be read.",
@@ -94,14 +95,15 @@ var ruleUnprovenVoter = &sim.ModelRule{
 }
 
 // explainUnknownData adds the reasons why the safety of the data is unknown to
-// Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files, and voters those
-// that have not shown their disks.
+// Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files, and voters
+// those that have not shown their disks.
 func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) {
 	add := func(name, doubt string, measuredOn []string, nodes []cluster.NodeID) {
-		st := a.status
-		if !slices.ContainsFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == name }) {
+		status := a.status
+		if !slices.ContainsFunc(status.UnknownReasons, func(r UnknownReason) bool { return r.Rule == name }) {
 			sentence := message.Nodes(nodes...).Expand(message.Template(doubt))
-			st.UnknownReasons = append(st.UnknownReasons, UnknownReason{Rule: name, Reason: sentence, MeasuredOn: measuredOn, Data: true})
+			reason := UnknownReason{Rule: name, Reason: sentence, MeasuredOn: measuredOn, Data: true}
+			status.UnknownReasons = append(status.UnknownReasons, reason)
 		}
 	}
 	addRule := func(rule *sim.ModelRule, nodes []cluster.NodeID) {
@@ -112,9 +114,8 @@ func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) {
 	possiblyEmptied := sortedIDs(a.evidence.Durability.LogStores.PossiblyEmptied)
 	addRule(ruleCorruptFiles, corrupt)
 	addRule(ruleUnprovenVoter, voters)
-	addRule(ruleUnprovenMember, filter(sortedIDs(a.copies.unproven), func(id cluster.NodeID) bool {
-		return !slices.Contains(possiblyEmptied, id)
-	}))
+	isPossiblyEmptied := func(id cluster.NodeID) bool { return slices.Contains(possiblyEmptied, id) }
+	addRule(ruleUnprovenMember, slices.DeleteFunc(sortedIDs(a.copies.unproven), isPossiblyEmptied))
 	for _, partition := range a.evidence.Durability.Partitions() {
 		for _, inference := range partition.Doubts() {
 			add(inference.Name, inference.Doubt, inference.MeasuredOn, possiblyEmptied)
