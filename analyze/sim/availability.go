@@ -13,10 +13,13 @@ import (
 // quorum nothing moves, and the partition stays available while its leader runs and is the
 // sequencer of its log.
 func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Partition) Tristate {
-	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
-	reportedFailure := state.CannotStart || state.Stalled || s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode
+	log := s.evidence.logState(partition.Log)
+	state := s.evidence.PartitionState(partition.ID)
+	sequencerWaits := s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode
+	reportedFailure := state.CannotStart || state.Stalled || sequencerWaits
+	reportedTrouble := reportedFailure || state.awaitsLeader || state.leaderCatchingUp
 	switch reported := s.isReportedFrom(c, state); {
-	case !reported && (reportedFailure || state.awaitsLeader || state.leaderCatchingUp):
+	case !reported && reportedTrouble:
 		return min(s.predictAvailability(c, partition), s.decide(ruleReportersFailed, Yes))
 	case !reported:
 	case reportedFailure:
@@ -35,7 +38,8 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 
 // predictAvailability is partitionAvailableIn without the observations that settle the question.
 func (s *Scenario) predictAvailability(c *component, partition *snapshots.Partition) Tristate {
-	log, state := s.evidence.logState(partition.Log), s.evidence.PartitionState(partition.ID)
+	log := s.evidence.logState(partition.Log)
+	state := s.evidence.PartitionState(partition.ID)
 	leader := s.evidence.nodeIndex(state.Leader)
 	writable := s.logWritableIn(c, log)
 	if writable == No || !c.hasIngress {
@@ -60,12 +64,15 @@ func (s *Scenario) predictAvailability(c *component, partition *snapshots.Partit
 
 // availableWithoutFailover reports whether a partition serves requests while no metadata can be
 // changed, so that neither its leader nor its sequencer moves.
-func (s *Scenario) availableWithoutFailover(log *logState, state *PartitionState, writable, leaderAlive Tristate) Tristate {
+func (s *Scenario) availableWithoutFailover(
+	log *logState, state *PartitionState, writable, leaderAlive Tristate,
+) Tristate {
 	tail := log.tail()
+	hasRemoteSequencer := tail.Placement != nil && tail.Sequencer.ID != state.Leader
 	switch {
 	case s.hasContestedLeadership(state):
 		return s.decide(ruleContestedLeadership, Unknown)
-	case leaderAlive == Yes && tail.Placement != nil && tail.Sequencer.ID != state.Leader && len(s.evidence.metadataMembers) > 0:
+	case leaderAlive == Yes && hasRemoteSequencer && len(s.evidence.metadataMembers) > 0:
 		return s.decide(ruleNoQuorumNoFailover, No)
 	case leaderAlive == Unknown:
 		return s.decide(ruleLeaderNotCaptured, Unknown)
@@ -88,8 +95,7 @@ func (s *Scenario) hasContestedLeadership(state *PartitionState) bool {
 // isReportedFrom reports whether the partition's observed state applies to component c: a node of c
 // reported it, or no node did.
 func (s *Scenario) isReportedFrom(c *component, state *PartitionState) bool {
-	return len(state.reportingNodes) == 0 ||
-		slices.ContainsFunc(state.reportingNodes, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
+	return len(state.reportingNodes) == 0 || s.containsAny(c, state.reportingNodes)
 }
 
 // replicaBecomesActive reports whether a partition without a ready replica in component c gets one,
@@ -112,10 +118,12 @@ func (s *Scenario) replicaBecomesActive(c *component, state *PartitionState, rep
 // log stays in use. This was observed with Restate 1.8.1 behind a broken link, with logs that keep
 // a single copy of each record, and with replicas that are placed by zone.
 func (s *Scenario) mayKeepLeader(c *component, log *logState) bool {
-	if table := s.evidence.Capture.Partitions; table != nil && max(table.Replication.Zone, table.Replication.Region) > 1 {
+	table := s.evidence.Capture.Partitions
+	placedByZone := table != nil && max(table.Replication.Zone, table.Replication.Region) > 1
+	if placedByZone || log.tail().Placement.Replication.Copies() == 1 {
 		return true
 	}
-	return log.tail().Placement.Replication.Copies() == 1 || s.reachable != nil && len(s.withoutEachBrokenEndpoint(c)) > 0
+	return s.reachable != nil && len(s.withoutEachBrokenEndpoint(c)) > 0
 }
 
 // logReadableIn reports whether a replica in component c can read all records after the LSN
@@ -123,7 +131,7 @@ func (s *Scenario) mayKeepLeader(c *component, log *logState) bool {
 // stopped a partition in one of two trials; more records make it more likely.
 func (s *Scenario) logReadableIn(c *component, partition *snapshots.Partition, applied cluster.LSN) Tristate {
 	for _, placement := range sealedPlacementsAfter(s.evidence.logState(partition.Log), applied) {
-		if quorum := s.evidence.quorumOf(placement); quorum != nil && !s.hasFMajorityIn(c, -1, quorum) {
+		if quorum := s.evidence.quorumOf(placement); quorum != nil && !s.hasFMajorityIn(c, anyNode, quorum) {
 			return s.decide(ruleReplicaReadsSealedSegments, No)
 		}
 	}
@@ -136,8 +144,7 @@ func (s *Scenario) WritableMembers(placement *snapshots.Placement) (nodes []clus
 	for i := range s.components {
 		var here []cluster.NodeID
 		for _, member := range s.evidence.EffectiveNodes.Members(placement.Nodeset) {
-			if member.Class == cluster.Registered && member.State.AcceptsWrites(s.evidence.release) &&
-				s.logServerResponds(&s.components[i], -1, member) {
+			if member.Class == cluster.Registered && s.storesRecords(&s.components[i], anyNode, member) {
 				here = append(here, member.Node)
 			}
 		}

@@ -9,8 +9,8 @@ import (
 
 // A node counts as crash-looping if it has at least crashLoopMinRestarts more generations than its
 // peers, and its processes lived for less than crashLoopMaxUptime on average. Generations have no
-// timestamps, so only a peer that has never restarted bounds the time in which they were used. After
-// a rolling restart, the uptimes of the others say nothing about it.
+// timestamps, so only a peer that has never restarted bounds the time in which they were used.
+// After a rolling restart, the uptimes of the others say nothing about it.
 const (
 	crashLoopMinRestarts = 5
 	crashLoopMaxUptime   = time.Minute
@@ -27,8 +27,10 @@ func (e *ClusterEvidence) markCrashLoops() {
 // crashLoopingNodes returns the nodes that exit soon after each start. A single restart during the
 // capture is not enough, because the previous process may have run for days.
 func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
-	crashLooping, uptime := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]time.Duration)
-	first, last := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]uint32)
+	crashLooping := make(map[cluster.NodeID]bool)
+	uptime := make(map[cluster.NodeID]time.Duration)
+	first := make(map[cluster.NodeID]uint32)
+	last := make(map[cluster.NodeID]uint32)
 	for i := range e.Capture.Observations {
 		observation := &e.Capture.Observations[i]
 		uptime[observation.Target.ID] = max(uptime[observation.Target.ID], observation.Uptime)
@@ -42,13 +44,24 @@ func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
 		id := e.Capture.Observations[i].Target.ID
 		generation := e.Capture.Observations[i].Target.Generation
 		life := e.Capture.Observations[i].Uptime
-		if generation > 0 && generation < last[id] && (last[id] > first[id]+1 || life > 0 && life < crashLoopMaxUptime) {
+		wasSuperseded := generation > 0 && generation < last[id]
+		exitedSoon := last[id] > first[id]+1 || isWithin(life, crashLoopMaxUptime)
+		if wasSuperseded && exitedSoon {
 			crashLooping[id] = true
 		}
 	}
+	e.addFrequentlyRestarted(crashLooping, uptime)
+	return crashLooping
+}
+
+// addFrequentlyRestarted adds to crashLooping the nodes that used many more generations than their
+// peers in a short time. uptime has the longest observed uptime of each node.
+func (e *ClusterEvidence) addFrequentlyRestarted(
+	crashLooping map[cluster.NodeID]bool, uptime map[cluster.NodeID]time.Duration,
+) {
 	neverRestarted := func(n Node) bool { return n.Generation.Generation == 1 && uptime[n.ID] > 0 }
 	if len(e.NodeStates) > maxNodesForLinkMatrix || !slices.ContainsFunc(e.NodeStates, neverRestarted) {
-		return crashLooping
+		return
 	}
 	generationAlone := e.generationsAlone()
 	for i := range e.NodeStates {
@@ -56,17 +69,19 @@ func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
 		peerGeneration, peerUptime := uint32(0), time.Duration(0) // maxima over the running peers
 		for j := range e.NodeStates {
 			if other := &e.NodeStates[j]; j != i && uptime[other.ID] > 0 {
-				peerGeneration, peerUptime = max(peerGeneration, other.Generation.Generation), max(peerUptime, uptime[other.ID])
+				peerGeneration = max(peerGeneration, other.Generation.Generation)
+				peerUptime = max(peerUptime, uptime[other.ID])
 			}
 		}
 		extraRestarts := int(node.Generation.Generation) - int(max(peerGeneration, generationAlone[node.ID]))
 		// a node that has run for longer than all its peers made its restarts before they started
-		if peerUptime > uptime[node.ID] && extraRestarts >= crashLoopMinRestarts && uptime[node.ID] < crashLoopMaxUptime &&
-			peerUptime/time.Duration(extraRestarts) < crashLoopMaxUptime {
+		isYoung := uptime[node.ID] < min(peerUptime, crashLoopMaxUptime)
+		restartsOften := extraRestarts >= crashLoopMinRestarts &&
+			peerUptime/time.Duration(extraRestarts) < crashLoopMaxUptime
+		if isYoung && restartsOften {
 			crashLooping[node.ID] = true
 		}
 	}
-	return crashLooping
 }
 
 // generationsAlone returns, for each node, the highest generation at which it opened a segment with
@@ -75,7 +90,8 @@ func (e *ClusterEvidence) generationsAlone() map[cluster.NodeID]uint32 {
 	generations := make(map[cluster.NodeID]uint32)
 	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		for i := range log.Segments {
-			placement, sequencer := log.Segments[i].Placement, log.Segments[i].Sequencer
+			placement := log.Segments[i].Placement
+			sequencer := log.Segments[i].Sequencer
 			if placement != nil && len(placement.Nodeset) == 1 && placement.Nodeset[0] == sequencer.ID {
 				generations[sequencer.ID] = max(generations[sequencer.ID], sequencer.Generation)
 			}

@@ -2,11 +2,16 @@
 // and after a repair. The health assessment, the what-if analysis and the planners all query this
 // one model.
 //
+// Read new_evidence.go first: [NewEvidence] applies the steps of inferences.go to the observations
+// of a capture. scenarios.go turns that evidence into scenarios and has their queries, which
+// log.go, availability.go and failover.go answer. simulator.go repeats the queries for many
+// failures.
+//
 // # The model
 //
-// [ClusterEvidence] is what a capture shows: which nodes run, which can connect to which, where each
-// partition runs, and the state of each log. A capture is rarely conclusive. An unresponsive node,
-// for example, may have crashed or may be running behind a network partition. Such facts are
+// [ClusterEvidence] is what a capture shows: which nodes run, which can connect to which, where
+// each partition runs, and the state of each log. A capture is rarely conclusive. An unresponsive
+// node, for example, may have crashed or may be running behind a network partition. Such facts are
 // [Unknown].
 //
 // A [Scenario] is one state of all nodes and links that fits the evidence. Its running nodes form
@@ -14,19 +19,19 @@
 // such as [Scenario.PartitionAvailable] is evaluated for each component, and the best result
 // counts, because leaders and sequencers move to where they can work.
 //
-// [ClusterEvidence.Scenarios] builds the pessimistic scenario (uncertain nodes are down, uncertain links
-// broken) and the optimistic one. [Scenarios.Unanimous] returns their common result, or Unknown if
-// they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and [Scenarios.AfterRepair] derive
-// hypothetical clusters without changing the original.
+// [ClusterEvidence.Scenarios] builds the pessimistic scenario (uncertain nodes are down, uncertain
+// links broken) and the optimistic one. [Scenarios.Unanimous] returns their common result, or
+// Unknown if they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and
+// [Scenarios.AfterRepair] derive hypothetical clusters without changing the original.
 //
 // [Simulator.LossWithout] returns what stops without a set of nodes. Every command asks it.
 //
 // # Rules
 //
-// Each inference and each case of the failover model is a [ModelRule], with a name, a source and the
-// releases that it was measured on. The tables are inferences and failoverCases. Inferences never
-// modify the observations that they start from. [Scenarios.WhyUnknown] returns the rules that made
-// a result unknown.
+// Each inference and each case of the failover model is a [ModelRule], with a name, a source and
+// the releases that it was measured on. The tables are inferences and failoverCases. Inferences
+// never modify the observations that they start from. [Scenarios.WhyUnknown] returns the rules that
+// made a result unknown.
 //
 // In a fully connected cluster, a further node failure never improves a result, except by a rule
 // with [ModelRule.MayImprove].

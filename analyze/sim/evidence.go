@@ -15,8 +15,8 @@ import (
 // NoNode is the sentinel id for "no node".
 const NoNode cluster.NodeID = math.MaxUint32
 
-// ClusterEvidence holds the facts that a capture shows about the nodes, links, logs and partitions of a
-// cluster. It contains no conclusions about availability; a [Scenario] draws those.
+// ClusterEvidence holds the facts that a capture shows about the nodes, links, logs and partitions
+// of a cluster. It contains no conclusions about availability; a [Scenario] draws those.
 type ClusterEvidence struct {
 	// Capture is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
 	// documents of the metadata store.
@@ -52,8 +52,8 @@ type ClusterEvidence struct {
 	hasFlakyNode         bool             // some node responds only intermittently
 	hasDisabledScheduler bool             // some node has Node.SchedulerDisabled
 	metadataMembers      []cluster.NodeID // voters of the metadata store
-	// possibleVoters are the other nodes that may count toward the quorum. At most maxPossibleVoters
-	// of them do. See findVoters.
+	// possibleVoters are the other nodes that may count toward the quorum. At most
+	// maxPossibleVoters of them do. See findVoters.
 	possibleVoters     []cluster.NodeID
 	maxPossibleVoters  int
 	release            cluster.ReleaseRange
@@ -129,7 +129,8 @@ type Node struct {
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.
 	AddressHeldByUnjoinedServer bool
-	// Restarted is true if the node's generation rose during the capture, and it is not crash-looping.
+	// Restarted is true if the node's generation rose during the capture, and it is not
+	// crash-looping.
 	Restarted bool
 	// SchedulerDisabled is true if the node runs with the maintenance option
 	// worker.disable-scheduler, so that the partitions that it leads run no invocation.
@@ -138,6 +139,15 @@ type Node struct {
 	recentlyStarted bool // observations of the node may predate its start
 	replaced        bool // the node is dead, and another server responds at its address
 }
+
+// lacksRole reports whether the roles of the node were captured, and role is not among them.
+func (n *Node) lacksRole(role cluster.Role) bool { return len(n.Roles) > 0 && !n.HasRole(role) }
+
+// isStable reports whether the node is known to run, and is not flaky.
+func (n *Node) isStable() bool { return n.Running == Yes && !n.Flaky }
+
+// isSettled reports whether the node is known to run, and did not start recently.
+func (n *Node) isSettled() bool { return n.Running == Yes && !n.recentlyStarted }
 
 // logState is the metadata of a log together with its observed runtime state.
 type logState struct {
@@ -282,12 +292,12 @@ type PartitionState struct {
 	StartingReplicas []cluster.NodeID
 	// OverdueReplicas are the starting replicas that should have finished starting by now.
 	OverdueReplicas []cluster.NodeID
-	// Stranded are the replicas that a segment keeps from catching up. Except for a leader, they are
-	// also overdue.
+	// Stranded are the replicas that a segment keeps from catching up. Except for a leader, they
+	// are also overdue.
 	Stranded []*StrandedReplica
 
-	observed        verdict          // see Evidence.ObservedAvailability
-	leaderResponded bool             // see Evidence.RespondedToRead
+	observed        verdict          // see ClusterEvidence.ObservedAvailability
+	leaderResponded bool             // see ClusterEvidence.RespondedToRead
 	reportingNodes  []cluster.NodeID // nodes that reported a processor status for the partition
 	recentlyApplied bool             // a replica applied a record within recentApplyWindow
 	// dualLeaders is true if two nodes claim leadership and one considers the other dead, so that
@@ -348,7 +358,8 @@ func (e *ClusterEvidence) quorumOf(placement *snapshots.Placement) *nodesetQuoru
 // set in included and whose edges are defined by adjacent. Each component is a mask over the same
 // indexes.
 func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets [][]bool) {
-	unvisited, queue := make([]int, 0, len(included)), make([]int, 0, len(included))
+	unvisited := make([]int, 0, len(included))
+	queue := make([]int, 0, len(included))
 	for i := range included {
 		if included[i] {
 			unvisited = append(unvisited, i)
@@ -356,11 +367,15 @@ func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets []
 	}
 	for len(unvisited) > 0 {
 		members := make([]bool, len(included))
-		for queue, unvisited = append(queue, unvisited[0]), unvisited[1:]; len(queue) > 0; queue = queue[1:] {
-			members[queue[0]] = true
+		queue = append(queue, unvisited[0])
+		unvisited = unvisited[1:]
+		for len(queue) > 0 {
+			vertex := queue[0]
+			queue = queue[1:]
+			members[vertex] = true
 			remaining := unvisited[:0]
 			for _, other := range unvisited {
-				if adjacent(queue[0], other) {
+				if adjacent(vertex, other) {
 					queue = append(queue, other)
 				} else {
 					remaining = append(remaining, other)

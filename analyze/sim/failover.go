@@ -32,6 +32,12 @@ func (f failoverFacts) replicasStay() bool {
 	return f.dead == 0 || !f.hasController || f.placementFrozen || !f.canPlaceReplicas
 }
 
+// canElect reports whether the cluster controller can elect another leader.
+func (f failoverFacts) canElect() bool { return f.hasController && !f.leadershipFrozen }
+
+// canGetNewReplicas reports whether a new replica set is both allowed and possible.
+func (f failoverFacts) canGetNewReplicas() bool { return !f.placementFrozen && f.canPlaceReplicas }
+
 // A failoverCase is one way in which a failover ends.
 type failoverCase struct {
 	rule    *ModelRule
@@ -59,15 +65,18 @@ var failoverCases = []failoverCase{
 			Doubt:  "The outcome depends on which of the failures the cluster controller detects first.",
 		},
 		applies: func(f failoverFacts) bool {
-			return !f.canSeal && f.dead > 0 && f.ready > 0 && f.failoverRace && f.hasController && !f.canPlaceReplicas &&
-				!f.placementFrozen && !f.leadershipFrozen
+			mayReassign := f.failoverRace && !f.canPlaceReplicas && !f.placementFrozen
+			return !f.canSeal && f.dead > 0 && f.ready > 0 && mayReassign && f.canElect()
 		},
 		limit: Unknown,
 	},
 	{
-		rule:    &ModelRule{Name: "leader-stays", MeasuredOn: on181, Source: trialsSource},
-		applies: func(f failoverFacts) bool { return f.leaderAlive == Yes && (f.canSeal || f.dead == 0) },
-		limit:   Yes,
+		rule: &ModelRule{Name: "leader-stays", MeasuredOn: on181, Source: trialsSource},
+		applies: func(f failoverFacts) bool {
+			needsImpossibleSeal := !f.canSeal && f.dead > 0
+			return f.leaderAlive == Yes && !needsImpossibleSeal
+		},
+		limit: Yes,
 	},
 	{
 		// Replacing the dead replica would seal the log, but the controller cannot replace it.
@@ -79,15 +88,16 @@ var failoverCases = []failoverCase{
 		// Another replica takes over without reconfiguring the log.
 		rule: &ModelRule{Name: "takeover-without-seal", MeasuredOn: on181, Source: trialsSource, MayImprove: true},
 		applies: func(f failoverFacts) bool {
-			return f.leaderAlive == No && f.ready > 0 && f.hasController && !f.leadershipFrozen && !f.canPlaceReplicas
+			return f.leaderAlive == No && f.ready > 0 && f.canElect() && !f.canPlaceReplicas
 		},
 		limit: Yes,
 	},
 	{
 		rule: &ModelRule{
 			Name: "leader-may-stay", MeasuredOn: on181,
-			Source: "A new replica did not take over behind a broken link, with one copy of each record, or with replicas placed by zone.",
-			Doubt:  "The log cannot be sealed, so the partition is available only until a new replica takes over.",
+			Source: "A new replica did not take over behind a broken link, " +
+				"with one copy of each record, or with replicas placed by zone.",
+			Doubt: "The log cannot be sealed, so the partition is available only until a new replica takes over.",
 		},
 		applies: func(f failoverFacts) bool { return !f.canSeal && f.leaderAlive == Yes && f.mayKeepLeader },
 		limit:   Unknown,
@@ -99,13 +109,16 @@ var failoverCases = []failoverCase{
 		limit:   No,
 	},
 	{
-		rule:    &ModelRule{Name: "no-election", MeasuredOn: on181, Source: "4 partition results of trials that left no admin node."},
-		applies: func(f failoverFacts) bool { return (!f.hasController || f.leadershipFrozen) && f.leaderAlive == No },
+		rule: &ModelRule{
+			Name: "no-election", MeasuredOn: on181,
+			Source: "4 partition results of trials that left no admin node.",
+		},
+		applies: func(f failoverFacts) bool { return !f.canElect() && f.leaderAlive == No },
 		limit:   No,
 	},
 	{
 		rule:    ruleLeaderNotCaptured,
-		applies: func(f failoverFacts) bool { return !f.hasController || f.leadershipFrozen },
+		applies: func(f failoverFacts) bool { return !f.canElect() },
 		limit:   Unknown,
 	},
 	{
@@ -116,7 +129,8 @@ var failoverCases = []failoverCase{
 	{
 		rule: &ModelRule{
 			Name: "replicas-without-metadata", MeasuredOn: on181, MayImprove: true,
-			Source: "Replicas that could not reach etcd did not take over, and were not replaced because they were alive.",
+			Source: "Replicas that could not reach etcd did not take over, " +
+				"and were not replaced because they were alive.",
 		},
 		applies: func(f failoverFacts) bool { return f.withoutMetadata > 0 },
 		limit:   No,
@@ -130,13 +144,16 @@ var failoverCases = []failoverCase{
 		limit:   Unknown,
 	},
 	{
-		rule:    &ModelRule{Name: "snapshot-unusable", MeasuredOn: on181, Source: "5 partition results of trials with an unusable snapshot."},
+		rule: &ModelRule{
+			Name: "snapshot-unusable", MeasuredOn: on181,
+			Source: "5 partition results of trials with an unusable snapshot.",
+		},
 		applies: func(f failoverFacts) bool { return f.snapshotUnusable },
 		limit:   No,
 	},
 	{
 		rule:    &ModelRule{Name: "no-replacement", MeasuredOn: on181, Source: trialsSource},
-		applies: func(f failoverFacts) bool { return f.starting == 0 && (f.placementFrozen || !f.canPlaceReplicas) },
+		applies: func(f failoverFacts) bool { return f.starting == 0 && !f.canGetNewReplicas() },
 		limit:   No,
 	},
 	{rule: ruleNewReplica, applies: func(failoverFacts) bool { return true }, limit: Yes},
@@ -162,8 +179,9 @@ var (
 	}
 	ruleContestedLeadership = &ModelRule{
 		Name: "contested-leadership", MeasuredOn: on181,
-		Source: "An admin node with clock skew elected other leaders than its peers, so that leaders changed every second.",
-		Doubt:  "An admin node with clock skew keeps changing the leader of the partition.",
+		Source: "An admin node with clock skew elected other leaders than its peers, " +
+			"so that leaders changed every second.",
+		Doubt: "An admin node with clock skew keeps changing the leader of the partition.",
 	}
 	ruleDualLeaders = &ModelRule{
 		Name: "dual-leaders", MeasuredOn: on181,
@@ -171,12 +189,14 @@ var (
 		Doubt:  "Two nodes claim to lead the partition.",
 	}
 	ruleAwaitsLeader = &ModelRule{
-		Name: "awaits-leader", Source: "A partition whose running replicas all reported, and none as leader, may be between two leaders.",
-		Doubt: "The partition has no leader, and the capture does not show whether a replica is about to take over.",
+		Name:   "awaits-leader",
+		Source: "A partition whose running replicas all reported, and none as leader, may be between two leaders.",
+		Doubt:  "The partition has no leader, and the capture does not show whether a replica is about to take over.",
 	}
 	ruleLeaderCatchingUp = &ModelRule{
-		Name: "leader-catching-up", Source: "A leader responds to a request only after it has applied all earlier records of its log.",
-		Doubt: "The leader of the partition is behind its log, and has not applied a record recently.",
+		Name:   "leader-catching-up",
+		Source: "A leader responds to a request only after it has applied all earlier records of its log.",
+		Doubt:  "The leader of the partition is behind its log, and has not applied a record recently.",
 	}
 	ruleReportersFailed = &ModelRule{
 		Name: "reporters-failed", MayImprove: true,
@@ -201,14 +221,16 @@ var (
 			"Only a full capture shows whether they count toward the metadata quorum.",
 	}
 	ruleNextSegment = &ModelRule{
-		Name: "next-segment", Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
-		Doubt: "The log needs a new segment, and the capture does not show which log servers it would get.",
+		Name:   "next-segment",
+		Source: "Cached metadata lacks the default provider, and Restate breaks ties between log servers by a hash.",
+		Doubt:  "The log needs a new segment, and the capture does not show which log servers it would get.",
 	}
 	ruleTailRepair = &ModelRule{
 		Name: "tail-repair", MeasuredOn: on181,
 		Source: "With one member left of an open segment that needs two copies, some logs got a new segment, " +
 			`and others failed with "cannot find the tail of the loglet".`,
-		Doubt: "The log needs a new segment, and too few members of the open segment may be left to complete its last records.",
+		Doubt: "The log needs a new segment, " +
+			"and too few members of the open segment may be left to complete its last records.",
 	}
 	ruleLocalLoglet = &ModelRule{
 		Name: "local-loglet", Source: "The metadata does not name the node that stores a local or in-memory segment.",
@@ -229,24 +251,26 @@ var (
 func (s *Scenario) availableAfterFailover(
 	c *component, partition *snapshots.Partition, state *PartitionState, writable, leaderAlive Tristate,
 ) Tristate {
-	f := s.gatherFailoverFacts(c, partition, state)
-	f.leaderAlive = leaderAlive
-	matched := matchFailoverCase(f)
+	facts := s.gatherFailoverFacts(c, partition, state)
+	facts.leaderAlive = leaderAlive
+	matched := matchFailoverCase(facts)
 	limit := matched.limit
 	if matched.rule == ruleNewReplica {
-		limit = min(s.canStartReplicaIn(c, partition), s.replicaBecomesActive(c, state, !f.replicasStay()))
+		limit = min(s.canStartReplicaIn(c, partition), s.replicaBecomesActive(c, state, !facts.replicasStay()))
 	}
 	return min(writable, s.decide(matched.rule, limit))
 }
 
 // gatherFailoverFacts returns the facts about partition in component c, except leaderAlive.
-func (s *Scenario) gatherFailoverFacts(c *component, partition *snapshots.Partition, state *PartitionState) failoverFacts {
-	e := s.evidence
-	log := e.logState(partition.Log)
-	leader := e.nodeIndex(state.Leader)
+func (s *Scenario) gatherFailoverFacts(
+	c *component, partition *snapshots.Partition, state *PartitionState,
+) failoverFacts {
+	evidence := s.evidence
+	log := evidence.logState(partition.Log)
+	leader := evidence.nodeIndex(state.Leader)
 	_, sequencer := s.sequencerIn(c, log)
 	seal, _ := s.closesIn(c, sequencer, log)
-	f := failoverFacts{
+	facts := failoverFacts{
 		replicasKnown:        state.ReplicasKnown,
 		canSeal:              seal != No,
 		sequencerUnreachable: c.contains(leader) && c.contains(sequencer) && !s.canConnect(leader, sequencer),
@@ -257,18 +281,18 @@ func (s *Scenario) gatherFailoverFacts(c *component, partition *snapshots.Partit
 		failoverRace:         s.failoverRace,
 		snapshotUnusable:     len(state.OverdueReplicas) > 0 && log.trimPoint > 0,
 	}
-	f.mayKeepLeader = !f.canSeal && s.mayKeepLeader(c, log)
+	facts.mayKeepLeader = !facts.canSeal && s.mayKeepLeader(c, log)
 	for _, id := range state.Replicas {
 		switch {
-		case !c.contains(e.nodeIndex(id)):
-			f.dead++
-		case slices.Contains(state.StartingReplicas, id), e.Node(id).Starting:
-			f.starting++
-		case e.Node(id).MetadataStoreUnreachable:
-			f.withoutMetadata++
+		case !c.contains(evidence.nodeIndex(id)):
+			facts.dead++
+		case slices.Contains(state.StartingReplicas, id), evidence.Node(id).Starting:
+			facts.starting++
+		case evidence.Node(id).MetadataStoreUnreachable:
+			facts.withoutMetadata++
 		default:
-			f.ready++
+			facts.ready++
 		}
 	}
-	return f
+	return facts
 }

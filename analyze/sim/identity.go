@@ -80,7 +80,9 @@ func (e *ClusterEvidence) markJustStartedNodes() {
 			return o.FromOwnAddress && o.State == evidence.Dead
 		})
 		if deadInOwnView && !e.isUnreachedByPeer(i) && !node.replaced {
-			node.ConsidersItselfDead, node.Starting, node.recentlyStarted = true, true, true
+			node.ConsidersItselfDead = true
+			node.Starting = true
+			node.recentlyStarted = true
 		}
 	}
 }
@@ -88,18 +90,22 @@ func (e *ClusterEvidence) markJustStartedNodes() {
 // markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have
 // recorded. Seen with Restate 1.8.1: a removed node that returns with force-node-id is back at
 // generation 1, and stays dead for its peers until it restarts. A node that shut down during the
-// capture differs in that it still considered a peer alive. Only an admin node reports its own view, so
-// for any other it is enough that it responded to restatectl.
+// capture differs in that it still considered a peer alive. Only an admin node reports its own
+// view, so for any other it is enough that it responded to restatectl.
 func (e *ClusterEvidence) markReusedGenerations() {
 	for i, outgoing := range e.links {
 		node := &e.NodeStates[i]
 		isRunning, deadForPeer, shutDown := false, false, false
-		for _, o := range e.Capture.Observations.ForTarget(node.ID) {
-			current := o.Target.Generation == node.Generation.Generation
-			isRunning = isRunning || current && o.Observer == node.ID && o.State == evidence.Alive ||
-				!node.HasRole(cluster.RoleAdmin) && o.FromClient && o.Direct && o.State != evidence.Offline
-			deadForPeer = deadForPeer || current && o.State == evidence.Dead
-			shutDown = shutDown || o.Reason == evidence.ShutDown
+		for _, observation := range e.Capture.Observations.ForTarget(node.ID) {
+			current := observation.Target.Generation == node.Generation.Generation
+			aliveInOwnView := current && observation.Observer == node.ID && observation.State == evidence.Alive
+			reachedByClient := observation.FromClient && observation.Direct && observation.State != evidence.Offline
+			runsWithoutView := reachedByClient && !node.HasRole(cluster.RoleAdmin)
+			isRunning = isRunning || aliveInOwnView || runsWithoutView
+			if current && observation.State == evidence.Dead {
+				deadForPeer = true
+			}
+			shutDown = shutDown || observation.Reason == evidence.ShutDown
 		}
 		seesPeer := slices.ContainsFunc(outgoing, func(forward link) bool { return forward.considersAlive == Yes })
 		node.GenerationReused = isRunning && deadForPeer && shutDown && !seesPeer && !node.recentlyStarted
@@ -111,7 +117,10 @@ func (e *ClusterEvidence) markReusedGenerations() {
 func (e *ClusterEvidence) hasLoggedClockOffset(id cluster.NodeID) bool {
 	return slices.ContainsFunc(e.Capture.ServerLogs, func(log *serverlog.Log) bool {
 		return slices.ContainsFunc(log.Messages, func(m serverlog.Message) bool {
-			return m.Kind == serverlog.PeerClockAhead && (m.Peer.ID == id || m.Process.Node.ID == id)
+			if m.Kind != serverlog.PeerClockAhead {
+				return false
+			}
+			return m.Peer.ID == id || m.Process.Node.ID == id
 		})
 	})
 }

@@ -35,7 +35,8 @@ var inferences = []inference{
 var (
 	ruleUnjoinedServer = &ModelRule{
 		Name: "unjoined-server", MeasuredOn: on181,
-		Source: "A server that was restarted under a name without a data directory responded at the address of two dead nodes.",
+		Source: "A server that was restarted under a name without a data directory " +
+			"responded at the address of two dead nodes.",
 	}
 	ruleReplacedNode = &ModelRule{
 		Name: "replaced-node", MeasuredOn: on181,
@@ -43,7 +44,8 @@ var (
 	}
 	ruleRestart = &ModelRule{
 		Name: "restart-during-capture", MeasuredOn: []string{"1.7.12"},
-		Source: "A node responded to the first requests of a capture, refused later ones, and ended at a new generation.",
+		Source: "A node responded to the first requests of a capture, refused later ones, " +
+			"and ended at a new generation.",
 	}
 	ruleDirectObservation = &ModelRule{
 		Name: "direct-observation", MeasuredOn: on181,
@@ -60,8 +62,9 @@ var (
 	}
 	ruleUnresponsiveNode = &ModelRule{
 		Name: "unresponsive-node", MeasuredOn: on181,
-		Source: "Nodes behind a network partition looked like dead ones, except that no connection to them was refused.",
-		Doubt:  "{nodes} may be down, or running behind a network partition.",
+		Source: "Nodes behind a network partition looked like dead ones, " +
+			"except that no connection to them was refused.",
+		Doubt: "{nodes} may be down, or running behind a network partition.",
 	}
 	ruleLossyNode = &ModelRule{
 		Name: "lossy-node", MeasuredOn: on181,
@@ -74,11 +77,13 @@ var (
 	}
 	ruleIngressLink = &ModelRule{
 		Name: "ingress-link", MeasuredOn: []string{"1.6.2", "1.8.1"},
-		Source: "An ingress sends each read directly to the leader. Behind a broken link, only the reads of that leader timed out.",
+		Source: "An ingress sends each read directly to the leader. Behind a broken link, " +
+			"only the reads of that leader timed out.",
 	}
 	ruleTransientVerdict = &ModelRule{
 		Name: "transient-verdict", MeasuredOn: []string{"1.7.12"},
-		Source: "An overloaded node of a healthy cluster considered all its peers dead for a moment, and reached them before and after.",
+		Source: "An overloaded node of a healthy cluster considered all its peers dead for a moment, " +
+			"and reached them before and after.",
 	}
 	ruleSharedGossip = &ModelRule{
 		Name: "shared-gossip", MeasuredOn: on181,
@@ -87,7 +92,8 @@ var (
 	}
 	ruleClockSkew = &ModelRule{
 		Name: "clock-skew", MeasuredOn: on181,
-		Source: "A clock 5 s ahead or 10 minutes behind did no harm, 8 s ahead stopped some partitions once another node was down, " +
+		Source: "A clock 5 s ahead or 10 minutes behind did no harm, " +
+			"8 s ahead stopped some partitions once another node was down, " +
 			"and 40 s ahead stopped all.",
 		Doubt: "The clock of {nodes} may be too far ahead for peers to use {it|them}.",
 	}
@@ -98,8 +104,9 @@ var (
 	}
 	ruleSymmetricFault = &ModelRule{
 		Name: "symmetric-fault", MeasuredOn: on181,
-		Source: "Most network faults affect both directions of a link, but gossip still arrives from a node that accepts no connections.",
-		Doubt:  "Some peers cannot connect to {nodes}, and the capture does not show whether the others can.",
+		Source: "Most network faults affect both directions of a link, " +
+			"but gossip still arrives from a node that accepts no connections.",
+		Doubt: "Some peers cannot connect to {nodes}, and the capture does not show whether the others can.",
 	}
 	ruleCrashLoop = &ModelRule{
 		Name: "crash-loop", MeasuredOn: on181,
@@ -112,8 +119,9 @@ var (
 	}
 	ruleMaintenanceMode = &ModelRule{
 		Name: "maintenance-mode", MeasuredOn: on181,
-		Source: "With worker.disable-scheduler, 0 of 24 requests got a response. In metadata migration mode no node is a worker.",
-		Doubt:  "A node with worker.disable-scheduler may lead the partition, and may then run no invocations.",
+		Source: "With worker.disable-scheduler, 0 of 24 requests got a response. " +
+			"In metadata migration mode no node is a worker.",
+		Doubt: "A node with worker.disable-scheduler may lead the partition, and may then run no invocations.",
 		// the leader that has the option may be the node that fails
 		MayImprove: true,
 	}

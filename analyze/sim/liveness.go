@@ -15,8 +15,8 @@ const gossipSettleTime = 15 * time.Second
 
 // markReplacedNodes finds the dead nodes whose address now belongs to a live node, as happens when
 // a server is renamed, or to an unjoined server. Responses from that address describe the new
-// server. The table of nodes may be missing or may lag, so a node also counts as live if it returned
-// rows of its own, and as dead if it did not and some peer considers it dead.
+// server. The table of nodes may be missing or may lag, so a node also counts as live if it
+// returned rows of its own, and as dead if it did not and some peer considers it dead.
 func (e *ClusterEvidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
 	for i := range e.Capture.Observations {
@@ -73,29 +73,37 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	// A server exits when it enters data-loss. An operator sets gone, also on a node that runs.
 	dead := signals.reportedDown || node.StorageState.AwaitsRepair() || isMissed
 	live := e.Capture.Live.Node(node.ID)
-	if e.HasLivenessData && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
+	if e.HasLivenessData && live != nil && live.State != "" && !node.hasOutlived(live.Generation) {
 		// gossip may still arrive from a node that accepts no connections
 		dead = live.State == evidence.Dead
 	}
-	provenDown := node.FailureReason == evidence.ConnectionRefused || node.FailureReason == evidence.ShutDown ||
-		node.FailureReason == evidence.TimedOut
+	provenDown := storageLost || singleHost || node.FailureReason == evidence.ConnectionRefused ||
+		node.FailureReason == evidence.ShutDown || node.FailureReason == evidence.TimedOut
+	requestFailed := clientFailed || unknownPeerFailed
 	switch {
 	case node.replaced:
 		node.Running = No
 	case node.recentlyStarted:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
-		node.Flaky, node.UnreachableFromClient = unknownPeerFailed && signals.reachedByUnknownPeer ||
-			clientFailed && e.Capture.Record.IsMetadataStoreSlow(), clientFailed
-		e.hasFlakyNode = e.hasFlakyNode || unknownPeerFailed && signals.reachedByUnknownPeer
-	case dead && (storageLost || singleHost || provenDown):
+		flakyForPeer := unknownPeerFailed && signals.reachedByUnknownPeer
+		flakyForClient := clientFailed && e.Capture.Record.IsMetadataStoreSlow()
+		node.Flaky = flakyForPeer || flakyForClient
+		node.UnreachableFromClient = clientFailed
+		e.hasFlakyNode = e.hasFlakyNode || flakyForPeer
+	case dead && provenDown:
 		node.Running = No
 	case dead:
 		node.Running = Unknown
-	case !unreached && (clientFailed || unknownPeerFailed):
+	case !unreached && requestFailed:
 		node.Flaky = unknownPeerFailed || e.Capture.Record.IsMetadataStoreSlow()
 		node.UnreachableFromClient = clientFailed
 	}
+}
+
+// hasOutlived reports whether generation is known, and older than that of the node.
+func (n *Node) hasOutlived(generation uint32) bool {
+	return generation != 0 && generation < n.Generation.Generation
 }
 
 // markLossyNodes marks as flaky the running nodes to which the most peers' connections closed
@@ -103,17 +111,23 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 // network drops large packets, and such a node adds no redundancy. If one observer lost
 // its connections to several peers, that observer is flaky instead.
 func (e *ClusterEvidence) markLossyNodes() {
-	signals, maxDropped := e.observed.nodes, 1
+	signals := e.observed.nodes
+	maxDropped := 1
 	for i := range e.NodeStates {
-		if e.NodeStates[i].Running == Yes && !e.NodeStates[i].recentlyStarted {
+		if e.NodeStates[i].isSettled() {
 			maxDropped = max(maxDropped, len(signals[i].droppedConnectionsFrom))
 		}
 	}
 	source := e.commonSourceOfDrops()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		lossy := i == source || source < 0 && len(signals[i].droppedConnectionsFrom) == maxDropped
-		node.Flaky = node.Flaky || node.Running == Yes && !node.recentlyStarted && lossy
+		lossy := i == source
+		if source < 0 {
+			lossy = len(signals[i].droppedConnectionsFrom) == maxDropped
+		}
+		if lossy && node.isSettled() {
+			node.Flaky = true
+		}
 	}
 }
 
@@ -124,7 +138,9 @@ func (e *ClusterEvidence) commonSourceOfDrops() int {
 	if e.Capture.Progress == nil {
 		return -1
 	}
-	opened, involved, total := make([]int, len(e.NodeStates)), make([]int, len(e.NodeStates)), 0
+	opened := make([]int, len(e.NodeStates))
+	involved := make([]int, len(e.NodeStates))
+	total := 0
 	for target, signals := range e.observed.nodes {
 		for _, source := range signals.droppedConnectionsFrom {
 			opened[source]++
@@ -143,7 +159,8 @@ func (e *ClusterEvidence) commonSourceOfDrops() int {
 
 // inferUnobservedLinks fills in the links for which the capture has no current, direct observation.
 func (e *ClusterEvidence) inferUnobservedLinks() {
-	signals, failedDuringCapture := e.observed.nodes, e.observed.failedLinks
+	signals := e.observed.nodes
+	failedDuringCapture := e.observed.failedLinks
 	// a failure that a known peer reported explains that of an unidentified one
 	unknownPeerFailed := make([]bool, len(e.links))
 	for j := range e.links {
@@ -152,21 +169,21 @@ func (e *ClusterEvidence) inferUnobservedLinks() {
 	for i := range e.links {
 		for j := range e.links {
 			forward := &e.links[i][j]
+			eitherJustStarted := e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted
+			// the node that produced the status output is among the nodes that it reached
+			mayBeUnknownPeer := signals[i].reachedByUnknownPeer && !e.NodeStates[i].Flaky
+			targetMissed := unknownPeerFailed[j] && !signals[j].reachedByUnknownPeer && e.NodeStates[j].Running == Yes
 			switch {
 			case i == j:
 				*forward = link{Yes, Yes}
-			case (e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted) &&
-				!failedDuringCapture[[2]int{i, j}] && !failedDuringCapture[[2]int{j, i}]:
+			case eitherJustStarted && !failedDuringCapture[[2]int{i, j}] && !failedDuringCapture[[2]int{j, i}]:
 				*forward = link{Yes, Yes} // the observations predate the node's start
 			case e.observed.unexplainedLinks[[2]int{i, j}]:
 				forward.canConnect = min(forward.canConnect, Unknown)
 			// the source listed all peers that it cannot reach
 			case signals[i].reportedPeers && forward.canConnect != No:
 				forward.canConnect = Yes
-			case forward.canConnect == Unknown && unknownPeerFailed[j] &&
-				!signals[j].reachedByUnknownPeer && e.NodeStates[j].Running == Yes && signals[i].reachedByUnknownPeer &&
-				!e.NodeStates[i].Flaky && forward.considersAlive != Yes:
-				// the node that produced the status output is among the nodes that it reached
+			case mayBeUnknownPeer && targetMissed && forward.canConnect == Unknown && forward.considersAlive != Yes:
 				forward.canConnect = No
 			}
 		}
@@ -190,16 +207,19 @@ func (e *ClusterEvidence) dropTransientVerdicts() {
 		seesLivePeer := false
 		for peer, forward := range outgoing {
 			node := &e.NodeStates[peer]
-			seesLivePeer = seesLivePeer || peer != observer && forward.considersAlive == Yes
-			if forward == (link{canConnect: Yes, considersAlive: No}) && node.FailureReason == "" && servedRead[node.ID] &&
-				!e.showsClockOffset(node.ID) {
+			if peer != observer && forward.considersAlive == Yes {
+				seesLivePeer = true
+			}
+			deadButReachable := forward == link{canConnect: Yes, considersAlive: No}
+			if deadButReachable && node.FailureReason == "" && servedRead[node.ID] && !e.showsClockOffset(node.ID) {
 				responsive = append(responsive, peer)
 			}
 		}
 		// with a single such peer, the fault may as well be in that node
 		wasPaused := !seesLivePeer && len(responsive) > 1 && isAliveAtEnd(observer)
 		for _, peer := range responsive {
-			if e.observed.seenAlive[[2]int{observer, peer}] || wasPaused && isAliveAtEnd(peer) {
+			explainedByPause := wasPaused && isAliveAtEnd(peer)
+			if explainedByPause || e.observed.seenAlive[[2]int{observer, peer}] {
 				outgoing[peer].considersAlive = Yes
 			}
 		}
@@ -226,9 +246,10 @@ func (e *ClusterEvidence) propagateGossip() {
 		}
 	}
 	for _, verdict := range dead {
-		for peer, forward := range e.links[verdict[0]] {
-			other := &e.links[peer][verdict[1]]
-			if peer != verdict[1] && forward.considersAlive == Yes && *other == (link{Unknown, Unknown}) {
+		observer, target := verdict[0], verdict[1]
+		for peer, forward := range e.links[observer] {
+			other := &e.links[peer][target]
+			if peer != target && forward.considersAlive == Yes && *other == (link{Unknown, Unknown}) {
 				other.considersAlive = No
 			}
 		}
@@ -260,21 +281,30 @@ func (e *ClusterEvidence) detectClockSkew() {
 			e.NodeStates[i].ClockLead = ahead
 		}
 		e.NodeStates[i].ClockOffsetSeen = e.showsClockOffset(e.NodeStates[i].ID)
-		if ahead > maxTolerableClockLead {
+		if ahead <= maxTolerableClockLead {
+			e.restoreSkewedLinks(i, known && ahead <= maxHarmlessClockLead)
+		}
+	}
+}
+
+// restoreSkewedLinks discards the "dead" verdicts on the working links of the node at index skewed.
+// Unless its clock lead is harmless, it leaves these links Unknown.
+func (e *ClusterEvidence) restoreSkewedLinks(skewed int, harmless bool) {
+	for peer := range e.links {
+		if peer == skewed {
 			continue
 		}
-		for j := range e.links {
-			for _, pair := range [][2]int{{j, i}, {i, j}} {
-				forward := &e.links[pair[0]][pair[1]]
-				// j was not queried; its verdict was copied from peers
-				inferredFromGossip := pair[1] == i && *forward == link{Unknown, No}
-				if forward.canConnect != Yes && !inferredFromGossip || i == j {
-					continue
-				}
-				forward.considersAlive = Yes
-				if !known || ahead > maxHarmlessClockLead {
-					forward.canConnect, e.uncertainLinks[pair] = Unknown, linkDoubt{ruleClockSkew, i}
-				}
+		for _, pair := range [][2]int{{peer, skewed}, {skewed, peer}} {
+			forward := &e.links[pair[0]][pair[1]]
+			// the peer was not queried; its verdict was copied from others
+			inferredFromGossip := pair[1] == skewed && *forward == link{Unknown, No}
+			if forward.canConnect != Yes && !inferredFromGossip {
+				continue
+			}
+			forward.considersAlive = Yes
+			if !harmless {
+				forward.canConnect = Unknown
+				e.uncertainLinks[pair] = linkDoubt{ruleClockSkew, skewed}
 			}
 		}
 	}
@@ -289,8 +319,10 @@ func (e *ClusterEvidence) discountIsolatedViews() {
 		isolated := !e.NodeStates[i].ClockSkewed
 		for j := range e.links {
 			forward, reverse := e.links[i][j], e.links[j][i]
-			isolated = isolated && (i == j || e.NodeStates[j].Running != Yes || forward.considersAlive == No ||
-				reverse.considersAlive == No)
+			isRunningPeer := i != j && e.NodeStates[j].Running == Yes
+			if isRunningPeer && forward.considersAlive != No && reverse.considersAlive != No {
+				isolated = false
+			}
 			if i != j && forward.canConnect == Yes && reverse.canConnect == Yes && !e.NodeStates[j].ClockSkewed {
 				connected = append(connected, j)
 			}
@@ -300,7 +332,8 @@ func (e *ClusterEvidence) discountIsolatedViews() {
 		}
 		for _, j := range connected {
 			for _, pair := range [][2]int{{i, j}, {j, i}} {
-				e.links[pair[0]][pair[1]], e.uncertainLinks[pair] = link{Unknown, Yes}, linkDoubt{ruleIsolatedView, i}
+				e.links[pair[0]][pair[1]] = link{Unknown, Yes}
+				e.uncertainLinks[pair] = linkDoubt{ruleIsolatedView, i}
 			}
 		}
 	}
@@ -310,14 +343,17 @@ func (e *ClusterEvidence) discountIsolatedViews() {
 // i considers one of them alive or can connect to it. The second condition is waived for a node
 // without the admin role, which does not report on its peers.
 func (e *ClusterEvidence) showsClockSkew(i int) bool {
-	dead, cannotReportPeers := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].HasRole(cluster.RoleAdmin)
+	dead := false
+	cannotReportPeers := e.NodeStates[i].lacksRole(cluster.RoleAdmin)
 	for j := range e.links {
 		forward, reverse := e.links[j][i], e.links[i][j]
 		if j != i && forward == (link{Yes, Yes}) {
 			return false
 		}
-		dead = dead || forward == link{canConnect: Yes, considersAlive: No} &&
-			(reverse.considersAlive == Yes || reverse.canConnect == Yes || cannotReportPeers)
+		maySeePeer := reverse.considersAlive == Yes || reverse.canConnect == Yes || cannotReportPeers
+		if maySeePeer && forward == (link{canConnect: Yes, considersAlive: No}) {
+			dead = true
+		}
 	}
 	return dead
 }
@@ -326,7 +362,8 @@ func (e *ClusterEvidence) showsClockSkew(i int) bool {
 // from those of its peers.
 func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	lead, known := e.estimateClockLead(id)
-	return known && lead.Abs() >= time.Second || e.hasLoggedClockOffset(id)
+	timestampsDiffer := known && lead.Abs() >= time.Second
+	return timestampsDiffer || e.hasLoggedClockOffset(id)
 }
 
 // estimateClockLead returns how far the clock of a node is ahead of its peers. It compares the
@@ -362,10 +399,11 @@ func (e *ClusterEvidence) estimateClockLead(id cluster.NodeID) (lead time.Durati
 
 // buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.
 func (e *ClusterEvidence) buildConnectivity() {
-	e.connectivity, e.aliveByGossipOnly = make([][]Tristate, len(e.links)), make([]bool, len(e.links))
+	e.connectivity = make([][]Tristate, len(e.links))
+	e.aliveByGossipOnly = make([]bool, len(e.links))
 	hasBrokenLink := false
 	for to := range e.links {
-		hasBrokenLink = hasBrokenLink || slices.ContainsFunc(e.links, func(outgoing []link) bool { return outgoing[to].canConnect == No })
+		hasBrokenLink = hasBrokenLink || e.isUnreachedByPeer(to)
 		e.aliveByGossipOnly[to] = slices.ContainsFunc(e.links, func(outgoing []link) bool {
 			return outgoing[to].canConnect == No && outgoing[to].considersAlive != No
 		})
@@ -376,7 +414,8 @@ func (e *ClusterEvidence) buildConnectivity() {
 			connects, doubt := e.inferConnectivity(from, to)
 			// no broken link explains the failed request
 			if connects == Yes && !hasBrokenLink && from != to && e.NodeStates[to].UnexplainedFailure {
-				connects, doubt = Unknown, linkDoubt{ruleDirectObservation, to}
+				connects = Unknown
+				doubt = linkDoubt{ruleDirectObservation, to}
 			}
 			e.connectivity[from][to] = connects
 			if connects == Unknown {
@@ -397,8 +436,10 @@ func (e *ClusterEvidence) inferConnectivity(from, to int) (connects Tristate, do
 	// only one side considers the other dead, and no connection failed
 	case forward == link{Unknown, No} && reverse.considersAlive == Yes && reverse.canConnect != No:
 		return Unknown, linkDoubt{ruleSharedGossip, to}
-	case forward.canConnect == No, forward.canConnect == Unknown &&
-		(reverse.canConnect == No || forward.considersAlive == No), forward == link{Unknown, Unknown} && reverse == link{Unknown, No}:
+	case forward.canConnect == No,
+		forward.canConnect == Unknown && reverse.canConnect == No,
+		forward == link{Unknown, No},
+		forward == link{Unknown, Unknown} && reverse == link{Unknown, No}:
 		return No, doubt
 	// if an unresponsive node runs at all, it is behind a network partition
 	case (e.NodeStates[from].Running == Unknown) != (e.NodeStates[to].Running == Unknown):

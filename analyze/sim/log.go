@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"slices"
-
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -20,8 +18,9 @@ type LogOutlook struct {
 	// FindTail is whether the members of the open segment can seal it and determine its end, which
 	// Restate needs to open the next segment by itself. It is never better than Seal.
 	FindTail Tristate
-	// Reconfigure is whether `logs reconfigure` can end the open segment. It is FindTail, except that
-	// a running sequencer supplies the tail (Restate 1.8.1). It does not consider the next segment.
+	// Reconfigure is whether `logs reconfigure` can end the open segment. It is FindTail, except
+	// that a running sequencer supplies the tail (Restate 1.8.1). It does not consider the next
+	// segment.
 	Reconfigure Tristate
 }
 
@@ -31,20 +30,23 @@ func (o LogOutlook) LacksMembers() bool { return o.Seal != Unknown && o.FindTail
 
 // LogOutlook returns whether the log id can go on, in the best component for each question.
 func (s *Scenario) LogOutlook(id cluster.LogID) LogOutlook {
-	outlook, log := LogOutlook{Write: s.LogWritable(id)}, s.evidence.logState(id)
+	outlook := LogOutlook{Write: s.LogWritable(id)}
+	log := s.evidence.logState(id)
 	for i := range s.components {
-		seal, findTail := s.closesIn(&s.components[i], -1, log)
+		seal, findTail := s.closesIn(&s.components[i], anyNode, log)
 		sequencerRuns, _ := s.sequencerIn(&s.components[i], log)
-		outlook.Seal, outlook.FindTail = max(outlook.Seal, seal), max(outlook.FindTail, findTail)
+		outlook.Seal = max(outlook.Seal, seal)
+		outlook.FindTail = max(outlook.FindTail, findTail)
 		outlook.Reconfigure = max(outlook.Reconfigure, findTail, min(seal, sequencerRuns))
 	}
 	return outlook
 }
 
-// LacksMembers is [LogOutlook.LacksMembers] for the log id, without the cost of the other questions.
+// LacksMembers is [LogOutlook.LacksMembers] for the log id, without the cost of the other
+// questions.
 func (s *Scenario) LacksMembers(id cluster.LogID) bool {
 	for i := range s.components {
-		if _, findTail := s.closesIn(&s.components[i], -1, s.evidence.logState(id)); findTail == Yes {
+		if _, findTail := s.closesIn(&s.components[i], anyNode, s.evidence.logState(id)); findTail == Yes {
 			return false
 		}
 	}
@@ -52,10 +54,10 @@ func (s *Scenario) LacksMembers(id cluster.LogID) bool {
 }
 
 // logServerResponds reports whether member is a working log server in component c that the node at
-// index from can connect to. A from of -1 skips the connectivity check.
+// index from can connect to. A from of anyNode skips the connectivity check.
 func (s *Scenario) logServerResponds(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
-	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
+	return c.contains(i) && s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i)
 }
 
 // storesRecords is like logServerResponds, but also requires a storage state that accepts writes.
@@ -73,8 +75,11 @@ func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuoru
 func (s *Scenario) respondsToSeal(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
 	skewedButResponsive := i >= 0 && s.isRunning(i) && s.evidence.NodeStates[i].ClockSkewed &&
-		s.evidence.NodeStates[i].AcceptsRecords && (from < 0 || s.canConnect(from, i))
-	return member.State.CanRespond() && (skewedButResponsive || s.logServerResponds(c, from, member))
+		s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i)
+	if !member.State.CanRespond() {
+		return false
+	}
+	return skewedButResponsive || s.logServerResponds(c, from, member)
 }
 
 // hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,
@@ -83,8 +88,8 @@ func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum)
 	return quorum.FMajority(func(m cluster.Member) bool { return s.respondsToSeal(c, from, m) }).Passed()
 }
 
-// sealDependsOnUnlisted reports whether placement has members that are removed or unknown, and lacks
-// an f-majority in component c if they are unknown, because Restate then counts them.
+// sealDependsOnUnlisted reports whether placement has members that are removed or unknown, and
+// lacks an f-majority in component c if they are unknown, because Restate then counts them.
 func (s *Scenario) sealDependsOnUnlisted(c *component, from int, placement *snapshots.Placement) bool {
 	if placement.MemberCounts.Unlisted == 0 {
 		return false
@@ -102,7 +107,8 @@ func (s *Scenario) sealDependsOnUnlisted(c *component, from int, placement *snap
 // is one process: it does not return when its node restarts. A node or a generation that the nodes
 // configuration does not know yet may have started after the export.
 func (e *ClusterEvidence) sequencerRuns(tail *snapshots.Segment) Tristate {
-	node, generation := e.Node(tail.Sequencer.ID), tail.Sequencer.Generation
+	node := e.Node(tail.Sequencer.ID)
+	generation := tail.Sequencer.Generation
 	switch {
 	case e.EffectiveNodes.Member(tail.Sequencer.ID).Class.MayBeRemoved():
 		return No
@@ -121,8 +127,8 @@ func (e *ClusterEvidence) IsSequencerGone(id cluster.LogID) bool {
 	return e.logState(id).sequencerRuns == No
 }
 
-// sequencerIn reports whether the sequencer of log runs in component c, and returns the index of its
-// node. The index is -1 if another node would take over, or if the node is not registered.
+// sequencerIn reports whether the sequencer of log runs in component c, and returns the index of
+// its node. The index is anyNode if another node would take over, or if the node is not registered.
 func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, index int) {
 	index = s.evidence.nodeIndex(log.tail().Sequencer.ID)
 	switch {
@@ -130,13 +136,13 @@ func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, inde
 	case index < 0 || c.contains(index):
 		return log.sequencerRuns, index
 	case s.isRunning(index) && s.evidence.NodeStates[index].ClockSkewed: // considered dead, but it responds
-		return Unknown, -1
+		return Unknown, anyNode
 	}
-	return No, -1
+	return No, anyNode
 }
 
 // closesIn returns LogOutlook.Seal and LogOutlook.FindTail for the node at index from in component
-// c, or for any node if from is -1. If a member has a record that it does not know to be committed,
+// c. from may be anyNode. If a member has a record that it does not know to be committed,
 // finding the tail also takes enough members for a write quorum, whatever their storage state.
 func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTail Tristate) {
 	tail := log.tail()
@@ -153,7 +159,7 @@ func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTa
 		return No, No
 	case s.sealDependsOnUnlisted(c, from, tail.Placement):
 		return Unknown, Unknown
-	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.respondsToSeal(c, -1, m) }):
+	case quorum.WriteQuorum(func(m cluster.Member) bool { return s.respondsToSeal(c, anyNode, m) }):
 		return Yes, Yes
 	}
 	return Yes, Unknown
@@ -188,8 +194,8 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	_, from := s.sequencerIn(c, log)
 	switch {
 	// the sequencer gives up once a log server has sealed
-	case slices.ContainsFunc(log.sealedOn, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) }):
-		from = -1
+	case s.containsAny(c, log.sealedOn):
+		from = anyNode
 	case s.hasWriteQuorumIn(c, from, quorum):
 		return min(s.staysWritable(c, log, quorum), s.pendingSegmentWritable(c, log))
 	case !quorum.needsNewNodeset:

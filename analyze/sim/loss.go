@@ -8,8 +8,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Loss is what stops while some nodes are down. It omits what is unavailable with these nodes too.
-// Its lists are in ascending order, and must not be modified. The zero value means that nothing stops.
+// A Loss is what stops while some nodes are down. It omits what is unavailable with these nodes
+// too. Its lists are in ascending order, and must not be modified. The zero value means that
+// nothing stops.
 type Loss struct {
 	// Metadata is true if the metadata store loses its quorum.
 	Metadata bool `json:"metadata,omitempty"`
@@ -19,7 +20,8 @@ type Loss struct {
 	Logs []cluster.LogID `json:"logs,omitempty"`
 	// Partitions become unavailable. Without a partition table, the ids are those of Logs.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// NewSegments is true if too few log servers are left for a new segment. That alone stops nothing.
+	// NewSegments is true if too few log servers are left for a new segment. That alone stops
+	// nothing.
 	NewSegments bool `json:"-"`
 	// Uncertain is true if other parts that are available may stop, or if Incomplete is true.
 	Uncertain bool `json:"uncertain,omitempty"`
@@ -76,7 +78,11 @@ func (l Loss) LeavesUnknown() bool {
 
 // withEffects returns the loss that has the given effects instead of those of l.
 func (l Loss) withEffects(effects iter.Seq[Effect]) Loss {
-	l.effects, l.Metadata, l.Logs, l.Partitions, l.Uncertain = effects, false, nil, nil, l.Incomplete
+	l.effects = effects
+	l.Metadata = false
+	l.Logs = nil
+	l.Partitions = nil
+	l.Uncertain = l.Incomplete
 	for effect := range effects {
 		switch {
 		case effect.Before == No:
@@ -113,8 +119,9 @@ func (l Loss) Mitigated(atLeast func(Part) Tristate) Loss {
 
 // InRollingRestart returns the loss with the Partitions that stop if other nodes have restarted
 // before. Those restarts replace the open segments, so a node that every new segment needs stops
-// all partitions. Measured with Restate 1.7.12: with one of three log servers read-only, no partition
-// was available during the restart of either other, although a captured segment had a write quorum.
+// all partitions. Measured with Restate 1.7.12: with one of three log servers read-only, no
+// partition was available during the restart of either other, although a captured segment had a
+// write quorum.
 func (l Loss) InRollingRestart() Loss {
 	if l.NewSegments {
 		l.Partitions = nil

@@ -22,7 +22,8 @@ func (e *ClusterEvidence) MayHideCrashLoop() bool {
 		case highest == nil:
 			highest = node
 		case node.Generation.Generation > highest.Generation.Generation:
-			highest, secondHighest = node, highest.Generation.Generation
+			secondHighest = highest.Generation.Generation
+			highest = node
 		default:
 			secondHighest = max(secondHighest, node.Generation.Generation)
 		}
@@ -39,8 +40,10 @@ func (e *ClusterEvidence) mayLackRows(table documents.Kind, id cluster.NodeID) b
 	if table == documents.LiveLoglets {
 		reported = e.reportedLoglets
 	}
-	node := e.Node(id)
-	return node != nil && node.Running == Yes && (e.Capture.LacksRows(table, id) || !reported[id])
+	if node := e.Node(id); node == nil || node.Running != Yes {
+		return false
+	}
+	return e.Capture.LacksRows(table, id) || !reported[id]
 }
 
 // ReportedLoglets reports whether the table loglet_workers has any row of node id.

@@ -12,7 +12,8 @@ import (
 func (e *ClusterEvidence) inferMaintenanceModes() {
 	for _, setting := range e.Capture.Live.SettingsOf(evidence.SettingDisableScheduler) {
 		if node := e.Node(setting.Node); node != nil && setting.Value == "true" && !e.lacksWorkerRole(node.ID) {
-			node.SchedulerDisabled, e.hasDisabledScheduler = true, true
+			node.SchedulerDisabled = true
+			e.hasDisabledScheduler = true
 		}
 	}
 	e.MigratingMetadata = len(e.NodeStates) > 0 && !slices.ContainsFunc(e.NodeStates, func(n Node) bool {
@@ -32,7 +33,8 @@ func (s *Scenario) runsInvocationsIn(c *component, id cluster.PartitionID) Trist
 	}
 	enabled, disabled := false, false
 	for _, node := range s.possibleLeaders(c, s.evidence.PartitionState(id)) {
-		enabled, disabled = enabled || !node.SchedulerDisabled, disabled || node.SchedulerDisabled
+		enabled = enabled || !node.SchedulerDisabled
+		disabled = disabled || node.SchedulerDisabled
 	}
 	switch {
 	case !disabled:
@@ -67,7 +69,6 @@ func (s *Scenario) possibleLeaders(c *component, state *PartitionState) (nodes [
 // usesScheduler reports whether a partition is known to be like those on which the effect of
 // worker.disable-scheduler was measured: it runs on Restate 1.8 or has the feature vqueues.
 func (e *ClusterEvidence) usesScheduler(id cluster.PartitionID) bool {
-	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), func(p evidence.ProcessorStatus) bool {
-		return slices.Contains(p.Features, "vqueues")
-	})
+	hasVqueues := func(p evidence.ProcessorStatus) bool { return slices.Contains(p.Features, "vqueues") }
+	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), hasVqueues)
 }

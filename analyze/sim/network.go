@@ -9,11 +9,14 @@ import (
 // isLinkBroken reports whether nodes i and j are both running and not flaky, and one cannot connect
 // to the other. With includeUnknown, a link in an unknown state counts as broken.
 func (e *ClusterEvidence) isLinkBroken(i, j int, includeUnknown bool) bool {
-	if i == j || e.NodeStates[i].Running != Yes || e.NodeStates[j].Running != Yes || e.NodeStates[i].Flaky || e.NodeStates[j].Flaky {
+	if i == j || !e.NodeStates[i].isStable() || !e.NodeStates[j].isStable() {
 		return false
 	}
 	connectivity := min(e.connectivity[i][j], e.connectivity[j][i])
-	return connectivity == No || includeUnknown && connectivity == Unknown
+	if connectivity == Unknown {
+		return includeUnknown
+	}
+	return connectivity == No
 }
 
 // ConnectedGroups returns the running nodes, grouped by the network partitions between them,
@@ -31,10 +34,11 @@ func (e *ClusterEvidence) findConnectedGroups() (groups [][]cluster.NodeID) {
 	for i := range runs {
 		runs[i] = e.NodeStates[i].Running == Yes
 	}
-	for _, in := range connectedComponents(runs, func(i, j int) bool { return e.connectivity[i][j] != No || e.connectivity[j][i] != No }) {
+	mayConnect := func(i, j int) bool { return e.connectivity[i][j] != No || e.connectivity[j][i] != No }
+	for _, nodeMask := range connectedComponents(runs, mayConnect) {
 		var group []cluster.NodeID
-		for i := range in {
-			if in[i] {
+		for i := range nodeMask {
+			if nodeMask[i] {
 				group = append(group, e.NodeStates[i].ID)
 			}
 		}
@@ -52,7 +56,7 @@ func (e *ClusterEvidence) CompareGroups(a, b []cluster.NodeID) int {
 	claim := func(group []cluster.NodeID) []int {
 		voters, reached, reachedByPeers := 0, 0, 0
 		for _, id := range group {
-			if slices.Contains(e.metadataMembers, id) {
+			if e.IsVoter(id) {
 				voters++
 			}
 			if !e.Node(id).UnreachableFromClient {

@@ -10,43 +10,67 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// NewEvidence infers the state of the nodes, links, logs and partitions from the capture s. If s
-// has no nodes configuration, the evidence has no nodes.
-func NewEvidence(s *evidence.Capture) *ClusterEvidence { return inferEvidence(s, inferences) }
+// NewEvidence infers the state of the nodes, links, logs and partitions from the capture. If
+// capture has no nodes configuration, the evidence has no nodes.
+func NewEvidence(capture *evidence.Capture) *ClusterEvidence {
+	return inferEvidence(capture, inferences)
+}
 
-// inferEvidence returns the evidence that the given inferences derive from the capture s.
-func inferEvidence(s *evidence.Capture, steps []inference) *ClusterEvidence {
-	effective := s.EffectiveMetadata()
-	e := &ClusterEvidence{
-		Capture: s, EffectiveNodes: effective.Nodes, release: s.Release(), logCount: effective.Logs.Len(),
-		quorums: make(map[*snapshots.Placement]*nodesetQuorum), reportedProcessors: make(map[cluster.NodeID]bool),
-		uncertainLinks: make(map[[2]int]linkDoubt), sequencerInBackoff: make(map[cluster.LogID]bool),
-		reportedLoglets: make(map[cluster.NodeID]bool),
+// inferEvidence returns the evidence that the given inferences derive from the capture.
+func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidence {
+	effective := capture.EffectiveMetadata()
+	inferred := &ClusterEvidence{
+		Capture:            capture,
+		EffectiveNodes:     effective.Nodes,
+		release:            capture.Release(),
+		logCount:           effective.Logs.Len(),
+		quorums:            make(map[*snapshots.Placement]*nodesetQuorum),
+		uncertainLinks:     make(map[[2]int]linkDoubt),
+		sequencerInBackoff: make(map[cluster.LogID]bool),
+		reportedProcessors: make(map[cluster.NodeID]bool),
+		reportedLoglets:    make(map[cluster.NodeID]bool),
 	}
-	if e.EffectiveNodes == nil {
-		e.EffectiveNodes = new(snapshots.NodesConfiguration)
+	if inferred.EffectiveNodes == nil {
+		inferred.EffectiveNodes = new(snapshots.NodesConfiguration)
 	}
-	for _, node := range e.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
-		e.indexByID.Set(node.ID, len(e.NodeStates)+1)
-		e.NodeStates = append(e.NodeStates, Node{Node: node, Releases: s.ReleaseOf(node), Running: Yes})
+	for _, node := range inferred.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
+		inferred.indexByID.Set(node.ID, len(inferred.NodeStates)+1)
+		state := Node{Node: node, Releases: capture.ReleaseOf(node), Running: Yes}
+		inferred.NodeStates = append(inferred.NodeStates, state)
 	}
-	e.findVoters()
-	e.Durability = durability.New(s, func(id cluster.PartitionID, node cluster.NodeID) bool {
-		late, known := IsReplicaStartOverdue(s, id, node)
+	inferred.findVoters()
+	inferred.Durability = durability.New(capture, func(id cluster.PartitionID, node cluster.NodeID) bool {
+		late, known := IsReplicaStartOverdue(capture, id, node)
 		return !late || !known
 	})
 	for _, step := range steps {
-		step.apply(e)
+		step.apply(inferred)
 	}
-	e.selector, e.roster = e.newNodesetSelector(), e.newRoster()
-	if s.Live != nil {
-		for i := range s.Live.Processors {
-			e.reportedProcessors[s.Live.Processors[i].Node.ID] = true
-		}
-		for i := range s.Live.Loglets {
-			e.reportedLoglets[s.Live.Loglets[i].Node.ID] = true
-		}
+	inferred.selector = inferred.newNodesetSelector()
+	inferred.roster = inferred.newRoster()
+	inferred.findReportingNodes()
+	inferred.inferLogsAndPartitions()
+	return inferred
+}
+
+// findReportingNodes sets reportedProcessors and reportedLoglets.
+func (e *ClusterEvidence) findReportingNodes() {
+	live := e.Capture.Live
+	if live == nil {
+		return
 	}
+	for i := range live.Processors {
+		e.reportedProcessors[live.Processors[i].Node.ID] = true
+	}
+	for i := range live.Loglets {
+		e.reportedLoglets[live.Loglets[i].Node.ID] = true
+	}
+}
+
+// inferLogsAndPartitions sets the states of all logs and partitions. Those of the nodes and links
+// must be final.
+func (e *ClusterEvidence) inferLogsAndPartitions() {
+	effective := e.Capture.EffectiveMetadata()
 	for log := range effective.Logs.All() {
 		e.logs.Set(log.ID, e.newLogState(log))
 	}
@@ -55,7 +79,7 @@ func inferEvidence(s *evidence.Capture, steps []inference) *ClusterEvidence {
 		e.partitionOfBareLog = func(id cluster.LogID) *PartitionState {
 			return e.newPartitionState(cluster.PartitionID(id), e.logState(id))
 		}
-		return e
+		return
 	}
 	for partition := range effective.Partitions.All() {
 		e.EffectivePartitions = append(e.EffectivePartitions, *partition)
@@ -65,16 +89,15 @@ func inferEvidence(s *evidence.Capture, steps []inference) *ClusterEvidence {
 	}
 	e.applyProgress()
 	e.doubtSealedSegments()
-	return e
 }
 
 // findVoters decides which nodes count toward the metadata quorum. The list of the metadata servers
 // is exact, and can include removed nodes. Without it, the state member proves a vote only together
 // with the role: see snapshots.Node.IsMetadataMember.
 func (e *ClusterEvidence) findVoters() {
-	s := e.Capture
-	listed := s.Observations.MetadataMembers()
-	if len(listed) > 0 && !s.MetadataStore.IsExternal {
+	capture := e.Capture
+	listed := capture.Observations.MetadataMembers()
+	if len(listed) > 0 && !capture.MetadataStore.IsExternal {
 		e.metadataMembers = listed
 		return
 	}
@@ -91,22 +114,28 @@ func (e *ClusterEvidence) findVoters() {
 	}
 	e.maxPossibleVoters = len(e.possibleVoters)
 	// `restatectl metadata get` needs a quorum, so the members with the role were a majority.
-	isExported := s.Document(documents.NodesConfig) != nil && !s.Origin.HasStore
+	isExported := capture.Document(documents.NodesConfig) != nil && !capture.Origin.HasStore
 	if isExported {
 		e.maxPossibleVoters = min(e.maxPossibleVoters, len(e.metadataMembers)-1)
 	}
 }
 
 func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
-	state := &logState{Log: log, partitionID: cluster.PartitionID(log.ID), sealedOn: e.Capture.Live.NodesWithSealedTail(log)}
-	state.trimPoint, state.sequencerRuns = durability.TrimPoint(log), e.sequencerRuns(state.tail())
+	state := &logState{
+		Log:         log,
+		partitionID: cluster.PartitionID(log.ID),
+		sealedOn:    e.Capture.Live.NodesWithSealedTail(log),
+		trimPoint:   durability.TrimPoint(log),
+	}
+	state.sequencerRuns = e.sequencerRuns(state.tail())
 	sequencer := e.Node(state.tail().Sequencer.ID)
-	sequencerIsNoLogServer := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.HasRole(cluster.RoleLogServer)
-	inBackoff := e.Capture.Live.SequencerInBackoff(log, sequencerIsNoLogServer, func(has func(cluster.NodeID) bool) bool {
+	sequencerIsNoLogServer := sequencer != nil && sequencer.lacksRole(cluster.RoleLogServer)
+	mayBeCommitted := func(hasRecord func(cluster.NodeID) bool) bool {
+		mayHaveRecord := func(m cluster.Member) bool { return hasRecord(m.Node) || e.mayHoldUnreportedRecords(m.Node) }
 		quorum := e.quorumOf(log.Tail().Placement)
-		return quorum == nil || quorum.WriteQuorum(func(m cluster.Member) bool { return has(m.Node) || e.mayHoldUnreportedRecords(m.Node) })
-	})
-	if inBackoff {
+		return quorum == nil || quorum.WriteQuorum(mayHaveRecord)
+	}
+	if e.Capture.Live.SequencerInBackoff(log, sequencerIsNoLogServer, mayBeCommitted) {
 		e.sequencerInBackoff[log.ID] = true
 	}
 	return state
@@ -119,21 +148,24 @@ func (e *ClusterEvidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 		return true
 	}
 	i := e.nodeIndex(id)
-	return i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i] && e.NodeStates[i].Running == Yes && !e.reportedProcessors[id]
+	aliveByGossipOnly := i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i]
+	return aliveByGossipOnly && e.NodeStates[i].Running == Yes && !e.reportedProcessors[id]
 }
 
 // inferRoleStates determines for each node whether it votes in the metadata
 // store, reaches an external metadata store, and accepts records.
 func (e *ClusterEvidence) inferRoleStates() {
-	reportedMembers := e.Capture.Observations.MetadataMembers()
+	observations := e.Capture.Observations
+	reportedMembers := observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
 	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		member := node.IsMetadataMember() && (len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID))
-		node.Voting = tristateOf(!node.Starting && member && node.HasRole(cluster.RoleMetadataServer) &&
-			!e.Capture.Observations.IsStandby(node.ID) && !e.Capture.Observations.IsUnprovisioned(node.ID))
-		if e.Capture.Observations.IsMetadataServerUnresponsive(node.ID) || e.Capture.Observations.HasUnparsedStatus(node.ID) {
+		mayBeListed := len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID)
+		isMember := mayBeListed && node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer)
+		node.Voting = tristateOf(isMember && !node.Starting &&
+			!observations.IsStandby(node.ID) && !observations.IsUnprovisioned(node.ID))
+		if observations.IsMetadataServerUnresponsive(node.ID) || observations.HasUnparsedStatus(node.ID) {
 			node.Voting = min(node.Voting, Unknown)
 		}
 		if node.Voting == Unknown {
@@ -141,7 +173,7 @@ func (e *ClusterEvidence) inferRoleStates() {
 		}
 		node.MetadataStoreUnreachable = e.Capture.MetadataStore.IsExternal &&
 			slices.Contains(e.Capture.Record.NodesWithoutStoreAccess(), node.ID)
-		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.HasRole(cluster.RoleLogServer)
+		node.LacksLogServerRole = hasLogServers && node.lacksRole(cluster.RoleLogServer)
 		node.AcceptsRecords = !node.Starting && !e.Capture.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
 	}
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // observed holds the observations of a capture by node and by link, indexed like
-// ClusterEvidence.NodeStates. It is never modified after collectObservations has returned it: inferences
-// write to ClusterEvidence.NodeStates and ClusterEvidence.links instead.
+// ClusterEvidence.NodeStates. It is never modified after collectObservations has returned it:
+// inferences write to ClusterEvidence.NodeStates and ClusterEvidence.links instead.
 type observed struct {
 	nodes []nodeSignals
 	links linkMatrix
@@ -40,56 +40,72 @@ type nodeSignals struct {
 // collectObservations sorts the observations of the capture by node and by link. It skips the
 // responses from the address of a replaced node, which describe another server.
 func (e *ClusterEvidence) collectObservations() *observed {
-	o := &observed{
-		nodes:       make([]nodeSignals, len(e.NodeStates)),
-		failedLinks: make(map[[2]int]bool), unexplainedLinks: make(map[[2]int]bool), seenAlive: make(map[[2]int]bool),
+	collected := &observed{
+		nodes:            make([]nodeSignals, len(e.NodeStates)),
+		failedLinks:      make(map[[2]int]bool),
+		unexplainedLinks: make(map[[2]int]bool),
+		seenAlive:        make(map[[2]int]bool),
 	}
 	if len(e.NodeStates) <= maxNodesForLinkMatrix {
-		o.links = make(linkMatrix, len(e.NodeStates))
-		for i := range o.links {
-			o.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
+		collected.links = make(linkMatrix, len(e.NodeStates))
+		for i := range collected.links {
+			collected.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
 		}
 	}
 	isReplaced := func(i int) bool { return i >= 0 && e.NodeStates[i].replaced }
 	for _, id := range e.nodesWithOwnRows() {
 		if i := e.nodeIndex(id); i >= 0 {
-			o.nodes[i].responded = true
+			collected.nodes[i].responded = true
 		}
 	}
 	for _, id := range e.Capture.Record.RelayingNodes() {
 		if i := e.nodeIndex(id); i >= 0 && !isReplaced(i) {
-			o.nodes[i].responded = true
+			collected.nodes[i].responded = true
 		}
 	}
 	for i := range e.Capture.Observations {
 		observation := &e.Capture.Observations[i]
-		observer, target := e.nodeIndex(observation.Observer), e.nodeIndex(observation.Target.ID)
-		if target < 0 || isReplaced(observer) || observation.State.IsRunning() && isReplaced(target) {
+		observer := e.nodeIndex(observation.Observer)
+		target := e.nodeIndex(observation.Target.ID)
+		fromOtherServer := observation.State.IsRunning() && isReplaced(target)
+		if target < 0 || isReplaced(observer) || fromOtherServer {
 			continue
 		}
-		o.anyRunning = o.anyRunning || observation.State.IsRunning()
-		staleGeneration := observation.Target.Generation != 0 && observation.Target.Generation < e.NodeStates[target].Generation.Generation
-		signals := &o.nodes[target]
-		signals.add(observation, observer >= 0, staleGeneration)
-		if observer < 0 || observer == target || o.links == nil || staleGeneration {
-			continue
-		}
-		o.links[observer][target].applyObservation(observation)
-		if !observation.Direct && observation.State.IsRunning() {
-			o.seenAlive[[2]int{observer, target}] = true
-		}
-		if observation.Reason == evidence.UnknownReason {
-			o.unexplainedLinks[[2]int{observer, target}] = true
-		}
-		if observation.Reason == evidence.ConnectionClosed && !slices.Contains(signals.droppedConnectionsFrom, observer) {
-			signals.droppedConnectionsFrom = append(signals.droppedConnectionsFrom, observer)
-		}
-		if observation.State == evidence.Offline && observation.Direct && observation.Reason != evidence.Throttled &&
-			observation.Reason != evidence.TimedOut && !e.concernsPreviousProcess(observation) {
-			o.failedLinks[[2]int{observer, target}] = true
+		collected.anyRunning = collected.anyRunning || observation.State.IsRunning()
+		staleGeneration := e.NodeStates[target].hasOutlived(observation.Target.Generation)
+		collected.nodes[target].add(observation, observer >= 0, staleGeneration)
+		if observer >= 0 && observer != target && collected.links != nil && !staleGeneration {
+			collected.addToLink(observer, target, observation, e.showsLinkFailure(observation))
 		}
 	}
-	return o
+	return collected
+}
+
+// showsLinkFailure reports whether observation is a failed request that its target does not
+// explain.
+func (e *ClusterEvidence) showsLinkFailure(observation *evidence.Observation) bool {
+	requestFailed := observation.State == evidence.Offline && observation.Direct
+	inconclusive := observation.Reason == evidence.Throttled || observation.Reason == evidence.TimedOut
+	return requestFailed && !inconclusive && !e.concernsPreviousProcess(observation)
+}
+
+// addToLink records an observation that the node at index observer made of the one at index target.
+func (o *observed) addToLink(observer, target int, observation *evidence.Observation, linkFailed bool) {
+	pair := [2]int{observer, target}
+	o.links[observer][target].applyObservation(observation)
+	if !observation.Direct && observation.State.IsRunning() {
+		o.seenAlive[pair] = true
+	}
+	if observation.Reason == evidence.UnknownReason {
+		o.unexplainedLinks[pair] = true
+	}
+	signals := &o.nodes[target]
+	if observation.Reason == evidence.ConnectionClosed && !slices.Contains(signals.droppedConnectionsFrom, observer) {
+		signals.droppedConnectionsFrom = append(signals.droppedConnectionsFrom, observer)
+	}
+	if linkFailed {
+		o.failedLinks[pair] = true
+	}
 }
 
 // adoptObservations initializes the states of nodes and links with copies of what was observed.
@@ -100,7 +116,8 @@ func (e *ClusterEvidence) adoptObservations() {
 		node := &e.NodeStates[i]
 		node.Starting = signals.starting
 		node.recentlyStarted = signals.recentlyStarted || node.Restarted
-		node.UnexplainedFailure, node.FailureReason = signals.unexplainedFailure, signals.failureReason
+		node.UnexplainedFailure = signals.unexplainedFailure
+		node.FailureReason = signals.failureReason
 	}
 	for _, outgoing := range e.observed.links {
 		e.links = append(e.links, slices.Clone(outgoing))
@@ -135,22 +152,29 @@ func (signals *nodeSignals) add(observation *evidence.Observation, knownObserver
 	self := knownObserver && observation.Observer == observation.Target.ID
 	signals.starting = signals.starting || observation.Reason == evidence.NotReady
 	signals.unexplainedFailure = signals.unexplainedFailure || observation.Reason == evidence.UnknownReason
-	signals.recentlyStarted = signals.recentlyStarted || signals.starting || observation.Uptime > 0 && observation.Uptime < gossipSettleTime
+	if signals.starting || isWithin(observation.Uptime, gossipSettleTime) {
+		signals.recentlyStarted = true
+	}
 	switch {
 	case observation.FromClient && observation.State == evidence.Offline:
 		signals.clientConnectFailed = true
 	case observation.FromClient && observation.State.IsRunning(), self && observation.State.IsRunning():
 		signals.responded = true
-		signals.reportedPeers = signals.reportedPeers || self && observation.Direct
+		if self && observation.Direct {
+			signals.reportedPeers = true
+		}
 	case observation.Direct && observation.State.IsRunning():
-		signals.responded, signals.reachedByUnknownPeer = true, signals.reachedByUnknownPeer || !knownObserver
+		signals.responded = true
+		signals.reachedByUnknownPeer = signals.reachedByUnknownPeer || !knownObserver
 	case staleGeneration:
 	case observation.State == evidence.Dead:
 		signals.reportedDown = true
 	case observation.State == evidence.Offline && !knownObserver:
-		signals.reportedDown, signals.unreachableFromUnknownPeer = true, true
+		signals.reportedDown = true
+		signals.unreachableFromUnknownPeer = true
 	}
-	if (observation.FromClient || !staleGeneration) && reasonSpecificity(observation.Reason) > reasonSpecificity(signals.failureReason) {
+	isCurrent := observation.FromClient || !staleGeneration
+	if isCurrent && reasonSpecificity(observation.Reason) > reasonSpecificity(signals.failureReason) {
 		signals.failureReason = observation.Reason
 	}
 }

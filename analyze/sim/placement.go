@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -70,17 +71,17 @@ func (selector *nodesetSelector) isAlways(
 	writable bool, sequencer cluster.NodeID, previous *snapshots.Placement, responds func(cluster.Member) bool,
 ) bool {
 	return !slices.ContainsFunc(selector.locations, func(preferred cluster.Location) bool {
-		nodeset := selector.selectBy(func(m cluster.Member) (rank int) {
-			if m.Node == sequencer {
+		nodeset := selector.selectBy(func(member cluster.Member) (rank int) {
+			if member.Node == sequencer {
 				return -1
 			}
-			if previous == nil || !slices.Contains(previous.Nodeset, m.Node) {
+			if previous == nil || !slices.Contains(previous.Nodeset, member.Node) {
 				rank = 4
 			}
-			if responds(m) == writable { // ties go against the result
+			if responds(member) == writable { // ties go against the result
 				rank += 2
 			}
-			if m.Location != preferred {
+			if member.Location != preferred {
 				rank++
 			}
 			return rank
@@ -93,20 +94,25 @@ func (selector *nodesetSelector) isAlways(
 var (
 	ruleLeaderOpensSegment = &ModelRule{
 		Name: "leader-opens-segment", MeasuredOn: on1712And181,
-		Source: "A new leader sealed the log and opened a segment with itself as the sequencer, although the old one had a write quorum.",
+		Source: "A new leader sealed the log and opened a segment with itself as the sequencer, " +
+			"although the old one had a write quorum.",
 	}
 	ruleSegmentNeedsSequencer = &ModelRule{
 		Name: "segment-needs-sequencer", MeasuredOn: on181,
-		Source: "A segment with a write quorum and no f-majority took records until the node of its sequencer restarted.",
+		Source: "A segment with a write quorum and no f-majority took records until the " +
+			"node of its sequencer restarted.",
 	}
 	ruleSequencerFollowsLeader = &ModelRule{
 		Name: "sequencer-follows-leader", MeasuredOn: on181,
-		Source: "A leader that was not the sequencer opened a segment within seconds, and took the place of a live member of the nodeset.",
-		Doubt:  "The leader of the partition is about to open a new segment, whose nodeset may include nodes that are down.",
+		Source: "A leader that was not the sequencer opened a segment within seconds, " +
+			"and took the place of a live member of the nodeset.",
+		Doubt: "The leader of the partition is about to open a new segment, " +
+			"whose nodeset may include nodes that are down.",
 	}
 	ruleStorageStateOpensSegment = &ModelRule{
 		Name: "storage-state-opens-segment", MeasuredOn: on181,
-		Source: "Within 20 s of a change of storage state, logs got new nodesets without a failover. A death alone changed none.",
+		Source: "Within 20 s of a change of storage state, logs got new nodesets without a failover. " +
+			"A death alone changed none.",
 	}
 	ruleNodesetIgnoresLiveness = &ModelRule{
 		Name: "nodeset-ignores-liveness", MeasuredOn: on1712And181,
@@ -122,7 +128,8 @@ var (
 	}
 	ruleStuckReplicaStays = &ModelRule{
 		Name: "stuck-replica-stays", MeasuredOn: on181,
-		Source: "Replica sets are chosen among live, active workers, so a replica on a live node stayed although it never started.",
+		Source: "Replica sets are chosen among live, active workers, " +
+			"so a replica on a live node stayed although it never started.",
 	}
 )
 
@@ -132,9 +139,13 @@ var (
 // new nodeset would be smaller (Restate 1.7, may_improve_params). A captured cluster is assessed by
 // the segment that it has, so only a sequencer that is gone counts there.
 func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *nodesetQuorum) *ModelRule {
-	e, tail := s.evidence, log.tail()
-	isDown := func(id cluster.NodeID) bool { return e.nodeIndex(id) >= 0 && !c.contains(e.nodeIndex(id)) }
-	state := e.PartitionState(log.partitionID)
+	evidence := s.evidence
+	selector := evidence.selector
+	tail := log.tail()
+	isDown := func(id cluster.NodeID) bool {
+		return evidence.nodeIndex(id) >= 0 && !c.contains(evidence.nodeIndex(id))
+	}
+	state := evidence.PartitionState(log.partitionID)
 	switch {
 	case log.sequencerRuns == No, isDown(tail.Sequencer.ID):
 		return ruleLeaderOpensSegment
@@ -142,7 +153,7 @@ func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *node
 		return nil
 	case isDown(state.Leader) && !slices.Contains(state.Replicas, tail.Sequencer.ID):
 		return ruleLeaderOpensSegment
-	case quorum.needsNewNodeset && e.selector != nil && e.selector.selection.Size >= len(tail.Placement.Nodeset):
+	case quorum.needsNewNodeset && selector != nil && selector.selection.Size >= len(tail.Placement.Nodeset):
 		return ruleStorageStateOpensSegment
 	}
 	return nil
@@ -152,15 +163,20 @@ func (s *Scenario) reasonForNewSegment(c *component, log *logState, quorum *node
 // leader is about to open in log, because it is not the sequencer. The result is Yes if it is the
 // sequencer or does not change the nodeset, and never No, because a node may fail before the move.
 func (s *Scenario) pendingSegmentWritable(c *component, log *logState) Tristate {
-	e, tail := s.evidence, log.tail()
-	leader := e.Node(e.PartitionState(log.partitionID).Leader)
-	if s.unmodified || c.metadataQuorum == No || e.selector == nil || leader == nil || leader.Running != Yes || !leader.IsNodesetCandidate() ||
-		leader.ID == tail.Sequencer.ID || slices.Contains(tail.Placement.Nodeset, leader.ID) ||
-		s.countUnresponsiveCandidates(c) <= e.selector.toleratedFailures {
+	evidence := s.evidence
+	tail := log.tail()
+	leader := evidence.Node(evidence.PartitionState(log.partitionID).Leader)
+	if s.unmodified || c.metadataQuorum == No || evidence.selector == nil || leader == nil {
 		return Yes
 	}
-	responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
-	if len(e.selector.candidates) <= maxRankedCandidates && e.selector.isAlways(true, leader.ID, tail.Placement, responds) {
+	joinsNodeset := leader.Running == Yes && leader.IsNodesetCandidate() &&
+		leader.ID != tail.Sequencer.ID && !slices.Contains(tail.Placement.Nodeset, leader.ID)
+	if !joinsNodeset || s.countUnresponsiveCandidates(c) <= evidence.selector.toleratedFailures {
+		return Yes
+	}
+	responds := func(m cluster.Member) bool { return s.logServerResponds(c, anyNode, m) }
+	isPredictable := len(evidence.selector.candidates) <= maxRankedCandidates
+	if isPredictable && evidence.selector.isAlways(true, leader.ID, tail.Placement, responds) {
 		return Yes
 	}
 	return s.decide(ruleSequencerFollowsLeader, Unknown)
@@ -173,20 +189,23 @@ const maxRankedCandidates = 256
 // open next in log. Restate prefers the new sequencer, then the members of the previous nodeset,
 // and breaks ties by a hash. The result is Unknown if it depends on those ties.
 func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
-	selector, previous := s.evidence.selector, log.lastPlacement()
+	selector := s.evidence.selector
+	previous := log.lastPlacement()
 	switch {
 	case selector == nil || s.repair.LogReplication || c.canPlaceSegment == No:
 		return c.canPlaceSegment
 	case selector.selection.Size == 0:
 		return No
 	}
-	responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
-	if quorum := s.evidence.quorumOf(previous); quorum != nil && !quorum.needsNewNodeset &&
-		previous.Replication == selector.replication && len(previous.Nodeset) == selector.selection.Size && quorum.WriteQuorum(responds) {
-		return Yes // the same nodes are selected again
+	responds := func(m cluster.Member) bool { return s.logServerResponds(c, anyNode, m) }
+	quorum := s.evidence.quorumOf(previous)
+	keepsNodeset := quorum != nil && !quorum.needsNewNodeset &&
+		previous.Replication == selector.replication && len(previous.Nodeset) == selector.selection.Size
+	if keepsNodeset && quorum.WriteQuorum(responds) {
+		return Yes
 	}
-	if s.countUnresponsiveCandidates(c) <= selector.toleratedFailures || s.reachable == nil && s.logRedundancyOf(c).forNewSegments >= 0 {
-		return Yes // whichever nodes are selected
+	if s.isEveryNodesetWritable(c) {
+		return Yes
 	}
 	if len(selector.candidates) > maxRankedCandidates {
 		return Unknown
@@ -206,18 +225,28 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	return Unknown
 }
 
+// isEveryNodesetWritable reports whether counting proves that a new segment has a write quorum in
+// component c, whichever nodes Restate selects. The evidence must have a selector.
+func (s *Scenario) isEveryNodesetWritable(c *component) bool {
+	if s.countUnresponsiveCandidates(c) <= s.evidence.selector.toleratedFailures {
+		return true
+	}
+	return s.reachable == nil && s.logRedundancyOf(c).forNewSegments >= 0
+}
+
 // distinctSequencers returns the working log servers of component c that are also workers, so that
 // they may sequence the segment after one with the placement previous, which may be nil. Of those
 // outside previous, it returns one for each location.
 func (s *Scenario) distinctSequencers(c *component, previous *snapshots.Placement) (ids []cluster.NodeID) {
 	seen := make(map[cluster.Location]bool)
-	for _, m := range s.evidence.selector.candidates {
+	for _, member := range s.evidence.selector.candidates {
 		switch {
-		case !s.logServerResponds(c, -1, m), s.evidence.lacksWorkerRole(m.Node):
-		case previous != nil && slices.Contains(previous.Nodeset, m.Node):
-			ids = append(ids, m.Node)
-		case !seen[m.Location]:
-			ids, seen[m.Location] = append(ids, m.Node), true
+		case !s.logServerResponds(c, anyNode, member), s.evidence.lacksWorkerRole(member.Node):
+		case previous != nil && slices.Contains(previous.Nodeset, member.Node):
+			ids = append(ids, member.Node)
+		case !seen[member.Location]:
+			ids = append(ids, member.Node)
+			seen[member.Location] = true
 		}
 	}
 	return ids
@@ -229,7 +258,7 @@ func (s *Scenario) nextLeader(c *component, state *PartitionState) cluster.NodeI
 	if c.contains(s.evidence.nodeIndex(state.Leader)) {
 		return state.Leader
 	}
-	alive := slices.DeleteFunc(slices.Clone(state.Replicas), func(id cluster.NodeID) bool { return !c.contains(s.evidence.nodeIndex(id)) })
+	alive := lists.Filter(state.Replicas, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
 	if len(alive) == 1 {
 		return alive[0]
 	}

@@ -16,13 +16,16 @@ var (
 	}
 	ruleLeaderStalls = &ModelRule{
 		Name: "leader-stalls", MeasuredOn: on1712And181,
-		Source: "A record that was stored before the first sample and is not applied in the second blocks all later records.",
-		Doubt:  "A leader does not apply the records of its log, and the capture does not show whether the log is the cause.",
+		Source: "A record that was stored before the first sample and is not applied in " +
+			"the second blocks all later records.",
+		Doubt: "A leader does not apply the records of its log, " +
+			"and the capture does not show whether the log is the cause.",
 	}
 	ruleReadsTimeOut = &ModelRule{
 		Name: "reads-time-out", MeasuredOn: on1712And181,
-		Source: "A read takes the route of a real request. In 54 of 54 cases, a write failed through an ingress whose read had timed out.",
-		Doubt:  "No read of the partition got a response, but most ingresses could not be asked.",
+		Source: "A read takes the route of a real request. In 54 of 54 cases, " +
+			"a write failed through an ingress whose read had timed out.",
+		Doubt: "No read of the partition got a response, but most ingresses could not be asked.",
 	}
 	ruleReadsSkipped = &ModelRule{
 		Name:   "reads-skipped",
@@ -30,19 +33,22 @@ var (
 		Doubt:  "The partition was not tested, because a read of another partition with the same leader timed out.",
 	}
 	ruleReadsContradictProgress = &ModelRule{
-		Name:   "reads-contradict-progress",
-		Source: "A leader can apply records that do not come from an ingress, and a slow ingress can exceed the timeout of a read.",
-		Doubt:  "The leader applies records, but reads through most ingresses timed out, and none got a response.",
+		Name: "reads-contradict-progress",
+		Source: "A leader can apply records that do not come from an ingress, " +
+			"and a slow ingress can exceed the timeout of a read.",
+		Doubt: "The leader applies records, but reads through most ingresses timed out, and none got a response.",
 	}
 	ruleSequencerUnreached = &ModelRule{
 		Name: "sequencer-unreached", MeasuredOn: on181,
 		Source: "Leaders on a node that lost large packets responded to reads, and could not append.",
-		Doubt:  "None of the queried nodes reaches the sequencer of the log, so the capture does not show whether the log accepts records.",
+		Doubt: "None of the queried nodes reaches the sequencer of the log, " +
+			"so the capture does not show whether the log accepts records.",
 	}
 	ruleSealOutlastsFault = &ModelRule{
 		Name: "seal-outlasts-fault", MeasuredOn: on1712And181,
-		Source: "In 8 of 9 cases, a leader with a broken or lossy link responded to reads, and opened no segment after a seal.",
-		Doubt:  "The log is sealed, and its leader has a network fault that may keep it from opening a new segment.",
+		Source: "In 8 of 9 cases, a leader with a broken or lossy link responded to reads, " +
+			"and opened no segment after a seal.",
+		Doubt: "The log is sealed, and its leader has a network fault that may keep it from opening a new segment.",
 	}
 	ruleNoSegmentFollows = &ModelRule{
 		Name: "no-segment-follows", MeasuredOn: on181,
@@ -71,7 +77,8 @@ type verdict struct {
 func (e *ClusterEvidence) ObservedAvailability(id cluster.PartitionID) Tristate {
 	if e.Capture.Progress == nil {
 		return Unknown
-	} else if observed := e.PartitionState(id).observed; observed.rule != nil {
+	}
+	if observed := e.PartitionState(id).observed; observed.rule != nil {
 		return observed.available
 	}
 	return Unknown
@@ -105,7 +112,7 @@ func (e *ClusterEvidence) findMinority() {
 	for _, group := range e.ConnectedGroups() {
 		hasMajority := len(group) >= cluster.Majority(mayRun)
 		if len(e.metadataMembers) > 0 {
-			voters := e.countNodes(func(n *Node) bool { return slices.Contains(group, n.ID) && slices.Contains(e.metadataMembers, n.ID) })
+			voters := e.countNodes(func(n *Node) bool { return slices.Contains(group, n.ID) && e.IsVoter(n.ID) })
 			hasMajority = voters >= cluster.Majority(len(e.metadataMembers))
 		}
 		for _, id := range group {
@@ -147,8 +154,8 @@ func (e *ClusterEvidence) isMissedByEveryProbe(id cluster.NodeID) bool {
 		}
 		othersResponded = othersResponded || read.Result == evidence.ReadResponded
 	}
-	return othersResponded &&
-		!slices.ContainsFunc(e.Capture.Observations.ForTarget(id), func(o evidence.Observation) bool { return o.State.IsRunning() })
+	showsRunning := func(o evidence.Observation) bool { return o.State.IsRunning() }
+	return othersResponded && !slices.ContainsFunc(e.Capture.Observations.ForTarget(id), showsRunning)
 }
 
 // nodesThatServedReads returns the nodes that took part in a read that got a response: as its
@@ -168,25 +175,31 @@ func (e *ClusterEvidence) nodesThatServedReads() map[cluster.NodeID]bool {
 
 // inferLinksFromReads fills in the links that no query covered, such as those from nodes without
 // the admin role. The link from an ingress to a leader works if a read of that leader got a
-// response. It is broken if a read timed out that succeeded through another ingress. Restate 1.6 has
-// no table that shows links, so there the reads are the only evidence of a broken one.
+// response. It is broken if a read timed out that succeeded through another ingress. Restate 1.6
+// has no table that shows links, so there the reads are the only evidence of a broken one.
 func (e *ClusterEvidence) inferLinksFromReads() {
 	if e.Capture.Progress == nil || e.links == nil {
 		return
 	}
-	isSteady := func(i int) bool {
-		return i >= 0 && e.NodeStates[i].Running == Yes && !e.NodeStates[i].Flaky && !e.NodeStates[i].recentlyStarted
-	}
+	e.adoptProbedLinks(e.linksProbedByReads())
+}
+
+// linksProbedByReads returns whether reads got a response, by the indexes of ingress and leader.
+func (e *ClusterEvidence) linksProbedByReads() map[[2]int]Tristate {
+	isSteady := func(i int) bool { return i >= 0 && e.NodeStates[i].isStable() && e.NodeStates[i].isSettled() }
 	responded := func(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
 	works := make(map[[2]int]Tristate) // Unknown if the reads of two partitions disagree
 	for partition := range e.Capture.EffectiveMetadata().Partitions.All() {
 		leadership := e.Capture.Leadership(partition.ID)
-		reads, leader := e.IngressReads(partition.ID), e.nodeIndex(leadership.Node)
-		if leadership.HasChanged || leadership.Node == 0 || !isSteady(leader) || !slices.ContainsFunc(reads, responded) {
+		reads := e.IngressReads(partition.ID)
+		leader := e.nodeIndex(leadership.Node)
+		hasSteadyLeader := !leadership.HasChanged && leadership.Node != 0 && isSteady(leader)
+		if !hasSteadyLeader || !slices.ContainsFunc(reads, responded) {
 			continue
 		}
 		for _, read := range reads {
-			route, result := [2]int{e.nodeIndex(read.Node), leader}, tristateOf(responded(read))
+			route := [2]int{e.nodeIndex(read.Node), leader}
+			result := tristateOf(responded(read))
 			if read.Result == evidence.ReadSkipped || !isSteady(route[0]) {
 				continue
 			}
@@ -196,6 +209,11 @@ func (e *ClusterEvidence) inferLinksFromReads() {
 			works[route] = result
 		}
 	}
+	return works
+}
+
+// adoptProbedLinks applies the result of linksProbedByReads to the links that are still unknown.
+func (e *ClusterEvidence) adoptProbedLinks(works map[[2]int]Tristate) {
 	var confirmed [][2]int
 	for route, result := range works {
 		if forward := &e.links[route[0]][route[1]]; forward.canConnect == Unknown && result == No {
@@ -206,7 +224,8 @@ func (e *ClusterEvidence) inferLinksFromReads() {
 	}
 	for _, route := range confirmed {
 		// behind a network fault, a former leader may have responded
-		forward, reverse := &e.links[route[0]][route[1]], e.links[route[1]][route[0]]
+		forward := &e.links[route[0]][route[1]]
+		reverse := e.links[route[1]][route[0]]
 		if forward.considersAlive != No && reverse.considersAlive != No && reverse.canConnect != No {
 			forward.canConnect = Yes
 		}
@@ -220,13 +239,18 @@ func (e *ClusterEvidence) applyProgress() {
 		return
 	}
 	e.findMinority()
-	ingresses, unreached := e.countNodes((*Node).hasIngress), e.findUnreachedNodes()
+	ingresses := e.countNodes((*Node).hasIngress)
+	unreached := e.findUnreachedNodes()
 	hanging := e.findHangingRoutes()
 	for _, partition := range e.EffectivePartitions {
-		state, log := e.PartitionState(partition.ID), e.logState(partition.Log)
-		trend, reads := e.LeaderProgress(&partition).Trend, e.summarizeReads(partition.ID, hanging)
+		state := e.PartitionState(partition.ID)
+		log := e.logState(partition.Log)
+		trend := e.LeaderProgress(&partition).Trend
+		reads := e.summarizeReads(partition.ID, hanging)
 		state.leaderResponded = reads.respondedInMajority > 0
-		majorityTimedOut := reads.responded == 0 && reads.timedOut > 0 && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
+		onlyTimeouts := reads.responded == 0 && reads.timedOut > 0
+		majorityTimedOut := onlyTimeouts && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
+		hasNetworkFault := func(id cluster.NodeID) bool { return unreached[id] || e.hasBrokenLink(id) }
 		switch {
 		case majorityTimedOut && trend == evidence.Advancing:
 			state.observed = verdict{ruleReadsContradictProgress, Unknown}
@@ -238,20 +262,23 @@ func (e *ClusterEvidence) applyProgress() {
 			delete(e.sequencerInBackoff, log.ID)
 		case trend == evidence.Stalled:
 			state.observed = verdict{ruleLeaderStalls, No}
-		case reads.responded == 0 && reads.timedOut > 0:
+		case onlyTimeouts:
 			state.observed = verdict{ruleReadsTimeOut, Unknown}
 		case log.tail().Placement != nil && unreached[log.tail().Sequencer.ID]:
 			state.observed = verdict{ruleSequencerUnreached, Unknown}
-		case log.tail().Kind == snapshots.SealMarker && (unreached[state.Leader] || e.hasBrokenLink(state.Leader)):
+		case log.tail().Kind == snapshots.SealMarker && hasNetworkFault(state.Leader):
 			state.observed = verdict{ruleSealOutlastsFault, Unknown}
 		case reads.responded == 0 && reads.skipped > 0:
 			state.observed = verdict{ruleReadsSkipped, Unknown}
 		}
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
-		if trend != evidence.NotCompared || state.leaderResponded && e.release.Has(cluster.ReadsProveLeader) {
+		readProvesLeader := state.leaderResponded && e.release.Has(cluster.ReadsProveLeader)
+		if trend != evidence.NotCompared || readProvesLeader {
 			lagging, _ := e.Capture.Live.StalledLeader(partition.ID, log.Log)
-			state.CannotStart, state.awaitsLeader, state.Stalled = false, false, trend == evidence.NotCompared && lagging != nil
+			state.CannotStart = false
+			state.awaitsLeader = false
+			state.Stalled = trend == evidence.NotCompared && lagging != nil
 			state.leaderCatchingUp = false
 		}
 	}
@@ -267,7 +294,8 @@ func (e *ClusterEvidence) doubtSealedSegments() {
 	}
 	live := e.Capture.Live
 	for _, partition := range e.EffectivePartitions {
-		state, log := e.PartitionState(partition.ID), e.logState(partition.Log)
+		state := e.PartitionState(partition.ID)
+		log := e.logState(partition.Log)
 		if len(log.sealedOn) == 0 || state.observed.rule != nil || live.HasLogletAfter(log.tail().Loglet) {
 			continue
 		}
@@ -290,7 +318,7 @@ func (e *ClusterEvidence) doubtSealedSegments() {
 // A readSummary counts the ingresses by the result of their read of one partition.
 type readSummary struct {
 	responded, timedOut, skipped int
-	respondedInMajority          int // see Evidence.IsInMinority
+	respondedInMajority          int // see ClusterEvidence.IsInMinority
 	// leaderTimedOut counts the skipped reads whose ingress timed out on the same leader.
 	leaderTimedOut int
 }
@@ -352,7 +380,8 @@ func (e *ClusterEvidence) findUnreachedNodes() map[cluster.NodeID]bool {
 			failed[[2]cluster.NodeID{o.Observer, o.Target.ID}] = true
 		}
 	}
-	asked, reached := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)
+	asked := make(map[cluster.NodeID]bool)
+	reached := make(map[cluster.NodeID]bool)
 	for i := range e.links {
 		for j := range e.links {
 			if i == j || !e.observed.nodes[i].reportedPeers || e.NodeStates[j].Running != Yes {
@@ -392,7 +421,8 @@ func (e *ClusterEvidence) doubtAboutLog(log *logState) *ModelRule {
 func (s *Scenario) overrideByObservation(partition *snapshots.Partition) Tristate {
 	state := s.evidence.PartitionState(partition.ID)
 	observed := state.observed
-	if observed.rule == nil || observed.available == Yes && !s.unmodified {
+	isOutdated := observed.available == Yes && !s.unmodified
+	if observed.rule == nil || isOutdated {
 		return s.inferAvailability(partition)
 	}
 	switch leader := s.evidence.nodeIndex(state.Leader); {

@@ -20,7 +20,8 @@ func (ss Scenarios) ToleratedFailures(id cluster.LogID) int {
 
 // logRedundancy holds what toleratedFailures needs to know of a component, for all logs.
 type logRedundancy struct {
-	// writers are the log servers that accept records. isWriter marks them in ClusterEvidence.NodeStates.
+	// writers are the log servers that accept records. isWriter marks them in
+	// ClusterEvidence.NodeStates.
 	writers  *cluster.Pool
 	isWriter []bool
 	// forNewSegments is the number of further failures after which a segment that Restate opens
@@ -34,8 +35,11 @@ type logRedundancy struct {
 // sequencer may be among the failed nodes only if the segment can then be replaced.
 func (s *Scenario) toleratedFailures(log *logState) int {
 	tail := log.tail()
-	if s.reachable != nil || tail.Kind != snapshots.Replicated || !hasKnownQuorums(tail.Placement) ||
-		len(log.sealedOn) > 0 || s.evidence.sequencerInBackoff[log.ID] || s.evidence.doubtAboutLog(log) != nil {
+	if s.reachable != nil || tail.Kind != snapshots.Replicated || !hasKnownQuorums(tail.Placement) {
+		return -1
+	}
+	showsTrouble := len(log.sealedOn) > 0 || s.evidence.sequencerInBackoff[log.ID]
+	if showsTrouble || s.evidence.doubtAboutLog(log) != nil {
 		return -1
 	}
 	c := &s.components[0] // the only one, because all links work
@@ -43,13 +47,15 @@ func (s *Scenario) toleratedFailures(log *logState) int {
 	return min(forWrites, s.toleratedFailuresForSequencer(c, log), s.logRedundancyOf(c).forNewSegments)
 }
 
-// toleratedFailuresForSequencer returns a lower bound, possibly negative, on the number of nodes that
-// may fail while log has a sequencer in component c: the present one, or a new one, which takes an
-// f-majority and a metadata quorum.
+// toleratedFailuresForSequencer returns a lower bound, possibly negative, on the number of nodes
+// that may fail while log has a sequencer in component c: the present one, or a new one, which
+// takes an f-majority and a metadata quorum.
 func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) int {
-	e, tail := s.evidence, log.tail()
-	forSeal, forMetadata := s.toleratedFailuresForSeal(c, tail.Placement), tail.Placement.Replication.Copies()-1
-	if voters := e.maxVoters(); c.metadataQuorum != Yes {
+	evidence := s.evidence
+	tail := log.tail()
+	forSeal := s.toleratedFailuresForSeal(c, tail.Placement)
+	forMetadata := tail.Placement.Replication.Copies() - 1
+	if voters := evidence.maxVoters(); c.metadataQuorum != Yes {
 		forMetadata = -1
 	} else if voters > 0 && !s.repair.MetadataQuorum {
 		forMetadata = c.voters - cluster.Majority(voters)
@@ -57,7 +63,7 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 	if sequencerRuns, _ := s.sequencerIn(c, log); sequencerRuns == No {
 		return min(forSeal, forMetadata)
 	}
-	if !e.IsVoter(tail.Sequencer.ID) {
+	if !evidence.IsVoter(tail.Sequencer.ID) {
 		forMetadata++
 	}
 	return max(min(forSeal, forMetadata), 0)
@@ -66,9 +72,12 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 // toleratedFailuresForSeal returns a lower bound, possibly negative, on the number of members of
 // placement that may fail while the others in component c are an f-majority.
 func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.Placement) int {
-	tolerated, isWriter := placement.Replication.Copies()-1, s.logRedundancyOf(c).isWriter
+	tolerated := placement.Replication.Copies() - 1
+	isWriter := s.logRedundancyOf(c).isWriter
 	for _, id := range placement.Nodeset {
-		if i := s.evidence.nodeIndex(id); (!c.contains(i) || !isWriter[i]) && s.evidence.EffectiveNodes.Class(id) != cluster.Removed {
+		i := s.evidence.nodeIndex(id)
+		responds := c.contains(i) && isWriter[i]
+		if !responds && s.evidence.EffectiveNodes.Class(id) != cluster.Removed {
 			tolerated--
 		}
 	}
@@ -95,17 +104,21 @@ func (s *Scenario) logRedundancyOf(c *component) *logRedundancy {
 }
 
 func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
-	writers, isWriter := make([]cluster.Member, 0, len(s.evidence.NodeStates)), make([]bool, len(s.evidence.NodeStates))
+	writers := make([]cluster.Member, 0, len(s.evidence.NodeStates))
+	isWriter := make([]bool, len(s.evidence.NodeStates))
 	for i := range s.evidence.NodeStates {
-		if member := s.evidence.EffectiveNodes.Member(s.evidence.NodeStates[i].ID); s.storesRecords(c, -1, member) {
-			writers, isWriter[i] = append(writers, member), true
+		member := s.evidence.EffectiveNodes.Member(s.evidence.NodeStates[i].ID)
+		if s.storesRecords(c, anyNode, member) {
+			writers = append(writers, member)
+			isWriter[i] = true
 		}
 	}
 	redundancy := &logRedundancy{writers: cluster.NewPool(writers), isWriter: isWriter, forNewSegments: -1}
 	if selector := s.evidence.selector; selector != nil {
 		redundancy.forNewSegments = selector.toleratedFailures - s.countUnresponsiveCandidates(c)
-		responds := func(m cluster.Member) bool { return s.logServerResponds(c, -1, m) }
-		if redundancy.forNewSegments < 0 && selector.toleratedFailures >= 0 && len(selector.candidates) <= maxRankedCandidates &&
+		responds := func(m cluster.Member) bool { return s.logServerResponds(c, anyNode, m) }
+		isPredictable := selector.toleratedFailures >= 0 && len(selector.candidates) <= maxRankedCandidates
+		if redundancy.forNewSegments < 0 && isPredictable &&
 			selector.selection.AlwaysHasWriteQuorum(selector.replication, responds) {
 			redundancy.forNewSegments = 0
 		}
@@ -117,7 +130,7 @@ func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
 // segment although they do not respond in component c. The evidence must have a selector.
 func (s *Scenario) countUnresponsiveCandidates(c *component) (count int) {
 	for _, candidate := range s.evidence.selector.candidates {
-		if !s.logServerResponds(c, -1, candidate) {
+		if !s.logServerResponds(c, anyNode, candidate) {
 			count++
 		}
 	}

@@ -19,11 +19,13 @@ func (ss Scenarios) AfterRepair(repair *lint.Repair) Scenarios {
 }
 
 func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
-	evidence, next := *s.evidence, *s
+	evidence := *s.evidence
+	next := *s
 	next.evidence = &evidence
 	next.running = slices.Clone(s.running)
 	// changing a replication setting moves no leader
-	next.unmodified = s.unmodified && !repair.MetadataQuorum && len(repair.Nodes)+len(repair.Logs)+len(repair.Unfrozen) == 0
+	mayMoveLeaders := repair.MetadataQuorum || len(repair.Nodes)+len(repair.Logs)+len(repair.Unfrozen) > 0
+	next.unmodified = s.unmodified && !mayMoveLeaders
 	next.repair = *repair
 	if len(repair.Nodes) > 0 {
 		next.restoreNodes(repair.Nodes)
@@ -32,10 +34,9 @@ func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
 	evidence.partitionStates = s.evidence.partitionStates.Clone()
 	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
 		placement := s.evidence.TailSegment(id).Placement
-		return slices.Contains(repair.Logs, id) ||
-			placement != nil && slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool {
-				return slices.Contains(repair.Nodes, id)
-			})
+		isRestored := func(node cluster.NodeID) bool { return slices.Contains(repair.Nodes, node) }
+		regainsMember := placement != nil && slices.ContainsFunc(placement.Nodeset, isRestored)
+		return regainsMember || slices.Contains(repair.Logs, id)
 	})
 	for i := range s.evidence.EffectivePartitions {
 		partition := &s.evidence.EffectivePartitions[i]
@@ -48,17 +49,20 @@ func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
 // restoreNodes makes the given nodes running, healthy and fully connected, and adds those that are
 // not registered. It modifies s.evidence, which must be a private copy.
 func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
-	nodes, index := slices.Clone(s.evidence.NodeStates), s.evidence.indexByID.Clone()
+	nodes := slices.Clone(s.evidence.NodeStates)
+	index := s.evidence.indexByID.Clone()
 	s.voting = slices.Clone(s.voting)
 	var entries []*snapshots.Node
 	for _, id := range ids {
 		entry := snapshots.Node{ID: id, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker}}
-		// A tombstone has no location. The node is assumed to return in a failure domain of its own.
+		// A tombstone has no location. The node is assumed to return in a failure domain of its
+		// own.
 		entry.Location = cluster.Location{Region: id.String(), Zone: id.String()}
 		if known := s.evidence.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
 			entry = *known
 		}
-		entry.StorageState, entry.WorkerState = cluster.StorageReadWrite, cluster.WorkerActive
+		entry.StorageState = cluster.StorageReadWrite
+		entry.WorkerState = cluster.WorkerActive
 		entries = append(entries, &entry)
 		i := index.Get(id) - 1
 		if i < 0 {
@@ -85,7 +89,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
 	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.WithNodes(entries...)
 	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
-	s.evidence.selector, s.evidence.roster = s.evidence.newNodesetSelector(), s.evidence.newRoster()
+	s.evidence.selector = s.evidence.newNodesetSelector()
+	s.evidence.roster = s.evidence.newRoster()
 }
 
 // resetLinks returns a copy of matrix, grown to the given number of nodes, in which the rows and
@@ -119,20 +124,29 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 	}
 	// a stall caused by an unwritable log ends with the log's repair
 	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No && !s.MayLackTail(partition.Log)
-	// Measured with Restate 1.8.1: a replica stays in starting until the tail of its log can be found.
+	// Measured with Restate 1.8.1: a replica stays in starting until the tail of its log can be
+	// found.
 	if state.CannotStart && slices.Contains(repair.Logs, partition.Log) && s.evidence.IsSequencerGone(partition.Log) &&
 		s.LogOutlook(partition.Log).Seal == No {
-		state.CannotStart, state.StartingReplicas, state.OverdueReplicas = false, nil, nil
+		state.CannotStart = false
+		state.StartingReplicas = nil
+		state.OverdueReplicas = nil
 	}
-	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(s.evidence.nodeIndex(state.Leader)) })
+	leader := s.evidence.nodeIndex(state.Leader)
+	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(leader) })
 	if slices.Contains(repair.Unfrozen, partition.ID) {
-		state.Stalled = state.Stalled && (leads || !state.LeadershipFrozen)
+		stalledByFreeze := !leads && state.LeadershipFrozen
+		state.Stalled = state.Stalled && !stalledByFreeze
 		state.LeadershipFrozen, state.PlacementFrozen = false, false
 	}
 	for _, id := range slices.Concat([]cluster.NodeID{state.Leader}, state.Replicas) {
-		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Capture.CanReadSchema(s.evidence.release) {
+		mayLead := !leads || id == state.Leader
+		if mayLead && slices.Contains(repair.Nodes, id) && s.evidence.Capture.CanReadSchema(s.evidence.release) {
 			// the replica is assumed to have been ready before its node failed
-			state.Leader, state.CannotStart, state.awaitsLeader, state.leaderCatchingUp = id, false, false, false
+			state.Leader = id
+			state.CannotStart = false
+			state.awaitsLeader = false
+			state.leaderCatchingUp = false
 			break
 		}
 	}

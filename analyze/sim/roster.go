@@ -22,7 +22,7 @@ type roster struct {
 }
 
 func (e *ClusterEvidence) newRoster() *roster {
-	r := &roster{
+	result := &roster{
 		logServers: e.newCandidatePool((*snapshots.Node).IsNodesetCandidate),
 		workers:    e.newCandidatePool(e.EffectiveNodes.ReplicaCandidateFilter()),
 	}
@@ -31,9 +31,10 @@ func (e *ClusterEvidence) newRoster() *roster {
 	document := e.EffectiveNodes.Document
 	showsAllRoles := document != nil && document.Kind == documents.NodesConfig &&
 		!slices.ContainsFunc(e.NodeStates, func(n Node) bool { return len(n.Roles) == 0 })
-	r.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && (hasIngress || showsAllRoles)
-	r.unreadable, r.allListed = e.EffectiveNodes.UnreadableIDs()
-	return r
+	showsIngressRole := hasIngress || showsAllRoles
+	result.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && showsIngressRole
+	result.unreadable, result.allListed = e.EffectiveNodes.UnreadableIDs()
+	return result
 }
 
 // A candidatePool holds the nodes from which Restate selects a nodeset or a replica set, with one
@@ -42,7 +43,7 @@ type candidatePool [][]candidate
 
 type candidate struct {
 	cluster.Member
-	index int // into Evidence.NodeStates
+	index int // into ClusterEvidence.NodeStates
 }
 
 func (e *ClusterEvidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (pool candidatePool) {
@@ -54,7 +55,8 @@ func (e *ClusterEvidence) newCandidatePool(isCandidate func(*snapshots.Node) boo
 		member := e.EffectiveNodes.Member(e.NodeStates[i].ID)
 		list, known := listByLocation[member.Location]
 		if !known {
-			list, pool = len(pool), append(pool, nil)
+			list = len(pool)
+			pool = append(pool, nil)
 			listByLocation[member.Location] = list
 		}
 		pool[list] = append(pool[list], candidate{member, i})
@@ -71,7 +73,8 @@ func (pool candidatePool) sample(replication cluster.Replication, usable func(in
 	for _, candidates := range pool {
 		for i, taken := 0, 0; i < len(candidates) && taken < enough; i++ {
 			if usable(candidates[i].index) {
-				members, taken = append(members, candidates[i].Member), taken+1
+				members = append(members, candidates[i].Member)
+				taken = taken + 1
 			}
 		}
 	}

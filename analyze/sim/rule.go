@@ -24,7 +24,7 @@ type ModelRule struct {
 	MayImprove bool
 }
 
-// The values of Rule.MeasuredOn.
+// The values of ModelRule.MeasuredOn.
 var (
 	on1712And181 = []string{"1.7.12", "1.8.1"}
 	on181        = []string{"1.8.1"}
@@ -42,7 +42,8 @@ type Reason struct {
 func addReason(reasons []Reason, rule *ModelRule, nodes ...cluster.NodeID) []Reason {
 	i := slices.IndexFunc(reasons, func(r Reason) bool { return r.Rule == rule })
 	if i < 0 {
-		i, reasons = len(reasons), append(reasons, Reason{Rule: rule})
+		i = len(reasons)
+		reasons = append(reasons, Reason{Rule: rule})
 	}
 	for _, id := range nodes {
 		if at, found := slices.BinarySearch(reasons[i].Nodes, id); !found {

@@ -41,8 +41,8 @@ type Scenario struct {
 	skipsProofs bool
 	// decisions collects the decisions of a traced query. It is nil otherwise.
 	decisions *[]decision
-	// probe is nil outside a Simulator. Queries must test nodes with isRunning or component.contains,
-	// which report to it.
+	// probe is nil outside a Simulator. Queries must test nodes with isRunning or
+	// component.contains, which report to it.
 	probe *probe
 }
 
@@ -86,11 +86,9 @@ func (s *Scenario) markGossipOnlyLinks() (found bool) {
 	for i := range s.reachable {
 		s.gossipOnly[i] = make([]bool, len(s.reachable))
 		for j := range s.reachable {
-			bothStable := s.running[i] && s.running[j] && !s.evidence.NodeStates[i].Flaky && !s.evidence.NodeStates[j].Flaky
-			alive := s.evidence.links[i][j].considersAlive == Yes && s.evidence.links[j][i].considersAlive != No ||
-				s.evidence.links[j][i].considersAlive == Yes && s.evidence.links[i][j].considersAlive != No
-			if bothStable && alive && !slices.ContainsFunc(s.components, func(c component) bool { return c.members[i] && c.members[j] }) {
-				s.gossipOnly[i][j], found = true, true
+			if s.isGossipOnly(i, j) {
+				s.gossipOnly[i][j] = true
+				found = true
 			}
 		}
 	}
@@ -100,16 +98,28 @@ func (s *Scenario) markGossipOnlyLinks() (found bool) {
 	return found
 }
 
+// isGossipOnly reports whether the nodes at indexes i and j run in different components, are not
+// flaky, and one considers the other alive while neither considers the other dead.
+func (s *Scenario) isGossipOnly(i, j int) bool {
+	bothStable := s.running[i] && s.running[j] && !s.evidence.NodeStates[i].Flaky && !s.evidence.NodeStates[j].Flaky
+	forward := s.evidence.links[i][j].considersAlive
+	reverse := s.evidence.links[j][i].considersAlive
+	alive := max(forward, reverse) == Yes && min(forward, reverse) != No
+	hasBoth := func(c component) bool { return c.members[i] && c.members[j] }
+	return bothStable && alive && !slices.ContainsFunc(s.components, hasBoth)
+}
+
 // provenGossipOnlyLinks returns gossipOnly without the links that are only assumed to be broken. A
-// prediction must not rely on those: if other links work, gossip may take another path. The links of
-// a node with clock skew stay, because their doubt is a fault of that node.
+// prediction must not rely on those: if other links work, gossip may take another path. The links
+// of a node with clock skew stay, because their doubt is a fault of that node.
 func (s *Scenario) provenGossipOnlyLinks() (links [][]bool) {
 	e := s.evidence
 	for i, row := range s.gossipOnly {
 		links = append(links, slices.Clone(row))
 		for j := range row {
 			proven := min(e.connectivity[i][j], e.connectivity[j][i]) == No
-			links[i][j] = row[j] && (proven || e.NodeStates[i].ClockSkewed || e.NodeStates[j].ClockSkewed)
+			stays := proven || e.NodeStates[i].ClockSkewed || e.NodeStates[j].ClockSkewed
+			links[i][j] = row[j] && stays
 		}
 	}
 	return links
@@ -124,9 +134,13 @@ func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
 	})
 	for _, id := range ids {
 		if i := s.evidence.nodeIndex(id); i >= 0 {
-			next.running[i], next.unmodified = false, false
-			// The failed node may be one of the inferred voters. A member votes while it is still starting.
-			if node := &s.evidence.NodeStates[i]; s.voting[i] || node.Starting && node.IsMetadataMember() {
+			next.running[i] = false
+			next.unmodified = false
+			// The failed node may be one of the inferred voters. A member votes while it is still
+			// starting.
+			node := &s.evidence.NodeStates[i]
+			isStartingMember := node.Starting && node.IsMetadataMember()
+			if s.voting[i] || isStartingMember {
 				next.inferredVoters = max(next.inferredVoters-1, 0)
 			}
 		}
@@ -134,8 +148,8 @@ func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
 	next.gossipOnly = s.provenGossipOnlyLinks()
 	next.computeComponents()
 	if len(running) > 1 && !next.anyComponentCanPlaceReplicas() && s.anyComponentCanPlaceReplicas() {
-		next.failoverRace = len(running) > maxFailureOrderings ||
-			slices.ContainsFunc(running, func(id cluster.NodeID) bool { return s.without(id).anyComponentCanPlaceReplicas() })
+		leavesEnoughWorkers := func(id cluster.NodeID) bool { return s.without(id).anyComponentCanPlaceReplicas() }
+		next.failoverRace = len(running) > maxFailureOrderings || slices.ContainsFunc(running, leavesEnoughWorkers)
 	}
 	return &next
 }
@@ -149,14 +163,27 @@ func (s *Scenario) anyComponentCanPlaceReplicas() bool {
 }
 
 // canConnect reports whether the node at index from can connect to the node at index to.
-func (s *Scenario) canConnect(from, to int) bool { return s.reachable == nil || s.reachable[from][to] }
+// It returns true if from is anyNode.
+func (s *Scenario) canConnect(from, to int) bool {
+	return from < 0 || s.reachable == nil || s.reachable[from][to]
+}
+
+// anyNode is the index for the source of a connection if that source is not known or does not
+// matter.
+const anyNode = -1
 
 // mutuallyAlive reports whether the nodes at indexes a and b consider each other alive without
 // relying on gossip through a third node.
 func (s *Scenario) mutuallyAlive(a, b int) bool {
-	return s.reachable == nil ||
-		s.evidence.links[a][b].considersAlive != No && s.evidence.links[b][a].considersAlive != No &&
-			(s.reachable[a][b] || s.reachable[b][a] || s.gossipOnly != nil && s.gossipOnly[a][b])
+	switch {
+	case s.reachable == nil:
+		return true
+	case s.evidence.links[a][b].considersAlive == No, s.evidence.links[b][a].considersAlive == No:
+		return false
+	case s.reachable[a][b], s.reachable[b][a]:
+		return true
+	}
+	return s.gossipOnly != nil && s.gossipOnly[a][b]
 }
 
 // computeComponents divides the running nodes into components.
@@ -248,12 +275,12 @@ func (s *Scenario) canSelectNodeset(nodeMask []bool) Tristate {
 	}
 	possible := func(from int) bool {
 		servers := s.evidence.roster.logServers.sample(provider.Replication, func(i int) bool {
-			return nodeMask[i] && (from < 0 || s.canConnect(from, i))
+			return nodeMask[i] && s.canConnect(from, i)
 		})
 		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).Possible()
 	}
 	if s.reachable == nil {
-		return tristateOf(possible(-1))
+		return tristateOf(possible(anyNode))
 	}
 	for from := range nodeMask {
 		if nodeMask[from] && possible(from) {
@@ -273,6 +300,11 @@ func (c *component) contains(node int) bool {
 	return c.members[node]
 }
 
+// containsAny reports whether one of the nodes ids belongs to component c.
+func (s *Scenario) containsAny(c *component, ids []cluster.NodeID) bool {
+	return slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
+}
+
 // isRunning reports whether the node at the given index runs, in any component.
 func (s *Scenario) isRunning(node int) bool {
 	s.probe.lookAt(node)
@@ -290,7 +322,8 @@ func (s *Scenario) isAnyNodeDown() bool {
 
 // isTraced reports whether the decisions of queries, or their looks at nodes, are being recorded.
 func (s *Scenario) isTraced() bool {
-	return s.decisions != nil || s.probe != nil && s.probe.isRecording
+	recordsLooks := s.probe != nil && s.probe.isRecording
+	return s.decisions != nil || recordsLooks
 }
 
 // countVoters returns the most votes that one metadata server in nodeMask can collect. Raft uses
@@ -298,7 +331,8 @@ func (s *Scenario) isTraced() bool {
 // a node with a reused generation votes, although its peers refuse all its other connections.
 func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 	for i := range nodeMask {
-		if !nodeMask[i] || !s.voting[i] && s.reachable != nil {
+		mayCollect := s.voting[i] || s.reachable == nil
+		if !nodeMask[i] || !mayCollect {
 			continue
 		}
 		votes := 0
@@ -306,8 +340,11 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 			if !s.running[j] || !s.voting[j] {
 				continue
 			}
-			connected := i == j || s.canConnect(i, j) && s.canConnect(j, i) || nodeMask[j] && s.mutuallyAlive(i, j)
-			if connected || s.evidence.NodeStates[j].GenerationReused {
+			switch {
+			case i == j,
+				s.canConnect(i, j) && s.canConnect(j, i),
+				nodeMask[j] && s.mutuallyAlive(i, j),
+				s.evidence.NodeStates[j].GenerationReused:
 				votes++
 			}
 		}
@@ -320,25 +357,27 @@ func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
 }
 
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
-// configuration entry is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters; the
-// result is Unknown if that matters.
+// configuration entry is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters;
+// the result is Unknown if that matters.
 func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
-	entries, listed := s.evidence.roster.unreadable, s.evidence.roster.allListed
+	unreadable := s.evidence.roster.unreadable
 	living := 0
-	for _, id := range entries {
+	for _, id := range unreadable {
 		if c.contains(s.evidence.nodeIndex(id)) {
 			living++
 		}
 	}
-	quorumOfAll := c.voters > (len(s.evidence.metadataMembers)+len(entries))/2
+	members := len(s.evidence.metadataMembers)
+	quorumOfAll := c.voters > (members+len(unreadable))/2
+	quorumIfLivingVote := c.voters+living > (members+living)/2
 	switch {
 	case s.repair.MetadataQuorum:
 		return Yes
 	case s.metadataUnresponsive:
 		return No
-	case !listed || quorumOfAll != (c.voters+living > (len(s.evidence.metadataMembers)+living)/2):
+	case !s.evidence.roster.allListed || quorumOfAll != quorumIfLivingVote:
 		return Unknown
-	case len(s.evidence.metadataMembers) == 0:
+	case members == 0:
 		return tristateOf(s.evidence.Capture.MetadataStore.IsExternal)
 	case quorumOfAll && c.voters < cluster.Majority(s.evidence.maxVoters()):
 		return Unknown

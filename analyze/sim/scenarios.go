@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -15,8 +16,9 @@ type Scenarios []*Scenario
 // returns one scenario. A result that holds in both is assumed to hold in all scenarios between
 // them, which a test checks for the captures of real clusters.
 func (e *ClusterEvidence) Scenarios() Scenarios {
-	uncertain := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Running == Unknown || n.Voting == Unknown }) ||
-		slices.ContainsFunc(e.connectivity, func(outgoing []Tristate) bool { return slices.Contains(outgoing, Unknown) })
+	isInDoubt := func(n Node) bool { return n.Running == Unknown || n.Voting == Unknown }
+	hasUnknownLink := func(outgoing []Tristate) bool { return slices.Contains(outgoing, Unknown) }
+	uncertain := slices.ContainsFunc(e.NodeStates, isInDoubt) || slices.ContainsFunc(e.connectivity, hasUnknownLink)
 	pessimistic := e.newScenario(Yes)
 	if !uncertain {
 		return Scenarios{pessimistic}
@@ -27,30 +29,36 @@ func (e *ClusterEvidence) Scenarios() Scenarios {
 // newScenario builds the scenario in which a node runs, and a link works, if its Tristate is at
 // least threshold: Yes gives the pessimistic scenario and Unknown the optimistic one.
 func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
-	s := &Scenario{evidence: e, running: make([]bool, len(e.NodeStates)), voting: make([]bool, len(e.NodeStates)), unmodified: true}
+	scenario := &Scenario{
+		evidence:   e,
+		running:    make([]bool, len(e.NodeStates)),
+		voting:     make([]bool, len(e.NodeStates)),
+		unmodified: true,
+	}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		s.running[i], s.voting[i] = node.Running >= threshold && !node.CrashLooping, node.Voting >= threshold
+		scenario.running[i] = node.Running >= threshold && !node.CrashLooping
+		scenario.voting[i] = node.Voting >= threshold
 	}
 	fullyConnected := true
-	s.reachable = make([][]bool, len(e.connectivity))
+	scenario.reachable = make([][]bool, len(e.connectivity))
 	for i := range e.connectivity {
-		s.reachable[i] = make([]bool, len(e.connectivity))
+		scenario.reachable[i] = make([]bool, len(e.connectivity))
 		for j := range e.connectivity {
-			s.reachable[i][j] = e.connectivity[i][j] >= threshold
-			fullyConnected = fullyConnected && s.reachable[i][j] && e.links[i][j].considersAlive != No
+			scenario.reachable[i][j] = e.connectivity[i][j] >= threshold
+			fullyConnected = fullyConnected && scenario.reachable[i][j] && e.links[i][j].considersAlive != No
 		}
 	}
 	if fullyConnected {
-		s.reachable = nil
+		scenario.reachable = nil
 	}
-	s.brokenLinks = findBrokenLinks(s.reachable)
-	s.computeComponents()
-	if s.reachable != nil && s.markGossipOnlyLinks() {
-		s.computeComponents()
+	scenario.brokenLinks = findBrokenLinks(scenario.reachable)
+	scenario.computeComponents()
+	if scenario.reachable != nil && scenario.markGossipOnlyLinks() {
+		scenario.computeComponents()
 	}
-	s.reconcileWithMetadataStore()
-	return s
+	scenario.reconcileWithMetadataStore()
+	return scenario
 }
 
 // reconcileWithMetadataStore corrects the scenario by how the metadata store behaved during the
@@ -59,16 +67,14 @@ func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
 // where the request may have gone to the minority.
 func (s *Scenario) reconcileWithMetadataStore() {
 	for i := range s.components {
-		if s.evidence.Capture.Record.MetadataStoreUnresponsive() && s.reachable == nil && s.components[i].metadataQuorum != No {
+		shouldRespond := s.reachable == nil && s.components[i].metadataQuorum != No
+		if shouldRespond && s.evidence.Capture.Record.MetadataStoreUnresponsive() {
 			s.metadataUnresponsive = true
 		}
 	}
 	if s.evidence.Capture.Record.MetadataStoreResponded() && s.HasMetadataQuorum() != Yes {
-		votes := 0
-		for i := range s.components {
-			votes = max(votes, s.components[i].voters)
-		}
-		s.inferredVoters = max(cluster.Majority(len(s.evidence.metadataMembers))-votes, 0)
+		votes, members := s.MetadataVoters()
+		s.inferredVoters = max(cluster.Majority(members)-votes, 0)
 	}
 	if s.metadataUnresponsive || s.inferredVoters > 0 {
 		s.computeComponents()
@@ -114,14 +120,15 @@ func (ss Scenarios) AfterRemoval(ids ...cluster.NodeID) Scenarios {
 	return ss.WithoutVoters(ids...).Without(ids...)
 }
 
-// WithoutVoters returns the scenarios in which the metadata quorum is that of the members other than
-// ids. The votes of those nodes count until they stop.
+// WithoutVoters returns the scenarios in which the metadata quorum is that of the members other
+// than ids. The votes of those nodes count until they stop.
 func (ss Scenarios) WithoutVoters(ids ...cluster.NodeID) Scenarios {
 	next := make(Scenarios, len(ss))
 	for i, s := range ss {
-		evidence, rest := *s.evidence, *s
-		evidence.metadataMembers = slices.DeleteFunc(slices.Clone(s.evidence.metadataMembers), func(id cluster.NodeID) bool {
-			return slices.Contains(ids, id)
+		evidence := *s.evidence
+		rest := *s
+		evidence.metadataMembers = lists.Filter(s.evidence.metadataMembers, func(id cluster.NodeID) bool {
+			return !slices.Contains(ids, id)
 		})
 		rest.evidence = &evidence
 		next[i] = rest.without()
@@ -232,8 +239,10 @@ func (s *Scenario) isPlacementIndependent(c *component, partition *snapshots.Par
 	untraced.decisions = nil
 	fullyConnected := untraced
 	fullyConnected.reachable = nil
-	return len(rest) <= maxBrokenLinkEndpoints && fullyConnected.partitionAvailableIn(c, partition) == found &&
-		!slices.ContainsFunc(rest, func(c component) bool { return untraced.partitionAvailableIn(&c, partition) != found })
+	if len(rest) > maxBrokenLinkEndpoints || fullyConnected.partitionAvailableIn(c, partition) != found {
+		return false
+	}
+	return lists.All(rest, func(c component) bool { return untraced.partitionAvailableIn(&c, partition) == found })
 }
 
 // HasWriteQuorum reports whether, in some component, the writable members of placement's nodeset
@@ -253,19 +262,21 @@ func (s *Scenario) HasFMajority(placement *snapshots.Placement) Tristate {
 }
 
 // MayLackTail reports whether a log is not known to be writable, and too few members of its open
-// segment may be left to find the tail. Measured with Restate 1.8.1: the partition of such a log can
-// stay without a leader, and a restart of its replicas does not help.
+// segment may be left to find the tail. Measured with Restate 1.8.1: the partition of such a log
+// can stay without a leader, and a restart of its replicas does not help.
 func (s *Scenario) MayLackTail(log cluster.LogID) bool {
 	outlook := s.LogOutlook(log)
 	return outlook.Write != Yes && outlook.LacksMembers()
 }
 
-func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool) Tristate {
+func (s *Scenario) checkQuorum(
+	placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool,
+) Tristate {
 	quorum := s.evidence.quorumOf(placement)
 	if quorum == nil {
 		return s.decide(ruleNodesetNotCaptured, Unknown)
 	}
-	return s.bestComponentResult(func(c *component) Tristate { return tristateOf(holds(c, -1, quorum)) })
+	return s.bestComponentResult(func(c *component) Tristate { return tristateOf(holds(c, anyNode, quorum)) })
 }
 
 // CanReplayLog reports whether a new replica of partition could read all records that no snapshot

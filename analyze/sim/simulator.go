@@ -8,11 +8,12 @@ import (
 )
 
 // maxWork limits one search of node failures to about a second. A unit of work is one look at the
-// state of a node or link. All single failures of a healthy cluster take about 300 units per partition.
+// state of a node or link. All single failures of a healthy cluster take about 300 units per
+// partition.
 const maxWork = 1 << 25
 
-// partWork is the work of evaluating one part, apart from its looks at nodes, and that of copying one
-// node into a scenario.
+// partWork is the work of evaluating one part, apart from its looks at nodes, and that of copying
+// one node into a scenario.
 const partWork = 32
 
 // A Budget counts the work of one search of node failures. The zero value is unspent.
@@ -38,26 +39,28 @@ func (b *Budget) spend(work int64) bool {
 }
 
 // A Simulator predicts what a cluster loses when nodes fail. It evaluates each part once, and
-// indexes it by the nodes that the evaluation looked at. After a failure it evaluates only the parts
-// of the failed nodes, unless a capability of the whole cluster has changed, such as its metadata
-// quorum. The results equal those of [Scenarios.Without]. It is not safe for concurrent use.
+// indexes it by the nodes that the evaluation looked at. After a failure it evaluates only the
+// parts of the failed nodes, unless a capability of the whole cluster has changed, such as its
+// metadata quorum. The results equal those of [Scenarios.Without]. It is not safe for concurrent
+// use.
 type Simulator struct {
 	before Scenarios
-	// baseline is before as a prediction sees it: no node has failed, but the observed states of the
-	// partitions no longer apply.
+	// baseline is before as a prediction sees it: no node has failed, but the observed states of
+	// the partitions no longer apply.
 	baseline Scenarios
 	probe    probe
 
-	// parts has the effect of the baseline on each indexed part. The next lists are indexes into it.
+	// parts has the effect of the baseline on each indexed part. The next lists are indexes into
+	// it.
 	parts []Effect
-	// byNode has the parts that depend on each of ClusterEvidence.NodeStates, and onAnyNode those that depend
-	// on too many nodes to list.
+	// byNode has the parts that depend on each of ClusterEvidence.NodeStates, and onAnyNode those
+	// that depend on too many nodes to list.
 	byNode    [][]int32
 	onAnyNode []int32
 	// doubtful are the parts that are not certain to be available in the baseline.
 	doubtful []int32
-	// indexedFailures is the largest number of failed nodes so far. A log that has so many spare log
-	// servers is not indexed.
+	// indexedFailures is the largest number of failed nodes so far. A log that has so many spare
+	// log servers is not indexed.
 	indexedFailures int
 	singleLosses    map[cluster.NodeID]Loss
 }
@@ -82,10 +85,15 @@ func (p *probe) lookAt(node int) {
 
 // NewSimulator returns a simulator in which nodes fail on top of the scenarios ss.
 func NewSimulator(ss Scenarios) *Simulator {
-	m := &Simulator{before: ss, byNode: make([][]int32, len(ss[0].running)), singleLosses: make(map[cluster.NodeID]Loss)}
+	m := &Simulator{
+		before:       ss,
+		byNode:       make([][]int32, len(ss[0].running)),
+		singleLosses: make(map[cluster.NodeID]Loss),
+	}
 	for _, s := range ss {
 		observed := *s
-		observed.unmodified, observed.probe = false, &m.probe
+		observed.unmodified = false
+		observed.probe = &m.probe
 		m.baseline = append(m.baseline, observed.without())
 	}
 	return m
@@ -100,12 +108,12 @@ func NewCapacitySimulator(ss Scenarios) *Simulator {
 	return m
 }
 
-// LossWithout returns what stops if the nodes ids fail at the same time. Ids that are not registered
-// are ignored. The result is Incomplete if budget was spent before the call, so a new Budget always
-// gets an answer.
+// LossWithout returns what stops if the nodes ids fail at the same time. Ids that are not
+// registered are ignored. The result is Incomplete if budget was spent before the call, so a new
+// Budget always gets an answer.
 func (m *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
-	e := m.before[0].evidence
-	ids = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return e.nodeIndex(id) < 0 })
+	evidence := m.before[0].evidence
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return evidence.nodeIndex(id) < 0 })
 	if len(ids) == 0 {
 		return Loss{}
 	}
@@ -120,7 +128,9 @@ func (m *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
 	after := m.baseline.Without(ids...)
 	affected := m.affectedParts(after, ids)
 	loss := m.evaluate(after, affected)
-	budget.work += m.probe.looks + len(affected)*partWork + len(m.doubtful) + len(e.NodeStates)*(partWork+len(after[0].reachable)/8)
+	evaluationWork := m.probe.looks + len(affected)*partWork + len(m.doubtful)
+	copyWork := len(evidence.NodeStates) * (partWork + len(after[0].reachable)/8)
+	budget.work += evaluationWork + copyWork
 	if len(ids) == 1 {
 		m.singleLosses[ids[0]] = loss
 	}
@@ -134,12 +144,14 @@ func (m *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	var results []Availability
 	for _, i := range affected {
 		if result := after.Availability(m.parts[i].Part); result != m.parts[i].After {
-			changed, results = append(changed, i), append(results, result)
+			changed = append(changed, i)
+			results = append(results, result)
 		}
 	}
 	loss := Loss{evidence: after[0].evidence}
 	loss.Voters, _ = after[0].MetadataVoters()
-	loss.NewSegments = after.Worst((*Scenario).CanPlaceSegment) == No && m.before.Worst((*Scenario).CanPlaceSegment) == Yes
+	loss.NewSegments = after.Worst((*Scenario).CanPlaceSegment) == No &&
+		m.before.Worst((*Scenario).CanPlaceSegment) == Yes
 	return loss.withEffects(func(yield func(Effect) bool) {
 		for k, i := range changed {
 			if results[k].Worst != Yes && !yield(Effect{m.parts[i].Part, m.parts[i].Before, results[k]}) {
@@ -159,16 +171,19 @@ func (m *Simulator) index(failures int) {
 	if failures <= m.indexedFailures {
 		return
 	}
-	e, isFirst := m.before[0].evidence, m.indexedFailures == 0
+	evidence := m.before[0].evidence
+	isFirst := m.indexedFailures == 0
 	if isFirst {
 		m.add(Part{Kind: MetadataPart})
-		for i := range e.EffectivePartitions {
-			m.add(Part{PartitionPart, e.EffectivePartitions[i].Log, e.EffectivePartitions[i].ID})
+		for i := range evidence.EffectivePartitions {
+			m.add(Part{PartitionPart, evidence.EffectivePartitions[i].Log, evidence.EffectivePartitions[i].ID})
 		}
 	}
-	for log := range e.Capture.EffectiveMetadata().Logs.All() {
-		if spare := m.before.ToleratedFailures(log.ID); spare < failures && (isFirst || spare >= m.indexedFailures) {
-			m.add(Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
+	for log := range evidence.Capture.EffectiveMetadata().Logs.All() {
+		spare := m.before.ToleratedFailures(log.ID)
+		isIndexed := !isFirst && spare < m.indexedFailures
+		if spare < failures && !isIndexed {
+			m.add(Part{LogPart, log.ID, evidence.PartitionOfLog(log.ID)})
 		}
 	}
 	m.indexedFailures = failures
@@ -179,7 +194,8 @@ const maxIndexedNodes = 24
 
 // add evaluates part in the baseline, and indexes it by the nodes on which the result depends.
 func (m *Simulator) add(part Part) {
-	m.probe.nodes, m.probe.isRecording = m.probe.nodes[:0], true
+	m.probe.nodes = m.probe.nodes[:0]
+	m.probe.isRecording = true
 	effect := Effect{part, m.before.Availability(part).Unanimous, m.baseline.Availability(part)}
 	m.probe.isRecording = false
 
@@ -231,7 +247,9 @@ func (s *Scenario) keepsCapabilitiesIn(after *Scenario) bool {
 		return false
 	}
 	for i := range s.components {
-		if !slices.EqualFunc(s.withoutEachBrokenEndpoint(&s.components[i]), after.withoutEachBrokenEndpoint(&after.components[i]), isSame) {
+		restBefore := s.withoutEachBrokenEndpoint(&s.components[i])
+		restAfter := after.withoutEachBrokenEndpoint(&after.components[i])
+		if !slices.EqualFunc(restBefore, restAfter, isSame) {
 			return false
 		}
 	}

@@ -33,8 +33,11 @@ func (e *ClusterEvidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 	if e.Capture.LoggedError((*serverlog.Message).IsRepositoryError) != nil {
 		return Unknown
 	}
-	if e.Capture.Repository.Get(id) != nil ||
-		leader != nil && e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords) > 0 && leader.ArchivedLSN > 0 {
+	if e.Capture.Repository.Get(id) != nil {
+		return Yes
+	}
+	hasArchived := leader != nil && leader.ArchivedLSN > 0
+	if hasArchived && e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords) > 0 {
 		return Yes
 	}
 	return Unknown
@@ -52,14 +55,17 @@ const maxRecordsPastInterval = 1000
 // OverdueSnapshot returns the status of the partition's leader if Restate should have created a
 // newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
 // if snapshots are up to date or the capture is inconclusive.
-func (e *ClusterEvidence) OverdueSnapshot(id cluster.PartitionID) (leader *evidence.ProcessorStatus, records cluster.LSN) {
+func (e *ClusterEvidence) OverdueSnapshot(
+	id cluster.PartitionID,
+) (leader *evidence.ProcessorStatus, records cluster.LSN) {
 	leader = e.LeaderStatus(id)
 	interval := cluster.LSN(min(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), 1<<32))
 	pause, readable := e.Capture.Live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
-	if leader == nil || interval == 0 && pause == 0 || !readable {
+	isScheduled := interval != 0 || pause != 0
+	if leader == nil || !isScheduled || !readable {
 		return nil, 0
 	}
-	if uptime := e.Capture.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < snapshotGracePeriod {
+	if isWithin(e.Capture.Observations.Uptime(leader.Node.ID), snapshotGracePeriod) {
 		return nil, 0
 	}
 	// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
@@ -71,12 +77,14 @@ func (e *ClusterEvidence) OverdueSnapshot(id cluster.PartitionID) (leader *evide
 	maxLag := interval * (retained + 1)
 	latest := e.Capture.Repository.Get(id)
 	if latest != nil {
-		newest, maxLag = max(newest, latest.MinAppliedLSN), 2*interval
+		newest = max(newest, latest.MinAppliedLSN)
+		maxLag = 2 * interval
 	}
 	// Both the record interval and the time interval must elapse, and only the repository has the
 	// creation time of a snapshot.
 	if pause > 0 {
-		if latest == nil || latest.CreatedAt.IsZero() || e.Capture.Live.Time.Sub(latest.CreatedAt) < 3*pause+time.Minute {
+		isDated := latest != nil && !latest.CreatedAt.IsZero()
+		if !isDated || e.Capture.Live.Time.Sub(latest.CreatedAt) < 3*pause+time.Minute {
 			return nil, 0
 		}
 		last = leader.LastAppliedLSN
@@ -94,7 +102,8 @@ func (e *ClusterEvidence) OverdueSnapshot(id cluster.PartitionID) (leader *evide
 // LeaderStatus returns the processor status that the leader of a partition reported, or nil if no
 // leader reported one.
 func (e *ClusterEvidence) LeaderStatus(id cluster.PartitionID) *evidence.ProcessorStatus {
-	state, processors := e.PartitionState(id), e.Capture.Live.ProcessorsOf(id)
+	state := e.PartitionState(id)
+	processors := e.Capture.Live.ProcessorsOf(id)
 	for i := range processors {
 		if processors[i].Node.ID == state.Leader {
 			return &processors[i]
@@ -111,7 +120,8 @@ func sealedPlacementsAfter(log *logState, applied cluster.LSN) (placements []*sn
 	}
 	for i := range log.Segments[:len(log.Segments)-1] {
 		segment, end := &log.Segments[i], log.Segments[i+1].BaseLSN
-		if segment.Placement != nil && segment.BaseLSN < end && applied < end-1 && !slices.Contains(placements, segment.Placement) {
+		hasLaterRecords := segment.BaseLSN < end && applied < end-1
+		if segment.Placement != nil && hasLaterRecords && !slices.Contains(placements, segment.Placement) {
 			placements = append(placements, segment.Placement)
 		}
 	}

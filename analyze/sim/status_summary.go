@@ -20,7 +20,8 @@ func NewStatusSummary(observations evidence.Observations) (summary StatusSummary
 	for i := range observations {
 		observation := &observations[i]
 		add := func(list *[]cluster.NodeID, belongs bool) {
-			if n := len(*list); belongs && (n == 0 || (*list)[n-1] != observation.Target.ID) {
+			isListed := len(*list) > 0 && (*list)[len(*list)-1] == observation.Target.ID
+			if belongs && !isListed {
 				*list = append(*list, observation.Target.ID)
 			}
 		}
@@ -37,5 +38,7 @@ func NewStatusSummary(observations evidence.Observations) (summary StatusSummary
 // MissingForQuorum returns how many offline metadata servers must return to restore the metadata
 // quorum.
 func (s StatusSummary) MissingForQuorum() int {
-	return min(max(cluster.Majority(len(s.MetadataMembers))-(len(s.MetadataMembers)-len(s.OfflineMembers)), 0), len(s.OfflineMembers))
+	online := len(s.MetadataMembers) - len(s.OfflineMembers)
+	missing := max(cluster.Majority(len(s.MetadataMembers))-online, 0)
+	return min(missing, len(s.OfflineMembers))
 }

@@ -8,8 +8,9 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// A StrandedReplica is behind its log, and cannot read its next record. Measured with Restate 1.7.12
-// and 1.8.1: it stays in catching_up and logs nothing, and neither waiting nor a restart helps.
+// A StrandedReplica is behind its log, and cannot read its next record. Measured with Restate
+// 1.7.12 and 1.8.1: it stays in catching_up and logs nothing, and neither waiting nor a restart
+// helps.
 type StrandedReplica struct {
 	// Processor is the status that the replica reported.
 	Processor *evidence.ProcessorStatus
@@ -20,39 +21,45 @@ type StrandedReplica struct {
 	Absent []cluster.NodeID
 }
 
-// findStranded returns what stops the processor p, or nil if the capture does not show that a
+// findStranded returns what stops the processor, or nil if the capture does not show that a
 // segment does.
-func (e *ClusterEvidence) findStranded(p *evidence.ProcessorStatus) *StrandedReplica {
-	if p.ReplayStatus != cluster.ReplayCatchingUp || p.BrokenReason != "" {
+func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *StrandedReplica {
+	if processor.ReplayStatus != cluster.ReplayCatchingUp || processor.BrokenReason != "" {
 		return nil
 	}
-	partition, next := e.Durability.Partition(p.Partition), max(p.LastAppliedLSN, p.SampledLSN)+1
+	partition := e.Durability.Partition(processor.Partition)
+	next := max(processor.LastAppliedLSN, processor.SampledLSN) + 1
 	segment := partition.SegmentWith(next)
 	if segment == nil {
 		return nil
 	}
-	stranded, hasLostMember := &StrandedReplica{Processor: p, Segment: segment}, false
+	stranded := &StrandedReplica{Processor: processor, Segment: segment}
+	hasLostMember := false
 	isUp := func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).Running == Yes }
 	if segment.Placement != nil {
 		for _, member := range e.Durability.Members(segment) {
 			if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !isUp(member.Node) {
-				stranded.Absent, hasLostMember = append(stranded.Absent, member.Node), hasLostMember || member.IsLost()
+				stranded.Absent = append(stranded.Absent, member.Node)
+				hasLostMember = hasLostMember || member.IsLost()
 			}
 		}
 		slices.Sort(stranded.Absent)
 	}
-	isIdle := p.IdleDuration >= recentApplyWindow
-	if p.IdleDuration == 0 { // it has applied no record since its start
-		late, known := IsReplicaStartOverdue(e.Capture, p.Partition, p.Node.ID)
+	isIdle := processor.IdleDuration >= recentApplyWindow
+	if processor.IdleDuration == 0 { // it has applied no record since its start
+		late, known := IsReplicaStartOverdue(e.Capture, processor.Partition, processor.Node.ID)
 		isIdle = late && known
 	}
 	// Once a member is lost, the others may never agree on the end of a segment, although one of
 	// them has every record. A reader then stops where a member that missed the seal does.
-	isAtStart, missedSeal := next == segment.BaseLSN, e.hasMemberBehindSeal(segment, next)
+	isAtStart := next == segment.BaseLSN
+	missedSeal := e.hasMemberBehindSeal(segment, next)
 	switch {
-	case isIdle && (e.Durability.IsReadable(segment, isUp) != Yes || e.IsHeadingForGap(p)),
-		hasLostMember && isIdle && (isAtStart || missedSeal),
-		hasLostMember && isAtStart && missedSeal && p.IdleDuration > 0:
+	case isIdle && e.Durability.IsReadable(segment, isUp) != Yes,
+		isIdle && e.IsHeadingForGap(processor),
+		hasLostMember && isIdle && isAtStart,
+		hasLostMember && isIdle && missedSeal,
+		hasLostMember && isAtStart && missedSeal && processor.IdleDuration > 0:
 		return stranded
 	}
 	return nil
@@ -64,7 +71,12 @@ func (e *ClusterEvidence) hasMemberBehindSeal(segment *snapshots.Segment, lsn cl
 	sealed, behind := false, false
 	for _, row := range e.Capture.Live.LogletWorkers(segment) {
 		hasRecord := row.LocalTail.LSN(segment.BaseLSN) > lsn
-		sealed, behind = sealed || row.Sealed && hasRecord, behind || !row.Sealed && !hasRecord
+		switch {
+		case row.Sealed && hasRecord:
+			sealed = true
+		case !row.Sealed && !hasRecord:
+			behind = true
+		}
 	}
 	return sealed && behind
 }
@@ -80,7 +92,10 @@ func (p *PartitionState) StrandedOn(node cluster.NodeID) *StrandedReplica {
 // IsStranded reports whether the partition's leader is stranded or, without a leader, every replica
 // that reported its status.
 func (p *PartitionState) IsStranded() bool {
-	return len(p.Stranded) > 0 && (len(p.Stranded) == len(p.reportingNodes) || p.StrandedOn(p.Leader) != nil)
+	if len(p.Stranded) == 0 {
+		return false
+	}
+	return len(p.Stranded) == len(p.reportingNodes) || p.StrandedOn(p.Leader) != nil
 }
 
 // releaseStranded assumes that the replicas catch up that were waiting only for the restored nodes.
@@ -94,7 +109,8 @@ func (p *PartitionState) releaseStranded(restored []cluster.NodeID) {
 		isReleased := func(id cluster.NodeID) bool { return id == r.Processor.Node.ID }
 		p.StartingReplicas = slices.DeleteFunc(slices.Clone(p.StartingReplicas), isReleased)
 		p.OverdueReplicas = slices.DeleteFunc(slices.Clone(p.OverdueReplicas), isReleased)
-		p.CannotStart, p.Stalled = false, p.Stalled && !isReleased(p.Leader)
+		p.CannotStart = false
+		p.Stalled = p.Stalled && !isReleased(p.Leader)
 		return true
 	})
 }
