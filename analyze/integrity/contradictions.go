@@ -20,34 +20,44 @@ type Contradiction struct {
 // ClusterMismatch returns evidence that the captured nodes configuration and the responding nodes
 // belong to different clusters, or nil if there is none. It relies on two invariants: a node
 // changes its name and address only when it starts, and its generation never decreases.
-func ClusterMismatch(s *evidence.Capture) *Contradiction {
-	if s.Nodes == nil || s.Live == nil || s.IsFromCache(documents.NodesConfig) {
+func ClusterMismatch(capture *evidence.Capture) *Contradiction {
+	if capture.Nodes == nil || capture.Live == nil || capture.IsFromCache(documents.NodesConfig) {
 		return nil
 	}
-	for _, setting := range s.Live.SettingsOf("cluster-name") {
-		if s.Nodes.ClusterName != "" && !setting.HasValue(string(s.Nodes.ClusterName)) {
-			description := fmt.Sprintf("nodes_config belongs to cluster %v, but %v to another cluster", s.Nodes.ClusterName, setting.Node)
+	for _, setting := range capture.Live.SettingsOf("cluster-name") {
+		if capture.Nodes.ClusterName != "" && !setting.HasValue(string(capture.Nodes.ClusterName)) {
+			description := fmt.Sprintf("nodes_config belongs to cluster %v, but %v to another cluster",
+				capture.Nodes.ClusterName, setting.Node)
 			return &Contradiction{
 				Description: description,
-				StoredPos:   s.Nodes.Document.Pos(s.Nodes.Document.Offset, ""),
+				StoredPos:   capture.Nodes.Document.Pos(capture.Nodes.Document.Offset, ""),
 				ReportedPos: setting.Pos(),
 			}
 		}
 	}
-	live := s.Cached.Nodes
-	if live == nil || s.Nodes.Document.Version == 0 || live.Document.Version == 0 {
+	return nodeMismatch(capture)
+}
+
+// nodeMismatch returns the first node whose stored entry contradicts the one that the running nodes
+// use, or nil. The capture must have a nodes configuration.
+func nodeMismatch(capture *evidence.Capture) *Contradiction {
+	live := capture.Cached.Nodes
+	if live == nil || capture.Nodes.Document.Version == 0 || live.Document.Version == 0 {
 		return nil
 	}
-	versionOrder := cmp.Compare(live.Document.Version, s.Nodes.Document.Version)
+	versionOrder := cmp.Compare(live.Document.Version, capture.Nodes.Document.Version)
 	for reported := range live.All() {
-		node := s.Nodes.Get(reported.ID)
-		// removed, or not reported
-		if node == nil || node.Generation.Generation == 0 || reported.Generation.Generation == 0 || reported.Address == "" {
+		node := capture.Nodes.Get(reported.ID)
+		isRegistered := node != nil && node.Generation.Generation != 0
+		isReported := reported.Generation.Generation != 0 && reported.Address != ""
+		if !isRegistered || !isReported {
 			continue
 		}
 		generationOrder := cmp.Compare(reported.Generation.Generation, node.Generation.Generation)
-		if generationOrder*versionOrder < 0 || generationOrder != 0 && versionOrder == 0 ||
-			generationOrder == 0 && (reported.Name != node.Name || reported.Address != node.Address) {
+		contradictsVersions := generationOrder != 0 && generationOrder != versionOrder
+		hasChanged := reported.Name != node.Name || reported.Address != node.Address
+		changedWithoutRestart := generationOrder == 0 && hasChanged
+		if contradictsVersions || changedWithoutRestart {
 			description := fmt.Sprintf("%v (%v) at %v in nodes_config, %v (%v) at %v in sql/nodes", node.Generation,
 				node.Name, node.Address, reported.Generation, reported.Name, reported.Address)
 			return &Contradiction{Description: description, StoredPos: node.Pos, ReportedPos: reported.Pos}
@@ -68,15 +78,16 @@ const (
 
 // FindSnapshotDefect returns the defect of the partition snapshot that latest points to, or "" if
 // none is known.
-func FindSnapshotDefect(s *evidence.Capture, latest *repository.LatestSnapshot) SnapshotDefect {
-	if name, fingerprint := OriginMismatch(s, &latest.Origin); name || fingerprint {
+func FindSnapshotDefect(capture *evidence.Capture, latest *repository.LatestSnapshot) SnapshotDefect {
+	if name, fingerprint := OriginMismatch(capture, &latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
-	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.HasMetadata &&
-		s.IsFullyCaptured(documents.SnapshotRepository) {
+	folder, known := capture.Repository.Folder(latest, latest.Path)
+	lacksMetadata := latest.Path != "" && known && !folder.HasMetadata
+	if lacksMetadata && capture.IsFullyCaptured(documents.SnapshotRepository) {
 		return MissingSnapshot
 	}
-	if damaged, _, _ := s.Repository.FindDamagedFile(latest.Partition, latest.Path); damaged != nil {
+	if damaged, _, _ := capture.Repository.FindDamagedFile(latest.Partition, latest.Path); damaged != nil {
 		return DamagedSnapshot
 	}
 	return ""
@@ -85,12 +96,14 @@ func FindSnapshotDefect(s *evidence.Capture, latest *repository.LatestSnapshot) 
 // OriginMismatch reports whether the cluster name and the fingerprint in a file of the snapshot
 // repository differ from those in the nodes configuration. Missing values and rounded fingerprints
 // never differ.
-func OriginMismatch(s *evidence.Capture, o *repository.Origin) (name, fingerprint bool) {
-	if s.Nodes == nil {
+func OriginMismatch(capture *evidence.Capture, origin *repository.Origin) (name, fingerprint bool) {
+	if capture.Nodes == nil {
 		return false, false
 	}
-	name = s.Nodes.ClusterName != "" && o.ClusterName != "" && o.ClusterName != s.Nodes.ClusterName
-	exact := !s.HasInexactNumbers(s.Nodes.Document) && !text.LooksRounded(uint64(o.Fingerprint))
-	fingerprint = exact && s.Nodes.Fingerprint != 0 && o.Fingerprint != 0 && o.Fingerprint != s.Nodes.Fingerprint
+	bothNamed := capture.Nodes.ClusterName != "" && origin.ClusterName != ""
+	name = bothNamed && origin.ClusterName != capture.Nodes.ClusterName
+	exact := !capture.HasInexactNumbers(capture.Nodes.Document) && !text.LooksRounded(uint64(origin.Fingerprint))
+	bothKnown := capture.Nodes.Fingerprint != 0 && origin.Fingerprint != 0
+	fingerprint = exact && bothKnown && origin.Fingerprint != capture.Nodes.Fingerprint
 	return name, fingerprint
 }

@@ -72,43 +72,49 @@ var requiredDocuments = []documents.Kind{documents.NodesConfig, documents.Bifros
 
 // StoreDefects returns the defects of the metadata store that the capture proves, at most one for
 // each kind of document.
-func StoreDefects(s *evidence.Capture) (defects []StoreDefect) {
-	if len(s.Documents) == 0 {
+func StoreDefects(capture *evidence.Capture) (defects []StoreDefect) {
+	if len(capture.Documents) == 0 {
 		return nil
 	}
-	if mismatch := ClusterMismatch(s); mismatch != nil {
+	if mismatch := ClusterMismatch(capture); mismatch != nil {
 		// Only one run of the capture script rules out that the operator mixed the files.
-		if successfulRequest(s.Record, string(documents.NodesConfig)) == nil || !matchesFinalVersion(s, s.Nodes.Document) {
+		readByScript := successfulRequest(capture.Record, string(documents.NodesConfig)) != nil
+		if !readByScript || !matchesFinalVersion(capture, capture.Nodes.Document) {
 			return nil
 		}
 		return []StoreDefect{{Kind: StoreForeign, Document: documents.NodesConfig, Key: string(documents.NodesConfig),
 			Pos: mismatch.StoredPos, UsedPos: mismatch.ReportedPos}}
 	}
-	leads, rejected := versionLeads(s), s.RejectedWrite()
-	for _, kind := range slices.Concat(requiredDocuments, []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}) {
+	leads := versionLeads(capture)
+	rejected := capture.RejectedWrite()
+	isFull := slices.ContainsFunc(capture.Stores, func(store *stores.Store) bool { return store.NoSpace })
+	optionalDocuments := []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}
+	for _, kind := range slices.Concat(requiredDocuments, optionalDocuments) {
 		defect := StoreDefect{Document: kind, Key: string(kind)}
 		lead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
 		switch required := slices.Contains(requiredDocuments, kind); {
-		case kind == documents.NodesConfig && slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return store.NoSpace }):
+		case kind == documents.NodesConfig && isFull:
 			defect.Kind = StoreFull
 		case kind == documents.NodesConfig && rejected != nil && rejected.Reason == serverlog.ReasonStoreFull:
-			defect.Kind, defect.Pos = StoreFull, rejected.Source.Pos(rejected.Offset, "")
+			defect.Kind = StoreFull
+			defect.Pos = rejected.Source.Pos(rejected.Offset, "")
 		case kind == documents.BifrostConfig && rejected != nil && rejected.Reason == serverlog.ReasonWriteTooLarge:
-			defect.Kind, defect.Pos = StoreRejectsWrite, rejected.Source.Pos(rejected.Offset, "")
-		case s.Record.FirstWithLostEncoding() == kind:
+			defect.Kind = StoreRejectsWrite
+			defect.Pos = rejected.Source.Pos(rejected.Offset, "")
+		case capture.Record.FirstWithLostEncoding() == kind:
 			defect.Kind = StoreLostEncoding
-		case required && isAbsentFromProvisionedStore(s, kind):
+		case required && isAbsentFromProvisionedStore(capture, kind):
 			defect.Kind = StoreLacksDocument
-		case isTooLargeToRead(s, kind):
+		case isTooLargeToRead(capture, kind):
 			defect.Kind = StoreDocumentTooLarge
 		case lead >= 0:
 			defect = leads[lead].StoreDefect
-		case required && s.IsUndecodable(kind):
+		case required && capture.IsUndecodable(kind):
 			defect.Kind = StoreDocumentUndecodable
 		default:
 			continue
 		}
-		defect.Pos = cmp.Or(defect.Pos, documentPos(s, kind))
+		defect.Pos = cmp.Or(defect.Pos, documentPos(capture, kind))
 		defects = append(defects, defect)
 	}
 	return defects
@@ -116,13 +122,14 @@ func StoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 
 // documentPos returns the position of the document of the given kind or, if it was not captured,
 // the start of the file that records its absence.
-func documentPos(s *evidence.Capture, kind documents.Kind) text.Position {
-	if d := s.Document(kind); d != nil {
+func documentPos(capture *evidence.Capture, kind documents.Kind) text.Position {
+	if d := capture.Document(kind); d != nil {
 		return d.Pos(d.Offset, "")
 	}
-	source := s.Documents[0].Source.Name
-	if i := slices.IndexFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" }); i >= 0 {
-		source = s.Gaps[i].Source
+	source := capture.Documents[0].Source.Name
+	recordsAbsence := func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" }
+	if i := slices.IndexFunc(capture.Gaps, recordsAbsence); i >= 0 {
+		source = capture.Gaps[i].Source
 	}
 	return text.Position{File: source, Line: 1, Column: 1}
 }
@@ -131,12 +138,15 @@ func documentPos(s *evidence.Capture, kind documents.Kind) text.Position {
 // captured one, if the capture cannot show which was read first. Small leads in documents that
 // Restate changes by itself are left out: nodes of healthy clusters are often a few versions ahead
 // of the captured bifrost_config.
-func SuspectedStoreDefects(s *evidence.Capture) (defects []StoreDefect) {
-	if ClusterMismatch(s) != nil {
+func SuspectedStoreDefects(capture *evidence.Capture) (defects []StoreDefect) {
+	if ClusterMismatch(capture) != nil {
 		return nil
 	}
-	for _, lead := range versionLeads(s) {
-		if !lead.proven && (lead.Kind == StoreLacksDocument || lead.Used-lead.Stored > harmlessLead(s, lead.Document)) {
+	for _, lead := range versionLeads(capture) {
+		if lead.proven {
+			continue
+		}
+		if lead.Kind == StoreLacksDocument || lead.Used-lead.Stored > harmlessLead(capture, lead.Document) {
 			defects = append(defects, lead.StoreDefect)
 		}
 	}
@@ -145,9 +155,9 @@ func SuspectedStoreDefects(s *evidence.Capture) (defects []StoreDefect) {
 
 // FailedRereads returns a failed request for each document of which the nodes use a newer version
 // than the captured one, if the second read, which would have told a race from a restore, failed.
-func FailedRereads(s *evidence.Capture) (failed []evidence.FailedRequest) {
-	for _, lead := range versionLeads(s) {
-		if !lead.proven && s.Record.IsFinalVersionLost(lead.Key) {
+func FailedRereads(capture *evidence.Capture) (failed []evidence.FailedRequest) {
+	for _, lead := range versionLeads(capture) {
+		if !lead.proven && capture.Record.IsFinalVersionLost(lead.Key) {
 			failed = append(failed, evidence.FailedRequest{Kind: evidence.FinalVersionRequest, Key: lead.Key})
 		}
 	}
@@ -161,14 +171,14 @@ const fewVersions = 10
 // harmlessLead returns by how many versions, or leader epochs, the nodes may be ahead of the
 // captured document without raising suspicion. It allows for sealing and extending every log, and
 // for a restart of every node.
-func harmlessLead(s *evidence.Capture, kind documents.Kind) uint64 {
+func harmlessLead(capture *evidence.Capture, kind documents.Kind) uint64 {
 	switch {
 	case isChangedByOperators(kind):
 		return 0
 	case kind == documents.BifrostConfig:
-		return fewVersions + 2*uint64(s.Logs.Len())
+		return fewVersions + 2*uint64(capture.Logs.Len())
 	case kind == documents.NodesConfig:
-		return fewVersions + uint64(len(s.Live.Nodes))
+		return fewVersions + uint64(len(capture.Live.Nodes))
 	}
 	return fewVersions
 }
@@ -179,34 +189,39 @@ func isChangedByOperators(kind documents.Kind) bool {
 
 // matchesFinalVersion reports whether d is compatible with the version that the store returned at
 // the end of the capture. It returns true if the capture did not read the version again.
-func matchesFinalVersion(s *evidence.Capture, d *documents.Document) bool {
-	final, reread := s.Record.FinalVersion(d.Key())
+func matchesFinalVersion(capture *evidence.Capture, d *documents.Document) bool {
+	final, reread := capture.Record.FinalVersion(d.Key())
 	return !reread || final >= d.Version
 }
 
 // isKeyAbsent reports whether the store is known not to have the document of the given kind.
-func isKeyAbsent(s *evidence.Capture, kind documents.Kind) bool {
-	final, _ := s.Record.FinalVersion(string(kind))
-	return final == 0 && s.Document(kind) == nil &&
-		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
+func isKeyAbsent(capture *evidence.Capture, kind documents.Kind) bool {
+	final, _ := capture.Record.FinalVersion(string(kind))
+	return final == 0 && capture.Document(kind) == nil &&
+		slices.ContainsFunc(capture.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
 }
 
 // isAbsentFromProvisionedStore reports whether the store lacks a document although the cluster has
 // been in use. Provisioning writes the required documents one after the other, so the presence of
 // another one is not enough: a node must use the document, or a partition must have had a leader.
-func isAbsentFromProvisionedStore(s *evidence.Capture, kind documents.Kind) bool {
-	return isKeyAbsent(s, kind) && (s.Live.ReportedVersion(kind) != nil || len(s.Epochs) > 0 || s.Schema != nil || s.Logs.Len() > 0)
+func isAbsentFromProvisionedStore(capture *evidence.Capture, kind documents.Kind) bool {
+	if !isKeyAbsent(capture, kind) {
+		return false
+	}
+	return capture.Live.ReportedVersion(kind) != nil || len(capture.Epochs) > 0 ||
+		capture.Schema != nil || capture.Logs.Len() > 0
 }
 
 // isTooLargeToRead reports whether a node failed to read the document because of its size, or a
 // copy of etcd shows that it would.
-func isTooLargeToRead(s *evidence.Capture, kind documents.Kind) bool {
-	if s.Record != nil && slices.ContainsFunc(s.Record.Requests, func(r evidence.Request) bool { return r.Kind == kind && r.TooLarge }) {
+func isTooLargeToRead(capture *evidence.Capture, kind documents.Kind) bool {
+	failedBySize := func(r evidence.Request) bool { return r.Kind == kind && r.TooLarge }
+	if capture.Record != nil && slices.ContainsFunc(capture.Record.Requests, failedBySize) {
 		return true
 	}
-	return slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
-		return store.IsEtcd() &&
-			slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(kind) && v.PayloadSize() > EtcdReadLimit })
+	exceedsLimit := func(v stores.Value) bool { return v.Key == string(kind) && v.PayloadSize() > EtcdReadLimit }
+	return slices.ContainsFunc(capture.Stores, func(store *stores.Store) bool {
+		return store.IsEtcd() && slices.ContainsFunc(store.Values, exceedsLimit)
 	})
 }
 
@@ -226,82 +241,93 @@ type nodeView struct {
 	age time.Duration
 }
 
+// processorView returns the view of a processor that uses version, a schema version or a leader
+// epoch. It learns both from records, so it has known them for as long as it has been idle.
+func processorView(processor *evidence.ProcessorStatus, version uint64) nodeView {
+	return nodeView{version: version, table: documents.LiveProcessors, pos: processor.Pos, age: processor.IdleDuration}
+}
+
 // versionLeads compares the stored documents with the versions that the nodes use.
-func versionLeads(s *evidence.Capture) (leads []versionLead) {
-	if s.Live == nil {
+func versionLeads(capture *evidence.Capture) (leads []versionLead) {
+	if capture.Live == nil {
 		return nil
 	}
 	compare := func(kind documents.Kind, view nodeView) {
-		if d := s.Document(kind); d != nil && d.Version > 0 && !s.HasInexactNumbers(d) {
-			leads = appendLead(s, leads, StoreDefect{Kind: StoreOutdated, Document: kind, Key: d.Key(), Stored: uint64(d.Version)}, d, view)
-		} else if kind == documents.SchemaRegistry && isKeyAbsent(s, kind) {
-			leads = appendLead(s, leads, StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}, nil, view)
+		if d := capture.Document(kind); d != nil && d.Version > 0 && !capture.HasInexactNumbers(d) {
+			defect := StoreDefect{Kind: StoreOutdated, Document: kind, Key: d.Key(), Stored: uint64(d.Version)}
+			leads = appendLead(capture, leads, defect, d, view)
+		} else if kind == documents.SchemaRegistry && isKeyAbsent(capture, kind) {
+			defect := StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}
+			leads = appendLead(capture, leads, defect, nil, view)
 		}
 	}
 	for i, table := range []documents.Kind{documents.LiveNodes, documents.LiveLogs, documents.LivePartitions} {
-		if used := s.Live.ReportedVersion(requiredDocuments[i]); used != nil {
+		if used := capture.Live.ReportedVersion(requiredDocuments[i]); used != nil {
 			compare(requiredDocuments[i], nodeView{version: uint64(used.Version), table: table, pos: used.Pos})
 		}
 	}
-	// A processor learns schema versions and leader epochs from records, so it has known them for
-	// as long as it has been idle.
-	schema, epochLead := nodeView{}, false
-	for i := range s.Live.Processors {
-		p := &s.Live.Processors[i]
-		view := nodeView{version: uint64(p.SchemaVersion), table: documents.LiveProcessors, pos: p.Pos, age: p.IdleDuration}
+	schema := nodeView{}
+	epochLead := false
+	for i := range capture.Live.Processors {
+		processor := &capture.Live.Processors[i]
+		view := processorView(processor, uint64(processor.SchemaVersion))
 		if cmp.Or(cmp.Compare(view.version, schema.version), cmp.Compare(view.age, schema.age)) > 0 {
 			schema = view
 		}
-		epoch := storedEpoch(s, p.Partition)
-		if !epochLead && epoch != nil && epoch.Epoch > 0 && p.LeaderEpoch > epoch.Epoch {
-			view.version = uint64(p.LeaderEpoch)
+		epoch := storedEpoch(capture, processor.Partition)
+		if !epochLead && epoch != nil && epoch.Epoch > 0 && processor.LeaderEpoch > epoch.Epoch {
+			view.version = uint64(processor.LeaderEpoch)
 			defect := StoreDefect{
 				Kind:     StoreOutdated,
 				Document: documents.EpochMetadata,
 				Key:      epoch.Document.Key(),
 				Stored:   uint64(epoch.Epoch),
 			}
-			leads, epochLead = appendLead(s, leads, defect, epoch.Document, view), true
+			leads = appendLead(capture, leads, defect, epoch.Document, view)
+			epochLead = true
 		}
 	}
 	compare(documents.SchemaRegistry, schema)
-	return appendAbsentEpoch(s, leads)
+	return appendAbsentEpoch(capture, leads)
 }
 
 // storedEpoch returns the epoch metadata of partition id as read from the store, or nil. A node's
 // cached copy does not count.
-func storedEpoch(s *evidence.Capture, id cluster.PartitionID) *snapshots.Epoch {
-	if s.IsFromCache(documents.EpochMetadata) {
+func storedEpoch(capture *evidence.Capture, id cluster.PartitionID) *snapshots.Epoch {
+	if capture.IsFromCache(documents.EpochMetadata) {
 		return nil
 	}
-	return s.Epoch(id)
+	return capture.Epoch(id)
 }
 
 // appendAbsentEpoch appends a lead if the store lacks the epoch metadata of a partition that has
 // had a leader. Of several such partitions it selects the one that has been idle longest, which is
 // the best evidence against a first election during the capture.
-func appendAbsentEpoch(s *evidence.Capture, leads []versionLead) []versionLead {
+func appendAbsentEpoch(capture *evidence.Capture, leads []versionLead) []versionLead {
 	absent := make(map[string]bool)
-	for _, gap := range s.Gaps {
+	for _, gap := range capture.Gaps {
 		if gap.Kind == documents.EpochMetadata && gap.KeyNotFound {
 			absent[gap.Key] = true
 		}
 	}
-	defect, view := StoreDefect{Kind: StoreLacksDocument, Document: documents.EpochMetadata}, nodeView{}
+	defect := StoreDefect{Kind: StoreLacksDocument, Document: documents.EpochMetadata}
+	view := nodeView{}
 	var partition cluster.PartitionID
-	for i := range s.Live.Processors {
-		p := &s.Live.Processors[i]
-		if p.LeaderEpoch == 0 || storedEpoch(s, p.Partition) != nil || view.version > 0 && p.IdleDuration <= view.age {
+	for i := range capture.Live.Processors {
+		processor := &capture.Live.Processors[i]
+		hasBetterEvidence := view.version > 0 && processor.IdleDuration <= view.age
+		if processor.LeaderEpoch == 0 || storedEpoch(capture, processor.Partition) != nil || hasBetterEvidence {
 			continue
 		}
-		if key := fmt.Sprintf("pp_epoch_%d", p.Partition); absent[key] {
-			defect.Key, partition = key, p.Partition
-			view = nodeView{version: uint64(p.LeaderEpoch), table: documents.LiveProcessors, pos: p.Pos, age: p.IdleDuration}
+		if key := fmt.Sprintf("pp_epoch_%d", processor.Partition); absent[key] {
+			defect.Key = key
+			partition = processor.Partition
+			view = processorView(processor, uint64(processor.LeaderEpoch))
 		}
 	}
-	for _, lead := range appendLead(s, nil, defect, nil, view) {
+	for _, lead := range appendLead(capture, nil, defect, nil, view) {
 		// A partition whose log has been trimmed had its first leader long before the capture.
-		lead.proven = lead.proven || hasDroppedSegments(s, partition)
+		lead.proven = lead.proven || hasDroppedSegments(capture, partition)
 		leads = append(leads, lead)
 	}
 	return leads
@@ -309,30 +335,34 @@ func appendAbsentEpoch(s *evidence.Capture, leads []versionLead) []versionLead {
 
 // hasDroppedSegments reports whether a trim has removed segments with records from the log of
 // partition id.
-func hasDroppedSegments(s *evidence.Capture, id cluster.PartitionID) bool {
-	partition := s.Partitions.Get(id)
+func hasDroppedSegments(capture *evidence.Capture, id cluster.PartitionID) bool {
+	partition := capture.Partitions.Get(id)
 	if partition == nil {
 		return false
 	}
-	log := s.Logs.Get(partition.Log)
+	log := capture.Logs.Get(partition.Log)
 	return log != nil && len(log.Segments) > 0 && log.Segments[0].BaseLSN > 1
 }
 
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
 // proves the defect. stored is the captured document, or nil if the store lacks it.
-func appendLead(s *evidence.Capture, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView) []versionLead {
-	final, reread := s.Record.FinalVersion(defect.Key)
+func appendLead(
+	capture *evidence.Capture, leads []versionLead, defect StoreDefect, stored *documents.Document, view nodeView,
+) []versionLead {
+	final, reread := capture.Record.FinalVersion(defect.Key)
 	if reread {
 		defect.Stored = uint64(final)
 	}
 	if view.version <= defect.Stored {
 		return leads
 	}
-	defect.Used, defect.UsedPos, defect.Pos = view.version, view.pos(), view.pos()
+	defect.Used = view.version
+	defect.UsedPos = view.pos()
+	defect.Pos = view.pos()
 	if stored != nil {
 		defect.Pos = stored.Pos(stored.Offset, "")
 	}
-	return append(leads, versionLead{defect, reread || rulesOutRace(s, &defect, view)})
+	return append(leads, versionLead{defect, reread || rulesOutRace(capture, &defect, view)})
 }
 
 // maxOperatorRace is the longest time between two reads in which an operator is assumed to change
@@ -341,8 +371,9 @@ const maxOperatorRace = 10 * time.Second
 
 // rulesOutRace reports whether a capture that did not read the versions again still shows that the
 // nodes' lead is not a change between the two reads.
-func rulesOutRace(s *evidence.Capture, defect *StoreDefect, view nodeView) bool {
-	read, query := answeredRequest(s.Record, defect.Key), successfulRequest(s.Record, string(view.table))
+func rulesOutRace(capture *evidence.Capture, defect *StoreDefect, view nodeView) bool {
+	read := answeredRequest(capture.Record, defect.Key)
+	query := successfulRequest(capture.Record, string(view.table))
 	if read == nil || query == nil || read.Start.IsZero() || query.LatestEnd.IsZero() {
 		return false
 	}
@@ -356,30 +387,35 @@ func rulesOutRace(s *evidence.Capture, defect *StoreDefect, view nodeView) bool 
 		return defect.Kind == StoreLacksDocument && window <= maxOperatorRace && defect.Used > fewVersions
 	case defect.Document == documents.NodesConfig:
 		// The script probes all nodes before it reads the nodes configuration.
-		return slices.ContainsFunc(s.Live.NodeObservations(), func(o evidence.Observation) bool {
-			node := s.Nodes.Get(o.Target.ID)
-			return o.Observer != 0 && node != nil && node.Generation.Generation > 0 && o.Target.Generation > node.Generation.Generation
+		return slices.ContainsFunc(capture.Live.NodeObservations(), func(o evidence.Observation) bool {
+			node := capture.Nodes.Get(o.Target.ID)
+			isRegistered := node != nil && node.Generation.Generation > 0
+			return o.Observer != 0 && isRegistered && o.Target.Generation > node.Generation.Generation
 		})
 	}
 	return isChangedByOperators(defect.Document) && window <= maxOperatorRace && defect.Used-defect.Stored > 1
 }
 
 // answeredRequest returns the request for key if it succeeded or found that the key does not exist,
-// and otherwise nil. m may be nil.
-func answeredRequest(m *evidence.CaptureRecord, key string) *evidence.Request {
-	if m == nil {
+// and otherwise nil. record may be nil.
+func answeredRequest(record *evidence.CaptureRecord, key string) *evidence.Request {
+	if record == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(m.Requests, func(r evidence.Request) bool { return r.Key == key && (!r.Failed || r.NotFound) }); i >= 0 {
-		return &m.Requests[i]
+	for i := range record.Requests {
+		request := &record.Requests[i]
+		isAnswered := !request.Failed || request.NotFound
+		if request.Key == key && isAnswered {
+			return request
+		}
 	}
 	return nil
 }
 
-// successfulRequest returns the request for key if it succeeded, and otherwise nil. m
+// successfulRequest returns the request for key if it succeeded, and otherwise nil. record
 // may be nil.
-func successfulRequest(m *evidence.CaptureRecord, key string) *evidence.Request {
-	if request := answeredRequest(m, key); request != nil && !request.Failed {
+func successfulRequest(record *evidence.CaptureRecord, key string) *evidence.Request {
+	if request := answeredRequest(record, key); request != nil && !request.Failed {
 		return request
 	}
 	return nil
