@@ -36,7 +36,8 @@ func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 
 // absenceWarnings holds the warning for each kind of absent nodeset member. %v is the node.
 var absenceWarnings = map[snapshots.Presence]string{
-	snapshots.Removed:  "%v was removed from the cluster. Restate no longer counts it in quorums, and cannot read the copies that it stored.",
+	snapshots.Removed: "%v was removed from the cluster. Restate no longer counts it in quorums, " +
+		"and cannot read the copies that it stored.",
 	snapshots.Disabled: "%v is disabled. Restate no longer counts it in quorums, and does not read its copies.",
 	snapshots.Unknown: "%v is not in the nodes configuration. Restate counts it in quorums, but it never responds. " +
 		"`restatectl replicated-loglet info` panics on this loglet.",
@@ -60,7 +61,8 @@ func (w *describer) markAbsentMembers(described *Loglet) {
 		member := &described.Nodeset[i]
 		if member.Class == cluster.Undetermined {
 			presence := w.snapshot.Presence(member.Node)
-			member.Class, member.Label = pastedClasses[presence], string(presence)
+			member.Class = pastedClasses[presence]
+			member.Label = string(presence)
 		}
 		warning := w.memberWarning(member.Node)
 		if warning != "" && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {

@@ -22,56 +22,70 @@ func (d *Description) HashSources() error {
 	return (&analyze.Result{Documents: d.Documents, Snapshot: d.snapshot.Snapshot}).HashSources()
 }
 
-// Capture returns the parts of the capture s that options selects. version is that of
+// Capture returns the parts of the capture that options selects. version is that of
 // restate-lint. If the requested log or loglet is not in the capture, Capture returns an error
 // along with the description built so far.
-func Capture(version string, s *evidence.Capture, options Options) (*Description, error) {
-	d := &Description{Header: analyze.NewHeader(version, s.Snapshot), Documents: analyze.ListDocuments(s.Snapshot), Gaps: analyze.ListGaps(s.Snapshot), snapshot: s}
-	w := &describer{snapshot: s, evidence: sim.NewEvidence(s), nodesetCache: make(map[*snapshots.Placement][]Member)}
-	if options.Logs && s.Logs != nil {
-		d.Provider, d.Logs = describeProvider(s.Logs.DefaultProvider), []Log{}
-		for log := range s.Logs.All() {
-			d.Logs = append(d.Logs, w.describeLog(log))
+func Capture(version string, capture *evidence.Capture, options Options) (*Description, error) {
+	description := &Description{
+		Header:    analyze.NewHeader(version, capture.Snapshot),
+		Documents: analyze.ListDocuments(capture.Snapshot),
+		Gaps:      analyze.ListGaps(capture.Snapshot),
+		snapshot:  capture,
+	}
+	builder := &describer{
+		snapshot:     capture,
+		evidence:     sim.NewEvidence(capture),
+		nodesetCache: make(map[*snapshots.Placement][]Member),
+	}
+	if options.Logs && capture.Logs != nil {
+		description.Provider = describeProvider(capture.Logs.DefaultProvider)
+		description.Logs = []Log{}
+		for log := range capture.Logs.All() {
+			description.Logs = append(description.Logs, builder.describeLog(log))
 		}
 	}
 	if options.Documents {
-		d.Sources, d.Stores = describeSources(s), describeStores(s)
+		description.Sources = describeSources(capture)
+		description.Stores = describeStores(capture)
 	}
-	if options.Nodes && s.Nodes != nil {
-		d.Nodes = diagnosis.LayoutNodes(s, health.AssessEvidence(w.evidence))
+	if options.Nodes && capture.Nodes != nil {
+		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(builder.evidence))
 	}
 	if options.Nodes {
-		d.Options = describeOptions(w.evidence)
+		description.Options = describeOptions(builder.evidence)
 	}
-	if options.Partitions && (s.Partitions != nil || len(s.Epochs) > 0) {
-		d.Partitions = w.describePartitions()
+	hasPartitions := capture.Partitions != nil || len(capture.Epochs) > 0
+	if options.Partitions && hasPartitions {
+		description.Partitions = builder.describePartitions()
 	}
 	if options.Services {
-		d.Services = Services(s)
+		description.Services = Services(capture)
 	}
 	if options.Log != nil {
-		log := s.Logs.Get(*options.Log)
+		log := capture.Logs.Get(*options.Log)
 		if log == nil {
-			return d, notFoundError(s, fmt.Sprintf("log %d", *options.Log))
+			return description, notFoundError(capture, fmt.Sprintf("log %d", *options.Log))
 		}
-		d.Log = w.describeChain(log)
+		description.Log = builder.describeChain(log)
 	}
 	if options.Loglet != nil {
-		if d.Loglet = w.findLoglet(*options.Loglet); d.Loglet == nil {
-			d.Loglet = w.findPastedLoglet(*options.Loglet)
+		description.Loglet = builder.findLoglet(*options.Loglet)
+		if description.Loglet == nil {
+			description.Loglet = builder.findPastedLoglet(*options.Loglet)
 		}
-		if d.Loglet == nil {
-			return d, logletNotFoundError(s, *options.Loglet)
+		if description.Loglet == nil {
+			return description, logletNotFoundError(capture, *options.Loglet)
 		}
-		w.markAbsentMembers(d.Loglet)
+		builder.markAbsentMembers(description.Loglet)
 	}
-	return d, nil
+	return description, nil
 }
 
-// logletNotFoundError is like notFoundError, and lists the loglets of the same log if there are any.
-func logletNotFoundError(s *evidence.Capture, id cluster.LogletID) error {
+// logletNotFoundError is like notFoundError, and lists the loglets of the same log if there are
+// any.
+func logletNotFoundError(capture *evidence.Capture, id cluster.LogletID) error {
 	var loglets []cluster.LogletID
-	if log := s.Logs.Get(id.Log()); log != nil && s.IsFullyCaptured(documents.BifrostConfig) {
+	if log := capture.Logs.Get(id.Log()); log != nil && capture.IsFullyCaptured(documents.BifrostConfig) {
 		for i := range log.Segments {
 			if segment := &log.Segments[i]; segment.Placement != nil {
 				loglets = append(loglets, segment.Loglet)
@@ -79,23 +93,23 @@ func logletNotFoundError(s *evidence.Capture, id cluster.LogletID) error {
 		}
 	}
 	if len(loglets) == 0 {
-		return notFoundError(s, fmt.Sprintf("loglet %v", id))
+		return notFoundError(capture, fmt.Sprintf("loglet %v", id))
 	}
 	return fmt.Errorf("loglet %v is not in the capture: log %d has %s", id, id.Log(), wording.JoinAnd(loglets))
 }
 
 // notFoundError returns the error for a requested log or loglet that the capture does not contain.
 // missing names it, as in "log 3".
-func notFoundError(s *evidence.Capture, missing string) error {
+func notFoundError(capture *evidence.Capture, missing string) error {
 	switch {
-	case s.Logs == nil && s.Pasted != nil:
+	case capture.Logs == nil && capture.Pasted != nil:
 		return fmt.Errorf("%s: not in the pasted output, and no %s was captured", missing, documents.BifrostConfig)
-	case s.Logs == nil:
+	case capture.Logs == nil:
 		return fmt.Errorf("%s: no %s was captured", missing, documents.BifrostConfig)
-	case !s.IsFullyCaptured(documents.BifrostConfig):
+	case !capture.IsFullyCaptured(documents.BifrostConfig):
 		return fmt.Errorf("%s is not in the part of %s that could be read", missing, documents.BifrostConfig)
 	}
-	return fmt.Errorf("%s is not in the capture, which has %s", missing, wording.Count(s.Logs.Len(), "log"))
+	return fmt.Errorf("%s is not in the capture, which has %s", missing, wording.Count(capture.Logs.Len(), "log"))
 }
 
 // describeProvider describes the default loglet provider p. It returns nil if p is nil.

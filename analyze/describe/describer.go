@@ -25,7 +25,8 @@ type describer struct {
 func (w *describer) describeLog(log *snapshots.Log) Log {
 	described := Log{Log: log.ID, Segments: len(log.Segments)}
 	if head := log.Head(); head != nil {
-		described.HeadLSN, described.Tail = new(head.BaseLSN), new(w.describeSegment(log, len(log.Segments)-1))
+		described.HeadLSN = new(head.BaseLSN)
+		described.Tail = new(w.describeSegment(log, len(log.Segments)-1))
 	}
 	return described
 }
@@ -74,7 +75,8 @@ func hasLogletID(log *snapshots.Log, i int) bool {
 	if kind == snapshots.Replicated {
 		return log.Segments[i].Placement != nil
 	}
-	return (kind == snapshots.Local || kind == snapshots.InMemory) && log.DefectReason(i) == ""
+	isSingleNode := kind == snapshots.Local || kind == snapshots.InMemory
+	return isSingleNode && log.DefectReason(i) == ""
 }
 
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
@@ -109,7 +111,8 @@ func (w *describer) describeNodeset(placement *snapshots.Placement) []Member {
 func (w *describer) describeReplicas(ids []cluster.NodeID) []Member {
 	described := make([]Member, len(ids))
 	for i, id := range ids {
-		class, node := diagnosis.LookupMember(w.snapshot, id).Class, w.snapshot.Nodes.Get(id)
+		class := diagnosis.LookupMember(w.snapshot, id).Class
+		node := w.snapshot.Nodes.Get(id)
 		described[i] = Member{Node: id, Class: class, Label: class.String()}
 		if class == cluster.Registered && !node.WorkerState.IsActive() {
 			described[i].Label = "worker " + string(node.WorkerState)
@@ -123,21 +126,26 @@ func (w *describer) describeReplicas(ids []cluster.NodeID) []Member {
 func (w *describer) findLoglet(id cluster.LogletID) (described *Loglet) {
 	for log := range w.snapshot.Logs.All() {
 		for i := range log.Segments {
-			found := log.Segments[i].Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, log.Segments[i].Index) == id
-			if hasLogletID(log, i) {
-				found = log.Segments[i].Loglet == id
-			}
-			if !found {
+			if !usesLoglet(log, i, id) {
 				continue
 			}
 			if described == nil {
 				described = w.describeLoglet(log, i, id)
 			}
 			segment := w.describeSegment(log, i)
-			described.Uses = append(described.Uses, LogletUse{log.ID, segment.Segment, segment.State, segment.FromLSN, segment.ToLSN})
+			use := LogletUse{log.ID, segment.Segment, segment.State, segment.FromLSN, segment.ToLSN}
+			described.Uses = append(described.Uses, use)
 		}
 	}
 	return described
+}
+
+func usesLoglet(log *snapshots.Log, i int, id cluster.LogletID) bool {
+	segment := &log.Segments[i]
+	if hasLogletID(log, i) {
+		return segment.Loglet == id
+	}
+	return segment.Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, segment.Index) == id
 }
 
 func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *Loglet {
@@ -151,36 +159,47 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 		Nodeset:     slices.Clone(segment.Nodeset),
 		Defect:      segment.Defect,
 	}
-	placement := log.Segments[i].Placement
-	if placement == nil || w.snapshot.Nodes == nil {
-		return described
+	if log.Segments[i].Placement != nil && w.snapshot.Nodes != nil {
+		w.evaluateNodeset(described, log, i)
 	}
+	return described
+}
+
+// evaluateNodeset adds the details of each member to described, which is the loglet of segment i of
+// the log. If all members are known, it also adds the quorums.
+func (w *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int) {
+	placement := log.Segments[i].Placement
 	checker := cluster.NewChecker(w.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)
 	writes := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
-	effective, known := cluster.IDs(checker.Effective()), true
+	effective := cluster.IDs(checker.Effective())
+	known := true
 	for k, id := range placement.Nodeset {
-		member, m := diagnosis.LookupMember(w.snapshot, id), &described.Nodeset[k]
+		member := diagnosis.LookupMember(w.snapshot, id)
+		entry := &described.Nodeset[k]
 		if member.Class == cluster.Undetermined || member.Class == cluster.Unlisted {
 			known = false
 			continue
 		}
-		m.Effective = new(slices.Contains(effective, m.Node))
-		m.AcceptsWrites, m.MayRespond = new(writes(member)), new(member.CanRespond())
+		entry.Effective = new(slices.Contains(effective, entry.Node))
+		entry.AcceptsWrites = new(writes(member))
+		entry.MayRespond = new(member.CanRespond())
 		if member.Class == cluster.Registered {
-			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location
+			entry.Name = w.snapshot.Nodes.Get(id).Name
+			entry.Location = member.Location
 		}
 	}
 	if known && placement.ReplicationErr == nil {
 		described.Quorums = &Quorum{
-			Effective: effective, Shortfalls: cluster.FormatShortfalls(checker.Shortfalls()), WriteQuorum: checker.WriteQuorum(writes),
-			FMajority: checker.FMajority(cluster.Member.CanRespond),
+			Effective:   effective,
+			Shortfalls:  cluster.FormatShortfalls(checker.Shortfalls()),
+			WriteQuorum: checker.WriteQuorum(writes),
+			FMajority:   checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = w.observedQuorums(log, i)
 		if log.IsOpen(i) && integrity.ClusterMismatch(w.snapshot) == nil {
 			described.Quorums.FindTail = w.tailOutlook(log.ID)
 		}
 	}
-	return described
 }
 
 // tailOutlook asks the model whether the end of the open segment of a log can be found.
@@ -203,15 +222,22 @@ func (w *describer) tailOutlook(id cluster.LogID) TailOutlook {
 // open segment has no write quorum if its log is unwritable for any other reason, such as an
 // unfinished seal. The result is nil if the capture does not determine the quorums.
 func (w *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums {
-	scenarios, placement := w.evidence.Scenarios(), log.Segments[i].Placement
+	scenarios := w.evidence.Scenarios()
+	placement := log.Segments[i].Placement
 	writes := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(placement) })
 	seals := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.HasFMajority(placement) })
 	if log.IsOpen(i) {
-		writes = min(writes, scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log.ID).Write }))
+		logWritable := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log.ID).Write })
+		writes = min(writes, logWritable)
 		seals = scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log.ID).Seal })
 	}
-	if !w.evidence.HasLivenessData || integrity.ClusterMismatch(w.snapshot) != nil || writes == sim.Unknown || seals == sim.Unknown {
+	isObserved := w.evidence.HasLivenessData && integrity.ClusterMismatch(w.snapshot) == nil
+	if !isObserved || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}
-	return &ObservedQuorums{analyze.OrEmpty(scenarios[0].WritableMembers(placement)), writes == sim.Yes, seals == sim.Yes}
+	return &ObservedQuorums{
+		WritableMembers: analyze.OrEmpty(scenarios[0].WritableMembers(placement)),
+		WriteQuorum:     writes == sim.Yes,
+		FMajority:       seals == sim.Yes,
+	}
 }

@@ -176,8 +176,8 @@ type Quorum struct {
 	// "best-effort" or "none"; with the first two, the loglet can be sealed.
 	WriteQuorum bool              `json:"write_quorum"`
 	FMajority   cluster.FMajority `json:"f_majority"`
-	// FindTail is "yes", "needs-sequencer", "unknown" or "no" for an open segment, and otherwise empty.
-	// Unlike the fields above, it considers which nodes are down, if the capture shows that.
+	// FindTail is "yes", "needs-sequencer", "unknown" or "no" for an open segment, and otherwise
+	// empty. Unlike the fields above, it considers which nodes are down, if the capture shows that.
 	FindTail TailOutlook `json:"find_tail,omitempty"`
 	// Observed has the quorums given the captured node liveness, or nil if the capture does not
 	// determine them.

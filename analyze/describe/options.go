@@ -1,11 +1,11 @@
 package describe
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -47,8 +47,10 @@ func classifyOption(name string) OptionKind {
 	case strings.Contains(name, "headers."): // the keys of this table are chosen by the user
 	case strings.Contains(name, "experimental"):
 		return ExperimentalOption
-	case strings.HasPrefix(key, "disable") && !slices.Contains(permanentSwitches, key), key == "rocksdb-disable-auto-compactions",
-		strings.Contains(key, "maintenance"), strings.HasSuffix(key, "migration-mode"):
+	case strings.HasPrefix(key, "disable") && !slices.Contains(permanentSwitches, key),
+		key == "rocksdb-disable-auto-compactions",
+		strings.Contains(key, "maintenance"),
+		strings.HasSuffix(key, "migration-mode"):
 		return MaintenanceOption
 	}
 	return ""
@@ -56,7 +58,7 @@ func classifyOption(name string) OptionKind {
 
 // describeOptions returns the experimental and maintenance options that running nodes report or
 // configuration files set, sorted by name.
-func describeOptions(e *sim.ClusterEvidence) (described []ServerOption) {
+func describeOptions(evidence *sim.ClusterEvidence) (described []ServerOption) {
 	byName := make(map[string]*ServerOption)
 	option := func(name string) *ServerOption {
 		if byName[name] == nil {
@@ -64,7 +66,7 @@ func describeOptions(e *sim.ClusterEvidence) (described []ServerOption) {
 		}
 		return byName[name]
 	}
-	if live := e.Capture.Live; live != nil {
+	if live := evidence.Capture.Live; live != nil {
 		for i := range live.Settings {
 			if setting := &live.Settings[i]; !setting.IsDisabled() && classifyOption(setting.Key) != "" {
 				option(setting.Key).Nodes = append(option(setting.Key).Nodes, setting.Node)
@@ -72,20 +74,21 @@ func describeOptions(e *sim.ClusterEvidence) (described []ServerOption) {
 		}
 	}
 	// a flag, which the roles reveal
-	if migration := "metadata-migration-mode"; e.MigratingMetadata && byName[migration] == nil {
-		for i := range e.NodeStates {
-			option(migration).Nodes = append(option(migration).Nodes, e.NodeStates[i].ID)
+	if migration := "metadata-migration-mode"; evidence.MigratingMetadata && byName[migration] == nil {
+		for i := range evidence.NodeStates {
+			option(migration).Nodes = append(option(migration).Nodes, evidence.NodeStates[i].ID)
 		}
 	}
-	for _, config := range e.Capture.Configs {
+	for _, config := range evidence.Capture.Configs {
 		for name, value := range config.All() {
-			if value != false && classifyOption(name) != "" && !slices.Contains(option(name).Files, config.Source.Name) {
+			isNotable := value != false && classifyOption(name) != ""
+			if isNotable && !slices.Contains(option(name).Files, config.Source.Name) {
 				option(name).Files = append(option(name).Files, config.Source.Name)
 			}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		described = append(described, *byName[name])
+	for _, found := range lists.SortedEntries(byName) {
+		described = append(described, *found)
 	}
 	return described
 }

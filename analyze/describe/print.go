@@ -18,77 +18,99 @@ import (
 
 // Printable formats the description of a capture. Long tables are truncated unless
 // Options.ShowAll is set.
-func Printable(d *Description) page.Answer { return page.NewAnswer(d, addDescription) }
+func Printable(description *Description) page.Answer {
+	return page.NewAnswer(description, addDescription)
+}
 
-func addDescription(p *page.Page, d *Description) {
-	report.AddInventory(p, d.ClusterName, &d.Inventory)
-	if d.Sources != nil {
-		addSources(p, d)
+func addDescription(p *page.Page, description *Description) {
+	report.AddInventory(p, description.ClusterName, &description.Inventory)
+	if description.Sources != nil {
+		addSources(p, description)
 	}
-	if d.Nodes != nil {
-		addNodeTable(p, d)
+	if description.Nodes != nil {
+		addNodeTable(p, description)
 	}
-	if len(d.Options) > 0 {
-		addOptionTable(p, d)
+	if len(description.Options) > 0 {
+		addOptionTable(p, description)
 	}
-	if d.Logs != nil {
-		addLogTable(p, d)
+	if description.Logs != nil {
+		addLogTable(p, description)
 	}
-	if d.Partitions != nil {
-		addPartitionTable(p, d)
+	if description.Partitions != nil {
+		addPartitionTable(p, description)
 	}
-	if len(d.Services) > 0 {
-		addServiceTable(p, d)
+	if len(description.Services) > 0 {
+		addServiceTable(p, description)
 	}
-	if d.Log != nil {
-		addLogChain(p, d.Log)
+	if description.Log != nil {
+		addLogChain(p, description.Log)
 	}
-	if d.Loglet != nil {
-		addLoglet(p, d.Loglet)
+	if description.Loglet != nil {
+		addLoglet(p, description.Loglet)
 	}
-	gaps := d.Gaps
+	gaps := description.Gaps
 	// the view of one log or loglet depends only on the nodes and logs configurations
-	if d.Sources == nil && d.Nodes == nil && d.Logs == nil && d.Partitions == nil && d.Services == nil {
+	if !description.hasOverview() {
 		gaps = slices.DeleteFunc(gaps, func(gap analyze.ListedGap) bool {
-			return gap.Source == "" && gap.Kind != string(documents.NodesConfig) && gap.Kind != string(documents.BifrostConfig)
+			affectsLogs := gap.Kind == string(documents.NodesConfig) || gap.Kind == string(documents.BifrostConfig)
+			return gap.Source == "" && !affectsLogs
 		})
 	}
 	report.AddGaps(p, gaps)
 }
 
-func addSources(p *page.Page, d *Description) {
+// hasOverview reports whether d describes more than one log or loglet.
+func (d *Description) hasOverview() bool {
+	return d.Sources != nil || d.Nodes != nil || d.Logs != nil || d.Partitions != nil || d.Services != nil
+}
+
+func addSources(p *page.Page, description *Description) {
 	p.AddSection("documents")
-	page.AddTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "STORE", "REMARK"}, d.Sources,
-		func(s *Source) []string {
-			remark := cmp.Or(wording.If(s.SupersededBy != "", "superseded by "+s.SupersededBy.String()), wording.If(!s.Complete, "incomplete"))
-			return page.FormatCells(s.Kind, wording.NonZero(cluster.Version(s.Version)), wording.GroupDigits(int(s.Bytes)),
-				s.Source, s.Store, remark)
-		}, page.ShowAllHint)
-	if len(d.Stores) == 0 {
+	header := []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "STORE", "REMARK"}
+	page.AddTable(p, header, description.Sources, sourceRow, page.ShowAllHint)
+	if len(description.Stores) == 0 {
 		return
 	}
 	p.AddSection("stores")
-	header := []string{"STORE", "KIND", "FORMAT", "BYTES", "KEYS", "OLDER-VALUES", "OTHER-KEYS", "LOGLETS", "PROBLEMS"}
-	page.AddTable(p, header, d.Stores, func(s *Store) []string {
-		return []string{s.Store.String(), s.Kind, s.Format, wording.GroupDigits(int(s.Bytes)), wording.NonZero(s.Values),
-			wording.NonZero(s.OlderValues), wording.NonZero(s.OtherKeys), wording.NonZero(s.Loglets), wording.NonZero(s.Problems)}
-	}, page.ShowAllHint)
-	for _, store := range d.Stores {
+	header = []string{"STORE", "KIND", "FORMAT", "BYTES", "KEYS", "OLDER-VALUES", "OTHER-KEYS", "LOGLETS", "PROBLEMS"}
+	page.AddTable(p, header, description.Stores, storeRow, page.ShowAllHint)
+	for _, store := range description.Stores {
 		if len(store.Members) > 0 {
 			p.AddSection("metadata servers")
-			page.AddTable(p, []string{"DIRECTORY", "NODE", "NAME", "CLUSTER", "LAST-ENTRY", "TERM", "BYTES", "REMARK"},
-				store.Members, metadataServerRow, page.ShowAllHint)
+			header = []string{"DIRECTORY", "NODE", "NAME", "CLUSTER", "LAST-ENTRY", "TERM", "BYTES", "REMARK"}
+			page.AddTable(p, header, store.Members, metadataServerRow, page.ShowAllHint)
 		}
 	}
 }
 
-func metadataServerRow(m *MetadataServer) []string {
-	remarks := wording.JoinNonEmpty(", ", wording.If(m.Used, "used"), wording.If(m.OtherCluster, "belongs to another cluster"),
-		wording.If(m.Diverged, "diverged"),
-		wording.If(m.EntriesBehind > 0, fmt.Sprint(m.EntriesBehind, " behind")), wording.If(m.TornWAL, "last write torn"),
-		wording.If(m.Standby, "standby"))
-	return page.FormatCells(m.Directory, wording.NonZero(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term,
-		wording.GroupDigits(int(m.Bytes)), remarks)
+func sourceRow(source *Source) []string {
+	remark := wording.If(!source.Complete, "incomplete")
+	if source.SupersededBy != "" {
+		remark = "superseded by " + source.SupersededBy.String()
+	}
+	version := wording.NonZero(cluster.Version(source.Version))
+	size := wording.GroupDigits(int(source.Bytes))
+	return page.FormatCells(source.Kind, version, size, source.Source, source.Store, remark)
+}
+
+func storeRow(store *Store) []string {
+	cells := []string{store.Store.String(), store.Kind, store.Format, wording.GroupDigits(int(store.Bytes))}
+	for _, count := range []int{store.Values, store.OlderValues, store.OtherKeys, store.Loglets, store.Problems} {
+		cells = append(cells, wording.NonZero(count))
+	}
+	return cells
+}
+
+func metadataServerRow(server *MetadataServer) []string {
+	remarks := wording.JoinNonEmpty(", ",
+		wording.If(server.Used, "used"),
+		wording.If(server.OtherCluster, "belongs to another cluster"),
+		wording.If(server.Diverged, "diverged"),
+		wording.If(server.EntriesBehind > 0, fmt.Sprint(server.EntriesBehind, " behind")),
+		wording.If(server.TornWAL, "last write torn"),
+		wording.If(server.Standby, "standby"))
+	return page.FormatCells(server.Directory, wording.NonZero(server.Node), server.NodeName, server.ClusterName,
+		server.LastEntry, server.Term, wording.GroupDigits(int(server.Bytes)), remarks)
 }
 
 // addDocumentTitle starts a section. The title includes the version of the captured document of the
@@ -102,18 +124,18 @@ func addDocumentTitle(p *page.Page, title string, kind documents.Kind, documents
 	p.AddSection(title)
 }
 
-func addOptionTable(p *page.Page, d *Description) {
+func addOptionTable(p *page.Page, description *Description) {
 	p.AddSection("experimental and maintenance options")
-	page.AddTable(p, []string{"OPTION", "KIND", "NODES", "FILES"}, d.Options, func(o *ServerOption) []string {
+	page.AddTable(p, []string{"OPTION", "KIND", "NODES", "FILES"}, description.Options, func(o *ServerOption) []string {
 		return page.FormatCells(o.Name, o.Kind, wording.Join(o.Nodes, ","), wording.Join(o.Files, ","))
 	}, page.ShowAllHint)
 }
 
-func addNodeTable(p *page.Page, d *Description) {
-	addDocumentTitle(p, "nodes", documents.NodesConfig, d.Documents)
+func addNodeTable(p *page.Page, description *Description) {
+	addDocumentTitle(p, "nodes", documents.NodesConfig, description.Documents)
 	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE",
 		"IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
-	page.AddTable(p, names, d.Nodes, func(n *diagnosis.NodeDescription) []string {
+	page.AddTable(p, names, description.Nodes, func(n *diagnosis.NodeDescription) []string {
 		use := make([]string, 3)
 		if n.Usage != nil {
 			use = page.FormatCells(n.Usage.Open, n.Usage.Sealed, n.Usage.Sequencer)
@@ -124,36 +146,40 @@ func addNodeTable(p *page.Page, d *Description) {
 	}, page.ShowAllHint)
 }
 
-func addLogTable(p *page.Page, d *Description) {
-	addDocumentTitle(p, "logs", documents.BifrostConfig, d.Documents)
-	if provider := d.Provider; provider != nil {
+func addLogTable(p *page.Page, description *Description) {
+	addDocumentTitle(p, "logs", documents.BifrostConfig, description.Documents)
+	if provider := description.Provider; provider != nil {
 		size := cmp.Or(wording.NonZero(provider.TargetNodesetSize), "automatic")
 		p.AddIndented(2, "new segments: ", provider.Kind,
 			wording.If(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
 	}
-	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
-	page.AddTable(p, names, d.Logs, func(log *Log) []string {
+	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN",
+		"STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
+	page.AddTable(p, names, description.Logs, func(log *Log) []string {
 		if tail := log.Tail; tail != nil {
-			return append(page.FormatCells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN), segmentCells(p, tail)...)
+			cells := page.FormatCells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN)
+			return append(cells, segmentCells(p, tail)...)
 		}
 		return append(page.FormatCells(log.Log, log.Segments), make([]string, len(names)-2)...)
 	}, "--all shows them, and --log N shows the chain of one log")
 }
 
-func addServiceTable(p *page.Page, d *Description) {
-	addDocumentTitle(p, "services", documents.SchemaRegistry, d.Documents)
-	page.AddTable(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, d.Services,
-		func(s *Service) []string {
-			var older []string
-			for _, by := range s.Older[:min(len(s.Older), maxMembersShown)] {
-				older = append(older, fmt.Sprintf("%s (revision %d)", by.Deployment, by.Revision))
-			}
-			if more := len(s.Older) - len(older); more > 0 {
-				older = append(older, fmt.Sprintf("%d more", more))
-			}
-			return []string{s.Service.String(), wording.NonZero(s.Revision), s.Deployment.String(), s.Endpoint.String(),
-				strings.Join(older, ", ")}
-		}, page.ShowAllHint)
+func addServiceTable(p *page.Page, description *Description) {
+	addDocumentTitle(p, "services", documents.SchemaRegistry, description.Documents)
+	header := []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}
+	page.AddTable(p, header, description.Services, serviceRow, page.ShowAllHint)
+}
+
+func serviceRow(service *Service) []string {
+	var older []string
+	for _, by := range service.Older[:min(len(service.Older), maxMembersShown)] {
+		older = append(older, fmt.Sprintf("%s (revision %d)", by.Deployment, by.Revision))
+	}
+	if more := len(service.Older) - len(older); more > 0 {
+		older = append(older, fmt.Sprintf("%d more", more))
+	}
+	return []string{service.Service.String(), wording.NonZero(service.Revision), service.Deployment.String(),
+		service.Endpoint.String(), strings.Join(older, ", ")}
 }
 
 func addLogChain(p *page.Page, log *Log) {
@@ -164,9 +190,13 @@ func addLogChain(p *page.Page, log *Log) {
 		chain = chain[older:]
 		p.AddIndented(2, "… ", wording.Count(older, "older segment"), ": ", page.ShowAllHint)
 	}
-	header := []string{"SEGMENT", "FROM-LSN", "TO-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
+	header := []string{"SEGMENT", "FROM-LSN", "TO-LSN",
+		"STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
 	page.AddTable(p, header, chain, func(s *Segment) []string {
-		to := cmp.Or(wording.If(s.ToLSN != nil && *s.ToLSN < s.FromLSN, "empty"), page.FormatCells(s.ToLSN)[0], "…")
+		to := cmp.Or(page.FormatCells(s.ToLSN)[0], "…")
+		if s.ToLSN != nil && *s.ToLSN < s.FromLSN {
+			to = "empty"
+		}
 		return append(page.FormatCells(s.Segment, s.FromLSN, to), segmentCells(p, s)...)
 	}, "")
 }
@@ -201,10 +231,13 @@ func formatMembers(p *page.Page, members []Member) string {
 		usual = cluster.Registered
 	}
 	var list []string
-	for _, m := range members {
-		label := wording.If(m.Label != usual.String() && m.Label != cluster.Registered.String(), wording.Parenthesize(m.Label))
-		if p.ShowAll || len(list) < maxMembersShown && (label != "" || len(members) <= maxMembersShown) {
-			list = append(list, m.Node.String()+label)
+	for _, member := range members {
+		isUnusual := member.Label != usual.String() && member.Label != cluster.Registered.String()
+		label := wording.If(isUnusual, wording.Parenthesize(member.Label))
+		isWanted := label != "" || len(members) <= maxMembersShown
+		fits := isWanted && len(list) < maxMembersShown
+		if p.ShowAll || fits {
+			list = append(list, member.Node.String()+label)
 		}
 	}
 	if left := len(members) - len(list); left > 0 {
@@ -213,14 +246,15 @@ func formatMembers(p *page.Page, members []Member) string {
 	return "[" + strings.Join(list, ", ") + "]"
 }
 
-func addPartitionTable(p *page.Page, d *Description) {
-	addDocumentTitle(p, "partitions", documents.PartitionTable, d.Documents)
-	names := []string{"PARTITION", "LOG", "EPOCH", "LEADER", "REPLICATION", "REPLICAS", "NEXT", "POLICIES", "FIRST-KEY", "LAST-KEY"}
-	page.AddTable(p, names, d.Partitions, func(partition *Partition) []string {
+func addPartitionTable(p *page.Page, description *Description) {
+	addDocumentTitle(p, "partitions", documents.PartitionTable, description.Documents)
+	names := []string{"PARTITION", "LOG", "EPOCH", "LEADER", "REPLICATION", "REPLICAS", "NEXT", "POLICIES",
+		"FIRST-KEY", "LAST-KEY"}
+	page.AddTable(p, names, description.Partitions, func(partition *Partition) []string {
 		return page.FormatCells(partition.Partition, partition.Log, wording.NonZero(partition.Epoch),
 			formatNodeGeneration(partition.Leader), partition.Replication,
-			formatMembers(p, partition.ReplicaSet), formatMembers(p, partition.Next), formatPolicies(partition.Policies),
-			partition.FirstKey, partition.LastKey)
+			formatMembers(p, partition.ReplicaSet), formatMembers(p, partition.Next),
+			formatPolicies(partition.Policies), partition.FirstKey, partition.LastKey)
 	}, page.ShowAllHint)
 }
 
@@ -233,52 +267,64 @@ func formatPolicies(described *Policy) string {
 	frozen := func(policy string, reason *text.Untrusted) string {
 		return wording.If(reason != nil, policy+" frozen"+wording.Parenthesize(page.FormatCells(reason)[0]))
 	}
-	return wording.JoinNonEmpty(", ", frozen("placement", described.PlacementFrozen), frozen("leadership", described.LeadershipFrozen),
+	return wording.JoinNonEmpty(", ",
+		frozen("placement", described.PlacementFrozen),
+		frozen("leadership", described.LeadershipFrozen),
 		wording.If(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
 }
 
-func addLoglet(p *page.Page, l *Loglet) {
-	p.AddSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (stored as loglet_id %d)", l.RawID))
+func addLoglet(p *page.Page, loglet *Loglet) {
+	p.AddSection("loglet "+loglet.Loglet.String(), fmt.Sprintf(" (stored as loglet_id %d)", loglet.RawID))
 	addField := func(name, text string) { p.AddField(12, name, page.BindLabels(text)) }
-	for _, use := range l.Uses {
-		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
-		if use.FromLSN == 0 && use.ToLSN == nil {
-			lsns = "LSNs not captured"
-		} else if use.ToLSN != nil && *use.ToLSN < use.FromLSN {
-			lsns = fmt.Sprintf("empty at LSN %d", use.FromLSN)
-		} else if use.ToLSN != nil {
-			lsns = fmt.Sprintf("LSN %d to %d", use.FromLSN, *use.ToLSN)
-		}
-		addField("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, lsns))
+	for _, use := range loglet.Uses {
+		addField("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, formatLSNs(use)))
 	}
-	addField("kind", l.Kind.String())
-	sequencer := formatNodeGeneration(l.Sequencer)
-	if l.Sequencer != nil && l.Sequencer.Configured.Generation > 0 {
-		sequencer += ", the nodes configuration has " + l.Sequencer.Configured.String()
+	addField("kind", loglet.Kind.String())
+	sequencer := formatNodeGeneration(loglet.Sequencer)
+	if loglet.Sequencer != nil && loglet.Sequencer.Configured.Generation > 0 {
+		sequencer += ", the nodes configuration has " + loglet.Sequencer.Configured.String()
 	}
 	addField("sequencer", sequencer)
-	addField("replication", l.Replication)
-	addField("nodeset", formatMembers(p, l.Nodeset))
-	addField("undecodable", l.Defect)
-	if len(l.Nodeset) > 0 {
+	addField("replication", loglet.Replication)
+	addField("nodeset", formatMembers(p, loglet.Nodeset))
+	addField("undecodable", loglet.Defect)
+	if len(loglet.Nodeset) > 0 {
 		p.AddBlankLine()
-		// a nodeset has at most 128 members, so the table is never truncated
-		untruncated := &page.Page{Options: page.Options{ShowAll: true}}
-		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS-IN-QUORUMS", "ACCEPTS-WRITES", "RESPONDS-IF-UP"}
-		page.AddTable(untruncated, header, l.Nodeset, func(m *Member) []string {
-			return page.FormatCells(m.Node, memberClass(m), m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
-		}, "")
-		p.Blocks = append(p.Blocks, untruncated.Blocks...)
+		addMemberTable(p, loglet.Nodeset)
 	}
-	if l.Quorums != nil {
-		addQuorums(p, l)
+	if loglet.Quorums != nil {
+		addQuorums(p, loglet)
 	}
-	if len(l.Warnings) > 0 {
+	if len(loglet.Warnings) > 0 {
 		p.AddBlankLine()
 	}
-	for _, warning := range l.Warnings {
+	for _, warning := range loglet.Warnings {
 		p.AddItem(0, len("Warning:"), page.Red.Span("Warning:"), warning)
 	}
+}
+
+func formatLSNs(use LogletUse) string {
+	switch {
+	case use.ToLSN == nil && use.FromLSN == 0:
+		return "LSNs not captured"
+	case use.ToLSN == nil:
+		return fmt.Sprintf("LSN %d to …", use.FromLSN)
+	case *use.ToLSN < use.FromLSN:
+		return fmt.Sprintf("empty at LSN %d", use.FromLSN)
+	}
+	return fmt.Sprintf("LSN %d to %d", use.FromLSN, *use.ToLSN)
+}
+
+// addMemberTable never truncates its table, because a nodeset has at most 128 members.
+func addMemberTable(p *page.Page, nodeset []Member) {
+	untruncated := &page.Page{Options: page.Options{ShowAll: true}}
+	header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION",
+		"COUNTS-IN-QUORUMS", "ACCEPTS-WRITES", "RESPONDS-IF-UP"}
+	page.AddTable(untruncated, header, nodeset, func(m *Member) []string {
+		return page.FormatCells(m.Node, memberClass(m), m.Name, m.StorageState, m.Location,
+			m.Effective, m.AcceptsWrites, m.MayRespond)
+	}, "")
+	p.Blocks = append(p.Blocks, untruncated.Blocks...)
 }
 
 // memberClass returns the class of a nodeset member. For a member that is not registered it returns
@@ -294,19 +340,21 @@ func memberClass(m *Member) string {
 var fMajorityDescriptions = map[cluster.FMajority]string{
 	cluster.Success:         "possible: the loglet can be sealed",
 	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
-	cluster.BestEffort:      "not possible, although every member that may have records can respond: the loglet cannot be sealed",
-	cluster.NoFMajority:     "not possible: the loglet cannot be sealed",
+	cluster.BestEffort: "not possible, although every member that may have records can respond: " +
+		"the loglet cannot be sealed",
+	cluster.NoFMajority: "not possible: the loglet cannot be sealed",
 }
 
 var tailDescriptions = map[TailOutlook]string{
 	TailFound:          "can be found",
 	TailNeedsSequencer: "is sure to be found only while the sequencer runs: the members are no write quorum",
-	TailUnknown:        "may not be found: without the sequencer, that can take a write quorum as well as an f-majority",
-	TailNotFound:       "cannot be found",
+	TailUnknown: "may not be found: " +
+		"without the sequencer, that can take a write quorum as well as an f-majority",
+	TailNotFound: "cannot be found",
 }
 
-func addQuorums(p *page.Page, l *Loglet) {
-	q := l.Quorums
+func addQuorums(p *page.Page, loglet *Loglet) {
+	quorums := loglet.Quorums
 	addField := func(name string, good bool, text string) {
 		if good {
 			p.AddField(12, name, text)
@@ -314,24 +362,29 @@ func addQuorums(p *page.Page, l *Loglet) {
 			p.AddItem(2, 12, name, page.Red.Span(text))
 		}
 	}
-	if now := q.Observed; now != nil {
+	if now := quorums.Observed; now != nil {
 		p.AddParagraph("as captured:")
 		possibility := map[bool]string{true: "possible", false: "not possible"}
-		addField("write quorum", now.WriteQuorum,
-			possibility[now.WriteQuorum]+": "+wording.CountWithVerb(len(now.WritableMembers), "member", "accepts writes", "accept writes"))
+		writers := wording.CountWithVerb(len(now.WritableMembers), "member", "accepts writes", "accept writes")
+		addField("write quorum", now.WriteQuorum, possibility[now.WriteQuorum]+": "+writers)
 		addField("f-majority", now.FMajority, possibility[now.FMajority])
 	}
 	p.AddParagraph("by configuration, if every registered member is up:")
-	addField("members", len(q.Shortfalls) == 0,
-		fmt.Sprintf("%d of %d count in quorums: %s", len(q.Effective), len(l.Nodeset),
-			cmp.Or(wording.JoinAnd(q.Effective), "none")))
-	if len(q.Shortfalls) > 0 {
-		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Shortfalls, ", ")))
+	addField("members", len(quorums.Shortfalls) == 0,
+		fmt.Sprintf("%d of %d count in quorums: %s", len(quorums.Effective), len(loglet.Nodeset),
+			cmp.Or(wording.JoinAnd(quorums.Effective), "none")))
+	if len(quorums.Shortfalls) > 0 {
+		shortfalls := strings.Join(quorums.Shortfalls, ", ")
+		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", loglet.Replication, shortfalls))
 	}
-	addField("write quorum", q.WriteQuorum, cmp.Or(wording.If(q.WriteQuorum, "possible"), "not possible: no record can be written"))
-	addField("f-majority", q.FMajority == cluster.Success, fMajorityDescriptions[q.FMajority])
-	if q.FindTail != "" {
+	writes := "possible"
+	if !quorums.WriteQuorum {
+		writes = "not possible: no record can be written"
+	}
+	addField("write quorum", quorums.WriteQuorum, writes)
+	addField("f-majority", quorums.FMajority == cluster.Success, fMajorityDescriptions[quorums.FMajority])
+	if quorums.FindTail != "" {
 		p.AddParagraph("to open the next segment:")
-		addField("tail", q.FindTail == TailFound, tailDescriptions[q.FindTail])
+		addField("tail", quorums.FindTail == TailFound, tailDescriptions[quorums.FindTail])
 	}
 }

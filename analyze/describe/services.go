@@ -23,12 +23,12 @@ type DeploymentRevision struct {
 
 // Services describes all services in the schema registry. It returns nil if the registry
 // was not captured.
-func Services(s *evidence.Capture) []Service {
-	if s.Registry == nil && !s.HasNoSchema() {
+func Services(capture *evidence.Capture) []Service {
+	if capture.Registry == nil && !capture.HasNoSchema() {
 		return nil
 	}
 	described := []Service{}
-	for _, service := range s.Registry.Services() {
+	for _, service := range capture.Registry.Services() {
 		revisions := make([]DeploymentRevision, len(service.Deployments))
 		for i, served := range service.Deployments {
 			revisions[i] = DeploymentRevision{served.ID, served.Endpoint, served.Revision}

@@ -74,44 +74,48 @@ type MetadataServer struct {
 	Standby      bool `json:"standby,omitempty"`
 }
 
-func describeSources(s *evidence.Capture) []Source {
+func describeSources(capture *evidence.Capture) []Source {
 	sources := []Source{}
-	addDocument := func(d *documents.Document, supersededBy text.Untrusted) {
+	addDocument := func(document *documents.Document, supersededBy text.Untrusted) {
 		described := Source{
-			Source: d.Source.Name, Kind: d.Key(), Version: uint32(d.Version), Bytes: d.Source.Size,
-			SupersededBy: supersededBy, Complete: d.Complete,
+			Source:       document.Source.Name,
+			Kind:         document.Key(),
+			Version:      uint32(document.Version),
+			Bytes:        document.Source.Size,
+			SupersededBy: supersededBy,
+			Complete:     document.Complete,
 		}
-		if store := s.StoreOf(d.Source); store != nil {
+		if store := capture.StoreOf(document.Source); store != nil {
 			described.Store = string(store.Kind)
 		}
 		sources = append(sources, described)
 	}
-	used := make(map[string]*documents.Document, len(s.Documents))
-	for _, d := range s.Documents {
-		addDocument(d, "")
-		if !d.Kind.IsLive() {
-			used[d.Key()] = d
+	used := make(map[string]*documents.Document, len(capture.Documents))
+	for _, document := range capture.Documents {
+		addDocument(document, "")
+		if !document.Kind.IsLive() {
+			used[document.Key()] = document
 		}
 	}
 	listed := make(map[*documents.Document]bool)
-	for _, duplicate := range s.Duplicates {
-		for _, d := range []*documents.Document{duplicate.Kept, duplicate.Discarded} {
-			if kept := used[d.Key()]; kept != nil && kept != d && !listed[d] {
-				listed[d] = true
-				addDocument(d, kept.Source.Name)
+	for _, duplicate := range capture.Duplicates {
+		for _, document := range []*documents.Document{duplicate.Kept, duplicate.Discarded} {
+			if kept := used[document.Key()]; kept != nil && kept != document && !listed[document] {
+				listed[document] = true
+				addDocument(document, kept.Source.Name)
 			}
 		}
 	}
 	addOther := func(source *text.Source, kind string) {
 		sources = append(sources, Source{Source: source.Name, Kind: kind, Bytes: source.Size, Complete: true})
 	}
-	for i, config := range s.Configs {
+	for i, config := range capture.Configs {
 		// a compose file can define several servers
-		if i == 0 || config.Source != s.Configs[i-1].Source {
+		if i == 0 || config.Source != capture.Configs[i-1].Source {
 			addOther(config.Source, "server configuration")
 		}
 	}
-	for _, listing := range s.Listings {
+	for _, listing := range capture.Listings {
 		addOther(listing.Source, "listing of data directories")
 	}
 	slices.SortStableFunc(sources, func(a, b Source) int {
@@ -120,45 +124,58 @@ func describeSources(s *evidence.Capture) []Source {
 	return sources
 }
 
-func describeStores(s *evidence.Capture) []Store {
+func describeStores(capture *evidence.Capture) []Store {
 	described := []Store{}
-	for _, store := range s.Stores {
-		d := Store{
-			Store: s.StoreName(store), Kind: string(store.Kind), Format: store.Format, Bytes: store.Size,
-			Values: len(store.Values), OlderValues: store.SupersededCount + len(store.Deleted),
-			OtherKeys: store.UnrelatedKeyCount, Problems: len(store.ReadErrors),
+	for _, store := range capture.Stores {
+		entry := Store{
+			Store:       capture.StoreName(store),
+			Kind:        string(store.Kind),
+			Format:      store.Format,
+			Bytes:       store.Size,
+			Values:      len(store.Values),
+			OlderValues: store.SupersededCount + len(store.Deleted),
+			OtherKeys:   store.UnrelatedKeyCount,
+			Problems:    len(store.ReadErrors),
 		}
 		if store.LogServer != nil {
-			d.Loglets = len(store.LogServer.Loglets)
+			entry.Loglets = len(store.LogServer.Loglets)
 		}
 		if store.Raft != nil {
-			d.Members = describeMetadataServers(s, store)
+			entry.Members = describeMetadataServers(capture, store)
 		}
-		described = append(described, d)
+		described = append(described, entry)
 	}
 	return described
 }
 
-func describeMetadataServers(s *evidence.Capture, store *stores.Store) (described []MetadataServer) {
+func describeMetadataServers(capture *evidence.Capture, store *stores.Store) (described []MetadataServer) {
 	raft := store.Raft
 	used := &raft.Members[raft.SourceMember]
 	for i := range raft.Members {
-		m := &raft.Members[i]
-		d := MetadataServer{
-			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: text.Untrusted(m.NodeName),
-			ClusterName: text.Untrusted(m.ClusterName), Fingerprint: m.Fingerprint,
-			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.LastEntry.Index, Term: m.LastEntry.Term,
-			Used: i == raft.SourceMember, TornWAL: m.TornWrite != nil, Standby: m.Standby,
+		member := &raft.Members[i]
+		server := MetadataServer{
+			Directory:   capture.StoreName(&stores.Store{Name: member.Directory}),
+			NodeName:    text.Untrusted(member.NodeName),
+			ClusterName: text.Untrusted(member.ClusterName),
+			Fingerprint: member.Fingerprint,
+			Node:        cluster.NodeID(member.NodeID),
+			Bytes:       member.Size,
+			LastEntry:   member.LastEntry.Index,
+			Term:        member.LastEntry.Term,
+			Used:        i == raft.SourceMember,
+			TornWAL:     member.TornWrite != nil,
+			Standby:     member.Standby,
 		}
 		for _, conflict := range raft.Conflicts {
 			if conflict.Member == i {
-				d.OtherCluster, d.Diverged = conflict.OtherCluster, !conflict.OtherCluster
+				server.OtherCluster = conflict.OtherCluster
+				server.Diverged = !conflict.OtherCluster
 			}
 		}
-		if !d.OtherCluster && !d.Diverged {
-			d.EntriesBehind = used.LastEntry.Index - min(m.LastEntry.Index, used.LastEntry.Index)
+		if !server.OtherCluster && !server.Diverged {
+			server.EntriesBehind = used.LastEntry.Index - min(member.LastEntry.Index, used.LastEntry.Index)
 		}
-		described = append(described, d)
+		described = append(described, server)
 	}
 	return described
 }
