@@ -2,7 +2,6 @@ package whatif
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
@@ -18,42 +17,49 @@ var removalVerdictStyles = map[RemovalVerdict]page.Style{
 	RemovalUndecided: page.Bold,
 }
 
-// PrintableRemoval formats the verdicts on removing nodes. With brief it prints one table row for each
-// node, and otherwise each node's blockers and steps.
-func PrintableRemoval(r *RemovalReport, brief bool) page.Answer {
-	return page.NewAnswer(r, func(p *page.Page, r *RemovalReport) {
+// PrintableRemoval formats the verdicts on removing nodes. With brief it prints one table row for
+// each node, and otherwise each node's blockers and steps.
+func PrintableRemoval(result *RemovalReport, brief bool) page.Answer {
+	return page.NewAnswer(result, func(p *page.Page, result *RemovalReport) {
 		if brief {
-			p.AddLine(summarizeRemovals(r.Nodes))
+			p.AddLine(summarizeRemovals(result.Nodes))
 		} else {
-			answer, reason := r.Decide()
+			answer, reason := result.Decide()
 			diagnosis.AddGateAnswer(p, answer, reason)
 		}
-		if diagnosis.StatusRank(r.Status) > 0 {
+		if diagnosis.StatusRank(result.Status) > 0 {
 			p.AddBlankLine()
-			diagnosis.AddLabelledVerdict(p, "Current state", diagnosis.StatusVerdict(r.Status))
+			diagnosis.AddLabelledVerdict(p, "Current state", diagnosis.StatusVerdict(result.Status))
 		}
-		if r.Manifest != nil {
-			addManifestMatch(p, r.Manifest)
+		if result.Manifest != nil {
+			addManifestMatch(p, result.Manifest)
 		}
 		if brief {
 			p.AddBlankLine()
-			page.AddTable(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}, r.Nodes,
-				func(n *NodeRemoval) []string {
-					outcome, _ := describeRestatectlOutcome(n)
-					return page.FormatCells(n.Node, n.Name, n.StorageState, n.WorkerState, string(n.Verdict), outcome,
-						summarizeBlockers(n))
-				}, page.ShowAllHint)
+			header := []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "BLOCKERS"}
+			page.AddTable(p, header, result.Nodes, removalRow, page.ShowAllHint)
 		} else {
-			for i := range r.Nodes {
-				addNodeRemoval(p, &r.Nodes[i], r.JointRemoval != nil && slices.Contains(r.JointRemoval.Nodes, r.Nodes[i].Node))
-			}
-			if r.JointRemoval != nil {
-				addJointRemoval(p, r.JointRemoval)
-			}
+			addRemovalDetails(p, result)
 		}
-		report.AddUndecidedParts(p, r.Undecided)
-		diagnosis.AddGateFooter(p, &r.Header, r.Gaps, lists.Map(r.Nodes, func(n NodeRemoval) cluster.NodeID { return n.Node }))
-	}).WithJSON(func() any { return removalJSON(r) })
+		report.AddUndecidedParts(p, result.Undecided)
+		ids := lists.Map(result.Nodes, func(n NodeRemoval) cluster.NodeID { return n.Node })
+		diagnosis.AddGateFooter(p, &result.Header, result.Gaps, ids)
+	}).WithJSON(func() any { return removalJSON(result) })
+}
+
+func removalRow(removal *NodeRemoval) []string {
+	outcome, _ := describeRestatectlOutcome(removal)
+	return page.FormatCells(removal.Node, removal.Name, removal.StorageState, removal.WorkerState,
+		string(removal.Verdict), outcome, summarizeBlockers(removal))
+}
+
+func addRemovalDetails(p *page.Page, result *RemovalReport) {
+	for i := range result.Nodes {
+		addNodeRemoval(p, &result.Nodes[i], result.JointRemoval.includes(result.Nodes[i].Node))
+	}
+	if result.JointRemoval != nil {
+		addJointRemoval(p, result.JointRemoval)
+	}
 }
 
 // summarizeRemovals names the registered nodes that can be removed.
@@ -71,25 +77,26 @@ func summarizeRemovals(nodes []NodeRemoval) string {
 }
 
 // addManifestMatch states which registered nodes a manifest no longer starts, and which lose roles.
-func addManifestMatch(p *page.Page, m *ManifestMatch) {
-	switch name := m.Name.String(); {
-	case m.Unknown != "":
-		p.AddParagraph("It is unknown which nodes ", name, " no longer starts: ", m.Unknown, ".")
-	case len(m.Dropped) > 0:
-		p.AddParagraph(name, " no longer starts ", wording.JoinAnd(m.Dropped), ".")
-	case len(m.LostRoles) > 0:
-		p.AddParagraph(name, " takes roles from ", wording.Count(len(m.LostRoles), "node"), ".")
+func addManifestMatch(p *page.Page, match *ManifestMatch) {
+	switch name := match.Name.String(); {
+	case match.Unknown != "":
+		p.AddParagraph("It is unknown which nodes ", name, " no longer starts: ", match.Unknown, ".")
+	case len(match.Dropped) > 0:
+		p.AddParagraph(name, " no longer starts ", wording.JoinAnd(match.Dropped), ".")
+	case len(match.LostRoles) > 0:
+		p.AddParagraph(name, " takes roles from ", wording.Count(len(match.LostRoles), "node"), ".")
 	default:
-		p.AddParagraph(name, " removes no node: it still starts ", wording.JoinAnd(m.Started), ".")
+		p.AddParagraph(name, " removes no node: it still starts ", wording.JoinAnd(match.Started), ".")
 	}
-	if len(m.Unrelated) > 0 {
-		p.AddLine("Not checked: ", wording.JoinAnd(m.Unrelated),
+	if len(match.Unrelated) > 0 {
+		p.AddLine("Not checked: ", wording.JoinAnd(match.Unrelated),
 			", which no StatefulSet of the manifest would start with any number of replicas.")
 	}
-	if len(m.UnknownRoles) > 0 {
-		p.AddLine("Not checked: the roles of ", wording.JoinAnd(m.UnknownRoles), ", which the manifest does not show. Set RESTATE_ROLES in it.")
+	if len(match.UnknownRoles) > 0 {
+		p.AddLine("Not checked: the roles of ", wording.JoinAnd(match.UnknownRoles),
+			", which the manifest does not show. Set RESTATE_ROLES in it.")
 	}
-	for _, loss := range m.LostRoles {
+	for _, loss := range match.LostRoles {
 		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
 			removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict)))
 		addBlockers(p, "Blockers:", loss.Blockers)
@@ -98,57 +105,61 @@ func addManifestMatch(p *page.Page, m *ManifestMatch) {
 
 // formatRemovalVerdict returns the verdict on removing a node or, if the removal is blocked, the
 // number of remaining steps.
-func formatRemovalVerdict(n *NodeRemoval) string {
-	if n.Verdict == RemovalBlocked && len(n.Steps) > 0 {
-		return "blocked: " + wording.Count(len(n.Steps), "step")
+func formatRemovalVerdict(removal *NodeRemoval) string {
+	if removal.Verdict == RemovalBlocked && len(removal.Steps) > 0 {
+		return "blocked: " + wording.Count(len(removal.Steps), "step")
 	}
-	return string(n.Verdict)
+	return string(removal.Verdict)
 }
 
-func summarizeBlockers(n *NodeRemoval) string {
+func summarizeBlockers(removal *NodeRemoval) string {
 	var list []string
-	for _, b := range n.Blockers {
+	for _, b := range removal.Blockers {
 		list = append(list, string(b.Kind)+wording.Parenthesize(wording.NonZero(b.Count)))
 	}
-	if len(list) == 0 && n.Class != cluster.Registered {
-		return "none: " + n.Class.String()
+	if len(list) == 0 && removal.Class != cluster.Registered {
+		return "none: " + removal.Class.String()
 	}
 	return strings.Join(list, ", ")
 }
 
 // addNodeRemoval adds the verdict on one node. If joint is set, the remaining risk and the steps
 // are omitted, because those for several nodes follow.
-func addNodeRemoval(p *page.Page, n *NodeRemoval, joint bool) {
-	verdict := formatRemovalVerdict(n)
+func addNodeRemoval(p *page.Page, removal *NodeRemoval, joint bool) {
+	verdict := formatRemovalVerdict(removal)
 	if joint {
-		verdict = string(n.Verdict)
+		verdict = string(removal.Verdict)
 	}
-	p.AddSection(n.Node.String(), ": ", removalVerdictStyles[n.Verdict].Span(verdict))
-	facts := []string{n.Class.String()}
-	if n.Class == cluster.Undetermined {
+	p.AddSection(removal.Node.String(), ": ", removalVerdictStyles[removal.Verdict].Span(verdict))
+	facts := []string{removal.Class.String()}
+	if removal.Class == cluster.Undetermined {
 		facts[0] = "the node's entry in the nodes configuration is unreadable"
 	}
-	if len(n.Roles) > 0 {
-		facts = append(facts, wording.Join(n.Roles, ", "), "storage state "+string(n.StorageState), "worker state "+string(n.WorkerState))
+	if len(removal.Roles) > 0 {
+		facts = append(facts, wording.Join(removal.Roles, ", "),
+			"storage state "+string(removal.StorageState), "worker state "+string(removal.WorkerState))
 	}
-	if p.ShowAll || n.Class != cluster.Registered && n.Verdict != RemovedTooEarly {
+	needsClass := removal.Class != cluster.Registered && removal.Verdict != RemovedTooEarly
+	if p.ShowAll || needsClass {
 		p.AddIndented(2, strings.Join(facts, " · "))
 	}
 	blockersTitle := "Blockers:"
-	if n.Verdict == RemovedTooEarly {
+	if removal.Verdict == RemovedTooEarly {
 		blockersTitle = "Remaining references:"
 	}
-	addBlockers(p, blockersTitle, n.Blockers)
+	addBlockers(p, blockersTitle, removal.Blockers)
 	// that restatectl refuses a blocked node too is no news, and an absent node needs no removal
-	accepts := n.Restatectl.Accepts
-	if p.ShowAll || n.Verdict != RemovedTooEarly && (accepts == nil || *accepts || n.Verdict != RemovalBlocked) {
+	accepts := removal.Restatectl.Accepts
+	refusesToo := removal.Verdict == RemovalBlocked && accepts != nil && !*accepts
+	isNews := removal.Verdict != RemovedTooEarly && !refusesToo
+	if p.ShowAll || isNews {
 		p.AddBlankLine()
-		_, sentence := describeRestatectlOutcome(n)
+		_, sentence := describeRestatectlOutcome(removal)
 		p.AddLabelled(2, page.Code.Span("restatectl nodes remove"), sentence)
 	}
 	if !joint {
-		addRemovalWarning(p, n.RemainingRisk)
-		p.AddStepsSection("Remediation", n.Steps)
+		addRemovalWarning(p, removal.RemainingRisk)
+		p.AddStepsSection("Remediation", removal.Steps)
 	}
 }
 
@@ -168,45 +179,47 @@ func addBlockers(p *page.Page, title string, blockers []Blocker) {
 	}
 }
 
-func addRemovalWarning(p *page.Page, a *RemainingRisk) {
-	if a != nil && a.Warning != "" {
+func addRemovalWarning(p *page.Page, risk *RemainingRisk) {
+	if risk != nil && risk.Warning != "" {
 		p.AddBlankLine()
-		p.AddIndented(2, a.Warning)
+		p.AddIndented(2, risk.Warning)
 	}
 }
 
 // addJointRemoval adds the blockers and warnings that arise only when several nodes are removed
 // together, and the plan for all of them.
-func addJointRemoval(p *page.Page, t *JointRemoval) {
+func addJointRemoval(p *page.Page, joint *JointRemoval) {
 	verdict := page.Join(page.Green.Span("enough nodes remain"))
-	if len(t.Blockers) > 0 {
+	if len(joint.Blockers) > 0 {
 		verdict = page.Join(page.Red.Span(string(RemovalBlocked)), ", in addition to the blockers of each node")
 	}
-	p.AddSection(wording.JoinAnd(t.Nodes)+" together", ": ", verdict)
-	addBlockers(p, "Blockers:", t.Blockers)
-	addRemovalWarning(p, t.RemainingRisk)
-	p.AddStepsSection("Remediation", t.Steps)
+	p.AddSection(wording.JoinAnd(joint.Nodes)+" together", ": ", verdict)
+	addBlockers(p, "Blockers:", joint.Blockers)
+	addRemovalWarning(p, joint.RemainingRisk)
+	p.AddStepsSection("Remediation", joint.Steps)
 }
 
 // describeRestatectlOutcome returns the predicted outcome of "restatectl nodes remove" as a short
 // label and as a sentence with the reason.
-func describeRestatectlOutcome(n *NodeRemoval) (word, sentence string) {
-	a := &n.Restatectl
+func describeRestatectlOutcome(removal *NodeRemoval) (word, sentence string) {
+	prediction := &removal.Restatectl
 	switch {
-	case a.Accepts == nil && n.Class == cluster.Undetermined:
+	case prediction.Accepts == nil && removal.Class == cluster.Undetermined:
 		return "unknown", "may accept or refuse: the node's entry is unreadable"
-	case a.Accepts == nil:
+	case prediction.Accepts == nil:
 		return "unknown", "may accept or refuse: some logs were not captured"
-	case a.Reason == ReasonNotRegistered:
-		return "accepts", "would succeed and change nothing: " + n.Node.String() + " is not registered"
-	case a.Reason == ReasonStorageDisabled:
+	case prediction.Reason == ReasonNotRegistered:
+		return "accepts", "would succeed and change nothing: " + removal.Node.String() + " is not registered"
+	case prediction.Reason == ReasonStorageDisabled:
 		return "accepts", "would accept: it skips the nodesets of a disabled log server, and never checks partitions"
-	case *a.Accepts:
-		return "accepts", "would accept" + wording.If(n.Verdict == RemovalBlocked, ": it does not check for these blockers")
-	case a.Reason == ReasonRestatectlPanics:
+	case *prediction.Accepts:
+		caveat := wording.If(removal.Verdict == RemovalBlocked, ": it does not check for these blockers")
+		return "accepts", "would accept" + caveat
+	case prediction.Reason == ReasonRestatectlPanics:
 		return "panics", "would panic: a loglet's id does not match its log and segment index"
-	case len(a.Refusals) == 1:
-		return "refuses", "would refuse: " + a.Refusals[0]
+	case len(prediction.Refusals) == 1:
+		return "refuses", "would refuse: " + prediction.Refusals[0]
 	}
-	return "refuses", fmt.Sprintf("would refuse, naming one of %d loglets: %s", len(a.Refusals), a.Refusals[0])
+	return "refuses", fmt.Sprintf("would refuse, naming one of %d loglets: %s",
+		len(prediction.Refusals), prediction.Refusals[0])
 }

@@ -80,54 +80,54 @@ const maxListedLoglets = 8
 
 // NewRemovalReport evaluates the removal of the selected nodes, or, if selectors is empty, of each
 // node that is configured or still needed. The parameters and errors are those of NewWhatIf.
-func NewRemovalReport(version string, s *evidence.Capture, selectors []string) (*RemovalReport, error) {
-	ids, err := diagnosis.ResolveNodeSelectors(s, selectors)
+func NewRemovalReport(version string, capture *evidence.Capture, selectors []string) (*RemovalReport, error) {
+	ids, err := diagnosis.ResolveNodeSelectors(capture, selectors)
 	if err != nil {
 		return nil, err
 	}
 	all := len(selectors) == 0
 	if all {
-		unknown := noderefs.Find(s.Snapshot, func(id cluster.NodeID) bool {
-			return s.Nodes.Get(id) == nil && s.Nodes.Class(id).IsAbsent()
+		unknown := noderefs.Find(capture.Snapshot, func(id cluster.NodeID) bool {
+			return capture.Nodes.Get(id) == nil && capture.Nodes.Class(id).IsAbsent()
 		})
-		ids = slices.Concat(diagnosis.ConfiguredNodes(s), slices.DeleteFunc(unknown.ReferencedNodes(), func(id cluster.NodeID) bool {
-			return !unknown.Lookup(id).IsNeeded()
-		}))
+		isNeeded := func(id cluster.NodeID) bool { return unknown.Lookup(id).IsNeeded() }
+		ids = slices.Concat(diagnosis.ConfiguredNodes(capture), lists.Filter(unknown.ReferencedNodes(), isNeeded))
 		slices.Sort(ids)
 	}
-	return newRemovalChecker(s, ids).evaluateRemovals(version, ids, all), nil
+	return newRemovalChecker(capture, ids).evaluateRemovals(version, ids, all), nil
 }
 
-// newRemovalChecker returns a checker for the nodes ids of the capture s.
-func newRemovalChecker(s *evidence.Capture, ids []cluster.NodeID) *removalChecker {
-	r := &removalChecker{
-		snapshot:   s,
-		status:     health.Assess(s),
+// newRemovalChecker returns a checker for the nodes ids of the capture.
+func newRemovalChecker(capture *evidence.Capture, ids []cluster.NodeID) *removalChecker {
+	checker := &removalChecker{
+		snapshot:   capture,
+		status:     health.Assess(capture),
 		undecided:  analyze.UndecidedParts{},
-		references: noderefs.ForNodes(s.Snapshot, ids...),
+		references: noderefs.ForNodes(capture.Snapshot, ids...),
 	}
-	r.scenarios = r.status.Evidence().Scenarios()
-	r.data = newPartitionData(r.status)
-	r.recordMissingEvidence()
-	r.recordMissingDataEvidence(ids)
-	r.recordPossibleVoters(ids)
-	return r
+	checker.scenarios = checker.status.Evidence().Scenarios()
+	checker.data = newPartitionData(checker.status)
+	checker.recordMissingEvidence()
+	checker.recordMissingDataEvidence(ids)
+	checker.recordPossibleVoters(ids)
+	return checker
 }
 
 // evaluateRemovals returns the report on the nodes ids. If all is set, they are all nodes, and are
 // not meant to be removed together.
 func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, all bool) *RemovalReport {
-	s := r.snapshot
+	capture := r.snapshot
 	if all && r.status.RedundancyIncomplete {
-		r.undecided.Add("capacity", "the cluster is too large to simulate the removal of every node. Name the nodes to remove")
+		r.undecided.Add("capacity",
+			"the cluster is too large to simulate the removal of every node. Name the nodes to remove")
 		r.canSimulate = false
 	}
 	answer := &RemovalReport{
-		Header:    analyze.NewHeader(version, s.Snapshot),
+		Header:    analyze.NewHeader(version, capture.Snapshot),
 		Status:    r.status,
 		Nodes:     []NodeRemoval{},
 		Undecided: r.undecided,
-		Gaps:      analyze.ListGaps(s.Snapshot),
+		Gaps:      analyze.ListGaps(capture.Snapshot),
 	}
 	for _, id := range ids {
 		removal := r.evaluateNode(id)
@@ -143,7 +143,7 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, 
 	if !all {
 		answer.JointRemoval = r.evaluateJointRemoval(answer.Nodes)
 		for i := range answer.Nodes {
-			if removal := &answer.Nodes[i]; answer.JointRemoval == nil || !slices.Contains(answer.JointRemoval.Nodes, removal.Node) {
+			if removal := &answer.Nodes[i]; !answer.JointRemoval.includes(removal.Node) {
 				r.addSteps(removal)
 			}
 		}
@@ -152,19 +152,19 @@ func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, 
 }
 
 func (r *removalChecker) recordMissingEvidence() {
-	s := r.snapshot
-	unreadable, _ := s.Nodes.UnreadableIDs()
+	capture := r.snapshot
+	unreadable, _ := capture.Nodes.UnreadableIDs()
 	r.canSimulate = len(unreadable) == 0
 	if !r.canSimulate {
-		r.undecided.Add("nodes", "the remaining cluster cannot be simulated: "+diagnosis.UnreadableNodesMessage(unreadable),
-			documents.NodesConfig)
+		reason := "the remaining cluster cannot be simulated: " + diagnosis.UnreadableNodesMessage(unreadable)
+		r.undecided.Add("nodes", reason, documents.NodesConfig)
 	}
-	r.canSimulate = r.canSimulate && !health.HasUnparsedTopology(s) && integrity.ClusterMismatch(s) == nil
+	r.canSimulate = r.canSimulate && !health.HasUnparsedTopology(capture) && integrity.ClusterMismatch(capture) == nil
 	remediation.AddRemovalUnknowns(&r.undecided, r.status)
 }
 
-// recordPossibleVoters leaves the removal of the nodes ids undecided if one of them may count toward
-// the metadata quorum. It would go on counting after its removal.
+// recordPossibleVoters leaves the removal of the nodes ids undecided if one of them may count
+// toward the metadata quorum. It would go on counting after its removal.
 func (r *removalChecker) recordPossibleVoters(ids []cluster.NodeID) {
 	possible := lists.Filter(r.status.Evidence().PossibleVoters(), func(id cluster.NodeID) bool {
 		return slices.Contains(ids, id)
@@ -175,17 +175,23 @@ func (r *removalChecker) recordPossibleVoters(ids []cluster.NodeID) {
 	}
 }
 
-// canPlanRemoval reports whether the release of the cluster may have the commands that drain a node.
-func canPlanRemoval(s *evidence.Capture) bool { return s.Release().MayHave(cluster.DrainCommands) }
+// canPlanRemoval reports whether the release of the cluster may have the commands that drain a
+// node.
+func canPlanRemoval(capture *evidence.Capture) bool {
+	return capture.Release().MayHave(cluster.DrainCommands)
+}
 
 func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
-	node, refs := r.snapshot.Nodes.Get(id), r.references.Lookup(id)
+	node := r.snapshot.Nodes.Get(id)
+	refs := r.references.Lookup(id)
 	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.predictRestatectl(node, refs)}
 	registered := removal.Class == cluster.Registered
 	blockers := r.collectBlockers(node, refs, registered)
 	if registered {
-		removal.Name, removal.Roles = node.Name, slices.Sorted(slices.Values(node.Roles))
-		removal.StorageState, removal.WorkerState = node.StorageState, node.WorkerState
+		removal.Name = node.Name
+		removal.Roles = slices.Sorted(slices.Values(node.Roles))
+		removal.StorageState = node.StorageState
+		removal.WorkerState = node.WorkerState
 	}
 	removal.Blockers = analyze.OrEmpty(blockers)
 	switch {
@@ -204,7 +210,9 @@ func (r *removalChecker) addSteps(removal *NodeRemoval) {
 	switch node := r.snapshot.Nodes.Get(removal.Node); {
 	case node != nil && node.Unreadable:
 		lookUp := actions.Action{
-			Kind: actions.Inspect, Do: message.New("Look up the node in the running cluster."), Command: message.New("restatectl nodes list"),
+			Kind:    actions.Inspect,
+			Do:      message.New("Look up the node in the running cluster."),
+			Command: message.New("restatectl nodes list"),
 		}
 		removal.Steps = remediation.NewPlan(r.status, remediation.Goal{Actions: actions.List{lookUp}}).Steps
 	case removal.Class == cluster.Registered || removal.Verdict == RemovedTooEarly:
@@ -226,7 +234,6 @@ func (r *removalChecker) verdictFor(blockers []Blocker) RemovalVerdict {
 // isStillNeeded reports whether the cluster depends on a node that is not registered. That includes
 // a member of a segment that is below the trim point, and cannot be dropped without the node.
 func (r *removalChecker) isStillNeeded(id cluster.NodeID) bool {
-	return r.references.Lookup(id).IsNeeded() || slices.ContainsFunc(r.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
-		return slices.Contains(segment.Placement.Nodeset, id)
-	})
+	hasNode := func(segment health.LogPlacement) bool { return slices.Contains(segment.Placement.Nodeset, id) }
+	return r.references.Lookup(id).IsNeeded() || slices.ContainsFunc(r.status.SegmentsWithoutWriteQuorum(), hasNode)
 }

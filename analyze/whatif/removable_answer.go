@@ -15,28 +15,31 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	for i := range r.Nodes {
 		nodes[r.Nodes[i].Verdict] = append(nodes[r.Nodes[i].Verdict], r.Nodes[i].Node)
 	}
-	m := r.Manifest
-	if m == nil {
-		m = new(ManifestMatch)
+	manifest := r.Manifest
+	if manifest == nil {
+		manifest = new(ManifestMatch)
 	}
-	for _, loss := range m.LostRoles {
+	for _, loss := range manifest.LostRoles {
 		nodes[loss.Verdict] = append(nodes[loss.Verdict], loss.Node)
 	}
-	// A change that removes no node may be the one that repairs the cluster, so its health is no obstacle.
+	// A change that removes no node may be the one that repairs the cluster, so its health is no
+	// obstacle.
 	removesNodes := len(r.Nodes) > 0
 	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Capture.Snapshot); {
 	case removesNodes && r.Status.Service == health.Outage:
 		return health.No, "remove no node during an outage."
 	case len(nodes[RemovedTooEarly]) > 0:
-		return health.No, wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are") + " already absent, but still referenced."
+		subject := wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are")
+		return health.No, subject + " already absent, but still referenced."
 	case len(nodes[RemovalBlocked]) > 0:
 		return health.No, "the cluster still depends on " + nameServers(r.Status, nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:
 		return health.No, "the cluster cannot do without all of " + nameServers(r.Status, r.JointRemoval.Nodes...) + "."
 	case len(nodes[RemovalUndecided]) > 0:
-		return health.Undecided, "the capture does not show whether the cluster depends on " + wording.JoinOr(nodes[RemovalUndecided]) + "."
+		undecided := wording.JoinOr(nodes[RemovalUndecided])
+		return health.Undecided, "the capture does not show whether the cluster depends on " + undecided + "."
 	// a node that no StatefulSet names may belong to one that the change deletes
-	case m.Unknown != "" || len(m.Unrelated)+len(m.UnknownRoles) > 0:
+	case manifest.Unknown != "" || len(manifest.Unrelated)+len(manifest.UnknownRoles) > 0:
 		return health.Undecided, "the manifest does not show what would become of every node."
 	case removesNodes && r.Status.Inconclusive, unchecked != nil:
 		return health.Undecided, "the capture is incomplete."
@@ -47,8 +50,9 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	return health.Yes, "nothing depends on " + nameServers(r.Status, safe...) + "." + r.describeAbsent()
 }
 
-// describeAbsent returns a space and a sentence if some nodes of r are not registered, and otherwise
-// "". A server with a similar name may run under another id, and the yes is not about that server.
+// describeAbsent returns a space and a sentence if some nodes of r are not registered, and
+// otherwise "". A server with a similar name may run under another id, and the yes is not about
+// that server.
 func (r *RemovalReport) describeAbsent() string {
 	var absent []cluster.NodeID
 	for i := range r.Nodes {

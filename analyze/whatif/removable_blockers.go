@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -73,9 +74,13 @@ type removalChecker struct {
 
 type blockerSummaries []Blocker
 
+func (b *blockerSummaries) add(kind BlockerKind, message string) {
+	*b = append(*b, Blocker{Kind: kind, Message: message})
+}
+
 func (b *blockerSummaries) addIf(condition bool, kind BlockerKind, message string) {
 	if condition {
-		*b = append(*b, Blocker{Kind: kind, Message: message})
+		b.add(kind, message)
 	}
 }
 
@@ -83,73 +88,93 @@ func (b *blockerSummaries) addIf(condition bool, kind BlockerKind, message strin
 // sequencer of 2 open segments".
 func (b *blockerSummaries) addLoglets(kind BlockerKind, list noderefs.Segments, prefix, noun string) {
 	if count := len(list); count > 0 {
-		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs(), Message: prefix + " " + wording.Count(count, noun)})
+		message := prefix + " " + wording.Count(count, noun)
+		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs(), Message: message})
 	}
 }
 
 func (b *blockerSummaries) addPartitions(kind BlockerKind, ids []cluster.PartitionID, prefix string) {
 	if len(ids) > 0 {
-		*b = append(*b, Blocker{Kind: kind, Count: len(ids), Partitions: ids, Message: prefix + " " + wording.Count(len(ids), "partition")})
+		message := prefix + " " + wording.Count(len(ids), "partition")
+		*b = append(*b, Blocker{Kind: kind, Count: len(ids), Partitions: ids, Message: message})
 	}
+}
+
+// stateBlockers returns the blockers that follow from the state of the cluster and of node, which
+// must be registered.
+func (r *removalChecker) stateBlockers(node *snapshots.Node) (blockers blockerSummaries) {
+	if r.status.Service == health.Outage {
+		blockers.add(BlockedByOutage, "the cluster has an outage: "+diagnosis.StatusVerdict(r.status).Explanation)
+	} else if r.canSimulate {
+		loss := r.status.LossWithout(&r.budget, node.ID)
+		blockers.addIf(loss.IsCertain(), BlockedByOutage, "removing the node would cause an outage of "+loss.Describe())
+	}
+	r.addDataBlockers(&blockers, node)
+	blockers.addIf(node.StorageState.IsActive(), BlockedByStorageState,
+		"the storage state is read-write, so the node is still selected for new segments")
+	// lost evidence might have shown that an impaired node is down
+	isInDoubt := r.status.IsImpaired(node.ID) && r.status.LacksEvidence(health.ClaimRemovable)
+	mayBeDown := r.status.IsUnresponsive(node.ID) || isInDoubt
+	blockers.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !mayBeDown,
+		BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
+	blockers.addIf(r.isVoter(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
+	blockers.addIf(r.snapshot.MetadataStore.IsExternal && isRefusedAsMember(node), BlockedByMetadataRole,
+		"the metadata store is external, "+
+			"but restatectl refuses to remove a former member with the metadata-server role")
+	return blockers
 }
 
 // collectBlockers returns everything that prevents the removal of node. For an unregistered node,
 // which may be nil, it returns only the references to it.
-func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.NodeRefs, registered bool) blockerSummaries {
-	var b blockerSummaries
+func (r *removalChecker) collectBlockers(
+	node *snapshots.Node, refs *noderefs.NodeRefs, registered bool,
+) blockerSummaries {
+	var blockers blockerSummaries
 	if registered {
-		if r.status.Service == health.Outage {
-			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+diagnosis.StatusVerdict(r.status).Explanation)
-		} else if r.canSimulate {
-			loss := r.status.LossWithout(&r.budget, node.ID)
-			b.addIf(loss.IsCertain(), BlockedByOutage, "removing the node would cause an outage of "+loss.Describe())
-		}
-		r.addDataBlockers(&b, node)
-		b.addIf(node.StorageState.IsActive(), BlockedByStorageState,
-			"the storage state is read-write, so the node is still selected for new segments")
-		// lost evidence might have shown that an impaired node is down
-		mayBeDown := r.status.IsUnresponsive(node.ID) || r.status.IsImpaired(node.ID) && r.status.LacksEvidence(health.ClaimRemovable)
-		b.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !mayBeDown,
-			BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
-		b.addIf(r.isVoter(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
-		b.addIf(r.snapshot.MetadataStore.IsExternal && isRefusedAsMember(node), BlockedByMetadataRole,
-			"the metadata store is external, but restatectl refuses to remove a former member with the metadata-server role")
+		blockers = r.stateBlockers(node)
 	}
-	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open), "the node is in the nodeset of", "open segment")
-	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed), "the node is in the nodeset of", "sealed segment")
-	b.addLoglets(BlockedBySequencer, refs.SequencerOf.Filter(noderefs.Open), "the node is the sequencer of", "open segment")
-	b.addPartitions(BlockedByReplicaSet, refs.CurrentReplicaOf, "the node is in the replica set of")
-	b.addPartitions(BlockedByNextReplicaSet, refs.NextReplicaOf, "the node is in the pending replica set of")
+	blockers.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Filter(noderefs.Open),
+		"the node is in the nodeset of", "open segment")
+	blockers.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Filter(noderefs.Sealed),
+		"the node is in the nodeset of", "sealed segment")
+	blockers.addLoglets(BlockedBySequencer, refs.SequencerOf.Filter(noderefs.Open),
+		"the node is the sequencer of", "open segment")
+	blockers.addPartitions(BlockedByReplicaSet, refs.CurrentReplicaOf, "the node is in the replica set of")
+	blockers.addPartitions(BlockedByNextReplicaSet, refs.NextReplicaOf, "the node is in the pending replica set of")
 	if registered { // a pin on an absent node has no effect
-		b.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "the node is pinned as the leader of")
+		blockers.addPartitions(BlockedByLeaderPin, refs.PinnedLeaderOf, "the node is pinned as the leader of")
 	}
-	b.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "the node is the frozen leader of")
+	blockers.addPartitions(BlockedByLeadershipFreeze, refs.FrozenLeaderOf, "the node is the frozen leader of")
 	if !registered {
-		return b
+		return blockers
 	}
 	// Trimmed segments hold no needed data, but restatectl refuses to remove a node in their
 	// nodesets.
-	b.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Filter(noderefs.Trimmed),
+	blockers.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Filter(noderefs.Trimmed),
 		"until the next trim, the node is in the nodeset of", "trimmed segment")
 	if r.hasSingleNodeProvider() {
-		b.addIf(true, BlockedByDefaultProvider,
-			fmt.Sprintf("new segments use the %v provider, which stores them on a single node", r.snapshot.Logs.DefaultProvider.Kind))
+		blockers.add(BlockedByDefaultProvider,
+			fmt.Sprintf("new segments use the %v provider, which stores them on a single node",
+				r.snapshot.Logs.DefaultProvider.Kind))
 	}
-	b.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments, "the metadata does not show which node stores", "local segment")
-	return append(b, r.capacityBlockers(diagnosis.NodeList{node.ID})...)
+	blockers.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments,
+		"the metadata does not show which node stores", "local segment")
+	return append(blockers, r.capacityBlockers(diagnosis.NodeList{node.ID})...)
 }
 
 // hasSingleNodeProvider reports whether the default loglet provider is local or in-memory, so that
 // each new segment lives on one node.
 func (r *removalChecker) hasSingleNodeProvider() bool {
 	logs := r.snapshot.Logs
-	return logs != nil && logs.DefaultProvider != nil &&
-		(logs.DefaultProvider.Kind == snapshots.Local || logs.DefaultProvider.Kind == snapshots.InMemory)
+	if logs == nil || logs.DefaultProvider == nil {
+		return false
+	}
+	return logs.DefaultProvider.Kind == snapshots.Local || logs.DefaultProvider.Kind == snapshots.InMemory
 }
 
 // capacityBlockers returns blockers for the roles and the replication capacity that the cluster
 // would lack without the leaving nodes.
-func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (b blockerSummaries) {
+func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (blockers blockerSummaries) {
 	if !r.canSimulate {
 		return nil
 	}
@@ -162,24 +187,33 @@ func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (b blocker
 	if r.snapshot.MetadataStore.IsExternal {
 		delete(left, cluster.RoleMetadataServer)
 	}
-	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
-	b.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))
+	isLost := func(role cluster.Role) bool { return !left[role] && role.Known() }
+	roles := lists.Filter(slices.Sorted(maps.Keys(left)), isLost)
+	blockers.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))
 	logServers, workers := remediation.RemovalShortages(r.status, leaving...)
-	isLogServer := func(node *snapshots.Node) bool {
-		return node.HasRole(cluster.RoleLogServer) || node.IsNodesetCandidate()
-	}
 	if logServers != nil && r.anyNodeMatches(leaving, isLogServer) {
-		b.addIf(true, BlockedByLogCapacity, describeShortage(leaving, "read-write log servers", "log replication", logServers))
+		blockers.add(BlockedByLogCapacity,
+			describeShortage(leaving, "read-write log servers", "log replication", logServers))
 	}
-	if workers != nil && r.anyNodeMatches(leaving, func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }) {
-		b.addIf(true, BlockedByPartitionCapacity, describeShortage(leaving, "active workers", "partition replication", workers))
+	if workers != nil && r.anyNodeMatches(leaving, isWorker) {
+		blockers.add(BlockedByPartitionCapacity,
+			describeShortage(leaving, "active workers", "partition replication", workers))
 	}
-	return b
+	return blockers
 }
+
+func isLogServer(node *snapshots.Node) bool {
+	return node.HasRole(cluster.RoleLogServer) || node.IsNodesetCandidate()
+}
+
+func isWorker(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) }
 
 // isVoter reports whether node is a member of the metadata cluster, whatever its roles.
 func (r *removalChecker) isVoter(node *snapshots.Node) bool {
-	return node.IsMetadataMember() && (node.HasRole(cluster.RoleMetadataServer) || r.status.Evidence().IsVoter(node.ID))
+	if !node.IsMetadataMember() {
+		return false
+	}
+	return node.HasRole(cluster.RoleMetadataServer) || r.status.Evidence().IsVoter(node.ID)
 }
 
 // remainingMetadataMembers returns the members of the metadata cluster that are not leaving.
@@ -198,17 +232,20 @@ func (r *removalChecker) anyNodeMatches(leaving diagnosis.NodeList, holds func(*
 	})
 }
 
-// describeShortage explains why the candidates other than leaving cannot satisfy the named property.
-func describeShortage(leaving diagnosis.NodeList, candidates, property string, s *remediation.Shortage) string {
+// describeShortage explains why the candidates other than leaving cannot satisfy the named
+// property.
+func describeShortage(leaving diagnosis.NodeList, candidates, property string, shortage *remediation.Shortage) string {
 	switch {
-	case s.MayBeRejected:
-		return fmt.Sprintf("for %s %v, Restate may select the remaining %s from too few zones", property, s.Replication, candidates)
-	case len(s.Shortfalls) == 0:
-		return fmt.Sprintf("%s %v cannot be satisfied while %s no location", property, s.Replication,
-			wording.ListWithVerb(s.Unlocated, "has", "have"))
+	case shortage.MayBeRejected:
+		return fmt.Sprintf("for %s %v, Restate may select the remaining %s from too few zones",
+			property, shortage.Replication, candidates)
+	case len(shortage.Shortfalls) == 0:
+		return fmt.Sprintf("%s %v cannot be satisfied while %s no location", property, shortage.Replication,
+			wording.ListWithVerb(shortage.Unlocated, "has", "have"))
 	}
-	return fmt.Sprintf("without %s, the remaining %s provide only %s for %s %v", wording.Plural(len(leaving), "this node", "these nodes"),
-		candidates, wording.JoinAnd(cluster.FormatShortfalls(s.Shortfalls)), property, s.Replication)
+	return fmt.Sprintf("without %s, the remaining %s provide only %s for %s %v",
+		wording.Plural(len(leaving), "this node", "these nodes"),
+		candidates, wording.JoinAnd(cluster.FormatShortfalls(shortage.Shortfalls)), property, shortage.Replication)
 }
 
 // RemainingRisk lists the single points of failure that remain after nodes are drained and removed.
@@ -220,7 +257,8 @@ type RemainingRisk struct {
 	CriticalForWrites []cluster.NodeID `json:"critical_for_writes"`
 	// CriticalForMetadata are the nodes whose individual failure would break the metadata quorum.
 	CriticalForMetadata []cluster.NodeID `json:"critical_for_metadata"`
-	// Warning describes both lists, and whether the removal is their cause. It is empty if both are.
+	// Warning describes both lists, and whether the removal is their cause. It is empty if both
+	// are.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -235,38 +273,54 @@ type JointRemoval struct {
 	Steps []actions.Step `json:"-"`
 }
 
+// includes reports whether node id is one of j.Nodes. j may be nil.
+func (j *JointRemoval) includes(id cluster.NodeID) bool {
+	return j != nil && slices.Contains(j.Nodes, id)
+}
+
 // remainingRisk computes the single points of failure after the leaving nodes are removed. It
 // returns nil if they hold neither logs nor metadata, or if the remaining cluster cannot be
 // simulated.
 func (r *removalChecker) remainingRisk(leaving diagnosis.NodeList) *RemainingRisk {
-	if !r.canSimulate || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
-		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) || node.HasRole(cluster.RoleMetadataServer)
-	}) {
+	holdsLogsOrMetadata := func(node *snapshots.Node) bool {
+		return isLogServer(node) || node.HasRole(cluster.RoleMetadataServer)
+	}
+	if !r.canSimulate || !r.anyNodeMatches(leaving, holdsLogsOrMetadata) {
 		return nil
 	}
 	rest := r.scenarios.AfterRemoval(leaving...)
 	var budget sim.Budget
 	simulator := sim.NewCapacitySimulator(rest)
-	// criticalNodes returns the live nodes whose failure ends a property, or nil if the property does
-	// not hold in the first place.
+	// criticalNodes returns the live nodes whose failure ends a property, or nil if the property
+	// does not hold in the first place.
 	criticalNodes := func(holds func(*sim.Scenario) sim.Tristate, ends func(sim.Loss) bool) []cluster.NodeID {
 		if rest.Worst(holds) != sim.Yes {
 			return nil
 		}
-		return slices.DeleteFunc(analyze.OrEmpty(diagnosis.ResponsiveNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
+		responsive := analyze.OrEmpty(diagnosis.ResponsiveNodes(r.snapshot, r.status))
+		return slices.DeleteFunc(responsive, func(id cluster.NodeID) bool {
 			return !ends(simulator.LossWithout(&budget, id))
 		})
 	}
-	a, endsNewSegments := &RemainingRisk{}, func(l sim.Loss) bool { return l.NewSegments }
+	risk := &RemainingRisk{}
 	if r.snapshot.Logs.ReplicatedProvider().Kind == snapshots.Replicated {
-		a.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment, endsNewSegments)
+		risk.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment, endsNewSegments)
 	}
 	if r.status.Metadata.Members > 0 {
-		a.CriticalForMetadata = criticalNodes((*sim.Scenario).HasMetadataQuorum, func(l sim.Loss) bool { return l.Metadata || l.Uncertain })
+		mayEndQuorum := func(loss sim.Loss) bool { return loss.Metadata || loss.Uncertain }
+		risk.CriticalForMetadata = criticalNodes((*sim.Scenario).HasMetadataQuorum, mayEndQuorum)
 	}
 	if budget.IsSpent() {
 		return nil
 	}
+	risk.Warning = r.describeRisk(risk, &budget)
+	return risk
+}
+
+func endsNewSegments(loss sim.Loss) bool { return loss.NewSegments }
+
+// describeRisk returns the value of RemainingRisk.Warning.
+func (r *removalChecker) describeRisk(risk *RemainingRisk, budget *sim.Budget) string {
 	present := sim.NewCapacitySimulator(r.scenarios)
 	var sentences []string
 	warn := func(critical []cluster.NodeID, ends func(sim.Loss) bool, effect string) {
@@ -274,17 +328,18 @@ func (r *removalChecker) remainingRisk(leaving diagnosis.NodeList) *RemainingRis
 			return
 		}
 		when := "With or without the removal"
-		if slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !ends(present.LossWithout(&budget, id)) }) {
+		isCriticalNow := func(id cluster.NodeID) bool { return ends(present.LossWithout(budget, id)) }
+		if !lists.All(critical, isCriticalNow) {
 			when = "After the removal"
 		}
 		sentences = append(sentences, when+", losing "+wording.JoinOr(critical)+" would "+effect+".")
 	}
-	warn(a.CriticalForWrites, endsNewSegments, "prevent new log segments")
-	warn(a.CriticalForMetadata, func(l sim.Loss) bool { return l.Metadata }, "break the metadata quorum")
-	if len(sentences) > 0 {
-		a.Warning = strings.Join(sentences, " ") + " Consider adding a node first."
+	warn(risk.CriticalForWrites, endsNewSegments, "prevent new log segments")
+	warn(risk.CriticalForMetadata, func(l sim.Loss) bool { return l.Metadata }, "break the metadata quorum")
+	if len(sentences) == 0 {
+		return ""
 	}
-	return a
+	return strings.Join(sentences, " ") + " Consider adding a node first."
 }
 
 // evaluateJointRemoval evaluates removing the selected nodes together. That includes nodes which
@@ -293,8 +348,12 @@ func (r *removalChecker) remainingRisk(leaving diagnosis.NodeList) *RemainingRis
 func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemoval {
 	var removals []*NodeRemoval
 	for i := range selected {
-		if n := &selected[i]; n.Class == cluster.Registered || n.Class != cluster.Undetermined && r.isStillNeeded(n.Node) {
-			removals = append(removals, n)
+		removal := &selected[i]
+		if removal.Class == cluster.Undetermined {
+			continue
+		}
+		if removal.Class == cluster.Registered || r.isStillNeeded(removal.Node) {
+			removals = append(removals, removal)
 		}
 	}
 	if len(removals) < 2 {
@@ -302,20 +361,22 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	}
 	var all, registered diagnosis.NodeList
 	for _, removal := range removals {
-		if all = append(all, removal.Node); removal.Class == cluster.Registered {
+		all = append(all, removal.Node)
+		if removal.Class == cluster.Registered {
 			registered = append(registered, removal.Node)
 		}
 	}
-	var b blockerSummaries
+	var blockers blockerSummaries
 	if len(registered) > 1 { // otherwise the verdict on the one node has these blockers
-		b = r.capacityBlockers(registered)
+		blockers = r.capacityBlockers(registered)
 		// the last members hand over to another node first
-		keepsQuorum := len(r.remainingMetadataMembers(registered)) == 0 || remediation.QuorumSurvivesRemoval(r.status, registered...)
-		b.addIf(r.canSimulate && !keepsQuorum, BlockedByOutage,
+		handsOver := len(r.remainingMetadataMembers(registered)) == 0
+		keepsQuorum := handsOver || remediation.QuorumSurvivesRemoval(r.status, registered...)
+		blockers.addIf(r.canSimulate && !keepsQuorum, BlockedByOutage,
 			"without these nodes, the remaining metadata servers have no quorum")
 	}
 	return &JointRemoval{
-		Nodes: all, Blockers: analyze.OrEmpty(b), RemainingRisk: r.remainingRisk(registered),
-		Steps: r.planRemoval(removals, b),
+		Nodes: all, Blockers: analyze.OrEmpty(blockers), RemainingRisk: r.remainingRisk(registered),
+		Steps: r.planRemoval(removals, blockers),
 	}
 }

@@ -29,23 +29,23 @@ type partitionData struct {
 }
 
 func newPartitionData(status *health.Status) partitionData {
-	e := status.Evidence()
+	evidence := status.Evidence()
 	canRebuild := func(want sim.Tristate) []cluster.PartitionID {
-		return e.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.CanRebuild() == want })
+		return evidence.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.CanRebuild() == want })
 	}
 	data := partitionData{
 		unrebuildable: canRebuild(sim.No),
 		unproven:      canRebuild(sim.Unknown),
 		inactive:      make(map[cluster.PartitionID][]cluster.NodeID),
 	}
-	if e.Capture.Live == nil || len(e.Capture.Live.Processors) == 0 {
+	if evidence.Capture.Live == nil || len(evidence.Capture.Live.Processors) == 0 {
 		return data
 	}
-	for _, p := range e.Durability.Partitions() {
-		for _, id := range e.PartitionState(p.ID).Replicas {
+	for _, p := range evidence.Durability.Partitions() {
+		for _, id := range evidence.PartitionState(p.ID).Replicas {
 			// A dead replica is replaced anyway, and is no replacement itself. Lost rows leave the
 			// removal undecided, not blocked.
-			if node := e.Node(id); node != nil && node.Running != sim.No && !p.IsActiveOn(id) &&
+			if node := evidence.Node(id); node != nil && node.Running != sim.No && !p.IsActiveOn(id) &&
 				!status.LacksRowsOf(documents.LiveProcessors, id) {
 				data.inactive[p.ID] = append(data.inactive[p.ID], id)
 			}
@@ -55,12 +55,14 @@ func newPartitionData(status *health.Status) partitionData {
 }
 
 // addDataBlockers adds the blockers that keep the partition stores of a worker in use.
-func (r *removalChecker) addDataBlockers(b *blockerSummaries, node *snapshots.Node) {
+func (r *removalChecker) addDataBlockers(blockers *blockerSummaries, node *snapshots.Node) {
 	if !node.HasRole(cluster.RoleWorker) {
 		return
 	}
-	b.addPartitions(BlockedByMissingSnapshot, r.data.unrebuildable, "the node may have the last copy: no new replica can be built of")
-	b.addPartitions(BlockedByInactiveReplica, r.awaitedPartitions(node.ID), "a replica on another node is not active yet for")
+	blockers.addPartitions(BlockedByMissingSnapshot, r.data.unrebuildable,
+		"the node may have the last copy: no new replica can be built of")
+	blockers.addPartitions(BlockedByInactiveReplica, r.awaitedPartitions(node.ID),
+		"a replica on another node is not active yet for")
 }
 
 // awaitedPartitions returns the partitions that have an inactive replica on a node other than
@@ -78,7 +80,7 @@ func (r *removalChecker) awaitedPartitions(leaving cluster.NodeID) (ids []cluste
 // recordMissingDataEvidence records what the capture lacks to show that the partition stores of the
 // workers among ids are no longer needed.
 func (r *removalChecker) recordMissingDataEvidence(ids []cluster.NodeID) {
-	if len(r.data.unproven) > 0 && r.anyNodeMatches(ids, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
+	if len(r.data.unproven) > 0 && r.anyNodeMatches(ids, isWorker) {
 		r.undecided.Add("snapshots", "the capture does not show a snapshot from which to rebuild "+
 			wording.NounWithIDs("partition", r.data.unproven), documents.SnapshotRepository)
 	}
@@ -89,6 +91,8 @@ func (r *removalChecker) dataActions(node *snapshots.Node) actions.List {
 	if !node.HasRole(cluster.RoleWorker) {
 		return nil
 	}
-	list := remediation.ProtectDataActions(r.status.Evidence(), slices.Sorted(slices.Values(slices.Concat(r.data.unrebuildable, r.data.unproven)))...)
+	unprotected := slices.Concat(r.data.unrebuildable, r.data.unproven)
+	slices.Sort(unprotected)
+	list := remediation.ProtectDataActions(r.status.Evidence(), unprotected...)
 	return append(list, actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(r.awaitedPartitions(node.ID)...))...)
 }

@@ -27,35 +27,54 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	}
 	var all, leaving diagnosis.NodeList
 	var own []Blocker
-	isBlocked, trims, perNode := len(joint) > 0, false, make([]remediation.Goal, len(removals))
+	isBlocked := len(joint) > 0
+	trims := false
+	perNode := make([]remediation.Goal, len(removals))
 	for i, removal := range removals {
 		list := retire.Node(r.snapshot.Snapshot, r.references, r.references.Lookup(removal.Node))
-		if all = append(all, removal.Node); removal.Class == cluster.Registered {
-			leaving, own = append(leaving, removal.Node), append(own, removal.Blockers...)
+		all = append(all, removal.Node)
+		if removal.Class == cluster.Registered {
+			leaving = append(leaving, removal.Node)
+			own = append(own, removal.Blockers...)
 			list = append(list, r.drainActions(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
 		}
-		perNode[i].Actions, trims, isBlocked = list, trims || list.Has(actions.TrimLogs), isBlocked || removal.Verdict != RemovalSafe
+		perNode[i].Actions = list
+		trims = trims || list.Has(actions.TrimLogs)
+		isBlocked = isBlocked || removal.Verdict != RemovalSafe
 	}
 	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.metadataReplacements(leaving))
-	// The restarts do the least harm before a drain. If the node is down, they wait for its replacement.
+	// The restarts do the least harm before a drain. If the node is down, they wait for its
+	// replacement.
 	if trims && slices.ContainsFunc(leaving, r.status.IsUp) {
 		shared = append(shared, remediation.RepositoryActions(r.status)...)
 	}
-	repairsFirst := isBlocked && (r.status.Service == health.Outage || len(leaving) > 0 && r.hasOtherDamage(all))
+	repairsFirst := isBlocked && r.needsRepairBeforeDrain(all, leaving)
 	if repairsFirst { // nothing is drained until then
-		shared, perNode = nil, make([]remediation.Goal, len(removals))
+		shared = nil
+		perNode = make([]remediation.Goal, len(removals))
 	}
 	if !isBlocked {
 		running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
-		shared = slices.Concat(shared, actions.StopNodes.UnlessEmpty(message.Nodes(running...)), actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...)))
+		shared = append(shared, actions.StopNodes.UnlessEmpty(message.Nodes(running...))...)
+		shared = append(shared, actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...))...)
 	} else if len(leaving) > 0 { // a node that is ready waits for the others
 		shared = append(shared, actions.RecheckRemovable.For(message.Nodes(all...)))
 	}
 	first := remediation.GoalsBeforeRemoval(r.status, leaving...)
-	if repairsFirst || isBlocked && (len(leaving) == 0 || hasOutageBlocker(slices.Concat(joint, own)) || r.needsOtherNodesBack(leaving)) {
+	needsAllRepairs := repairsFirst
+	if isBlocked && !repairsFirst {
+		needsAllRepairs = r.dependsOnRepairs(leaving, slices.Concat(joint, own))
+	}
+	if needsAllRepairs {
 		first = remediation.Goals(r.status)
 	}
 	common := slices.Concat(first, []remediation.Goal{{Actions: shared}})
+	return r.distributeSteps(removals, common, perNode)
+}
+
+// distributeSteps returns the steps for all goals. It gives each of removals the steps for the
+// common goals and for the element of perNode with the same index.
+func (r *removalChecker) distributeSteps(removals []*NodeRemoval, common, perNode []remediation.Goal) []actions.Step {
 	plan := remediation.NewPlan(r.status, slices.Concat(common, perNode)...)
 	indexes := make([]int, len(common)+1)
 	for i := range indexes {
@@ -68,19 +87,38 @@ func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) [
 	return plan.Steps
 }
 
-// hasOtherDamage reports whether the stored metadata or the logs have damage that the removal of the
-// nodes ids does not repair. Any node may then hold the last copy of something.
-func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
-	return r.status.Has(health.RestartUnsafe) || r.status.Has(health.LocalLogsLeft) || !isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
+// needsRepairBeforeDrain reports whether no node may be drained until the cluster is repaired.
+// leaving are the registered ones of all nodes to remove.
+func (r *removalChecker) needsRepairBeforeDrain(all, leaving diagnosis.NodeList) bool {
+	if r.status.Service == health.Outage {
+		return true
+	}
+	return len(leaving) > 0 && r.hasOtherDamage(all)
 }
 
-// drainActions returns the actions that take a registered node out of service. blockers are its own.
+// dependsOnRepairs reports whether a blocked removal also needs the repairs that check proposes:
+// its nodes are already absent, or the cluster would have an outage without them.
+func (r *removalChecker) dependsOnRepairs(leaving diagnosis.NodeList, blockers []Blocker) bool {
+	return len(leaving) == 0 || hasOutageBlocker(blockers) || r.needsOtherNodesBack(leaving)
+}
+
+// hasOtherDamage reports whether the stored metadata or the logs have damage that the removal of
+// the nodes ids does not repair. Any node may then hold the last copy of something.
+func (r *removalChecker) hasOtherDamage(ids diagnosis.NodeList) bool {
+	return r.status.Has(health.RestartUnsafe) || r.status.Has(health.LocalLogsLeft) ||
+		!isSuperset(ids, r.status.NodesWith(health.UnderReplicated))
+}
+
+// drainActions returns the actions that take a registered node out of service. blockers are its
+// own.
 func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) actions.List {
-	list, thisNode := r.dataActions(node), message.Nodes(node.ID)
+	list := r.dataActions(node)
+	thisNode := message.Nodes(node.ID)
 	for _, b := range blockers {
 		switch b.Kind {
 		case BlockedByDefaultProvider:
-			others := r.snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && n.ID != node.ID })
+			isOtherCandidate := func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && n.ID != node.ID }
+			others := r.snapshot.Nodes.Candidates(isOtherCandidate)
 			list = append(list, remediation.ReplicateLogsAction(len(others)))
 		case BlockedByStorageState:
 			if node.HasRole(cluster.RoleLogServer) {
@@ -103,9 +141,11 @@ func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) 
 func capacityActions(blockers []Blocker) actions.List {
 	var shortages []string
 	for _, b := range blockers {
-		isShortage := b.Kind == BlockedByLastOfRole || b.Kind == BlockedByLogCapacity || b.Kind == BlockedByPartitionCapacity
-		if isShortage && !slices.Contains(shortages, b.Message) {
-			shortages = append(shortages, b.Message)
+		switch b.Kind {
+		case BlockedByLastOfRole, BlockedByLogCapacity, BlockedByPartitionCapacity:
+			if !slices.Contains(shortages, b.Message) {
+				shortages = append(shortages, b.Message)
+			}
 		}
 	}
 	if len(shortages) == 0 {
@@ -128,13 +168,14 @@ func (r *removalChecker) needsOtherNodesBack(leaving diagnosis.NodeList) bool {
 // recommendedMetadataMembers is the smallest metadata cluster that tolerates a failure.
 const recommendedMetadataMembers = 3
 
-// metadataReplacements returns the actions that let standby nodes join the metadata cluster, if fewer
-// than recommendedMetadataMembers would remain without the leaving nodes.
+// metadataReplacements returns the actions that let standby nodes join the metadata cluster, if
+// fewer than recommendedMetadataMembers would remain without the leaving nodes.
 func (r *removalChecker) metadataReplacements(leaving diagnosis.NodeList) actions.List {
 	if !r.anyNodeMatches(leaving, r.isVoter) {
 		return nil
 	}
-	members, remaining := len(r.remainingMetadataMembers(nil)), len(r.remainingMetadataMembers(leaving))
+	members := len(r.remainingMetadataMembers(nil))
+	remaining := len(r.remainingMetadataMembers(leaving))
 	standby := diagnosis.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 		return node.CanJoinMetadataStore() && !leaving.Has(node.ID) && !r.status.IsUnresponsive(node.ID)
 	}))

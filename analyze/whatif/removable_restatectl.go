@@ -60,7 +60,8 @@ func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.
 		accepts.Reason = ReasonStorageDisabled
 	case r.hasSingleNodeProvider():
 		return answer(false, ReasonDefaultProvider,
-			fmt.Sprintf("current default loglet provider '%v', does not support disabling nodes", r.snapshot.Logs.DefaultProvider.Kind))
+			fmt.Sprintf("current default loglet provider '%v', does not support disabling nodes",
+				r.snapshot.Logs.DefaultProvider.Kind))
 	case len(refs.Nodesets)+len(r.references.LocalSegments) > 0:
 		return answer(false, ReasonUsedByLoglet, r.logletRefusals(refs)...)
 	case r.references.HasNonstandardLogletID:
@@ -90,10 +91,12 @@ func (r *removalChecker) logletRefusals(refs *noderefs.NodeRefs) (messages []str
 	for _, first := range slices.CompactFunc(all, func(a, b noderefs.Segment) bool { return a.Log.ID == b.Log.ID }) {
 		if first.Metadata().Kind == snapshots.Replicated {
 			messages = append(messages,
-				fmt.Sprintf("log server is part of a node set of loglet %v. You need to trim this loglet before disabling the log server", first))
+				fmt.Sprintf("log server is part of a node set of loglet %v. "+
+					"You need to trim this loglet before disabling the log server", first))
 		} else {
 			messages = append(messages,
-				fmt.Sprintf("loglet %v of kind %v requires node %v. You need to trim this loglet before disabling the node", first, first.Metadata().Kind, refs.ID))
+				fmt.Sprintf("loglet %v of kind %v requires node %v. "+
+					"You need to trim this loglet before disabling the node", first, first.Metadata().Kind, refs.ID))
 		}
 	}
 	return messages

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -66,8 +67,8 @@ type ToleranceByScope struct {
 	Regions *ToleratedFailures `json:"regions,omitempty"` // nil if no member has a region
 }
 
-// ToleratedFailures is the number of failure domains that can fail while writes, and sealing, remain
-// possible. With more than 12 zones or regions, at most three failures are tried.
+// ToleratedFailures is the number of failure domains that can fail while writes, and sealing,
+// remain possible. With more than 12 zones or regions, at most three failures are tried.
 type ToleratedFailures struct {
 	Writes  int `json:"writes"`
 	Sealing int `json:"sealing"`
@@ -76,25 +77,26 @@ type ToleratedFailures struct {
 // IsPossible reports whether the property can be satisfied for logs and, if a worker is registered,
 // for partitions.
 func (r *ReplicationReport) IsPossible() bool {
-	return r.Logs.Possible && (r.Partitions == nil || r.Partitions.Possible)
+	suitsPartitions := r.Partitions == nil || r.Partitions.Possible
+	return r.Logs.Possible && suitsPartitions
 }
 
 // NewReplicationReport evaluates replication as the cluster's default, assuming that the selected
 // nodes are down. The other parameters are those of NewWhatIf. It also returns diagnosis.ErrNoNodes
 // if an entry of the nodes configuration is unreadable.
 func NewReplicationReport(
-	version string, s *evidence.Capture, replication cluster.Replication, selectors []string,
+	version string, capture *evidence.Capture, replication cluster.Replication, selectors []string,
 ) (*ReplicationReport, error) {
-	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
+	down, err := diagnosis.ResolveNodeSelectors(capture, selectors)
 	if err != nil {
 		return nil, err
 	}
-	if err := diagnosis.CheckNodesReadable(s); err != nil {
+	if err := diagnosis.CheckNodesReadable(capture); err != nil {
 		return nil, err
 	}
 	undecided := analyze.UndecidedParts{}
-	partitions := selectReplicaSet(s, replication, down)
-	if s.Logs == nil {
+	partitions := selectReplicaSet(capture, replication, down)
+	if capture.Logs == nil {
 		undecided.Add("logs", "the capture does not show the configured nodeset size, so the automatic size is assumed",
 			documents.BifrostConfig)
 	}
@@ -102,71 +104,89 @@ func NewReplicationReport(
 		undecided.Add("partitions", "no node has the worker role")
 	}
 	return &ReplicationReport{
-		Header: analyze.NewHeader(version, s.Snapshot), AssumedDown: analyze.OrEmpty(down), Replication: replication.String(),
-		Logs: selectNodeset(s, replication, down), Partitions: partitions, Undecided: undecided, Gaps: analyze.ListGaps(s.Snapshot),
+		Header:      analyze.NewHeader(version, capture.Snapshot),
+		AssumedDown: analyze.OrEmpty(down),
+		Replication: replication.String(),
+		Logs:        selectNodeset(capture, replication, down),
+		Partitions:  partitions,
+		Undecided:   undecided,
+		Gaps:        analyze.ListGaps(capture.Snapshot),
 	}, nil
 }
 
-func selectNodeset(s *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {
-	provider := s.Logs.ReplicatedProvider()
-	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !down.Has(node.ID) })
+func selectNodeset(capture *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {
+	provider := capture.Logs.ReplicatedProvider()
+	isCandidate := func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !down.Has(node.ID) }
+	candidates := capture.Nodes.Candidates(isCandidate)
 	target := int(provider.TargetNodesetSize)
 	selection := cluster.SelectNodeset(candidates, replication, target)
 	answer := newNodeSelection(replication, provider.Replication, candidates, selection)
 	answer.TargetSize = target
 	if answer.Possible {
 		nodeset := selection.Nodeset()
-		answer.ExampleNodeset, answer.Tolerance = cluster.IDs(nodeset), toleranceByScope(nodeset, replication)
+		answer.ExampleNodeset = cluster.IDs(nodeset)
+		answer.Tolerance = toleranceByScope(nodeset, replication)
 	}
 	return answer
 }
 
-func selectReplicaSet(s *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) *NodeSelection {
-	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleWorker) })) == 0 {
+func selectReplicaSet(
+	capture *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList,
+) *NodeSelection {
+	if len(capture.Nodes.Registered(isWorker)) == 0 {
 		return nil
 	}
-	takes := s.Nodes.ReplicaCandidateFilter()
-	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return takes(node) && !down.Has(node.ID) })
+	takes := capture.Nodes.ReplicaCandidateFilter()
+	candidates := capture.Nodes.Candidates(func(node *snapshots.Node) bool { return takes(node) && !down.Has(node.ID) })
 	now := cluster.Replication{}
-	if s.Partitions != nil {
-		now = s.Partitions.Replication
+	if capture.Partitions != nil {
+		now = capture.Partitions.Replication
 	}
 	answer := newNodeSelection(replication, now, candidates, cluster.SelectReplicas(candidates, replication))
 	return &answer
 }
 
-func newNodeSelection(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) NodeSelection {
+func newNodeSelection(
+	replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection,
+) NodeSelection {
 	answer := NodeSelection{
 		Possible: chosen.Possible() && !chosen.MayBeRejected, MayBeRejected: chosen.MayBeRejected, Size: chosen.Size,
 		Candidates: cluster.IDs(candidates), Shortfalls: cluster.FormatShortfalls(chosen.Shortfalls),
 		WithoutLocation: analyze.OrEmpty(chosen.Unlocated),
 	}
 	if now != (cluster.Replication{}) {
-		answer.CurrentReplication, answer.WeakerThanCurrent = now.String(), replication.IsWeakerThan(now)
+		answer.CurrentReplication = now.String()
+		answer.WeakerThanCurrent = replication.IsWeakerThan(now)
 	}
 	return answer
 }
 
 func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication) *ToleranceByScope {
-	result := &ToleranceByScope{Nodes: nodeFaultTolerance(nodeset, replication)}
 	checker := cluster.NewChecker(nodeset, replication)
-	losable := func(scope cluster.Scope) *ToleratedFailures {
+	canWrite := func(lost [][]cluster.Member) bool { return checker.WriteQuorum(isOutside(lost)) }
+	canSeal := func(lost [][]cluster.Member) bool { return checker.FMajority(isOutside(lost)).Passed() }
+	toleranceAt := func(scope cluster.Scope) *ToleratedFailures {
 		domains := cluster.DomainsAt(scope, nodeset)
 		if len(domains) == 0 {
 			return nil
 		}
-		left := func(lost [][]cluster.Member) func(cluster.Member) bool {
-			return func(member cluster.Member) bool {
-				return !slices.ContainsFunc(lost, func(domain []cluster.Member) bool { return slices.Contains(domain, member) })
-			}
-		}
 		return &ToleratedFailures{
-			Writes:  maxTolerableFailures(domains, func(lost [][]cluster.Member) bool { return checker.WriteQuorum(left(lost)) }),
-			Sealing: maxTolerableFailures(domains, func(lost [][]cluster.Member) bool { return checker.FMajority(left(lost)).Passed() }),
+			Writes:  maxTolerableFailures(domains, canWrite),
+			Sealing: maxTolerableFailures(domains, canSeal),
 		}
 	}
-	result.Zones, result.Regions = losable(cluster.ZoneScope), losable(cluster.RegionScope)
-	return result
+	return &ToleranceByScope{
+		Nodes:   nodeFaultTolerance(nodeset, replication),
+		Zones:   toleranceAt(cluster.ZoneScope),
+		Regions: toleranceAt(cluster.RegionScope),
+	}
+}
+
+// isOutside returns a predicate for the members that are in none of domains.
+func isOutside(domains [][]cluster.Member) func(cluster.Member) bool {
+	return func(member cluster.Member) bool {
+		return lists.All(domains, func(domain []cluster.Member) bool { return !slices.Contains(domain, member) })
+	}
 }
 
 // nodeFaultTolerance computes how many node failures a healthy nodeset survives. Writes stop when

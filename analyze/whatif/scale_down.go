@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -18,8 +19,8 @@ import (
 // Its lists are in ascending order, and are empty if Unknown is set.
 type ManifestMatch struct {
 	Name text.Untrusted `json:"name"`
-	// Started are the registered nodes that the manifest starts, and Dropped those that it no longer
-	// starts.
+	// Started are the registered nodes that the manifest starts, and Dropped those that it no
+	// longer starts.
 	Started []cluster.NodeID `json:"started"`
 	Dropped []cluster.NodeID `json:"dropped"`
 	// Unrelated are named like none of the manifest's StatefulSets. They are deployed by other
@@ -43,32 +44,35 @@ type RoleLoss struct {
 	Blockers []Blocker `json:"blockers"`
 }
 
-// blockersByRole lists the blockers that show that the cluster depends on a role of a node. Measured
-// with Restate 1.8.1: a voter that restarts without the metadata-server role stays a voter, so the
-// store lost its quorum after two of three restarts.
+// blockersByRole lists the blockers that show that the cluster depends on a role of a node.
+// Measured with Restate 1.8.1: a voter that restarts without the metadata-server role stays a
+// voter, so the store lost its quorum after two of three restarts.
 var blockersByRole = map[cluster.Role][]BlockerKind{
 	cluster.RoleMetadataServer: {BlockedByMetadataMembership},
 	cluster.RoleLogServer: {
-		BlockedByStorageState, BlockedByOpenNodeset, BlockedBySealedNodeset, BlockedByTrimmedNodeset, BlockedByLogCapacity,
+		BlockedByStorageState, BlockedByOpenNodeset, BlockedBySealedNodeset, BlockedByTrimmedNodeset,
+		BlockedByLogCapacity,
 	},
 	cluster.RoleWorker: {
-		BlockedByMissingSnapshot, BlockedByInactiveReplica, BlockedByWorkerState, BlockedByReplicaSet, BlockedByNextReplicaSet,
+		BlockedByMissingSnapshot, BlockedByInactiveReplica, BlockedByWorkerState,
+		BlockedByReplicaSet, BlockedByNextReplicaSet,
 		BlockedByLeaderPin, BlockedByLeadershipFreeze, BlockedByLocalLoglet, BlockedByPartitionCapacity,
 	},
 }
 
-// NewScaleDownReport evaluates the removal of the registered nodes of s that a compose file or a
-// Kubernetes manifest no longer starts, and the loss of the roles that the other nodes
+// NewScaleDownReport evaluates the removal of the registered nodes of capture that a compose file
+// or a Kubernetes manifest no longer starts, and the loss of the roles that the other nodes
 // no longer get. manifest is that file, read as a capture. The report has no nodes if none is
-// dropped, or if that is unknown. It returns diagnosis.ErrNoNodes if the nodes configuration is missing
-// or incomplete.
-func NewScaleDownReport(version string, s, manifest *evidence.Capture) (*RemovalReport, error) {
-	if _, err := diagnosis.ResolveNodeSelectors(s, nil); err != nil {
-		return nil, err
-	} else if err := diagnosis.CheckNodesReadable(s); err != nil {
+// dropped, or if that is unknown. It returns diagnosis.ErrNoNodes if the nodes configuration is
+// missing or incomplete.
+func NewScaleDownReport(version string, capture, manifest *evidence.Capture) (*RemovalReport, error) {
+	if _, err := diagnosis.ResolveNodeSelectors(capture, nil); err != nil {
 		return nil, err
 	}
-	match, err := matchManifest(s, manifest.Configs)
+	if err := diagnosis.CheckNodesReadable(capture); err != nil {
+		return nil, err
+	}
+	match, err := matchManifest(capture, manifest.Configs)
 	if err == nil && manifest.HasDamagedFiles() {
 		err = errors.New("a file that the manifest uses is unreadable")
 	}
@@ -76,17 +80,19 @@ func NewScaleDownReport(version string, s, manifest *evidence.Capture) (*Removal
 		match = ManifestMatch{Unknown: err.Error()}
 	}
 	match.Name = manifest.Name
-	match.Started, match.Dropped = analyze.OrEmpty(match.Started), analyze.OrEmpty(match.Dropped)
+	match.Started = analyze.OrEmpty(match.Started)
+	match.Dropped = analyze.OrEmpty(match.Dropped)
 	match.Unrelated = analyze.OrEmpty(match.Unrelated)
 	affected := slices.Clone(match.Dropped)
 	for _, loss := range match.LostRoles {
 		affected = append(affected, loss.Node)
 	}
 	slices.Sort(affected)
-	r := newRemovalChecker(s, affected)
-	r.evaluateRoleLosses(&match)
-	report := r.evaluateRemovals(version, match.Dropped, false)
-	if len(affected) == 0 && analyze.WhyClusterUnchecked(s.Snapshot) == nil { // no verdict needs further evidence
+	checker := newRemovalChecker(capture, affected)
+	checker.evaluateRoleLosses(&match)
+	report := checker.evaluateRemovals(version, match.Dropped, false)
+	// no verdict needs further evidence
+	if len(affected) == 0 && analyze.WhyClusterUnchecked(capture.Snapshot) == nil {
 		report.Undecided = []analyze.UndecidedPart{}
 	}
 	report.Manifest = &match
@@ -108,15 +114,24 @@ func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
 	}
 	for i := range match.LostRoles {
 		loss := &match.LostRoles[i]
-		b := slices.DeleteFunc(r.collectBlockers(r.snapshot.Nodes.Get(loss.Node), r.references.Lookup(loss.Node), true), func(b Blocker) bool {
-			return !slices.ContainsFunc(loss.Roles, func(role cluster.Role) bool { return slices.Contains(blockersByRole[role], b.Kind) })
-		})
+		all := r.collectBlockers(r.snapshot.Nodes.Get(loss.Node), r.references.Lookup(loss.Node), true)
+		blockers := blockerSummaries(lists.Filter(all, loss.isBlockedBy))
 		for _, role := range loss.Roles {
 			// a cluster with an external metadata store needs no metadata server
-			b.addIf(holders[role] == 0 && role != cluster.RoleMetadataServer, BlockedByLastOfRole, "no registered node keeps the role "+string(role))
+			if holders[role] == 0 && role != cluster.RoleMetadataServer {
+				blockers.add(BlockedByLastOfRole, "no registered node keeps the role "+string(role))
+			}
 		}
-		loss.Verdict, loss.Blockers = r.verdictFor(b), analyze.OrEmpty(b)
+		loss.Verdict = r.verdictFor(blockers)
+		loss.Blockers = analyze.OrEmpty(blockers)
 	}
+}
+
+// isBlockedBy reports whether a blocker of the node's removal concerns one of the lost roles.
+func (l *RoleLoss) isBlockedBy(blocker Blocker) bool {
+	return slices.ContainsFunc(l.Roles, func(role cluster.Role) bool {
+		return slices.Contains(blockersByRole[role], blocker.Kind)
+	})
 }
 
 // A workload is a container definition, with the names of its nodes.
@@ -127,17 +142,19 @@ type workload struct {
 
 // matchManifest sorts the registered nodes by what the workloads among servers do with them. Names
 // are matched and never ids, because pods get their ids in the order in which they join.
-func matchManifest(s *evidence.Capture, servers []*serverconfig.Server) (match ManifestMatch, err error) {
-	workloads, err := workloadsOf(s.ClusterName(), servers)
+func matchManifest(capture *evidence.Capture, servers []*serverconfig.Server) (match ManifestMatch, err error) {
+	workloads, err := workloadsOf(capture.ClusterName(), servers)
 	if err != nil {
 		return match, err
 	}
-	// A deleted compose service leaves no trace, whereas a StatefulSet names the nodes that it lost.
+	// A deleted compose service leaves no trace, whereas a StatefulSet names the nodes that it
+	// lost.
 	coversAll := slices.ContainsFunc(workloads, func(w workload) bool { return !w.names.IsNumbered })
 	matchesAny := false
-	for _, node := range s.Nodes.Registered(func(*snapshots.Node) bool { return true }) {
+	for _, node := range capture.Nodes.Registered(func(*snapshots.Node) bool { return true }) {
 		owner, isStarted, err := matchNode(node, workloads)
-		switch matchesAny = matchesAny || owner != nil; {
+		matchesAny = matchesAny || owner != nil
+		switch {
 		case err != nil:
 			return match, err
 		case isStarted:
@@ -168,10 +185,12 @@ func (m *ManifestMatch) compareRoles(node *snapshots.Node, server *serverconfig.
 	}
 }
 
-// workloadsOf returns the workloads among servers that do not belong to a cluster with another name.
+// workloadsOf returns the workloads among servers that do not belong to a cluster with another
+// name.
 func workloadsOf(clusterName text.Untrusted, servers []*serverconfig.Server) (workloads []workload, err error) {
 	for _, server := range servers {
-		if server.Container == nil || server.ClusterName != "" && server.ClusterName != clusterName {
+		inOtherCluster := server.ClusterName != "" && server.ClusterName != clusterName
+		if server.Container == nil || inOtherCluster {
 			continue
 		}
 		names, err := server.NodeNames()
@@ -199,7 +218,8 @@ func matchNode(node *snapshots.Node, workloads []workload) (owner *serverconfig.
 		case owner != nil && starts && !haveSameRoles(owner, w.Server):
 			return nil, false, fmt.Errorf("several workloads start a node named %s, with different roles", node.Name)
 		case forcedID != 0 && forcedID != int64(node.ID):
-			return nil, false, fmt.Errorf("%s is registered as %v, but has force-node-id %d", node.Name, node.ID, forcedID)
+			return nil, false, fmt.Errorf("%s is registered as %v, but has force-node-id %d",
+				node.Name, node.ID, forcedID)
 		default:
 			owner, isStarted = w.Server, starts
 		}

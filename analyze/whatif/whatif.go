@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
@@ -22,7 +23,8 @@ type WhatIf struct {
 	// Before is the status as captured.
 	Before *health.Status `json:"-"`
 	After  *health.Status `json:"-"`
-	// Steps and LaterSteps are the plan of check, which includes the repairs that must precede a restart.
+	// Steps and LaterSteps are the plan of check, which includes the repairs that must precede a
+	// restart.
 	Steps, LaterSteps []actions.Step `json:"-"`
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current diagnosis.Verdict `json:"-"`
@@ -30,8 +32,8 @@ type WhatIf struct {
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
-	// Unreadable are the segments that a new replica needs and cannot read while the selected nodes,
-	// and those that are already unresponsive, are down.
+	// Unreadable are the segments that a new replica needs and cannot read while the selected
+	// nodes, and those that are already unresponsive, are down.
 	Unreadable health.UnreadableSegments `json:"unreadable_segments,omitzero"`
 	// Bootstraps state how each partition could be rebuilt meanwhile, if all partition stores were
 	// lost.
@@ -45,35 +47,40 @@ type WhatIf struct {
 //
 // It returns diagnosis.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
 // that lists the selectors that match no node.
-func NewWhatIf(version string, s *evidence.Capture, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
-	down, err := diagnosis.ResolveNodeSelectors(s, selectors)
+func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
+	down, err := diagnosis.ResolveNodeSelectors(capture, selectors)
 	if err != nil {
 		return nil, err
 	}
-	result := diagnosis.Check(s, checks, analyze.Options{})
-	w := &WhatIf{
-		Header: analyze.NewHeader(version, s.Snapshot), AssumedDown: analyze.OrEmpty(down),
-		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(s.Snapshot),
+	result := diagnosis.Check(capture, checks, analyze.Options{})
+	whatIf := &WhatIf{
+		Header: analyze.NewHeader(version, capture.Snapshot), AssumedDown: analyze.OrEmpty(down),
+		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(capture.Snapshot),
 	}
 	if len(down) > 0 {
-		w.After = health.AssessEvidence(result.Health.Evidence(), down...)
+		whatIf.After = health.AssessEvidence(result.Health.Evidence(), down...)
 	}
-	w.Unreadable, w.Bootstraps = w.After.UnreadableSegments(), w.After.Bootstraps()
-	for _, epoch := range s.EffectiveMetadata().Epochs {
-		if len(down) > 1 && epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1 && isSuperset(down, epoch.Current.ReplicaSet) {
-			w.PausedPartitions = append(w.PausedPartitions, epoch.Partition)
+	whatIf.Unreadable = whatIf.After.UnreadableSegments()
+	whatIf.Bootstraps = whatIf.After.Bootstraps()
+	for _, epoch := range capture.EffectiveMetadata().Epochs {
+		isReplicated := epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1
+		if len(down) > 1 && isReplicated && isSuperset(down, epoch.Current.ReplicaSet) {
+			whatIf.PausedPartitions = append(whatIf.PausedPartitions, epoch.Partition)
 		}
 	}
-	w.Current, w.Steps, w.LaterSteps = result.Verdict, result.Steps, result.LaterSteps
-	w.Decision = result.MayStop(new(sim.Budget), down...)
-	return w, nil
+	whatIf.Current = result.Verdict
+	whatIf.Steps = result.Steps
+	whatIf.LaterSteps = result.LaterSteps
+	whatIf.Decision = result.MayStop(new(sim.Budget), down...)
+	return whatIf, nil
 }
 
 // HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
 // of any log or partition, undecided.
-func HasUndecidedParts(c *health.Status) bool {
-	return c.Service == health.ServiceUnknown || c.Metadata.State == health.Unknown ||
-		c.Logs.Total == 0 || len(c.Logs.Unknown) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Unknown) > 0
+func HasUndecidedParts(status *health.Status) bool {
+	return status.Service == health.ServiceUnknown || status.Metadata.State == health.Unknown ||
+		status.Logs.Total == 0 || len(status.Logs.Unknown) > 0 ||
+		status.Partitions.Total == 0 || len(status.Partitions.Unknown) > 0
 }
 
 // A FailureSurvey lists which further node, zone and region failures a captured cluster survives.
@@ -115,27 +122,32 @@ type FailureCase struct {
 // NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
 // nodes. The parameters are those of NewWhatIf. It also returns diagnosis.ErrNoNodes if an entry of
 // the nodes configuration is unreadable.
-func NewFailureSurvey(version string, s *evidence.Capture, checks []*lint.Rule, selectors []string) (*FailureSurvey, error) {
-	base, err := NewWhatIf(version, s, checks, selectors)
+func NewFailureSurvey(
+	version string, capture *evidence.Capture, checks []*lint.Rule, selectors []string,
+) (*FailureSurvey, error) {
+	base, err := NewWhatIf(version, capture, checks, selectors)
 	if err != nil {
 		return nil, err
 	}
-	if err := diagnosis.CheckNodesReadable(s); err != nil {
+	if err := diagnosis.CheckNodesReadable(capture); err != nil {
 		return nil, err
 	}
-	v := &FailureSurvey{
+	survey := &FailureSurvey{
 		Header:      base.Header,
 		AssumedDown: base.AssumedDown,
 		Before:      base.After,
 		Failures:    []FailureCase{},
+		Current:     base.Current,
+		Steps:       base.Steps,
 		Bootstraps:  base.Bootstraps,
 		Gaps:        base.Gaps,
 	}
-	if v.Current, v.Steps = base.Current, base.Steps; len(v.AssumedDown) > 0 {
-		v.Current, v.Steps = diagnosis.StatusVerdict(v.Before), nil
+	if len(survey.AssumedDown) > 0 {
+		survey.Current = diagnosis.StatusVerdict(survey.Before)
+		survey.Steps = nil
 	}
-	v.simulate(diagnosis.ResponsiveNodes(s, v.Before))
-	return v, nil
+	survey.simulate(diagnosis.ResponsiveNodes(capture, survey.Before))
+	return survey, nil
 }
 
 // simulate adds the failures of the nodes living. It begins with the sets of a size only if all of
@@ -147,22 +159,25 @@ func (v *FailureSurvey) simulate(living diagnosis.NodeList) {
 	try := func(domain string, nodes diagnosis.NodeList) {
 		loss := v.Before.LossWithout(&budget, nodes...)
 		failure := FailureCase{domain, nodes, serviceAfter(v.Before, nodes, loss), loss}
-		v.Failures, v.Incomplete = append(v.Failures, failure), v.Incomplete || loss.Incomplete
+		v.Failures = append(v.Failures, failure)
+		v.Incomplete = v.Incomplete || loss.Incomplete
 		if failure.Service == health.Outage {
 			fatal = append(fatal, nodes)
 		}
 	}
-	for sets := 1; v.MaxSetSizeTried < min(maxFailureSetSize, len(living)); v.MaxSetSizeTried++ {
-		sets = sets * (len(living) - v.MaxSetSizeTried) / (v.MaxSetSizeTried + 1)
+	sets := 1 // how many sets of the current size exist
+	for size := 1; size <= min(maxFailureSetSize, len(living)); size++ {
+		sets = sets * (len(living) - size + 1) / size
 		if !estimate.Reserve(evidence, sets) {
 			v.Incomplete = true
 			break
 		}
-		for set := range subsets(living, v.MaxSetSizeTried+1) {
+		for set := range subsets(living, size) {
 			if !slices.ContainsFunc(fatal, func(smaller diagnosis.NodeList) bool { return isSuperset(set, smaller) }) {
 				try("", set)
 			}
 		}
+		v.MaxSetSizeTried = size
 	}
 	for domain, nodes := range living.Domains(evidence.Capture.Nodes) {
 		try(domain, nodes)
@@ -184,7 +199,7 @@ func serviceAfter(before *health.Status, nodes []cluster.NodeID, loss sim.Loss) 
 }
 
 func isSuperset(set, smaller diagnosis.NodeList) bool {
-	return !slices.ContainsFunc(smaller, func(id cluster.NodeID) bool { return !set.Has(id) })
+	return lists.All(smaller, set.Has)
 }
 
 // maxFailureSetSize is the largest number of simultaneous failures that is simulated.
