@@ -74,7 +74,7 @@ func (pool candidatePool) sample(replication cluster.Replication, usable func(in
 		for i, taken := 0, 0; i < len(candidates) && taken < enough; i++ {
 			if usable(candidates[i].index) {
 				members = append(members, candidates[i].Member)
-				taken = taken + 1
+				taken++
 			}
 		}
 	}

@@ -85,7 +85,7 @@ func (p *probe) lookAt(node int) {
 
 // NewSimulator returns a simulator in which nodes fail on top of the scenarios ss.
 func NewSimulator(ss Scenarios) *Simulator {
-	m := &Simulator{
+	simulator := &Simulator{
 		before:       ss,
 		byNode:       make([][]int32, len(ss[0].running)),
 		singleLosses: make(map[cluster.NodeID]Loss),
@@ -93,10 +93,10 @@ func NewSimulator(ss Scenarios) *Simulator {
 	for _, s := range ss {
 		observed := *s
 		observed.unmodified = false
-		observed.probe = &m.probe
-		m.baseline = append(m.baseline, observed.without())
+		observed.probe = &simulator.probe
+		simulator.baseline = append(simulator.baseline, observed.without())
 	}
-	return m
+	return simulator
 }
 
 // NewCapacitySimulator is like NewSimulator, but ignores the captured logs and partitions, for a
