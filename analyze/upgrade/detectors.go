@@ -25,19 +25,21 @@ type detection struct {
 	isLive bool
 }
 
-func (a *detection) add(at text.Position, format string, args ...any) {
-	a.observed, a.positions = append(a.observed, fmt.Sprintf(format, args...)), append(a.positions, at)
+func (d *detection) add(at text.Position, format string, args ...any) {
+	d.observed = append(d.observed, fmt.Sprintf(format, args...))
+	d.positions = append(d.positions, at)
 }
 
 // merge appends the observations of other.
-func (a *detection) merge(other detection) {
-	a.observed, a.positions = append(a.observed, other.observed...), append(a.positions, other.positions...)
+func (d *detection) merge(other detection) {
+	d.observed = append(d.observed, other.observed...)
+	d.positions = append(d.positions, other.positions...)
 }
 
 const maxLocations = 8
 
-func registeredNodes(s *evidence.Capture) []*snapshots.Node {
-	return s.Nodes.Registered(func(*snapshots.Node) bool { return true })
+func registeredNodes(capture *evidence.Capture) []*snapshots.Node {
+	return capture.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
 // A detector searches a capture for evidence that a gate applies.
@@ -46,167 +48,179 @@ type detector func(*evidence.Capture) detection
 // settingEnabled returns a detector for a server setting that is enabled in a restate.toml or in
 // the configuration that running nodes report.
 func settingEnabled(setting string) detector {
-	return func(s *evidence.Capture) (a detection) {
-		for _, c := range s.Configs {
+	return func(capture *evidence.Capture) (found detection) {
+		for _, c := range capture.Configs {
 			if c.Has(setting) && !c.IsDisabled(setting) {
-				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
+				found.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
 		}
-		for _, found := range s.Live.EnabledSettings(setting) {
-			a.add(found.Pos(), "%v runs with %s", found.Node, setting)
+		for _, live := range capture.Live.EnabledSettings(setting) {
+			found.add(live.Pos(), "%v runs with %s", live.Node, setting)
 		}
-		a.missing = missingSettings(s)
-		return a
+		found.missing = missingSettings(capture)
+		return found
 	}
 }
 
 // nodesWithoutLiveSettings returns the registered nodes that satisfy include and have no row in the
 // table config.
-func nodesWithoutLiveSettings(s *evidence.Capture, include func(*snapshots.Node) bool) []*snapshots.Node {
+func nodesWithoutLiveSettings(capture *evidence.Capture, include func(*snapshots.Node) bool) []*snapshots.Node {
 	reported := make(map[cluster.NodeID]bool)
-	for i := 0; s.Live != nil && i < len(s.Live.Settings); i++ {
-		reported[s.Live.Settings[i].Node] = true
+	for i := 0; capture.Live != nil && i < len(capture.Live.Settings); i++ {
+		reported[capture.Live.Settings[i].Node] = true
 	}
-	return s.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
+	return capture.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
 }
 
 // missingSettings names the documents that would show the settings of all nodes, or returns "" if
 // the capture has them.
-func missingSettings(s *evidence.Capture) string {
+func missingSettings(capture *evidence.Capture) string {
 	// nodes with a restate.toml; a file without a node name applies to all nodes
 	named := make(map[text.Untrusted]bool)
-	for _, c := range s.Configs {
+	for _, c := range capture.Configs {
 		named[c.NodeName] = true
 	}
-	overridden := slices.ContainsFunc(s.EnvOverrides, isExperimental)
-	lacking := nodesWithoutLiveSettings(s, func(node *snapshots.Node) bool { return overridden || !named[node.Name] && !named[""] })
-	if len(lacking) > 0 || len(named) == 0 && !s.IsFullyCaptured(documents.LiveConfig) {
+	overridden := slices.ContainsFunc(capture.EnvOverrides, isExperimental)
+	lacking := nodesWithoutLiveSettings(capture, func(node *snapshots.Node) bool {
+		hasFile := named[node.Name] || named[""]
+		return overridden || !hasFile
+	})
+	hasSource := len(named) > 0 || capture.IsFullyCaptured(documents.LiveConfig)
+	if len(lacking) > 0 || !hasSource {
 		return "sql/config, or restate.toml of every node"
 	}
 	return ""
 }
 
+// processorGroups maps a name, such as that of a feature, to the partition processors that have it.
+type processorGroups map[string][]*evidence.ProcessorStatus
+
 // processorsBy groups the partition processors by each of the names that namesOf returns.
-func processorsBy(s *evidence.Capture, namesOf func(*evidence.ProcessorStatus) []string) map[string][]*evidence.ProcessorStatus {
-	processors := make(map[string][]*evidence.ProcessorStatus)
-	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
-		for _, name := range namesOf(&s.Live.Processors[i]) {
-			processors[name] = append(processors[name], &s.Live.Processors[i])
+func processorsBy(capture *evidence.Capture, namesOf func(*evidence.ProcessorStatus) []string) processorGroups {
+	if capture.Live == nil {
+		return nil
+	}
+	groups := make(processorGroups)
+	for i := range capture.Live.Processors {
+		processor := &capture.Live.Processors[i]
+		for _, name := range namesOf(processor) {
+			groups[name] = append(groups[name], processor)
 		}
 	}
-	return processors
+	return groups
 }
 
 // processorsByFeature returns the partition processors that have each feature enabled, keyed by
 // feature name.
-func processorsByFeature(s *evidence.Capture) map[string][]*evidence.ProcessorStatus {
-	return processorsBy(s, func(p *evidence.ProcessorStatus) []string { return p.Features })
+func processorsByFeature(capture *evidence.Capture) processorGroups {
+	return processorsBy(capture, func(p *evidence.ProcessorStatus) []string { return p.Features })
 }
 
 // reportsFeatures reports whether the capture has the columns of partition_state that Restate 1.7
 // added. A query through a node on 1.6 lacks them even for newer nodes.
-func reportsFeatures(s *evidence.Capture) bool {
-	return s.Live != nil && slices.ContainsFunc(s.Live.Processors, func(p evidence.ProcessorStatus) bool { return p.ReportsFeatures })
+func reportsFeatures(capture *evidence.Capture) bool {
+	reports := func(p evidence.ProcessorStatus) bool { return p.ReportsFeatures }
+	return capture.Live != nil && slices.ContainsFunc(capture.Live.Processors, reports)
 }
 
 // withDeclaration returns the detection with the observation that --uses names id.
-func (a detection) withDeclaration(id string) detection {
-	a.add(text.Position{}, "--uses declares that %s is in use", id)
-	return a
+func (d detection) withDeclaration(id string) detection {
+	d.add(text.Position{}, "--uses declares that %s is in use", id)
+	return d
 }
 
 // withProcessors returns the detection with an observation added for each partition processor.
-func (a detection) withProcessors(processors []*evidence.ProcessorStatus) detection {
+func (d detection) withProcessors(processors []*evidence.ProcessorStatus) detection {
 	for _, p := range processors {
-		a.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
+		d.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
 	}
-	return a
+	return d
 }
 
 // settingContains returns a detector for a setting whose value in some restate.toml contains part.
 func settingContains(setting, part string) detector {
-	return func(s *evidence.Capture) (a detection) {
-		for _, c := range s.Configs {
+	return func(capture *evidence.Capture) (found detection) {
+		for _, c := range capture.Configs {
 			if slices.ContainsFunc(c.Strings(setting), func(text string) bool { return strings.Contains(text, part) }) {
-				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
+				found.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
 		}
-		a.missing = missingSettings(s)
-		return a
+		found.missing = missingSettings(capture)
+		return found
 	}
 }
 
 // dataDirContains returns a detector for a file or directory in the listing of a data directory.
 func dataDirContains(entry string) detector {
-	return func(s *evidence.Capture) (a detection) {
-		for _, listing := range s.Listings {
+	return func(capture *evidence.Capture) (found detection) {
+		for _, listing := range capture.Listings {
 			if listing.Has(entry) {
-				a.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
+				found.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
 			}
 		}
-		if len(s.Listings) == 0 {
-			a.missing = "a listing of each data directory"
+		if len(capture.Listings) == 0 {
+			found.missing = "a listing of each data directory"
 		}
-		return a
+		return found
 	}
 }
 
-func detectMultiDBLayout(s *evidence.Capture) (a detection) {
-	for _, marker := range s.Markers {
+func detectMultiDBLayout(capture *evidence.Capture) (found detection) {
+	for _, marker := range capture.Markers {
 		if marker.MultiDB {
-			a.add(marker.MultiDBPos, "%s: use_multi_db_layout", marker.Document.Source.Name)
+			found.add(marker.MultiDBPos, "%s: use_multi_db_layout", marker.Document.Source.Name)
 		}
 	}
-	if len(s.Markers) < len(registeredNodes(s)) {
-		a.missing = ".cluster-marker of every node"
+	if len(capture.Markers) < len(registeredNodes(capture)) {
+		found.missing = ".cluster-marker of every node"
 	}
-	return a
+	return found
 }
 
 // detectV2SnapshotPointers finds latest.json snapshot pointers in the V2 format of Restate 1.6.
-func detectV2SnapshotPointers(s *evidence.Capture) (a detection) {
-	if s.Repository == nil {
-		a.missing = string(documents.SnapshotRepository)
-		return a
+func detectV2SnapshotPointers(capture *evidence.Capture) (found detection) {
+	if capture.Repository == nil {
+		found.missing = string(documents.SnapshotRepository)
+		return found
 	}
-	for _, latest := range s.Repository.Latest {
+	for _, latest := range capture.Repository.Latest {
 		if latest.Format == "V2" {
-			a.add(latest.FormatPos, "%s", latest.FormatPos.Source.Name)
+			found.add(latest.FormatPos, "%s", latest.FormatPos.Source.Name)
 		}
 	}
-	return a
+	return found
 }
 
 // detectPartitionPolicies finds partitions with frozen or pinned leadership, or frozen placement.
-func detectPartitionPolicies(s *evidence.Capture) (a detection) {
-	if !s.IsFullyCaptured(documents.EpochMetadata) {
-		a.missing = string(documents.EpochMetadata)
+func detectPartitionPolicies(capture *evidence.Capture) (found detection) {
+	if !capture.IsFullyCaptured(documents.EpochMetadata) {
+		found.missing = string(documents.EpochMetadata)
 	}
-	for _, epoch := range s.Epochs {
+	for _, epoch := range capture.Epochs {
 		switch {
 		case epoch.LeadershipFreeze != nil:
-			a.add(epoch.LeadershipFreeze.Pos, "leadership of partition %d", epoch.Partition)
+			found.add(epoch.LeadershipFreeze.Pos, "leadership of partition %d", epoch.Partition)
 		case epoch.Affinity != nil:
-			a.add(epoch.Affinity.Pos, "leadership of partition %d", epoch.Partition)
+			found.add(epoch.Affinity.Pos, "leadership of partition %d", epoch.Partition)
 		case epoch.PlacementFreeze != nil:
-			a.add(epoch.PlacementFreeze.Pos, "placement of partition %d", epoch.Partition)
+			found.add(epoch.PlacementFreeze.Pos, "placement of partition %d", epoch.Partition)
 		}
 	}
-	return a
+	return found
 }
 
 // nodesMissingVqueuesSetting returns the nodes older than Restate 1.8 that lack
 // experimental-enable-vqueues although some partition uses vqueues. Such a partition can be
 // assigned to any node.
-func nodesMissingVqueuesSetting(s *evidence.Capture) map[cluster.NodeID]bool {
+func nodesMissingVqueuesSetting(capture *evidence.Capture) map[cluster.NodeID]bool {
 	missing := make(map[cluster.NodeID]bool)
-	if s.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
-		for _, node := range registeredNodes(s) {
-			if !node.Release.Has(cluster.VqueuesByDefault) && !s.LacksRows(documents.LiveConfig, node.ID) {
+	if capture.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(capture)["vqueues"]) > 0 {
+		for _, node := range registeredNodes(capture) {
+			if !node.Release.Has(cluster.VqueuesByDefault) && !capture.LacksRows(documents.LiveConfig, node.ID) {
 				missing[node.ID] = true
 			}
 		}
-		for _, on := range s.Live.EnabledSettings("experimental-enable-vqueues") {
+		for _, on := range capture.Live.EnabledSettings("experimental-enable-vqueues") {
 			delete(missing, on.Node)
 		}
 	}
@@ -215,138 +229,143 @@ func nodesMissingVqueuesSetting(s *evidence.Capture) map[cluster.NodeID]bool {
 
 // detectPendingMigration finds the partitions that may not have been migrated to vqueues, which
 // their first leader on Restate 1.8 does.
-func detectPendingMigration(s *evidence.Capture) (a detection) {
+func detectPendingMigration(capture *evidence.Capture) (found detection) {
 	// the compact schema is written only after all nodes ran 1.8
-	if s.CompactSchema {
-		return a
+	if capture.CompactSchema {
+		return found
 	}
-	if s.Partitions == nil || !reportsFeatures(s) {
-		a.add(text.Position{}, "the capture does not show whether the partitions have migrated")
-		return a
+	if capture.Partitions == nil || !reportsFeatures(capture) {
+		found.add(text.Position{}, "the capture does not show whether the partitions have migrated")
+		return found
 	}
 	migrated := make(map[cluster.PartitionID]bool)
-	for _, processor := range processorsByFeature(s)["vqueues"] {
+	for _, processor := range processorsByFeature(capture)["vqueues"] {
 		migrated[processor.Partition] = true
 	}
 	var left []cluster.PartitionID
-	for partition := range s.Partitions.All() {
+	for partition := range capture.Partitions.All() {
 		if !migrated[partition.ID] {
 			left = append(left, partition.ID)
 		}
 	}
 	if len(left) > 0 {
-		a.add(s.Partitions.Document.Pos(s.Partitions.Document.Offset, ""), "%d of %d partitions: %s", len(left),
-			s.Partitions.Len(), wording.IDRanges(left))
+		table := capture.Partitions.Document
+		found.add(table.Pos(table.Offset, ""), "%d of %d partitions: %s",
+			len(left), capture.Partitions.Len(), wording.IDRanges(left))
 	}
-	return a
+	return found
 }
 
 // detectPossibleServices applies to every cluster that is not known to have no services.
-func detectPossibleServices(s *evidence.Capture) (a detection) {
-	if !s.HasNoSchema() {
-		a.add(text.Position{}, "the capture does not show whether a service depends on that")
+func detectPossibleServices(capture *evidence.Capture) (found detection) {
+	if !capture.HasNoSchema() {
+		found.add(text.Position{}, "the capture does not show whether a service depends on that")
 	}
-	return a
+	return found
 }
 
 // detectRetentionDefaults finds the default retention times that a restate.toml sets, unless the
 // cluster is known to have no services.
-func detectRetentionDefaults(s *evidence.Capture) (a detection) {
-	for _, c := range s.Configs {
+func detectRetentionDefaults(capture *evidence.Capture) (found detection) {
+	for _, c := range capture.Configs {
 		for _, setting := range []string{"default-idempotency-retention", "default-workflow-completion-retention"} {
-			if c.Has(setting) && !s.HasNoSchema() {
-				a.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
+			if c.Has(setting) && !capture.HasNoSchema() {
+				found.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 			}
 		}
 	}
-	return a
+	return found
 }
 
 // detectRegisteredKafkaClusters finds Kafka clusters in the schema registry.
-func detectRegisteredKafkaClusters(s *evidence.Capture) (a detection) {
-	if s.Registry == nil {
-		if !s.HasNoSchema() {
-			a.missing = string(documents.SchemaRegistry)
+func detectRegisteredKafkaClusters(capture *evidence.Capture) (found detection) {
+	if capture.Registry == nil {
+		if !capture.HasNoSchema() {
+			found.missing = string(documents.SchemaRegistry)
 		}
-		return a
+		return found
 	}
-	for _, kafka := range s.Registry.KafkaClusters {
-		a.add(kafka.Pos, "Kafka cluster %s", kafka.Name)
+	for _, kafka := range capture.Registry.KafkaClusters {
+		found.add(kafka.Pos, "Kafka cluster %s", kafka.Name)
 	}
-	return a
+	return found
 }
 
 // mayUseProtocol7 reports whether a deployment supports service protocol 7, or the deployments are
 // unknown.
-func mayUseProtocol7(s *evidence.Capture) bool {
-	if s.Registry == nil {
-		return !s.HasNoSchema()
+func mayUseProtocol7(capture *evidence.Capture) bool {
+	if capture.Registry == nil {
+		return !capture.HasNoSchema()
 	}
-	return slices.ContainsFunc(s.Registry.Deployments, func(d schema.Deployment) bool { return d.MaxProtocol == 0 || d.MaxProtocol >= 7 })
+	return slices.ContainsFunc(capture.Registry.Deployments, func(d schema.Deployment) bool {
+		return d.MaxProtocol == 0 || d.MaxProtocol >= 7
+	})
 }
 
 // detectOldProtocols finds deployments that support service protocol 3 or older, which Restate 1.8
 // dropped.
-func detectOldProtocols(s *evidence.Capture) (a detection) {
-	if s.Registry == nil {
-		if !s.HasNoSchema() {
-			a.missing = string(documents.SchemaRegistry)
+func detectOldProtocols(capture *evidence.Capture) (found detection) {
+	if capture.Registry == nil {
+		if !capture.HasNoSchema() {
+			found.missing = string(documents.SchemaRegistry)
 		}
-		return a
+		return found
 	}
-	for _, d := range s.Registry.Deployments {
+	for _, d := range capture.Registry.Deployments {
 		if d.MinProtocol > 0 && d.MinProtocol <= 3 {
-			a.add(d.ProtocolPos, "deployment %s supports service protocol V%d to V%d", d.ID, d.MinProtocol, d.MaxProtocol)
+			found.add(d.ProtocolPos, "deployment %s supports service protocol V%d to V%d",
+				d.ID, d.MinProtocol, d.MaxProtocol)
 		}
 	}
-	return a
+	return found
 }
 
 // detectCustomInvocationLimit finds a limit of concurrent invocations that the operator has set.
 // Running nodes also report the defaults of Restate 1.7 and 1.8, so those values count only if a
 // restate.toml or the environment sets them.
-func detectCustomInvocationLimit(s *evidence.Capture) (a detection) {
+func detectCustomInvocationLimit(capture *evidence.Capture) (found detection) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
-	if !s.IsFullyCaptured(documents.LiveConfig) {
-		return settingEnabled(limit)(s)
+	if !capture.IsFullyCaptured(documents.LiveConfig) {
+		return settingEnabled(limit)(capture)
 	}
-	for _, setting := range s.Live.EnabledSettings(limit) {
+	for _, setting := range capture.Live.EnabledSettings(limit) {
 		isInFile := func(c *serverconfig.Server) bool { return c.FormatValue(limit) == setting.Value }
 		isDefault := setting.Value == "1000" || setting.Value == "24000"
-		if !isDefault || slices.ContainsFunc(s.Configs, isInFile) || slices.Contains(s.EnvOverrides, limit) {
-			a.add(setting.Pos(), "%s on %v", setting.Value, setting.Node)
+		if !isDefault || slices.ContainsFunc(capture.Configs, isInFile) ||
+			slices.Contains(capture.EnvOverrides, limit) {
+			found.add(setting.Pos(), "%s on %v", setting.Value, setting.Node)
 		}
 	}
-	return a
+	return found
 }
 
-func detectCompactSchema(s *evidence.Capture) (a detection) {
-	if s.CompactSchema {
-		a.add(text.Position{}, "schema_registry uses this encoding")
+func detectCompactSchema(capture *evidence.Capture) (found detection) {
+	if capture.CompactSchema {
+		found.add(text.Position{}, "schema_registry uses this encoding")
 	}
-	return a
+	return found
 }
 
 // detectPendingCompactSchema finds evidence that the next change of the schema registry will use
 // the compact encoding: the experimental setting, or a node on Restate 1.9, which writes no other
 // encoding.
-func detectPendingCompactSchema(s *evidence.Capture) (a detection) {
-	if s.CompactSchema {
-		return a
+func detectPendingCompactSchema(capture *evidence.Capture) (found detection) {
+	if capture.CompactSchema {
+		return found
 	}
-	a = settingEnabled(compactSchemaOption)(s)
-	for _, node := range registeredNodes(s) {
+	found = settingEnabled(compactSchemaOption)(capture)
+	for _, node := range registeredNodes(capture) {
 		if node.Release.Has(cluster.WritesCompactSchema) {
-			a.add(node.ReleasePos, "%v runs Restate %v", node.ID, node.Release)
+			found.add(node.ReleasePos, "%v runs Restate %v", node.ID, node.Release)
 		}
 	}
-	return a
+	return found
 }
 
 // detectReplicatedPartitions finds a partition replication of more than one replica.
-func detectReplicatedPartitions(s *evidence.Capture) (a detection) {
-	if s.Partitions != nil && s.Partitions.Replication.Copies() > 1 {
-		a.add(s.Partitions.ReplicationPos, "replication %v", s.Partitions.Replication)
+func detectReplicatedPartitions(capture *evidence.Capture) (found detection) {
+	if capture.Partitions != nil && capture.Partitions.Replication.Copies() > 1 {
+		found.add(capture.Partitions.ReplicationPos, "replication %v", capture.Partitions.Replication)
 	}
-	return a
+	return found
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"restate-lint/analyze"
@@ -55,55 +54,80 @@ type evaluator struct {
 	changes []remediation.Goal
 }
 
-// Evaluate decides whether the cluster in s can be upgraded or rolled back as requested. checks are
-// the rules to run against the target release. version is the version of restate-lint, for the
-// report header.
+// Evaluate decides whether the cluster in capture can be upgraded or rolled back as requested.
+// checks are the rules to run against the target release. version is the version of restate-lint,
+// for the report header.
 //
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
 // the request is neither an upgrade nor a rollback of this cluster.
-func Evaluate(version string, s *evidence.Capture, checks []*lint.Rule, request Request) (*Report, error) {
-	checker := diagnosis.NewChecker(s, checks, analyze.Options{Settings: request.Settings})
-	e := &evaluator{Capture: s, checker: checker, status: checker.Health, missingVqueues: nodesMissingVqueuesSetting(s),
-		request: request, report: &Report{
-			SchemaVersion: analyze.SchemaVersion, Tool: analyze.Tool{Name: "restate-lint", Version: version}, Capture: s.Name,
-			ClusterName: s.ClusterName(), NodeNames: analyze.ListNodeNames(s.Snapshot),
-			NewerRelease: s.NewerRelease(),
-			Running:      []ReleaseGroup{}, Steps: []actions.Step{},
-		}}
-	e.unneeded = e.findUnneededNodes()
-	e.nodes = s.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(e.unneeded, n.ID) })
-	if err := e.determineReleases(); err != nil {
+func Evaluate(version string, capture *evidence.Capture, checks []*lint.Rule, request Request) (*Report, error) {
+	checker := diagnosis.NewChecker(capture, checks, analyze.Options{Settings: request.Settings})
+	eval := &evaluator{
+		Capture:        capture,
+		checker:        checker,
+		status:         checker.Health,
+		missingVqueues: nodesMissingVqueuesSetting(capture),
+		request:        request,
+		report:         newReport(version, capture),
+	}
+	eval.unneeded = eval.findUnneededNodes()
+	eval.nodes = capture.Nodes.Registered(func(n *snapshots.Node) bool { return !slices.Contains(eval.unneeded, n.ID) })
+	if err := eval.determineReleases(); err != nil {
 		return nil, err
 	}
-	if err := e.validateRequest(); err != nil {
+	if err := eval.validateRequest(); err != nil {
 		return nil, err
 	}
-	e.features = e.featureUsages()
-	e.report.checked = checker.Check(cluster.Release{})
-	e.report.CapturedAt = e.report.checked.CapturedAt
-	report, other := e.report, *e.report
-	e.evaluate()
-	// mixed minor releases: also evaluate the opposite direction
-	if !compat.IsSameMinor(e.oldest, e.newest) {
-		e.request.To, e.request.RollbackTo = cluster.Release{}, e.oldest
-		if request.To.IsZero() {
-			e.request.To, e.request.RollbackTo = e.newest, cluster.Release{}
-		}
-		report.Alternative, e.report = &other, &other
-		e.evaluate()
+	eval.features = eval.featureUsages()
+	eval.report.checked = checker.Check(cluster.Release{})
+	eval.report.CapturedAt = eval.report.checked.CapturedAt
+	report := eval.report
+	alternative := *eval.report // copied before it has findings
+	eval.evaluate()
+	if !compat.IsSameMinor(eval.oldest, eval.newest) {
+		eval.reverseRequest()
+		eval.report = &alternative
+		eval.evaluate()
+		report.Alternative = &alternative
 	}
 	return report, nil
 }
 
+// newReport returns a report with only the description of the capture.
+func newReport(version string, capture *evidence.Capture) *Report {
+	return &Report{
+		SchemaVersion: analyze.SchemaVersion,
+		Tool:          analyze.Tool{Name: "restate-lint", Version: version},
+		Capture:       capture.Name,
+		ClusterName:   capture.ClusterName(),
+		NodeNames:     analyze.ListNodeNames(capture.Snapshot),
+		NewerRelease:  capture.NewerRelease(),
+		Running:       []ReleaseGroup{},
+		Steps:         []actions.Step{},
+	}
+}
+
+// reverseRequest turns a rollback into an upgrade to the newest running release, and an upgrade
+// into a rollback to the oldest.
+func (e *evaluator) reverseRequest() {
+	if e.request.To.IsZero() {
+		e.request.To = e.newest
+		e.request.RollbackTo = cluster.Release{}
+	} else {
+		e.request.To = cluster.Release{}
+		e.request.RollbackTo = e.oldest
+	}
+}
+
 // runningReleases returns a detection that lists the running releases and their nodes.
-func (e *evaluator) runningReleases() (a detection) {
+func (e *evaluator) runningReleases() (found detection) {
 	for _, run := range e.report.Running {
-		a.add(text.Position{}, "%v", run)
+		found.add(text.Position{}, "%v", run)
 	}
-	if len(a.observed) == 0 {
-		a.add(text.Position{}, "the cluster runs %v", e.from)
+	if len(found.observed) == 0 {
+		found.add(text.Position{}, "the cluster runs %v", e.from)
 	}
-	return a
+	return found
 }
 
 func maxRelease(a, b cluster.Release) cluster.Release {
@@ -118,24 +142,29 @@ func maxRelease(a, b cluster.Release) cluster.Release {
 // may upgrade to an intermediate release.
 func (e *evaluator) validateRequest() error {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
+	isIntermediate := to.Compare(e.oldest) > 0 && compat.NextRelease(e.oldest, e.newest) != e.newest
 	switch {
 	case to.IsZero() && rollbackTo.IsZero():
 		return errors.New("specify a release to upgrade to or to roll back to")
 	case !to.IsZero() && to.Compare(rollbackTo) < 0:
 		return fmt.Errorf("cannot roll back to %v: it is newer than %v", rollbackTo, to)
-	case !to.IsZero() && to.Compare(e.newest) < 0 && (to.Compare(e.oldest) <= 0 || compat.NextRelease(e.oldest, e.newest) == e.newest):
+	case !to.IsZero() && to.Compare(e.newest) < 0 && !isIntermediate:
 		return fmt.Errorf("the cluster already runs %v: use --rollback-to to check a rollback to %v", e.newest, to)
 	case to.IsZero() && rollbackTo.Compare(e.newest) > 0:
-		return fmt.Errorf("%v is newer than %v, which the cluster runs: use --to to check an upgrade", rollbackTo, e.newest)
+		return fmt.Errorf("%v is newer than %v, which the cluster runs: use --to to check an upgrade",
+			rollbackTo, e.newest)
 	}
 	return nil
 }
 
 func (e *evaluator) evaluate() {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
-	e.report.To, e.report.RollbackTo, e.changes = to, rollbackTo, nil
-	e.upgradeEndsOutage = !to.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest)) && e.CanReadSchema(cluster.Exactly(to)) &&
-		e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
+	e.report.To = to
+	e.report.RollbackTo = rollbackTo
+	e.changes = nil
+	makesSchemaReadable := !to.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest)) &&
+		e.CanReadSchema(cluster.Exactly(to))
+	e.upgradeEndsOutage = makesSchemaReadable && e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
 	e.checkDeclaredRelease()
 	e.checkNewerPatches()
 	e.checkClusterStatus()
@@ -183,54 +212,59 @@ func (e *evaluator) checkNewerPatches() {
 // adding steps.
 func (e *evaluator) checkCompleteness() {
 	if e.request.RequireComplete && e.report.has(Undecided) {
-		e.report.add(Unknown, newFinding(upgradeBlockedID, "incomplete", "--require-complete is set, and some checks lack evidence."))
+		e.report.add(Unknown, newFinding(upgradeBlockedID, "incomplete",
+			"--require-complete is set, and some checks lack evidence."))
 	}
 }
 
-// finding returns the finding of the gate under the given rule id, with the observations of a and
-// the first position in each of their files.
-func (g *gate) finding(rule string, a detection) Finding {
-	f := newFinding(rule, g.id, g.message)
-	f.Observed, f.Actions, f.Source = wording.JoinAnd(a.observed), g.plannedActions, g.evidence
-	f.oldestAllowed = g.oldestAllowed
-	f.isFollowUp = g.isFollowUp
-	f.gateSubject = g.subject
-	f.isInSteps = g.isInSteps
-	f.precaution = g.precaution
-	f.downtime = g.downtime
-	files := slices.CompactFunc(slices.Clone(a.positions), func(a, b text.Position) bool { return a.File == b.File })
+// finding returns the finding of the gate under the given rule id, with the observations of found
+// and the first position in each of their files.
+func (g *gate) finding(rule string, found detection) Finding {
+	item := newFinding(rule, g.id, g.message)
+	item.Observed = wording.JoinAnd(found.observed)
+	item.Actions = g.plannedActions
+	item.Source = g.evidence
+	item.oldestAllowed = g.oldestAllowed
+	item.isFollowUp = g.isFollowUp
+	item.gateSubject = g.subject
+	item.isInSteps = g.isInSteps
+	item.precaution = g.precaution
+	item.downtime = g.downtime
+	isSameFile := func(x, y text.Position) bool { return x.File == y.File }
+	files := slices.CompactFunc(slices.Clone(found.positions), isSameFile)
 	for _, at := range files[:min(len(files), maxLocations)] {
-		if f.Pos.File == "" {
-			f.Pos = at
+		if item.Pos.File == "" {
+			item.Pos = at
 		} else if at.File != "" {
-			f.Evidence = append(f.Evidence, lint.Evidence{Message: "also observed here", Pos: at})
+			item.Evidence = append(item.Evidence, lint.Evidence{Message: "also observed here", Pos: at})
 		}
 	}
-	return f
+	return item
 }
 
 // reportGate reports a gate as a blocker or warning if the detection has observations, and as
 // undecided if it lacks evidence and has a question.
-func (e *evaluator) reportGate(g *gate, check string, a detection) {
-	item := g.finding(check, a)
+func (e *evaluator) reportGate(g *gate, check string, found detection) {
+	item := g.finding(check, found)
 	switch {
-	case len(a.observed) > 0 && g.isBlocker:
+	case len(found.observed) > 0 && g.isBlocker:
 		e.report.add(Blocker, item)
-	case len(a.observed) > 0:
+	case len(found.observed) > 0:
 		e.report.add(Warning, item)
-	case a.missing != "" && g.question != "":
-		item.Title, item.Why = g.question, g.message
+	case found.missing != "" && g.question != "":
+		item.Title = g.question
+		item.Why = g.message
 		item.Actions = nil
-		e.report.addUndecided(item, a.missing)
+		e.report.addUndecided(item, found.missing)
 	}
 }
 
 // reportUnknown reports a gate as unknown if the detection has observations, unless the report
 // already has that gate for the same subject.
-func (e *evaluator) reportUnknown(check string, a detection, g *gate) {
+func (e *evaluator) reportUnknown(check string, found detection, g *gate) {
 	isSame := func(f Finding) bool { return f.Gate == g.id && f.gateSubject == g.subject }
-	if len(a.observed) > 0 && !slices.ContainsFunc(e.report.ofClass(Unknown), isSame) {
-		e.report.add(Unknown, g.finding(check, a))
+	if len(found.observed) > 0 && !slices.ContainsFunc(e.report.ofClass(Unknown), isSame) {
+		e.report.add(Unknown, g.finding(check, found))
 	}
 }
 
@@ -240,26 +274,30 @@ func isStuckReplica(f *lint.Finding) bool {
 	return f.Rule == "replica-not-ready" && f.Subject.Node != nil
 }
 
-// isWeakness reports whether a rolling restart is safe despite the problem p.
-func isWeakness(p *analyze.Problem) bool {
+// isWeakness reports whether a rolling restart is safe despite problem.
+func isWeakness(problem *analyze.Problem) bool {
 	isUnsafe := func(f *lint.Finding) bool { return !f.IsRestartSafe }
-	isUnsafeEffect := func(f *lint.Finding) bool { return isUnsafe(f) && f.Severity == lint.Error || isStuckReplica(f) }
-	return !p.Outage && !slices.ContainsFunc(p.Causes, isUnsafe) && !slices.ContainsFunc(p.Findings()[len(p.Causes):], isUnsafeEffect)
+	if problem.Outage || slices.ContainsFunc(problem.Causes, isUnsafe) {
+		return false
+	}
+	effects := problem.Findings()[len(problem.Causes):]
+	isUnsafeError := func(f *lint.Finding) bool { return isUnsafe(f) && f.Severity == lint.Error }
+	return !slices.ContainsFunc(effects, isUnsafeError) && !slices.ContainsFunc(effects, isStuckReplica)
 }
 
-// describeDowntime returns what the restarts interrupt because of the problem p, and why. It returns
-// "" if they interrupt nothing.
-func describeDowntime(p *analyze.Problem) string {
-	critical := lists.FindFirst(p.Findings(), func(f *lint.Finding) bool {
+// describeDowntime returns what the restarts interrupt because of problem, and why. It
+// returns "" if they interrupt nothing.
+func describeDowntime(problem *analyze.Problem) string {
+	critical := lists.FindFirst(problem.Findings(), func(f *lint.Finding) bool {
 		return f.Rule == "single-point-of-failure" && f.IsRestartSafe && f.Fault.Kind != ""
 	})
 	switch critical {
 	case nil:
 		return ""
-	case p.Causes[0]:
+	case problem.Causes[0]:
 		return critical.Title + "."
 	}
-	return critical.Title + ". " + p.Causes[0].Title + "."
+	return critical.Title + ". " + problem.Causes[0].Title + "."
 }
 
 // checkRules runs the lint rules for the target release. Errors and stuck replicas become blockers,
@@ -268,66 +306,86 @@ func describeDowntime(p *analyze.Problem) string {
 func (e *evaluator) checkRules(target cluster.Release) {
 	atTarget := e.checker.Check(compat.JudgedAs(target))
 	before := make(map[string]lint.Severity)
-	for _, p := range e.report.checked.Problems {
-		for _, f := range p.Findings()[len(p.Causes):] {
+	for _, problem := range e.report.checked.Problems {
+		for _, f := range problem.Findings()[len(problem.Causes):] {
 			before[f.Fingerprint] = max(before[f.Fingerprint], f.Severity)
 		}
-		before[p.Causes[0].Fingerprint] = p.Severity
+		before[problem.Causes[0].Fingerprint] = problem.Severity
 	}
 	goals := atTarget.Goals()
-	for i, p := range atTarget.Problems {
-		f := p.Causes[0]
-		stopsReplica := slices.ContainsFunc(p.Findings(), isStuckReplica)
-		worse := p.Severity > before[f.Fingerprint]
-		item := Finding{Finding: *f, goals: goals[i], isOptional: isWeakness(p)}
-		item.downtime = describeDowntime(p)
-		item.Actions = nil // the goals include them
-		if more := len(p.Causes) - 1; more > 0 {
-			item.Title += fmt.Sprintf(" (restate-lint check lists %d more)", more)
-		}
-		switch {
-		// resolved by the restarts, or reported by a gate
-		case f.Rule == "version-skew", f.Rule == "schema-unreadable" && e.CompactSchema &&
-			(e.CanReadSchema(cluster.Exactly(target)) || e.request.To.IsZero()):
-		case p.Outage && e.report.has(Blocker): // already reported by checkClusterStatus
-			outage := &e.report.Findings[0]
-			outage.goals = append(outage.goals, goals[i]...) // the rule may know the repair
-		case p.Severity == lint.Error && item.isOptional && !worse:
-			e.report.add(Warning, item)
-		case stopsReplica && (e.CanReadSchema(cluster.Exactly(e.oldest)) || e.request.To.IsZero()),
-			p.Severity == lint.Error && (worse || !e.upgradeEndsOutage):
-			item.isOptional, item.Actions = false, captureAgain
-			item.goals = slices.Concat(remediation.Goals(e.status), goals[i]) // as in the plan of check
-			e.report.add(Blocker, item)
-		case p.Severity == lint.Warning && worse:
-			e.report.add(Warning, item)
+	for i, problem := range atTarget.Problems {
+		if !e.isHandledByChange(problem.Causes[0], target) {
+			isWorse := problem.Severity > before[problem.Causes[0].Fingerprint]
+			e.reportProblem(problem, goals[i], isWorse)
 		}
 	}
+	e.reportUndecidedRules(atTarget.RuleResults)
+}
+
+// isHandledByChange reports whether the restarts with target resolve cause, or a gate reports it.
+func (e *evaluator) isHandledByChange(cause *lint.Finding, target cluster.Release) bool {
+	if cause.Rule == "schema-unreadable" && e.CompactSchema {
+		return e.CanReadSchema(cluster.Exactly(target)) || e.request.To.IsZero()
+	}
+	return cause.Rule == "version-skew"
+}
+
+// reportProblem classifies one problem for checkRules. goals are its repairs. isWorse is set if the
+// target release introduces or aggravates the problem.
+func (e *evaluator) reportProblem(problem *analyze.Problem, goals []remediation.Goal, isWorse bool) {
+	item := Finding{Finding: *problem.Causes[0], goals: goals, isOptional: isWeakness(problem)}
+	item.downtime = describeDowntime(problem)
+	item.Actions = nil // the goals include them
+	if more := len(problem.Causes) - 1; more > 0 {
+		item.Title += fmt.Sprintf(" (restate-lint check lists %d more)", more)
+	}
+	stopsReplica := slices.ContainsFunc(problem.Findings(), isStuckReplica)
+	replicasAwaitUpgrade := !e.request.To.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest))
+	mayEndWithOutage := e.upgradeEndsOutage && !isWorse
+	switch {
+	case problem.Outage && e.report.has(Blocker): // already reported by checkClusterStatus
+		outage := &e.report.Findings[0]
+		outage.goals = append(outage.goals, goals...) // the rule may know the repair
+	case problem.Severity == lint.Error && item.isOptional && !isWorse:
+		e.report.add(Warning, item)
+	case stopsReplica && !replicasAwaitUpgrade, problem.Severity == lint.Error && !mayEndWithOutage:
+		item.isOptional = false
+		item.Actions = captureAgain
+		item.goals = slices.Concat(remediation.Goals(e.status), goals) // as in the plan of check
+		e.report.add(Blocker, item)
+	case problem.Severity == lint.Warning && isWorse:
+		e.report.add(Warning, item)
+	}
+}
+
+// reportUndecidedRules records the rules that crashed, and those that lacked evidence.
+func (e *evaluator) reportUndecidedRules(results []analyze.RuleResult) {
 	unchecked := make(map[string][]string) // rule ids, keyed by each document that they lack
-	for _, o := range atTarget.RuleResults {
-		if o.State == analyze.Crashed {
-			e.report.CrashedRules = append(e.report.CrashedRules, o.Rule+": "+o.Crash)
+	for _, result := range results {
+		if result.State == analyze.Crashed {
+			e.report.CrashedRules = append(e.report.CrashedRules, result.Rule+": "+result.Crash)
 		}
 		// less severe rules could not produce a blocker
-		if o.Severity == lint.Error {
-			if o.State == analyze.Undecided && len(o.Missing) == 0 {
-				lacking := "evidence (" + o.Reason + ")"
-				unchecked[lacking] = append(unchecked[lacking], o.Rule)
+		if result.Severity == lint.Error {
+			if result.State == analyze.Undecided && len(result.Missing) == 0 {
+				lacking := "evidence (" + result.Reason + ")"
+				unchecked[lacking] = append(unchecked[lacking], result.Rule)
 			}
-			for _, kind := range o.Missing {
-				unchecked[string(kind)] = append(unchecked[string(kind)], o.Rule)
+			for _, kind := range result.Missing {
+				unchecked[string(kind)] = append(unchecked[string(kind)], result.Rule)
 			}
 		}
 	}
-	for _, missing := range slices.Sorted(maps.Keys(unchecked)) {
-		e.report.addUndecided(newFinding(upgradeBlockedID, undecidedRulesGate, wording.Join(unchecked[missing], ", ")), missing)
+	for missing, rules := range lists.SortedEntries(unchecked) {
+		e.report.addUndecided(newFinding(upgradeBlockedID, undecidedRulesGate, wording.Join(rules, ", ")), missing)
 	}
 }
 
 // evaluateUpgrade evaluates the next upgrade on the path to the target. Unless the verdict is
 // "go", the plan has only the steps that clear the obstacles.
 func (e *evaluator) evaluateUpgrade() {
-	to, next := e.request.To, compat.NextRelease(e.oldest, e.request.To)
+	to := e.request.To
+	next := compat.NextRelease(e.oldest, e.request.To)
 	e.checkKnownRelease(upgradeBlockedID, to)
 	e.checkKnownRelease(upgradeBlockedID, e.oldest)
 	if to.Compare(e.newest) >= 0 && compat.IsKnown(to) {
@@ -356,6 +414,11 @@ func (e *evaluator) evaluateUpgrade() {
 		e.checkRollback()
 	}
 	e.checkCompleteness()
+	e.scheduleUpgrade(next)
+}
+
+// scheduleUpgrade schedules the repairs and, if nothing prevents it, the upgrade to next.
+func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 	e.schedule(remediation.Repair, (*Finding).preventsGo)
 	switch {
 	case e.report.isComplete(): // no node restarts, so the warnings do not apply
@@ -384,22 +447,24 @@ func (e *evaluator) evaluateUpgrade() {
 func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 	to := e.request.To
 	required := compat.Lookup(to).MinUpgradeFrom
-	g := gate{
+	blocker := gate{
 		id: "skips-release", isBlocker: true,
 		evidence: "Restate documentation, upgrading: one minor release at a time; cluster_marker.rs",
-		message:  fmt.Sprintf("Restate %v cannot start on data from %v. All nodes must run %v or newer first.", to, e.from, required),
+		message: fmt.Sprintf("Restate %v cannot start on data from %v. All nodes must run %v or newer first.",
+			to, e.from, required),
 		plannedActions: actions.List{{
-			Kind:    actions.ChooseRelease,
-			Do:      message.New("Upgrade to Restate {} first. This command checks that upgrade, and names its nodes.", next),
+			Kind: actions.ChooseRelease,
+			Do: message.New("Upgrade to Restate {} first. This command checks that upgrade, and names its nodes.",
+				next),
 			Command: message.New("restate-lint upgrade --to {} CAPTURE", next),
 		}},
 	}
 	if compat.IsSameMinor(e.oldest, required) {
-		g.evidence = fmt.Sprintf("Restate release notes %d.%d.0; not measured", to.Major, to.Minor)
-		g.message = fmt.Sprintf("The release notes require %v or newer on all nodes before an upgrade to %v. "+
+		blocker.evidence = fmt.Sprintf("Restate release notes %d.%d.0; not measured", to.Major, to.Minor)
+		blocker.message = fmt.Sprintf("The release notes require %v or newer on all nodes before an upgrade to %v. "+
 			"The server does not enforce this when it starts.", required, to)
 	}
-	e.reportGate(&g, upgradeBlockedID, e.runningReleases())
+	e.reportGate(&blocker, upgradeBlockedID, e.runningReleases())
 }
 
 // checkMarkers blocks an upgrade if target refuses the cluster marker of a data directory, although
@@ -407,7 +472,8 @@ func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 func (e *evaluator) checkMarkers(target cluster.Release) {
 	var refused detection
 	for _, marker := range e.Markers {
-		at, last := lint.DocumentPos(marker.Document), maxRelease(marker.MaxRelease, marker.CurrentRelease)
+		at := lint.DocumentPos(marker.Document)
+		last := maxRelease(marker.MaxRelease, marker.CurrentRelease)
 		switch {
 		case target.Compare(marker.MinCompatibleRelease) < 0:
 			refused.add(at, "%s requires %v or newer", marker.Document.Source.Name, marker.MinCompatibleRelease)
@@ -418,13 +484,16 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	e.reportGate(&gate{
 		id: "marker-refused", isBlocker: true, evidence: "cluster_marker.rs",
 		message: fmt.Sprintf("Restate %v refuses to start on a data directory, because of its cluster marker.", target),
-		plannedActions: actions.List{{Kind: actions.Inspect, Do: message.New("Find the node that uses this data directory. " +
-			"Run a release on it that accepts the marker, and upgrade one minor release at a time.")}},
+		plannedActions: actions.List{{
+			Kind: actions.Inspect,
+			Do: message.New("Find the node that uses this data directory. " +
+				"Run a release on it that accepts the marker, and upgrade one minor release at a time."),
+		}},
 	}, upgradeBlockedID, refused)
 }
 
-// schedule puts the steps of the matching findings into a stage of the plan. If any rollback gate only
-// restricts the target release, the strictest such gate replaces all rollback gates.
+// schedule puts the steps of the matching findings into a stage of the plan. If any rollback gate
+// only restricts the target release, the strictest such gate replaces all rollback gates.
 func (e *evaluator) schedule(stage remediation.Stage, match func(*Finding) bool) {
 	var strictest *Finding
 	var oldest cluster.Release
@@ -462,7 +531,8 @@ func (e *evaluator) plan() {
 	}
 	e.report.Steps = list.Plan(e.status).Steps
 	// the loop does not pause for a check between the stop and the start of a node
-	if slices.ContainsFunc(e.report.Steps, func(step actions.Step) bool { return step.Action == actions.CheckVqueues }) {
+	isCheck := func(step actions.Step) bool { return step.Action == actions.CheckVqueues }
+	if slices.ContainsFunc(e.report.Steps, isCheck) {
 		e.report.RestartLoop = nil
 	}
 }
@@ -482,15 +552,15 @@ func (e *evaluator) evaluateRollback() {
 	}
 }
 
-// vqueuesActions returns the actions that let target, if it is a patch of Restate 1.7, run partitions
-// that have migrated to vqueues. The option for that also starts the migration of all other
-// partitions, which cannot be undone, so it is required only where the migration is certain.
+// vqueuesActions returns the actions that let target, if it is a patch of Restate 1.7, run
+// partitions that have migrated to vqueues. The option for that also starts the migration of all
+// other partitions, which cannot be undone, so it is required only where the migration is certain.
 func (e *evaluator) vqueuesActions(target cluster.Release) actions.List {
-	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 ||
-		e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
+	mayHideMissingOption := e.newestEver.Has(cluster.VqueuesByDefault) && !e.IsFullyCaptured(documents.LiveConfig)
+	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 || mayHideMissingOption
 	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
-	isMigrated := len(processorsByFeature(e.Capture)["vqueues"]) > 0 ||
-		!reportsFeatures(e.Capture) && e.oldest.Has(cluster.VqueuesByDefault)
+	isMigrationImplied := !reportsFeatures(e.Capture) && e.oldest.Has(cluster.VqueuesByDefault)
+	isMigrated := len(processorsByFeature(e.Capture)["vqueues"]) > 0 || isMigrationImplied
 	switch {
 	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
 		return nil
@@ -503,25 +573,11 @@ func (e *evaluator) vqueuesActions(target cluster.Release) actions.List {
 // checkRollback checks whether the cluster can return to Request.RollbackTo after running its
 // newest release, or Request.To.
 func (e *evaluator) checkRollback() {
-	target, newest := e.request.RollbackTo, maxRelease(e.newestEver, e.request.To)
+	target := e.request.RollbackTo
+	newest := maxRelease(e.newestEver, e.request.To)
 	e.checkKnownRelease(noRollbackID, newest)
 	e.checkKnownRelease(noRollbackID, target)
-	if oldest, isEnforced := e.oldestCompatibleRelease(target, newest); target.Compare(oldest) < 0 {
-		g := gate{
-			id: "too-far-back", isBlocker: true, oldestAllowed: oldest,
-			evidence: "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran",
-			message:  fmt.Sprintf("Restate %v is too old for a rollback. It refuses to start on the data. Use %v or newer.", target, oldest),
-			plannedActions: actions.List{{
-				Kind: actions.ChooseRelease,
-				Do:   message.New("Choose {} as the rollback target.", maxRelease(oldest, compat.Lookup(oldest).LatestPatch)),
-			}},
-		}
-		if !isEnforced {
-			g.evidence = fmt.Sprintf("Restate release notes %d.%d.0; not measured", newest.Major, newest.Minor)
-			g.message = fmt.Sprintf("Restate %v is too old for a rollback. The release notes require %v or newer.", target, oldest)
-		}
-		e.reportGate(&g, noRollbackID, e.runningReleases())
-	}
+	e.checkRollbackDistance(target, newest)
 	e.checkCompatibility(noRollbackID, target, newest)
 	e.checkOptionStarts(noRollbackID, target)
 	e.checkRuleBook(target)
@@ -530,7 +586,8 @@ func (e *evaluator) checkRollback() {
 			continue
 		}
 		if g.plannedActions == nil {
-			g.plannedActions, g.oldestAllowed = stayOn(g.since), g.since
+			g.plannedActions = stayOn(g.since)
+			g.oldestAllowed = g.since
 		}
 		e.reportGate(&g, noRollbackID, e.detectOrDeclared(&g))
 	}
@@ -540,6 +597,29 @@ func (e *evaluator) checkRollback() {
 			return e.mayPreventRollback(option, limit, target)
 		})
 	}
+}
+
+// checkRollbackDistance blocks a rollback if target is too old for data that newest has written.
+func (e *evaluator) checkRollbackDistance(target, newest cluster.Release) {
+	oldest, isEnforced := e.oldestCompatibleRelease(target, newest)
+	if target.Compare(oldest) >= 0 {
+		return
+	}
+	reason := "It refuses to start on the data. Use"
+	source := "cluster_marker.rs: min_forward_compatible_version, by the newest release that ever ran"
+	if !isEnforced {
+		reason = "The release notes require"
+		source = fmt.Sprintf("Restate release notes %d.%d.0; not measured", newest.Major, newest.Minor)
+	}
+	advised := maxRelease(oldest, compat.Lookup(oldest).LatestPatch)
+	e.reportGate(&gate{
+		id: "too-far-back", isBlocker: true, oldestAllowed: oldest, evidence: source,
+		message: fmt.Sprintf("Restate %v is too old for a rollback. %s %v or newer.", target, reason, oldest),
+		plannedActions: actions.List{{
+			Kind: actions.ChooseRelease,
+			Do:   message.New("Choose {} as the rollback target.", advised),
+		}},
+	}, noRollbackID, e.runningReleases())
 }
 
 // checkSchemaEncoding reports a rollback to target as unknown if the schema registry may be stored
@@ -569,10 +649,14 @@ func (e *evaluator) checkSchemaEncoding(target cluster.Release) {
 func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 	if !compat.IsKnown(release) {
 		e.reportUnknown(check, e.runningReleases(), &gate{
-			id:             "unknown-release",
-			subject:        gateSubject{release: cluster.Release{Major: release.Major, Minor: release.Minor}},
-			message:        fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.", release.Major, release.Minor),
-			plannedActions: actions.List{{Kind: actions.ChooseRelease, Do: message.New("Use a restate-lint that knows this release, or follow Restate's release notes.")}},
+			id:      "unknown-release",
+			subject: gateSubject{release: cluster.Release{Major: release.Major, Minor: release.Minor}},
+			message: fmt.Sprintf("This version of restate-lint does not know Restate %d.%d.",
+				release.Major, release.Minor),
+			plannedActions: actions.List{{
+				Kind: actions.ChooseRelease,
+				Do:   message.New("Use a restate-lint that knows this release, or follow Restate's release notes."),
+			}},
 		})
 	}
 }
@@ -580,13 +664,13 @@ func (e *evaluator) checkKnownRelease(check string, release cluster.Release) {
 // detectOrDeclared runs the gate's detector and merges in what the operator declared in
 // Request.UsedFeatures.
 func (e *evaluator) detectOrDeclared(g *gate) detection {
-	a := g.detect(e.Capture)
+	found := g.detect(e.Capture)
 	if e.declares(g.id) {
-		a = a.withDeclaration(g.id)
+		found = found.withDeclaration(g.id)
 	} else if e.declares(NoFeature) {
-		a.missing = ""
+		found.missing = ""
 	}
-	return a
+	return found
 }
 
 // oldestCompatibleRelease returns the oldest release that may run on data that newest has written.
@@ -607,7 +691,8 @@ func (e *evaluator) oldestCompatibleRelease(target, newest cluster.Release) (old
 // precedence. It returns "" if there is no such release.
 func (e *evaluator) rollbackOutlook() string {
 	to := e.request.To
-	if slices.ContainsFunc(e.features, func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }) {
+	mayBeUnsupported := func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }
+	if slices.ContainsFunc(e.features, mayBeUnsupported) {
 		return "" // the target may not support the cluster's features either
 	}
 	previous := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
@@ -631,7 +716,8 @@ func (e *evaluator) rollbackOutlook() string {
 // tryRollback describes whether the cluster could return to target after the upgrade.
 func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossible bool) {
 	trial := *e
-	trial.request.RollbackTo, trial.report = target, &Report{Running: e.report.Running}
+	trial.request.RollbackTo = target
+	trial.report = &Report{Running: e.report.Running}
 	trial.checkRollback()
 	switch {
 	case trial.report.has(Blocker):
@@ -643,7 +729,8 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 	}
 	outlook = fmt.Sprintf("possible to %v%s", target, rollbackConditions[e.request.To.Minor])
 	latest := compat.Lookup(target).LatestPatch
-	if slices.ContainsFunc(knownfaults.OfReleases(), func(f *knownfaults.Fault) bool { return f.Affects(target) && !f.Affects(latest) }) {
+	isFixedInLatest := func(f *knownfaults.Fault) bool { return f.Affects(target) && !f.Affects(latest) }
+	if slices.ContainsFunc(knownfaults.OfReleases(), isFixedInLatest) {
 		outlook += fmt.Sprintf(". Restate %v has fewer known faults", latest)
 	}
 	return outlook, true

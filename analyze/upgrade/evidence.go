@@ -1,11 +1,11 @@
 package upgrade
 
 import (
-	"maps"
 	"slices"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -16,11 +16,13 @@ import (
 // requiredDocuments are the documents on which a verdict rests. If one was never requested, it is
 // listed as not checked. If its request failed, the verdict cannot be "go".
 var requiredDocuments = []documents.Kind{
-	documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata, documents.SchemaRegistry,
-	documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
+	documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata,
+	documents.SchemaRegistry, documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
-var captureAgain = actions.List{actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade.")}
+var captureAgain = actions.List{
+	actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade."),
+}
 
 // isFailedEvidence reports whether gap is a required document whose request failed or returned
 // only a part.
@@ -30,9 +32,10 @@ func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
 		return false
 	case gap.Kind == documents.LiveConfig && !e.newest.Has(cluster.NodeTables): // no node has the table
 		return false
+	case gap.Cause != "": // the request failed
+		return !e.IsFullyCaptured(gap.Kind) || e.IsFromCache(gap.Kind)
 	}
-	return !e.IsFullyCaptured(gap.Kind) && (gap.Cause != "" || e.Document(gap.Kind) != nil && gap.Source != "") ||
-		gap.Cause != "" && e.IsFromCache(gap.Kind)
+	return !e.IsFullyCaptured(gap.Kind) && e.Document(gap.Kind) != nil && gap.Source != ""
 }
 
 // checkEvidence reports as unknown that the capture could not be checked, or that it tried to
@@ -50,10 +53,12 @@ func (e *evaluator) checkEvidence() {
 	failed.merge(e.unreportedReplicas())
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
-	if e.Document(documents.LiveConfig) != nil || e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig) {
-		if silent := nodesWithoutLiveSettings(e.Capture, func(n *snapshots.Node) bool {
+	wasQueried := e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig)
+	if e.Document(documents.LiveConfig) != nil || wasQueried {
+		shouldReport := func(n *snapshots.Node) bool {
 			return n.Release.Has(cluster.NodeTables) && !e.status.IsUnresponsive(n.ID)
-		}); len(silent) > 0 {
+		}
+		if silent := nodesWithoutLiveSettings(e.Capture, shouldReport); len(silent) > 0 {
 			failed.add(text.Position{}, "%s has no rows of %s", documents.LiveConfig, wording.JoinAnd(silent))
 		}
 	}
@@ -66,10 +71,23 @@ func (e *evaluator) checkEvidence() {
 // unreportedReplicas finds the replicas on responsive workers that have no row in a captured table
 // partition_state. If the replica set of a partition was not captured, it compares the number of
 // rows with the replication.
-func (e *evaluator) unreportedReplicas() (a detection) {
+func (e *evaluator) unreportedReplicas() (found detection) {
 	if e.Document(documents.LiveProcessors) == nil {
-		return a
+		return found
 	}
+	for id, partitions := range lists.SortedEntries(e.unreportedPartitionsByNode()) {
+		found.add(text.Position{}, "%s has no row of %v for partition %s",
+			documents.LiveProcessors, id, wording.IDRanges(partitions))
+	}
+	if short := e.partitionsWithTooFewRows(); len(short) > 0 && len(e.status.Unresponsive) == 0 {
+		found.add(text.Position{}, "%s has fewer rows than replicas for partition %s",
+			documents.LiveProcessors, wording.IDRanges(short))
+	}
+	return found
+}
+
+// unreportedPartitionsByNode returns the replicas of each responsive worker that have no row.
+func (e *evaluator) unreportedPartitionsByNode() map[cluster.NodeID][]cluster.PartitionID {
 	byNode := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, epoch := range e.Epochs {
 		if epoch.Current == nil {
@@ -80,29 +98,35 @@ func (e *evaluator) unreportedReplicas() (a detection) {
 			reported[p.Node.ID] = true
 		}
 		for _, id := range epoch.Current.ReplicaSet {
-			if !reported[id] && (e.Nodes == nil || e.Nodes.Get(id).HasRole(cluster.RoleWorker)) && !e.status.IsUnresponsive(id) {
+			if reported[id] {
+				continue
+			}
+			mayBeWorker := e.Nodes == nil || e.Nodes.Get(id).HasRole(cluster.RoleWorker)
+			if mayBeWorker && !e.status.IsUnresponsive(id) {
 				byNode[id] = append(byNode[id], epoch.Partition)
 			}
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(byNode)) {
-		a.add(text.Position{}, "%s has no row of %v for partition %s", documents.LiveProcessors, id, wording.IDRanges(byNode[id]))
-	}
+	return byNode
+}
+
+// partitionsWithTooFewRows returns the partitions without a captured replica set that have fewer
+// rows than the replication requires.
+func (e *evaluator) partitionsWithTooFewRows() []cluster.PartitionID {
 	workers := 0
 	if e.Nodes != nil {
 		workers = len(e.Nodes.Registered(e.Nodes.ReplicaCandidateFilter()))
 	}
 	var short []cluster.PartitionID
 	for partition := range e.Partitions.All() {
-		epoch, want := e.Epoch(partition.ID), max(1, min(e.Partitions.Replication.Copies(), workers))
-		if (epoch == nil || epoch.Current == nil) && len(e.Live.ProcessorsOf(partition.ID)) < want {
+		epoch := e.Epoch(partition.ID)
+		hasReplicaSet := epoch != nil && epoch.Current != nil
+		want := max(1, min(e.Partitions.Replication.Copies(), workers))
+		if !hasReplicaSet && len(e.Live.ProcessorsOf(partition.ID)) < want {
 			short = append(short, partition.ID)
 		}
 	}
-	if len(short) > 0 && len(e.status.Unresponsive) == 0 {
-		a.add(text.Position{}, "%s has fewer rows than replicas for partition %s", documents.LiveProcessors, wording.IDRanges(short))
-	}
-	return a
+	return short
 }
 
 // missingFeatureColumns finds the nodes on Restate 1.7 or newer whose rows in partition_state lack
@@ -113,20 +137,23 @@ func (e *evaluator) unreportedReplicas() (a detection) {
 func (e *evaluator) missingFeatureColumns() (failed detection, isUncaptured bool) {
 	seen := make(map[cluster.NodeID]bool)
 	for i := 0; e.Live != nil && i < len(e.Live.Processors); i++ {
-		p := &e.Live.Processors[i]
-		if node := e.Nodes.Get(p.Node.ID); seen[p.Node.ID] || node == nil || !maxRelease(node.Release, e.oldest).Has(cluster.FeatureFlags) {
+		processor := &e.Live.Processors[i]
+		node := e.Nodes.Get(processor.Node.ID)
+		if seen[processor.Node.ID] || node == nil || !maxRelease(node.Release, e.oldest).Has(cluster.FeatureFlags) {
 			continue
 		}
-		seen[p.Node.ID] = true
-		hasFeatures, hasStorage := p.ReportsFeatures, p.ReportsStorageFeatures
+		seen[processor.Node.ID] = true
+		hasFeatures := processor.ReportsFeatures
+		hasStorage := processor.ReportsStorageFeatures
 		switch {
 		case hasFeatures && hasStorage:
 		case !hasFeatures && !hasStorage, !e.oldest.Has(cluster.ReportsStorageFeatures):
 			isUncaptured = true
 		case hasFeatures:
-			failed.add(p.Pos(), "%s has no enabled_storage_features of %v", documents.LiveProcessors, p.Node.ID)
+			failed.add(processor.Pos(), "%s has no enabled_storage_features of %v",
+				documents.LiveProcessors, processor.Node.ID)
 		default:
-			failed.add(p.Pos(), "%s has no enabled_features of %v", documents.LiveProcessors, p.Node.ID)
+			failed.add(processor.Pos(), "%s has no enabled_features of %v", documents.LiveProcessors, processor.Node.ID)
 		}
 	}
 	return failed, isUncaptured

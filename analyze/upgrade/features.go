@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -46,36 +47,37 @@ func firstKeys[V any](m map[string]V) []string {
 
 // featureUsages returns the cluster, partition and storage features in the capture.
 func (e *evaluator) featureUsages() (usages []usage) {
-	s := e.Capture
 	add := func(kind compat.Kind, name string, found detection) {
 		usages = append(usages, usage{kind, []string{name}, compat.FeatureLimit(kind, name), found})
 	}
-	if s.Nodes != nil {
+	if e.Nodes != nil {
 		features := make(map[string]bool)
-		for _, name := range s.Nodes.Features {
+		for _, name := range e.Nodes.Features {
 			features[name] = true
 		}
 		for _, name := range firstKeys(features) {
-			add(compat.ClusterFeature, name, detection{observed: []string{name}, positions: []text.Position{s.Nodes.FeaturesPos}})
+			found := detection{observed: []string{name}, positions: []text.Position{e.Nodes.FeaturesPos}}
+			add(compat.ClusterFeature, name, found)
 		}
 	}
-	byFeature := processorsByFeature(s)
+	byFeature := processorsByFeature(e.Capture)
 	for _, name := range firstKeys(byFeature) {
 		add(compat.PartitionFeature, name, detection{}.withProcessors(byFeature[name]))
 	}
-	byStorage := processorsBy(s, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
+	isKnown := func(name string) bool { return compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }
+	byStorage := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
 	for _, name := range firstKeys(byStorage) {
-		if !compat.FeatureLimit(compat.StorageFeature, name).IsKnown() {
+		if !isKnown(name) {
 			add(compat.StorageFeature, name, detection{}.withProcessors(byStorage[name]))
 		}
 	}
-	combinations := processorsBy(s, func(p *evidence.ProcessorStatus) []string {
-		return []string{strings.Join(slices.Compact(slices.Sorted(slices.Values(p.StorageFeatures))), "\n")}
+	combinations := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string {
+		return []string{strings.Join(lists.SortedUnion(p.StorageFeatures), "\n")}
 	})
 	delete(combinations, "")
 	for _, combination := range firstKeys(combinations) {
 		names := strings.Split(combination, "\n")
-		if !slices.ContainsFunc(names, func(name string) bool { return !compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }) {
+		if lists.All(names, isKnown) {
 			found := detection{}.withProcessors(combinations[combination])
 			usages = append(usages, usage{compat.StorageFeature, names, e.storageLimit(names), found})
 		}
@@ -102,14 +104,18 @@ func (e *evaluator) mayBeNewStore(names []string) bool {
 	migrates := func(option string) bool {
 		return slices.ContainsFunc(compat.OptionLimit(option, e.newestEver).Traces, isListed)
 	}
-	return compat.NewStoreLimit(names, e.newestEver).IsKnown() && !slices.ContainsFunc(firstKeys(e.usedOptions()), migrates)
+	return compat.NewStoreLimit(names, e.newestEver).IsKnown() &&
+		!slices.ContainsFunc(firstKeys(e.usedOptions()), migrates)
 }
 
 // isExperimental reports whether setting is the name of an experimental option, or is in a table
 // called experimental. Servers ignore the table common, although release notes show it.
 func isExperimental(setting string) bool {
 	path := "." + setting + "."
-	return (strings.Contains(path, ".experimental-") || strings.Contains(path, ".experimental.")) && !strings.HasPrefix(path, ".common.")
+	if strings.HasPrefix(path, ".common.") {
+		return false
+	}
+	return strings.Contains(path, ".experimental-") || strings.Contains(path, ".experimental.")
 }
 
 // maxSettingDepth bounds the nesting of lists and tables in a value. No setting nests that deeply.
@@ -133,12 +139,12 @@ func optionsWithin(name string, value any, depth int) (options []string) {
 	for field, element := range table {
 		options = append(options, optionsWithin(name+"."+field, element, depth+1)...)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(options)))
+	return lists.SortedUnion(options)
 }
 
 // enabledOptions returns the evidence for each experimental option that a restate.toml or a running
 // node enables, keyed by name.
-func enabledOptions(s *evidence.Capture) map[string]detection {
+func enabledOptions(capture *evidence.Capture) map[string]detection {
 	options := make(map[string]detection)
 	add := func(name string, at text.Position, isLive bool, format string, source any) {
 		name = text.Untrusted(name).String()
@@ -147,15 +153,15 @@ func enabledOptions(s *evidence.Capture) map[string]detection {
 		found.isLive = found.isLive || isLive
 		options[name] = found
 	}
-	for _, c := range s.Configs {
+	for _, c := range capture.Configs {
 		for setting, value := range c.All() {
 			for _, name := range optionsWithin(setting, value, 0) {
 				add(name, c.Pos(setting), false, "%s sets %s", c.Source.Name)
 			}
 		}
 	}
-	for i := 0; s.Live != nil && i < len(s.Live.Settings); i++ {
-		if setting := &s.Live.Settings[i]; isExperimental(setting.Key) && !setting.IsDisabled() {
+	for i := 0; capture.Live != nil && i < len(capture.Live.Settings); i++ {
+		if setting := &capture.Live.Settings[i]; isExperimental(setting.Key) && !setting.IsDisabled() {
 			add(setting.Key, setting.Pos(), true, "%v runs with %s", setting.Node)
 		}
 	}
@@ -182,15 +188,18 @@ func (e *evaluator) checkOptionVariables() {
 	for _, name := range e.EnvOverrides {
 		// The table config omits the options that a node reads and that are disabled.
 		setting := serverconfig.LookupSetting(name)
-		isShown := len(e.Live.SettingsOf(name)) > 0 || hasAllSettings && setting != nil && setting.IsReadBy(e.oldest)
+		isKnownDisabled := hasAllSettings && setting != nil && setting.IsReadBy(e.oldest)
+		isShown := len(e.Live.SettingsOf(name)) > 0 || isKnownDisabled
 		limit := compat.OptionLimit(name, e.newestEver)
-		isAnswered := limit.IsKnown() && (e.declares(limit.ID) || e.declares(NoFeature))
+		isDeclared := e.declares(limit.ID) || e.declares(NoFeature)
+		isAnswered := limit.IsKnown() && isDeclared
 		if isExperimental(name) && !isShown && !isAnswered {
 			hidden[name] = true
 		}
 	}
 	for _, name := range firstKeys(hidden) {
-		if slices.ContainsFunc(e.Configs, func(c *serverconfig.Server) bool { return c.Get(name) != nil && !c.IsSetInFile(name) }) {
+		hasValue := func(c *serverconfig.Server) bool { return c.Get(name) != nil && !c.IsSetInFile(name) }
+		if slices.ContainsFunc(e.Configs, hasValue) {
 			continue // the capture also has the environment with its values
 		}
 		var found detection
@@ -199,9 +208,13 @@ func (e *evaluator) checkOptionVariables() {
 		e.reportUnknown(upgradeBlockedID, found, &gate{
 			id:      "option-value-unknown",
 			subject: gateSubject{name: name},
-			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.", text.Untrusted(name)),
-			plannedActions: actions.List{{Kind: actions.Recapture, Do: message.New("Copy the compose file or Kubernetes manifest that sets {} "+
-				"into the capture's config directory, or unset the variable.", variable.String())}},
+			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.",
+				text.Untrusted(name)),
+			plannedActions: actions.List{{
+				Kind: actions.Recapture,
+				Do: message.New("Copy the compose file or Kubernetes manifest that sets {} into the capture's config "+
+					"directory, or unset the variable.", variable.String()),
+			}},
 		})
 	}
 }
@@ -211,22 +224,28 @@ func (e *evaluator) checkOptionVariables() {
 // of a later release if a patch is newer than all known ones. An option is left out if the features
 // that it enables are visible, because those are the better evidence.
 func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
-	found, known := e.usedOptions(), make(map[string]cluster.Release)
+	found := e.usedOptions()
+	known := make(map[string]cluster.Release)
 	for _, option := range compat.Options() {
 		known[option.Name] = option.Since
 	}
 	isNewerPatch := func(release cluster.Release) bool { return compat.JudgedAs(release) != release }
 	hasNewerPatch := slices.ContainsFunc([]cluster.Release{e.oldest, e.newest, e.newestEver, newest}, isNewerPatch)
 	for _, name := range firstKeys(found) {
-		limit, setting := compat.OptionLimit(name, newest), serverconfig.LookupSetting(name)
-		isLater := setting == nil && known[name].Compare(newest) > 0 ||
-			setting != nil && !isReadByAny(setting, compat.Release(0, 0), newest)
+		limit := compat.OptionLimit(name, newest)
+		setting := serverconfig.LookupSetting(name)
+		isLater := known[name].Compare(newest) > 0
+		if setting != nil {
+			isLater = !isReadByAny(setting, compat.Release(0, 0), newest)
+		}
 		isRetired := setting != nil && !isLater && !limit.IsKnown() && !isReadByAny(setting, e.oldest, newest)
+		isCertainlyLater := isLater && !hasNewerPatch
+		isIgnored := isRetired || isCertainlyLater
 		switch {
 		// harmless until the registry changes, which has its own gates
 		case name == compactSchemaOption && newest.Has(cluster.ReadsCompactSchema):
-		case !found[name].isLive && (isRetired || isLater && !hasNewerPatch):
-		case len(limit.Traces) > 0 && !slices.ContainsFunc(limit.Traces, func(trace string) bool { return !e.hasFeature(trace) }):
+		case isIgnored && !found[name].isLive:
+		case len(limit.Traces) > 0 && lists.All(limit.Traces, e.hasFeature):
 		default:
 			usages = append(usages, usage{compat.Option, []string{name}, limit, found[name]})
 		}
@@ -236,7 +255,10 @@ func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 
 // isReadByAny reports whether a release from oldest to newest may read setting.
 func isReadByAny(setting *serverconfig.Setting, oldest, newest cluster.Release) bool {
-	return setting.IsReadBy(oldest) || setting.IsReadBy(newest) || oldest.Compare(setting.Since) < 0 && setting.Since.Compare(newest) < 0
+	if setting.IsReadBy(oldest) || setting.IsReadBy(newest) {
+		return true
+	}
+	return oldest.Compare(setting.Since) < 0 && setting.Since.Compare(newest) < 0
 }
 
 // hasFeature reports whether the capture shows a feature of any kind with the given name.
@@ -248,55 +270,74 @@ func (e *evaluator) hasFeature(name string) bool {
 // in use. newest is the newest release that will have run before target does. Findings are reported
 // under the rule id check.
 func (e *evaluator) checkCompatibility(check string, target, newest cluster.Release) {
-	for _, u := range slices.Concat(e.features, e.optionUsages(newest)) {
-		g := gate{id: u.limit.ID, evidence: u.limit.Evidence(target), oldestAllowed: u.limit.Oldest()}
-		g.subject = gateSubject{u.names[0], target}
-		if !g.oldestAllowed.IsZero() {
-			g.plannedActions = stayOn(g.oldestAllowed)
+	for _, used := range slices.Concat(e.features, e.optionUsages(newest)) {
+		if used.limit.IsKnown() {
+			e.checkUsage(check, used, target, newest)
+			continue
 		}
-		support := u.limit.Support(target)
-		switch {
-		case !u.limit.IsKnown():
-			e.reportUnknown(check, u.detection, &gate{
-				id:      "unknown-feature",
-				subject: gateSubject{name: u.names[0]},
-				message: fmt.Sprintf("The cluster uses %v. This version of restate-lint does not know which releases support it.", u),
-				plannedActions: actions.List{{Kind: actions.Inspect, Do: message.New("Look up {} in Restate's release notes, or use a newer restate-lint.",
-					u.names[0])}},
-			})
-		// Only the source code promises support, and the cluster does not demonstrate it.
-		case support == compat.Supported && u.limit.Support(compat.JudgedAs(target)) != compat.Supported &&
-			(target.Compare(newest) < 0 || u.limit.Support(e.newest) != compat.Supported):
-			g.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.", u, target)
-			g.plannedActions, g.oldestAllowed = nil, cluster.Release{}
-			e.reportUnknown(check, u.detection, &g)
-		case target.Compare(newest) >= 0 && (u.kind == compat.Option || support == compat.Unknown):
-			// The cluster already runs with it, and target is no older.
-		case support == compat.Unsupported:
-			g.isBlocker = true
-			g.message = strings.TrimSpace(fmt.Sprintf("Restate %v does not support %v. %s", target, u, u.limit.Consequence))
-			if !slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == g.id }) {
-				e.reportGate(&g, check, u.detection)
-			}
-		// the release itself is a blocker
-		case target.Compare(compat.Lookup(newest).MinRollbackTo) < 0:
-		case support == compat.Unknown:
-			g.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v can run on its data.", u, target)
-			if u.limit.IsAmbiguous {
-				g.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the order of the "+
-					"migrations, which a capture does not show.", u, target)
-				if e.mayBeNewStore(u.names) {
-					g.oldestAllowed, g.plannedActions = cluster.Release{}, actions.List{{Kind: actions.Inspect, Do: message.New("If no option for these migrations "+
-						"was ever enabled, rerun with --uses {}. Otherwise stay on {} or newer.", NoFeature, g.oldestAllowed)}}
-				}
-			}
-			e.reportUnknown(check, u.detection, &g)
-		case u.kind == compat.Option && !u.limit.IsDocumented() && !serverconfig.LookupSetting(u.names[0]).IsReadBy(target):
-			f := newFinding(check, g.id,
-				fmt.Sprintf("Data that only %s creates. The rollback was measured with state, promises and plain invocations.", u.names[0]))
-			f.Source = g.evidence
-			e.report.addUndecided(f, "a test of the rollback with your own workload")
+		e.reportUnknown(check, used.detection, &gate{
+			id:      "unknown-feature",
+			subject: gateSubject{name: used.names[0]},
+			message: fmt.Sprintf("The cluster uses %v. "+
+				"This version of restate-lint does not know which releases support it.", used),
+			plannedActions: actions.List{{
+				Kind: actions.Inspect,
+				Do:   message.New("Look up {} in Restate's release notes, or use a newer restate-lint.", used.names[0]),
+			}},
+		})
+	}
+}
+
+// checkUsage is checkCompatibility for one feature or option whose limit is known.
+func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.Release) {
+	limitGate := gate{id: used.limit.ID, evidence: used.limit.Evidence(target), oldestAllowed: used.limit.Oldest()}
+	limitGate.subject = gateSubject{used.names[0], target}
+	if !limitGate.oldestAllowed.IsZero() {
+		limitGate.plannedActions = stayOn(limitGate.oldestAllowed)
+	}
+	support := used.limit.Support(target)
+	isNoOlder := target.Compare(newest) >= 0
+	isOnlyInSource := support == compat.Supported && used.limit.Support(compat.JudgedAs(target)) != compat.Supported
+	isDemonstrated := isNoOlder && used.limit.Support(e.newest) == compat.Supported
+	isUndocumentedOption := used.kind == compat.Option && !used.limit.IsDocumented()
+	switch {
+	// Only the source code promises support, and the cluster does not demonstrate it.
+	case isOnlyInSource && !isDemonstrated:
+		limitGate.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.",
+			used, target)
+		limitGate.plannedActions = nil
+		limitGate.oldestAllowed = cluster.Release{}
+		e.reportUnknown(check, used.detection, &limitGate)
+	case isNoOlder && used.kind == compat.Option, isNoOlder && support == compat.Unknown:
+		// The cluster already runs with it, and target is no older.
+	case support == compat.Unsupported:
+		limitGate.isBlocker = true
+		sentence := fmt.Sprintf("Restate %v does not support %v. ", target, used)
+		limitGate.message = strings.TrimSpace(sentence + used.limit.Consequence)
+		if !slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == limitGate.id }) {
+			e.reportGate(&limitGate, check, used.detection)
 		}
+	// the release itself is a blocker
+	case target.Compare(compat.Lookup(newest).MinRollbackTo) < 0:
+	case support == compat.Unknown && used.limit.IsAmbiguous:
+		limitGate.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
+			"order of the migrations, which a capture does not show.", used, target)
+		if e.mayBeNewStore(used.names) {
+			advice := message.New("If no option for these migrations was ever enabled, rerun with --uses {}. "+
+				"Otherwise stay on {} or newer.", NoFeature, limitGate.oldestAllowed)
+			limitGate.plannedActions = actions.List{{Kind: actions.Inspect, Do: advice}}
+			limitGate.oldestAllowed = cluster.Release{}
+		}
+		e.reportUnknown(check, used.detection, &limitGate)
+	case support == compat.Unknown:
+		limitGate.message = fmt.Sprintf(
+			"The cluster uses %v. No measurement shows whether Restate %v can run on its data.", used, target)
+		e.reportUnknown(check, used.detection, &limitGate)
+	case isUndocumentedOption && !serverconfig.LookupSetting(used.names[0]).IsReadBy(target):
+		f := newFinding(check, limitGate.id, fmt.Sprintf("Data that only %s creates. "+
+			"The rollback was measured with state, promises and plain invocations.", used.names[0]))
+		f.Source = limitGate.evidence
+		e.report.addUndecided(f, "a test of the rollback with your own workload")
 	}
 }
 
@@ -308,8 +349,11 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 		if failure := compat.UpgradeFailure(name, e.oldest, target); failure != "" {
 			e.reportGate(&gate{
 				id: "option-not-upgradable", isBlocker: true, evidence: failure,
-				message:        fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.", target, e.oldest, name),
-				plannedActions: actions.List{actions.NoKnownRepair.Described("A cluster that uses {} cannot be migrated.", name)},
+				message: fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.",
+					target, e.oldest, name),
+				plannedActions: actions.List{
+					actions.NoKnownRepair.Described("A cluster that uses {} cannot be migrated.", name),
+				},
 			}, upgradeBlockedID, options[name])
 		}
 	}
@@ -329,16 +373,19 @@ func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 		if !isEnabled || failure == "" || e.allPartitionsHave(compat.OptionLimit(known.Name, target).Traces) {
 			continue
 		}
-		g := &gate{
+		startGate := &gate{
 			id: "option-not-startable", isBlocker: true, evidence: failure, subject: gateSubject{known.Name, target},
-			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, and the capture does not show that all partitions "+
-				"have applied it.", target, known.Name),
-			plannedActions: actions.List{{Kind: actions.ChooseRelease, Do: message.New("Choose a newer patch than {}.", target)}},
+			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, "+
+				"and the capture does not show that all partitions have applied it.", target, known.Name),
+			plannedActions: actions.List{{
+				Kind: actions.ChooseRelease,
+				Do:   message.New("Choose a newer patch than {}.", target),
+			}},
 		}
 		if e.Document(documents.LiveProcessors) == nil {
-			e.reportUnknown(check, found, g)
+			e.reportUnknown(check, found, startGate)
 		} else {
-			e.reportGate(g, check, found)
+			e.reportGate(startGate, check, found)
 		}
 	}
 }
@@ -354,9 +401,9 @@ func (e *evaluator) allPartitionsHave(names []string) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(e.Live.Processors, func(p evidence.ProcessorStatus) bool {
-		return slices.ContainsFunc(names, func(name string) bool {
-			return !slices.Contains(p.Features, name) && !slices.Contains(p.StorageFeatures, name)
+	return lists.All(e.Live.Processors, func(p evidence.ProcessorStatus) bool {
+		return lists.All(names, func(name string) bool {
+			return slices.Contains(p.Features, name) || slices.Contains(p.StorageFeatures, name)
 		})
 	})
 }
@@ -370,11 +417,13 @@ func (e *evaluator) listUncapturedUsages() {
 	add := func(id, subject, missing string) {
 		e.report.addUndecided(newFinding(upgradeBlockedID, id, subject), missing)
 	}
-	if e.newestEver.Has(cluster.FeatureFlags) && (e.Nodes == nil || e.IsFromCache(documents.NodesConfig)) {
+	lacksNodes := e.Nodes == nil || e.IsFromCache(documents.NodesConfig)
+	if e.newestEver.Has(cluster.FeatureFlags) && lacksNodes {
 		add("cluster-features", "The features of the cluster.", string(documents.NodesConfig))
 	}
 	if e.newestEver.Has(cluster.FeatureFlags) && e.Document(documents.LiveProcessors) == nil {
-		add("partition-features", "The features and storage features of the partitions.", string(documents.LiveProcessors))
+		add("partition-features", "The features and storage features of the partitions.",
+			string(documents.LiveProcessors))
 	}
 	if _, isUncaptured := e.missingFeatureColumns(); isUncaptured {
 		add("partition-features", "The features and storage features of the partitions.",
@@ -385,9 +434,12 @@ func (e *evaluator) listUncapturedUsages() {
 	}
 }
 
+// An optionFilter selects experimental options.
+type optionFilter func(compat.KnownOption, compat.Limit) bool
+
 // listEarlierOptions lists as not checked the options that are not in use now, but that would be a
 // problem for target if they were ever enabled. isProblem reports that for one option.
-func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isProblem func(compat.KnownOption, compat.Limit) bool) {
+func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isProblem optionFilter) {
 	if e.declares(NoFeature) {
 		return
 	}
@@ -396,11 +448,13 @@ func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isP
 	for _, option := range compat.Options() {
 		_, isUsed := used[option.Name]
 		if limit := compat.OptionLimit(option.Name, e.newestEver); !isUsed && isProblem(option, limit) {
-			names, ids = append(names, option.Name), append(ids, limit.ID)
+			names = append(names, option.Name)
+			ids = append(ids, limit.ID)
 		}
 	}
 	if len(names) > 0 {
-		title := fmt.Sprintf("Whether one of these options was ever enabled, which can make the data unusable for Restate %v: %s.",
+		title := fmt.Sprintf(
+			"Whether one of these options was ever enabled, which can make the data unusable for Restate %v: %s.",
 			target, strings.Join(names, ", "))
 		missing := fmt.Sprintf("--uses %s if so, otherwise --uses %s", strings.Join(ids, ","), NoFeature)
 		e.report.addUndecided(newFinding(check, "earlier-options", title), missing)
@@ -424,7 +478,8 @@ func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.L
 
 // stayOn returns the action for a limit that only a newer target avoids.
 func stayOn(oldest cluster.Release) actions.List {
-	return actions.List{{Kind: actions.ChooseRelease, Do: message.New("Stay on {} or newer.", strings.TrimSuffix(oldest.String(), ".0"))}}
+	release := strings.TrimSuffix(oldest.String(), ".0")
+	return actions.List{{Kind: actions.ChooseRelease, Do: message.New("Stay on {} or newer.", release)}}
 }
 
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending
@@ -440,5 +495,5 @@ func FeatureNames() (names []string) {
 			names = append(names, compat.OptionLimit(option.Name, known[len(known)-1].LatestPatch).ID)
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(names)))
+	return lists.SortedUnion(names)
 }

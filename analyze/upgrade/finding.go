@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/knownfaults"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -84,7 +85,7 @@ func (f *Finding) preventsGo() bool { return f.Class == Blocker || f.Class == Un
 
 // ofClass returns copies of the findings that have one of the given classes, in report order.
 func (r *Report) ofClass(wanted ...Class) []Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !slices.Contains(wanted, f.Class) })
+	return lists.Filter(r.Findings, func(f Finding) bool { return slices.Contains(wanted, f.Class) })
 }
 
 // isComplete reports whether the capture shows that no node has to restart.
@@ -95,26 +96,29 @@ func (r *Report) has(class Class) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Class == class })
 }
 
-// add inserts f as the last finding of class. Its steps stay outside the plan until it is scheduled.
-func (r *Report) add(class Class, f Finding) {
-	f.Class, f.stage = class, remediation.Unnumbered
-	if f.Rule == upgradeBlockedID && !f.preventsGo() {
-		f.Rule = upgradeCaveatID
+// add inserts item as the last finding of class. Its steps stay outside the plan until it is
+// scheduled.
+func (r *Report) add(class Class, item Finding) {
+	item.Class = class
+	item.stage = remediation.Unnumbered
+	if item.Rule == upgradeBlockedID && !item.preventsGo() {
+		item.Rule = upgradeCaveatID
 	}
-	if f.Gate != "" {
-		f.Subject = lint.Subject{Document: string(gateCategory), Part: f.Gate}
+	if item.Gate != "" {
+		item.Subject = lint.Subject{Document: string(gateCategory), Part: item.Gate}
 	}
-	f.SetSeverity(func(lint.Severity) lint.Severity { return classes[class].severity })
+	item.SetSeverity(func(lint.Severity) lint.Severity { return classes[class].severity })
 	i := len(r.Findings)
 	for i > 0 && r.Findings[i-1].Class > class {
 		i--
 	}
-	r.Findings = slices.Insert(r.Findings, i, f)
+	r.Findings = slices.Insert(r.Findings, i, item)
 }
 
 // addUndecided adds f as a check that the evidence missing would decide.
 func (r *Report) addUndecided(f Finding, missing string) {
-	f.Missing, f.Observed = missing, "missing: "+missing
+	f.Missing = missing
+	f.Observed = "missing: " + missing
 	r.add(Undecided, f)
 }
 

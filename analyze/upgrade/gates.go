@@ -28,14 +28,18 @@ var rollbackConditions = map[int]string{
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
 // x.
 var preparations = map[int]actions.List{
-	8: {{Kind: actions.EditConfiguration, Do: message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health.")}},
+	8: {{
+		Kind: actions.EditConfiguration,
+		Do:   message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health."),
+	}},
 }
 
 // enableVqueues is required before rolling back to Restate 1.7 once a partition has migrated.
 var enableVqueues = actions.Action{
 	Kind: actions.EditConfiguration,
-	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, because Restate 1.8 has migrated partitions to " +
-		"vqueues. If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
+	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, " +
+		"because Restate 1.8 has migrated partitions to vqueues. " +
+		"If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
 	Warning: message.New("Do not start Restate 1.7 without this setting."),
 }
 
@@ -43,9 +47,10 @@ var enableVqueues = actions.Action{
 // on 1.8 migrates each partition that it comes to lead, so that can change until it has stopped.
 var checkVqueues = actions.Action{
 	Kind: actions.CheckVqueues,
-	Do: message.New("Whenever you have stopped a node that ran 1.8, check whether a partition has the feature vqueues. " +
-		"Only if one has, set experimental-enable-vqueues = true in restate.toml on all nodes."),
-	Warning: message.New("Do not set this option otherwise. It starts the migration to vqueues, which cannot be undone."),
+	Do: message.New("Whenever you have stopped a node that ran 1.8, check whether a partition has the feature " +
+		"vqueues. Only if one has, set experimental-enable-vqueues = true in restate.toml on all nodes."),
+	Warning: message.New(
+		"Do not set this option otherwise. It starts the migration to vqueues, which cannot be undone."),
 	Command: message.New(`restatectl sql "SELECT partition_id, plain_node_id, enabled_features FROM partition_state"`),
 }
 
@@ -84,29 +89,43 @@ type gateSubject struct {
 // upgradeGates are the gates that apply to upgrades.
 var upgradeGates = []gate{
 	{
-		id: "local-metadata-store", since: compat.Release(6, 0), isBlocker: true, detect: dataDirContains("local-metadata-store"),
-		question: "Whether a data directory has the old local metadata store, with which Restate 1.6 does not start.",
-		message:  "A data directory still contains the old local metadata store. Restate 1.6 does not start with that store.",
-		plannedActions: actions.List{
-			{Kind: actions.ChooseRelease, Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
-				"This migrates the metadata.")},
-			{Kind: actions.EditConfiguration, Do: message.New("Move the local-metadata-store directory out of the data directory.")},
-		},
+		id:        "local-metadata-store",
+		since:     compat.Release(6, 0),
+		isBlocker: true,
+		detect:    dataDirContains("local-metadata-store"),
+		question:  "Whether a data directory has the old local metadata store, with which Restate 1.6 does not start.",
+		message: "A data directory still contains the old local metadata store. " +
+			"Restate 1.6 does not start with that store.",
+		plannedActions: actions.List{{
+			Kind: actions.ChooseRelease,
+			Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
+				"This migrates the metadata."),
+		}, {
+			Kind: actions.EditConfiguration,
+			Do:   message.New("Move the local-metadata-store directory out of the data directory."),
+		}},
 		evidence: "restatedev/restate #4040, #4041; not measured",
 	},
 	{
 		id: "snapshots-to-files", since: compat.Release(6, 0), isBlocker: true,
-		question:       "Whether snapshots are written to file://, which Restate 1.6 no longer supports.",
-		detect:         settingContains("worker.snapshots.destination", "file://"),
-		message:        "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Set worker.snapshots.destination to an object store in restate.toml.")}},
-		evidence:       "Restate release notes 1.6.0; not measured",
+		question: "Whether snapshots are written to file://, which Restate 1.6 no longer supports.",
+		detect:   settingContains("worker.snapshots.destination", "file://"),
+		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
+		plannedActions: actions.List{{
+			Kind: actions.EditConfiguration,
+			Do:   message.New("Set worker.snapshots.destination to an object store in restate.toml."),
+		}},
+		evidence: "Restate release notes 1.6.0; not measured",
 	},
 	{
 		id: "retention-kept", since: compat.Release(7, 0), detect: detectRetentionDefaults, isFollowUp: true,
-		message:        "Services that were registered on 1.6 keep a retention of one day, whatever the default settings of 1.7 say.",
-		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New("Check the retention of each service, and set it where one day is too short.")}},
-		evidence:       "observed in an upgrade from 1.6.2 to 1.7.12",
+		message: "Services that were registered on 1.6 keep a retention of one day, " +
+			"whatever the default settings of 1.7 say.",
+		plannedActions: actions.List{{
+			Kind: actions.ManageServices,
+			Do:   message.New("Check the retention of each service, and set it where one day is too short."),
+		}},
+		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
@@ -122,7 +141,8 @@ var upgradeGates = []gate{
 			Do: message.New("Count the stored invocations, which determine how long the migration to vqueues takes. " +
 				"If a partition has more than 10 million, upgrade in two stages: " +
 				"see `restate-lint explain upgrade-caveat`."),
-			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
+			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status ` +
+				`WHERE vqueue_id IS NULL GROUP BY status"`),
 		}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
@@ -132,16 +152,22 @@ var upgradeGates = []gate{
 			Rule:   knownfaults.EditNoState,
 			Reason: "Until the upgrade is complete, the migration drops pending state changes.",
 		},
-		message: "The migration drops state changes from the admin API that are pending, so make none until the upgrade is complete.",
-		plannedActions: actions.List{{Kind: actions.ManageServices, Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
-			"and repeat the state change for each object that is named.")}},
+		message: "The migration drops state changes from the admin API that are pending, " +
+			"so make none until the upgrade is complete.",
+		plannedActions: actions.List{{
+			Kind: actions.ManageServices,
+			Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
+				"and repeat the state change for each object that is named."),
+		}},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
 		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
-		message: "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, and without last_failure.",
+		message: "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, " +
+			"and without last_failure.",
 		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New(
-			"If alerts or queries look for backing-off or last_failure in sys_invocation, point them at sys_vqueues.")}},
+			"If alerts or queries look for backing-off or last_failure in sys_invocation, " +
+				"point them at sys_vqueues.")}},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
@@ -152,9 +178,13 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "invocations-limit", since: compat.Release(8, 0), detect: detectCustomInvocationLimit,
-		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node instead of each partition.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Multiply worker.invoker.concurrent-invocations-limit " +
-			"by the number of partitions on a node, or remove the setting. The default is 24000.")}},
+		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node " +
+			"instead of each partition.",
+		plannedActions: actions.List{{
+			Kind: actions.EditConfiguration,
+			Do: message.New("Multiply worker.invoker.concurrent-invocations-limit by the number of partitions on a " +
+				"node, or remove the setting. The default is 24000."),
+		}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
@@ -162,21 +192,28 @@ var upgradeGates = []gate{
 		question: "Whether a deployment uses service protocol 3 or older, whose invocations fail on Restate 1.8.",
 		message:  "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
 		plannedActions: actions.List{{
-			Kind:    actions.ManageServices,
-			Do:      message.New("List the invocations that use service protocol 3 or older. Wait for them to complete, or cancel them."),
-			Command: message.New(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
+			Kind: actions.ManageServices,
+			Do: message.New("List the invocations that use service protocol 3 or older. " +
+				"Wait for them to complete, or cancel them."),
+			Command: message.New(`restate sql "SELECT id, target FROM sys_invocation_status ` +
+				`WHERE pinned_service_protocol_version <= 3"`),
 		}},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
 		id: "grace-period", since: compat.Release(8, 2), detect: detectReplicatedPartitions,
 		message: "When a node fails, its partitions get new replicas after 5 minutes instead of within seconds.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("If you need new replicas immediately, set admin.reconfiguration-grace-period = " +
-			"\"0s\" in restate.toml.")}},
+		plannedActions: actions.List{{
+			Kind: actions.EditConfiguration,
+			Do: message.New("If you need new replicas immediately, " +
+				"set admin.reconfiguration-grace-period = \"0s\" in restate.toml."),
+		}},
 		evidence: "restatedev/restate #5667; not measured",
 	},
 	{
-		id: "journal-v1-option", since: compat.Release(8, 2), detect: settingEnabled("experimental-enable-retire-journal-v1"),
+		id:             "journal-v1-option",
+		since:          compat.Release(8, 2),
+		detect:         settingEnabled("experimental-enable-retire-journal-v1"),
 		message:        "With experimental-enable-retire-journal-v1, " + journalV1Consequence,
 		plannedActions: drainOldInvocations,
 		evidence:       "restatedev/restate #3184; not measured",
@@ -189,7 +226,8 @@ var upgradeGates = []gate{
 	},
 }
 
-const journalV1Consequence = "every unfinished invocation that started with service protocol 3 or older is permanently terminated."
+const journalV1Consequence = "every unfinished invocation that started with service protocol 3 or older is " +
+	"permanently terminated."
 
 var drainOldInvocations = actions.List{{
 	Kind: actions.ManageServices,
@@ -204,7 +242,8 @@ var rollbackGates = []gate{
 	{
 		id: "latest-json-v2", since: compat.Release(6, 0), isBlocker: true, detect: detectV2SnapshotPointers,
 		question: "Whether the snapshot repository uses the V2 format, in which older releases find no snapshots.",
-		message:  "The snapshot repository uses the V2 format of latest.json. Older releases cannot find the latest snapshots.",
+		message: "The snapshot repository uses the V2 format of latest.json. " +
+			"Older releases cannot find the latest snapshots.",
 		evidence: "Restate release notes 1.7.0; not measured",
 	},
 	{
@@ -216,10 +255,13 @@ var rollbackGates = []gate{
 	{
 		id: "kafka-clusters", since: compat.Release(7, 0), detect: detectRegisteredKafkaClusters,
 		question: "Whether Kafka clusters were created through the admin API. Older releases would erase them.",
-		message: "Older releases ignore Kafka clusters that were created through the admin API, so their subscriptions stop. " +
-			"The next change to the schema registry erases these Kafka clusters permanently.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] " +
-			"in the restate.toml that the older release will use.")}},
+		message: "Older releases ignore Kafka clusters that were created through the admin API, so their " +
+			"subscriptions stop. The next change to the schema registry erases these Kafka clusters permanently.",
+		plannedActions: actions.List{{
+			Kind: actions.EditConfiguration,
+			Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] in the " +
+				"restate.toml that the older release will use."),
+		}},
 		evidence: "observed in a rollback from 1.7.12 to 1.6.2",
 	},
 	{
@@ -235,15 +277,22 @@ var rollbackGates = []gate{
 	},
 	{
 		id: compactSchemaID, since: compat.Release(8, 0), isBlocker: true, detect: detectCompactSchema,
-		message:  "The schema registry is stored in the encoding of 1.8. Older releases cannot read it, so no partition would start.",
-		evidence: "Restate 1.8.1 with this encoding, then all nodes on 1.7.12: no partition started until all ran 1.8.1 again",
+		message: "The schema registry is stored in the encoding of 1.8. " +
+			"Older releases cannot read it, so no partition would start.",
+		evidence: "Restate 1.8.1 with this encoding, then all nodes on 1.7.12: " +
+			"no partition started until all ran 1.8.1 again",
 	},
 	{
 		id: "schema-in-bilrost-soon", since: compat.Release(8, 0), isBlocker: true, detect: detectPendingCompactSchema,
 		question: "Whether a node is set to write the schema registry in an encoding that older releases cannot read.",
-		message:  "The next change to the schema registry will store it in the encoding of 1.8, which older releases cannot read.",
+		message: "The next change to the schema registry will store it in the encoding of 1.8, " +
+			"which older releases cannot read.",
 		plannedActions: actions.List{
-			{Kind: actions.RestartWithChange, Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, and restart the nodes.")},
+			{
+				Kind: actions.RestartWithChange,
+				Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, " +
+					"and restart the nodes."),
+			},
 			captureAgain[0],
 		},
 		evidence: "Restate release notes 1.8.0; not measured",

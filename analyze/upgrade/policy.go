@@ -19,8 +19,8 @@ import (
 // This file holds all that makes an upgrade differ from the restart of one node, which
 // analyze.Result.MayStop decides.
 //
-// An upgrade allows more in two cases. A cluster without a fault may restart although it has, or may
-// have, too little redundancy, because it could otherwise never be upgraded: the rule
+// An upgrade allows more in two cases. A cluster without a fault may restart although it has, or
+// may have, too little redundancy, because it could otherwise never be upgraded: the rule
 // single-point-of-failure and the restart step then state the downtime. And an upgrade may go ahead
 // during an outage that it ends.
 //
@@ -40,38 +40,48 @@ func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
 	return obstacles
 }
 
-// checkClusterStatus applies the policy of this file. The obstacles StoreDefect and RestartForbidden
-// have findings of their own, which checkRules reports.
+// checkClusterStatus applies the policy of this file. The obstacles StoreDefect and
+// RestartForbidden have findings of their own, which checkRules reports.
 func (e *evaluator) checkClusterStatus() {
-	now, verdict := e.status, diagnosis.StatusVerdict(e.status)
+	now := e.status
+	verdict := diagnosis.StatusVerdict(e.status)
 	item := newFinding(upgradeBlockedID, healthGate, verdict.Text())
-	item.goals, item.Source = remediation.Goals(now), "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
+	item.goals = remediation.Goals(now)
+	item.Source = "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
 	if len(e.unneeded) > 0 {
 		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
 			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
 				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.").
 				String()))
 	}
-	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool { return c.Kind.Degrades() && c.Kind != health.NodesDown })
+	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool {
+		return c.Kind.Degrades() && c.Kind != health.NodesDown
+	})
+	isNeededNodeDown := len(now.Unresponsive) > len(e.unneeded)
+	hasLivenessData := len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil
 	switch has := e.restartObstacles(); {
 	case e.upgradeEndsOutage:
 		item.goals = nil // they are the change itself
 		item.downtime = "The cluster has an outage now, which this upgrade ends. " + verdict.Explanation
 		e.report.add(Warning, item)
-	case has[health.CurrentOutage], has[health.DataAtRisk], len(now.Unresponsive) > len(e.unneeded), len(now.Impaired) > 0:
+	case has[health.CurrentOutage], has[health.DataAtRisk], isNeededNodeDown, len(now.Impaired) > 0:
 		item.Observed = verdict.Caveats
 		e.report.add(Blocker, item)
 	case has[health.Recovering]:
-		item.Gate, item.Title = "wait", "Wait, and capture again. "+now.Describe(now.Awaited()[0]).String()
+		item.Gate = "wait"
+		item.Title = "Wait, and capture again. " + now.Describe(now.Awaited()[0]).String()
 		e.report.add(Blocker, item)
 	case now.LacksEvidence(health.ClaimRestartable):
 		e.report.add(Unknown, item) // its steps repeat the failed requests
 	case now.Has(health.ExternalStoreAssumed):
-		item.Title, item.Source = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String(), ""
-		item.goals, item.Actions = nil, actions.List{actions.CaptureAgain.Described(
-			"Take a full capture with `restate-lint capture`, which shows the metadata store, and rerun restate-lint upgrade.")}
+		item.Title = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String()
+		item.Source = ""
+		item.goals = nil
+		item.Actions = actions.List{actions.CaptureAgain.Described(
+			"Take a full capture with `restate-lint capture`, which shows the metadata store, " +
+				"and rerun restate-lint upgrade.")}
 		e.report.add(Unknown, item)
-	case now.Service == health.ServiceUnknown && (len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil):
+	case now.Service == health.ServiceUnknown && hasLivenessData:
 		item.Actions = captureAgain
 		e.report.add(Unknown, item)
 	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
@@ -81,7 +91,7 @@ func (e *evaluator) checkClusterStatus() {
 		item.Title = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
 		item.downtime = item.Title
 		e.report.add(Warning, item)
-	case hasOtherFault && (has[health.PredictedOutage] || len(now.CriticalNodes()) > 0):
+	case hasOtherFault && has[health.PredictedOutage], hasOtherFault && len(now.CriticalNodes()) > 0:
 		e.report.add(Blocker, item)
 	case hasOtherFault && has[health.UnknownAvailability]:
 		e.report.add(Unknown, item)
@@ -93,7 +103,8 @@ func (e *evaluator) checkClusterStatus() {
 }
 
 // mergeDataRisk avoids two blockers for one fault. If the status of the cluster blocks the change
-// only because data is at risk, the blocker of the rule that has the cause replaces that of the status.
+// only because data is at risk, the blocker of the rule that has the cause replaces that of the
+// status.
 func (e *evaluator) mergeDataRisk() {
 	findings := e.report.Findings
 	status := slices.IndexFunc(findings, func(f Finding) bool { return f.Class == Blocker && f.Gate == healthGate })
@@ -131,7 +142,9 @@ func (e *evaluator) checkFrozenLeaders() {
 			id: "leadership-frozen", isBlocker: true,
 			message: "A partition's leadership is frozen. When its leader restarts, no other node takes over.",
 			plannedActions: actions.List{actions.UnfreezeLeadership.For(message.Partitions(partitions...)), {
-				Kind: actions.Inspect, Do: message.New("Wait until every partition has a leader."), Command: message.New("restatectl partitions list"),
+				Kind:    actions.Inspect,
+				Do:      message.New("Wait until every partition has a leader."),
+				Command: message.New("restatectl partitions list"),
 			}},
 			evidence: "Restate release notes 1.7.0; restatedev/restate #4576",
 		}, upgradeBlockedID, frozen)

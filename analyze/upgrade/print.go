@@ -17,25 +17,25 @@ import (
 
 // Printable formats an upgrade report: the verdict, and then either the steps of the change, or
 // what prevents it.
-// Call r.Locate first, so that positions have line numbers.
-func Printable(r *Report) page.Answer {
-	return page.NewAnswer(r, addUpgrade).WithJSON(func() any { return upgradeJSON(r) })
+// Call result.Locate first, so that positions have line numbers.
+func Printable(result *Report) page.Answer {
+	return page.NewAnswer(result, addUpgrade).WithJSON(func() any { return upgradeJSON(result) })
 }
 
-func addUpgrade(p *page.Page, r *Report) {
-	p.AddHeading(3, upgradeVerdict(r)).IsHeadline = true
-	addUpgradeDetails(p, r)
+func addUpgrade(p *page.Page, result *Report) {
+	p.AddHeading(3, upgradeVerdict(result)).IsHeadline = true
+	addUpgradeDetails(p, result)
 	p.AddBlankLine()
-	p.AddField(8, "running", wording.Join(r.Running, "; "))
-	addUpgradeProgress(p, r)
-	p.AddField(8, "captured", diagnosis.FormatGateTime(r.CapturedAt))
-	report.AddLegend(p, r.NodeNames, nil)
+	p.AddField(8, "running", wording.Join(result.Running, "; "))
+	addUpgradeProgress(p, result)
+	p.AddField(8, "captured", diagnosis.FormatGateTime(result.CapturedAt))
+	report.AddLegend(p, result.NodeNames, nil)
 	if p.ShowAll {
-		p.AddScriptSection("Script for the restarts, which waits until each node may stop", r.RestartLoop)
-	} else if len(r.RestartLoop) > 0 {
+		p.AddScriptSection("Script for the restarts, which waits until each node may stop", result.RestartLoop)
+	} else if len(result.RestartLoop) > 0 {
 		p.AddLine(page.Code.Span("--all"), " adds the evidence, and a script for the restarts.")
 	}
-	if other := r.Alternative; other != nil {
+	if other := result.Alternative; other != nil {
 		p.AddSection("Alternative: ", upgradeVerdict(other))
 		if p.ShowAll {
 			addUpgradeProgress(p, other)
@@ -46,109 +46,110 @@ func addUpgrade(p *page.Page, r *Report) {
 	}
 }
 
-// addUpgradeProgress names the nodes that are done, and the node that restarts next. Before the first
-// restart, that would only repeat the steps.
-func addUpgradeProgress(p *page.Page, r *Report) {
-	if len(r.Remaining) == 0 || len(r.Done) == 0 && !p.ShowAll {
+// addUpgradeProgress names the nodes that are done, and the node that restarts next. Before the
+// first restart, that would only repeat the steps.
+func addUpgradeProgress(p *page.Page, result *Report) {
+	isWanted := len(result.Done) > 0 || p.ShowAll
+	if len(result.Remaining) == 0 || !isWanted {
 		return
 	}
-	if len(r.Done) > 0 {
-		p.AddField(8, "done", wording.JoinAnd(r.Done))
+	if len(result.Done) > 0 {
+		p.AddField(8, "done", wording.JoinAnd(result.Done))
 	}
 	switch {
-	case r.Verdict != VerdictGo:
-		p.AddField(8, "pending", wording.JoinAnd(r.Remaining))
-	case len(r.Remaining) > 1:
-		p.AddField(8, "next", r.Remaining[0].String()+", then "+wording.JoinAnd(r.Remaining[1:]))
+	case result.Verdict != VerdictGo:
+		p.AddField(8, "pending", wording.JoinAnd(result.Remaining))
+	case len(result.Remaining) > 1:
+		p.AddField(8, "next", result.Remaining[0].String()+", then "+wording.JoinAnd(result.Remaining[1:]))
 	default:
-		p.AddField(8, "next", r.Remaining[0].String())
+		p.AddField(8, "next", result.Remaining[0].String())
 	}
 }
 
 // upgradeVerdict returns the answer, and the question as a sentence.
-func upgradeVerdict(r *Report) page.RichText {
+func upgradeVerdict(result *Report) page.RichText {
 	subject := "the cluster"
-	if r.ClusterName != "" {
-		subject = "cluster " + r.ClusterName.String()
+	if result.ClusterName != "" {
+		subject = "cluster " + result.ClusterName.String()
 	}
-	change := "be upgraded to " + r.To.String()
+	change := "be upgraded to " + result.To.String()
 	switch {
-	case r.To.IsZero():
-		change = "be rolled back to " + r.RollbackTo.String()
-	case !r.RollbackTo.IsZero():
-		change += " with a possible rollback to " + r.RollbackTo.String()
+	case result.To.IsZero():
+		change = "be rolled back to " + result.RollbackTo.String()
+	case !result.RollbackTo.IsZero():
+		change += " with a possible rollback to " + result.RollbackTo.String()
 	}
-	hasOneTarget := r.To.IsZero() || r.RollbackTo.IsZero()
+	hasOneTarget := result.To.IsZero() || result.RollbackTo.IsZero()
 	switch {
-	case r.isComplete() && r.Verdict == VerdictGo:
-		return page.Join(page.Green.Span("DONE"), ": ", describeCompletion(r, subject), ".")
-	case r.isComplete() && r.Verdict == VerdictNoGo && hasOneTarget:
-		return page.Join(page.Red.Span("NO-GO"), ": ", describeCompletion(r, subject), ", but a blocker remains.")
-	case r.Verdict == VerdictNoGo:
+	case result.isComplete() && result.Verdict == VerdictGo:
+		return page.Join(page.Green.Span("DONE"), ": ", describeCompletion(result, subject), ".")
+	case result.isComplete() && result.Verdict == VerdictNoGo && hasOneTarget:
+		return page.Join(page.Red.Span("NO-GO"), ": ", describeCompletion(result, subject), ", but a blocker remains.")
+	case result.Verdict == VerdictNoGo:
 		return page.Join(page.Red.Span("NO-GO"), ": ", subject, " cannot ", change, ".")
-	case r.Verdict == VerdictUnknown:
+	case result.Verdict == VerdictUnknown:
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
-	scope := wording.If(r.has(Undecided), ", as far as the capture shows")
+	scope := wording.If(result.has(Undecided), ", as far as the capture shows")
 	return page.Join(page.Green.Span("GO"), ": ", subject, " can ", change, scope, ".")
 }
 
 // describeCompletion returns a clause that says that no node of subject has to restart.
-func describeCompletion(r *Report, subject string) string {
-	target := cmp.Or(r.To, r.RollbackTo)
+func describeCompletion(result *Report, subject string) string {
+	target := cmp.Or(result.To, result.RollbackTo)
 	nodes := "all nodes"
-	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Gate == unneededNodesID }) {
+	if slices.ContainsFunc(result.Findings, func(f Finding) bool { return f.Gate == unneededNodesID }) {
 		nodes = "all needed nodes"
 	}
 	clause := nodes + " of " + subject + " already run " + target.String()
 	switch {
-	case lists.All(r.Done, func(n Node) bool { return n.Release.Compare(target) == 0 }):
+	case lists.All(result.Done, func(n Node) bool { return n.Release.Compare(target) == 0 }):
 		return clause
-	case r.To.IsZero():
+	case result.To.IsZero():
 		return clause + " or older"
 	}
 	return clause + " or newer"
 }
 
-func addUpgradeDetails(p *page.Page, r *Report) {
-	if r.Verdict == VerdictGo {
-		addProcedure(p, r)
+func addUpgradeDetails(p *page.Page, result *Report) {
+	if result.Verdict == VerdictGo {
+		addProcedure(p, result)
 	} else {
-		addObstacles(p, r)
+		addObstacles(p, result)
 	}
-	if r.Verdict != VerdictNoGo || p.ShowAll {
-		addUncheckedGates(p, r.ofClass(Undecided))
+	if result.Verdict != VerdictNoGo || p.ShowAll {
+		addUncheckedGates(p, result.ofClass(Undecided))
 	}
 }
 
 // addObstacles adds what prevents a "go", and the steps that clear it. The warnings are about a
 // change that does not take place, and so need ShowAll.
-func addObstacles(p *page.Page, r *Report) {
+func addObstacles(p *page.Page, result *Report) {
 	p.AddBlankLine()
-	for _, item := range r.ofClass(Blocker) {
+	for _, item := range result.ofClass(Blocker) {
 		item.Steps = nil // they are listed below
 		addUpgradeItem(p, page.Red.Span("blocker"), item)
 	}
-	for _, item := range r.ofClass(Unknown) {
+	for _, item := range result.ofClass(Unknown) {
 		item.Steps = nil
 		addUpgradeItem(p, page.Amber.Span("unknown"), item)
 	}
-	p.AddStepsSection("Remediation", r.Steps)
+	p.AddStepsSection("Remediation", result.Steps)
 	if !p.ShowAll {
 		return
 	}
-	addWarnings(p, r.ofClass(Warning))
-	if r.RollbackOutlook != "" {
+	addWarnings(p, result.ofClass(Warning))
+	if result.RollbackOutlook != "" {
 		p.AddBlankLine()
-		addRollback(p, r)
+		addRollback(p, result)
 	}
 }
 
 // addProcedure adds the body of a "go": what it costs, its steps, and the faults and warnings that
 // no step states. ShowAll prints each fault and warning with its evidence instead.
-func addProcedure(p *page.Page, r *Report) {
+func addProcedure(p *page.Page, result *Report) {
 	var faults, warnings []Finding
-	for _, item := range r.ofClass(Warning) {
+	for _, item := range result.ofClass(Warning) {
 		if item.downtime != "" {
 			p.AddLabelled(0, "Downtime:", item.downtime)
 		}
@@ -163,17 +164,17 @@ func addProcedure(p *page.Page, r *Report) {
 			warnings = append(warnings, item)
 		}
 	}
-	if r.SaferRelease != "" {
-		p.AddLabelled(0, "Safer:", r.SaferRelease).LabelWidth = len("Downtime:")
+	if result.SaferRelease != "" {
+		p.AddLabelled(0, "Safer:", result.SaferRelease).LabelWidth = len("Downtime:")
 	}
-	addRollback(p, r)
+	addRollback(p, result)
 	unread := wording.JoinNonEmpty(" and ",
 		wording.If(len(faults) > 0, wording.Count(len(faults), "known fault")),
 		wording.If(len(warnings) > 0, wording.Count(len(warnings), "warning")))
-	if unread != "" && len(r.Steps) > 0 {
+	if unread != "" && len(result.Steps) > 0 {
 		p.AddLine("Before you start, read the ", unread, " below the steps.")
 	}
-	p.AddStepsSection("Remediation", r.Steps)
+	p.AddStepsSection("Remediation", result.Steps)
 	addKnownFaults(p, faults)
 	addWarnings(p, warnings)
 }
@@ -215,16 +216,16 @@ func addWarnings(p *page.Page, warnings []Finding) {
 }
 
 // addRollback adds which rollback remains possible after an upgrade.
-func addRollback(p *page.Page, r *Report) {
-	if r.RollbackOutlook == "" {
+func addRollback(p *page.Page, result *Report) {
+	if result.RollbackOutlook == "" {
 		return
 	}
-	p.AddLabelled(0, "Rollback:", wording.Capitalize(strings.TrimSuffix(r.RollbackOutlook, ".")),
+	p.AddLabelled(0, "Rollback:", wording.Capitalize(strings.TrimSuffix(result.RollbackOutlook, ".")),
 		". Before any rollback, check a new capture with ", page.Code.Span("--rollback-to"), ".")
 }
 
-// addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked input
-// share one line.
+// addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked
+// input share one line.
 func addUncheckedGates(p *page.Page, items []Finding) {
 	if len(items) > 0 {
 		p.AddSection("Not checked")
@@ -260,8 +261,8 @@ func describeInput(kind documents.Kind) string {
 	return "the metadata that the capture lacks"
 }
 
-// addUpgradeItem adds a finding after the word for its class. The evidence and the source of a warning
-// need ShowAll.
+// addUpgradeItem adds a finding after the word for its class. The evidence and the source of a
+// warning need ShowAll.
 func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	width := len(word.Text) + 1
 	indent := itemIndent + width + 1
@@ -277,7 +278,8 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	if item.isWeakness() && !isDetailed {
 		return // its repair is no part of the change
 	}
-	if item.Observed != "" && (isDetailed || item.Gate == "" || item.Pos.File != "") {
+	showsObserved := isDetailed || item.Gate == "" || item.Pos.File != ""
+	if item.Observed != "" && showsObserved {
 		p.AddIndented(indent, item.Observed)
 	}
 	positions := analyze.FindingPositions(&item.Finding)
@@ -285,24 +287,26 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 		positions = positions[:1] // check prints the evidence of a rule
 	}
 	for _, at := range positions {
-		if at.File != "" && (isDetailed || at.Line > 1) {
+		showsPosition := isDetailed || at.Line > 1
+		if at.File != "" && showsPosition {
 			p.AddIndented(indent, "at ", report.FormatPos(at)).NoWrap = true
 		}
 	}
 	for _, step := range item.Steps {
-		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: indent, Label: page.Join(page.Plain.TerminalSpan("-")), Steps: []actions.Step{step}})
+		bullet := page.Join(page.Plain.TerminalSpan("-"))
+		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: indent, Label: bullet, Steps: []actions.Step{step}})
 	}
 	if item.Gate != "" && isDetailed {
 		p.AddIndented(indent, page.Code.Span(item.Rule), wording.Parenthesize(item.Source))
 	}
 }
 
-func upgradeJSON(r *Report) any {
-	if r == nil {
+func upgradeJSON(result *Report) any {
+	if result == nil {
 		return nil
 	}
-	plan := report.StepIndex{Steps: lists.Map(r.Steps, report.NewStep)}
-	findings := lists.Map(r.Findings, func(f Finding) report.UpgradeFinding {
+	plan := report.StepIndex{Steps: lists.Map(result.Steps, report.NewStep)}
+	findings := lists.Map(result.Findings, func(f Finding) report.UpgradeFinding {
 		return report.UpgradeFinding{
 			Class: f.Class.String(), Gate: f.Gate, Source: f.Source, Missing: f.Missing,
 			Finding: report.NewFinding(&f.Finding, lists.Map(f.Steps, plan.IDOf)),
@@ -313,5 +317,5 @@ func upgradeJSON(r *Report) any {
 		Findings    []report.UpgradeFinding `json:"findings"`
 		Plan        []report.Step           `json:"plan"`
 		Alternative any                     `json:"alternative,omitempty"`
-	}{r, findings, plan.Steps, upgradeJSON(r.Alternative)}
+	}{result, findings, plan.Steps, upgradeJSON(result.Alternative)}
 }

@@ -43,7 +43,8 @@ func (e *evaluator) determineReleases() error {
 		running = []ReleaseGroup{{Release: e.withDeclaredRelease(e.Release())}}
 	}
 	e.from = running[0].Release
-	e.oldest, e.newest = e.from.Oldest(), running[len(running)-1].Release.Oldest()
+	e.oldest = e.from.Oldest()
+	e.newest = running[len(running)-1].Release.Oldest()
 	e.newestEver = maxRelease(e.newestEver, e.newest)
 	e.report.From = e.oldest
 	return e.checkRange()
@@ -73,9 +74,11 @@ func (e *evaluator) checkRange() error {
 		return fmt.Errorf("%w. Add nodes_config or a .cluster-marker to the capture, or use --from", ErrUnknownRelease)
 	case e.from.IsBefore(oldestKnown):
 		return fmt.Errorf("%w, only that it is %v. Upgrades are checked from Restate 1.%d on. "+
-			"Until then, follow the release notes, and skip no minor release", ErrUnknownRelease, e.from, oldestKnown.Minor)
+			"Until then, follow the release notes, and skip no minor release",
+			ErrUnknownRelease, e.from, oldestKnown.Minor)
 	}
-	return fmt.Errorf("%w, only that it is %v. Name the release of the oldest node with --from", ErrUnknownRelease, e.from)
+	return fmt.Errorf("%w, only that it is %v. Name the release of the oldest node with --from",
+		ErrUnknownRelease, e.from)
 }
 
 // checkDeclaredRelease reports as unknown that Request.From is newer than the capture allows. An
@@ -87,8 +90,10 @@ func (e *evaluator) checkDeclaredRelease() {
 	var found detection
 	found.add(text.Position{}, "the nodes configuration is that of Restate %v", e.Release())
 	e.reportUnknown(upgradeBlockedID, found, &gate{
-		id:             "from-contradicted",
-		message:        fmt.Sprintf("The capture does not fit --from %v.", e.request.From),
-		plannedActions: actions.List{actions.Inspect.Described("Check which release each node runs, and capture again.")},
+		id:      "from-contradicted",
+		message: fmt.Sprintf("The capture does not fit --from %v.", e.request.From),
+		plannedActions: actions.List{
+			actions.Inspect.Described("Check which release each node runs, and capture again."),
+		},
 	})
 }

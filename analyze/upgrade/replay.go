@@ -29,29 +29,8 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	if limit.Support(target) == compat.Supported || limit.Support(e.newestEver) != compat.Supported {
 		return
 	}
-	var untrimmed, undecided detection
-	version, at := newestRuleBook(e.Capture)
-	if version > 0 || e.declares(limit.ID) {
-		source := fmt.Sprintf("the rule book has version %d", version)
-		if version == 0 {
-			source = "--uses declares that rules were set"
-		}
-		never, partly := e.logsWithRuleBook(version)
-		if len(never) > 0 {
-			untrimmed.add(at, "%s; never trimmed: %s", source, wording.NounWithIDs("log", never))
-		} else if (len(partly) > 0 || e.Partitions == nil) && !e.declares(rulesTrimmed) {
-			undecided.add(at, "%s; the capture does not show whether the logs were trimmed past its last change", source)
-		}
-	} else if !reportsFeatures(e.Capture) && !e.declares(NoFeature) && !e.declares(rulesTrimmed) {
-		needed := fmt.Sprintf("%s from a node on 1.7 or newer; or --uses %s if a rule was ever set, otherwise --uses %s",
-			documents.LiveProcessors, limit.ID, NoFeature)
-		if e.Live != nil && len(e.Live.Processors) > 0 { // the capture asked, but a node on 1.6 responded
-			undecided.add(e.Live.Processors[0].Pos(), "the capture does not show whether rules were set; that needs %s", needed)
-		} else {
-			untrimmed.missing = needed
-		}
-	}
-	g := &gate{
+	untrimmed, undecided := e.detectRulesInLogs(limit.ID)
+	replayGate := &gate{
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
 		question: fmt.Sprintf("Whether the logs contain concurrency rules, which Restate %v cannot replay.", target),
 		message: fmt.Sprintf("Restate %v cannot replay a log that contains concurrency rules, even deleted ones. "+
@@ -60,30 +39,66 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 			Kind: actions.TrimLogs,
 			Do:   message.New("Stop changing concurrency rules. Then create snapshots and trim the logs."),
 		}, {
-			Kind:    actions.CaptureAgain,
-			Do:      message.New("Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
+			Kind: actions.CaptureAgain,
+			Do: message.New(
+				"Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
 			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, rulesTrimmed),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.
 	if len(e.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })) == 1 {
-		g.isBlocker, g.plannedActions = false, actions.List{{Kind: actions.EditConfiguration, Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
-			"Trim the logs past the last change of the rules before you add a worker.")}}
+		replayGate.isBlocker = false
+		replayGate.plannedActions = actions.List{{
+			Kind: actions.EditConfiguration,
+			Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
+				"Trim the logs past the last change of the rules before you add a worker."),
+		}}
 		untrimmed.merge(undecided)
 		undecided = detection{}
 	}
-	e.reportGate(g, noRollbackID, untrimmed)
-	e.reportUnknown(noRollbackID, undecided, g)
+	e.reportGate(replayGate, noRollbackID, untrimmed)
+	e.reportUnknown(noRollbackID, undecided, replayGate)
+}
+
+// detectRulesInLogs returns the evidence that the logs certainly contain concurrency rules, and the
+// evidence that they may. id is the name under which the operator declares that rules were set.
+func (e *evaluator) detectRulesInLogs(id string) (untrimmed, undecided detection) {
+	version, at := newestRuleBook(e.Capture)
+	switch {
+	case version > 0, e.declares(id):
+		source := fmt.Sprintf("the rule book has version %d", version)
+		if version == 0 {
+			source = "--uses declares that rules were set"
+		}
+		never, partly := e.logsWithRuleBook(version)
+		mayRemain := len(partly) > 0 || e.Partitions == nil
+		if len(never) > 0 {
+			untrimmed.add(at, "%s; never trimmed: %s", source, wording.NounWithIDs("log", never))
+		} else if mayRemain && !e.declares(rulesTrimmed) {
+			undecided.add(at, "%s; the capture does not show whether the logs were trimmed past its last change",
+				source)
+		}
+	case !reportsFeatures(e.Capture) && !e.declares(NoFeature) && !e.declares(rulesTrimmed):
+		needed := fmt.Sprintf("%s from a node on 1.7 or newer; "+
+			"or --uses %s if a rule was ever set, otherwise --uses %s", documents.LiveProcessors, id, NoFeature)
+		if e.Live != nil && len(e.Live.Processors) > 0 { // a node on 1.6 responded to the query
+			undecided.add(e.Live.Processors[0].Pos(),
+				"the capture does not show whether rules were set; that needs %s", needed)
+		} else {
+			untrimmed.missing = needed
+		}
+	}
+	return untrimmed, undecided
 }
 
 // newestRuleBook returns the newest version of the rule book in the capture with its position, or 0
 // if the capture shows none.
-func newestRuleBook(s *evidence.Capture) (version cluster.Version, at text.Position) {
-	if d := s.Document(documents.RuleBook); d != nil {
+func newestRuleBook(capture *evidence.Capture) (version cluster.Version, at text.Position) {
+	if d := capture.Document(documents.RuleBook); d != nil {
 		version, at = d.Version, lint.DocumentPos(d)
 	}
-	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
-		if p := &s.Live.Processors[i]; p.RuleBookVersion > version {
+	for i := 0; capture.Live != nil && i < len(capture.Live.Processors); i++ {
+		if p := &capture.Live.Processors[i]; p.RuleBookVersion > version {
 			version, at = p.RuleBookVersion, p.Pos()
 		}
 	}
@@ -101,7 +116,8 @@ func (e *evaluator) logsWithRuleBook(version cluster.Version) (never, partly []c
 			trimPoint = durability.TrimPoint(log)
 		}
 		isPastRecord := func(p evidence.ProcessorStatus) bool {
-			return version > 0 && p.RuleBookVersion == version && p.LastAppliedLSN != cluster.InvalidLSN && p.LastAppliedLSN <= trimPoint
+			hasRuleBook := version > 0 && p.RuleBookVersion == version
+			return hasRuleBook && p.LastAppliedLSN != cluster.InvalidLSN && p.LastAppliedLSN <= trimPoint
 		}
 		switch {
 		// only the log servers show a trim within a segment

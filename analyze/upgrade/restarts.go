@@ -29,13 +29,20 @@ const knownFaultID = "release-with-known-fault"
 // work. Among the nodes of one release, those with the lastRole of the change are upgraded last and
 // rolled back first.
 func (e *evaluator) planRestarts(target cluster.Release) {
-	isUpgrade, r := !e.request.To.IsZero(), e.report
-	r.Done, r.Remaining = []Node{}, []Node{}
-	for _, n := range e.members {
-		if order := n.Release.Compare(target); isUpgrade && order < 0 || !isUpgrade && (order > 0 || e.missingVqueues[n.ID]) {
-			r.Remaining = append(r.Remaining, n)
+	isUpgrade := !e.request.To.IsZero()
+	mustRestart := func(node Node) bool {
+		if isUpgrade {
+			return node.Release.Compare(target) < 0
+		}
+		return node.Release.Compare(target) > 0 || e.missingVqueues[node.ID]
+	}
+	e.report.Done = []Node{}
+	e.report.Remaining = []Node{}
+	for _, node := range e.members {
+		if mustRestart(node) {
+			e.report.Remaining = append(e.report.Remaining, node)
 		} else {
-			r.Done = append(r.Done, n)
+			e.report.Done = append(e.report.Done, node)
 		}
 	}
 	role := e.lastRole(target)
@@ -51,7 +58,7 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 		}
 		return rank
 	}
-	slices.SortStableFunc(r.Remaining, func(a, b Node) int {
+	slices.SortStableFunc(e.report.Remaining, func(a, b Node) int {
 		if !compat.IsSameMinor(a.Release, b.Release) {
 			return a.Release.Compare(b.Release)
 		}
@@ -76,7 +83,8 @@ func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
 func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
 	var older, newer []Node
 	add := func(n Node, releases ...cluster.Release) {
-		if slices.MaxFunc(releases, cluster.Release.Compare).Compare(fault.Beside) >= 0 && n.node.HasRole(fault.BesideRole) {
+		newest := slices.MaxFunc(releases, cluster.Release.Compare)
+		if newest.Compare(fault.Beside) >= 0 && n.node.HasRole(fault.BesideRole) {
 			newer = append(newer, n)
 		}
 		if i := slices.IndexFunc(releases, fault.Affects); i >= 0 && n.node.HasRole(cluster.RoleWorker) {
@@ -90,7 +98,10 @@ func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Rele
 	for _, n := range e.report.Remaining {
 		add(n, n.Release, target)
 	}
-	return slices.DeleteFunc(older, func(n Node) bool { return len(newer) == 0 || len(newer) == 1 && newer[0].ID == n.ID })
+	return slices.DeleteFunc(older, func(n Node) bool {
+		isOnlyNewerNode := len(newer) == 1 && newer[0].ID == n.ID
+		return len(newer) == 0 || isOnlyNewerNode
+	})
 }
 
 // checkKnownFaults warns of the known faults of target to which the cluster is exposed, and of
@@ -106,9 +117,11 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		item.Source = fault.Source()
 		item.fault = fault
 		item.precaution = fault.Precaution
-		item.Title, item.Why = fault.Title(release)+".", fault.Why
+		item.Title = fault.Title(release) + "."
+		item.Why = fault.Why
 		if len(item.Actions) == 0 { // without a workaround, only the explanation shows what to watch for
-			item.Title, item.Why = item.Title+" "+item.Why, ""
+			item.Title += " " + item.Why
+			item.Why = ""
 		}
 		e.adviseSaferRelease(fault, target)
 		if !reported[fault.ID()] {
@@ -124,7 +137,8 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		}
 		list := fault.Workaround
 		if compat.IsSameMinor(fault.Fixed, target) {
-			list = append(actions.List{actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)}, list...)
+			chooseFixed := actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)
+			list = append(actions.List{chooseFixed}, list...)
 		}
 		observed, lacking := e.exposure(fault)
 		if observed != "" {
@@ -136,8 +150,9 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		}
 	}
 	if len(undecided) > 0 {
-		title := fmt.Sprintf("Whether these known faults of Restate %v affect the cluster: %s.", target, wording.JoinAnd(undecided))
-		missing = slices.Compact(slices.Sorted(slices.Values(missing)))
+		title := fmt.Sprintf("Whether these known faults of Restate %v affect the cluster: %s.",
+			target, wording.JoinAnd(undecided))
+		missing = lists.SortedUnion(missing)
 		e.report.addUndecided(newFinding(upgradeBlockedID, "known-faults", title), wording.Join(missing, ", "))
 	}
 	for _, fault := range knownfaults.OfMixedReleases() {
@@ -152,8 +167,8 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 	}
 }
 
-// exposure returns the property of the cluster that makes fault relevant, or "" if the capture shows
-// none. missing are the documents that might show one.
+// exposure returns the property of the cluster that makes fault relevant, or "" if the capture
+// shows none. missing are the documents that might show one.
 func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing []documents.Kind) {
 	if fault.Exposure == nil {
 		return "every cluster is exposed", nil
@@ -194,7 +209,8 @@ func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.
 		return
 	}
 	latest := compat.Lookup(fault.Fixed).LatestPatch
-	reason := fmt.Sprintf("Restate %v fixed a loss of acknowledged writes (Restate issue #%s).", fault.Fixed, fault.Issue)
+	reason := fmt.Sprintf("Restate %v fixed a loss of acknowledged writes (Restate issue #%s).",
+		fault.Fixed, fault.Issue)
 	switch {
 	case fault.Affects(target):
 		e.report.SaferRelease = fmt.Sprintf("Choose %v instead. %s", latest, reason)
@@ -212,13 +228,15 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 
 // addRestartStep adds the step that restarts the remaining nodes with target.
 func (e *evaluator) addRestartStep(target cluster.Release) {
-	ids, hasRedundancy := idsOf(e.report.Remaining), len(e.status.CriticalNodes()) == 0
+	ids := idsOf(e.report.Remaining)
+	hasRedundancy := len(e.status.CriticalNodes()) == 0
 	precaution := "wait for a yes from"
 	if !hasRedundancy { // the answer may never be yes
 		precaution = "wait until all replicas are active, and check the downtime with"
 	}
 	var nodeList any = ids // the planner adds the names
-	ordering := ", one at a time and in this order. Before each, " + precaution + " `restate-lint whatif --without NODE` on a new capture."
+	ordering := ", one at a time and in this order. Before each, " + precaution +
+		" `restate-lint whatif --without NODE` on a new capture."
 	switch len(ids) {
 	case 0:
 		nodeList = "all nodes"
@@ -227,12 +245,13 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	}
 	role := e.lastRole(target)
 	hasRole := func(n Node) bool { return n.node.HasRole(role) }
-	if slices.ContainsFunc(e.report.Remaining, hasRole) &&
-		slices.ContainsFunc(e.report.Remaining, func(n Node) bool { return !hasRole(n) }) {
-		ordering += fmt.Sprintf(" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
+	if slices.ContainsFunc(e.report.Remaining, hasRole) && !lists.All(e.report.Remaining, hasRole) {
+		ordering += fmt.Sprintf(
+			" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	e.addChange(remediation.Change, actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do})
+	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do}
+	e.addChange(remediation.Change, restart)
 	if hasRedundancy && !e.report.has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}

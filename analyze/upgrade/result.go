@@ -25,8 +25,8 @@ func (r *Report) Outcome() outcome.Outcome {
 	return outcome.Combine(answer, analyze.WhyClusterUnchecked(r.checked.Snapshot).Outcome())
 }
 
-// AsResult returns a check result with the findings of r, for the formats that CI systems read. Each
-// title begins with the label of its class. Call Locate first.
+// AsResult returns a check result with the findings of r, for the formats that CI systems read.
+// Each title begins with the label of its class. Call Locate first.
 func (r *Report) AsResult() *diagnosis.Result {
 	result := &diagnosis.Result{Health: r.checked.Health, Verdict: r.checked.Verdict, Result: analyze.Result{
 		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Model: r.checked.Model,
@@ -34,12 +34,19 @@ func (r *Report) AsResult() *diagnosis.Result {
 	}}
 	result.Capture = r.checked.Capture
 	result.Outcome = r.Outcome()
-	outcomes := map[string]analyze.RuleResult{upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed}}
+	outcomes := map[string]analyze.RuleResult{
+		upgradeBlockedID: {Rule: upgradeBlockedID, Severity: lint.Error, State: analyze.Passed},
+	}
 	for _, f := range r.Findings {
 		f.Title = classes[f.Class].label + strings.TrimSuffix(f.Title, ".")
 		result.Findings = append(result.Findings, f.Finding)
-		o := outcomes[f.Rule]
-		outcomes[f.Rule] = analyze.RuleResult{Rule: f.Rule, Severity: max(o.Severity, f.Severity), State: analyze.Found, Findings: o.Findings + 1}
+		earlier := outcomes[f.Rule]
+		outcomes[f.Rule] = analyze.RuleResult{
+			Rule:     f.Rule,
+			Severity: max(earlier.Severity, f.Severity),
+			State:    analyze.Found,
+			Findings: earlier.Findings + 1,
+		}
 	}
 	for _, rule := range slices.Sorted(maps.Keys(outcomes)) {
 		result.RuleResults = append(result.RuleResults, outcomes[rule])

@@ -27,8 +27,9 @@ func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 	})
 }
 
-// mayHaveFailedInChange reports whether a stopped node exited with an error, or was further along in
-// the requested change than one of the running nodes. The others could then fail in the same way.
+// mayHaveFailedInChange reports whether a stopped node exited with an error, or was further along
+// in the requested change than one of the running nodes. The others could then fail in the same
+// way.
 func (e *evaluator) mayHaveFailedInChange(node *snapshots.Node, running []*snapshots.Node) bool {
 	return e.ExitError(node.ID) != nil || slices.ContainsFunc(running, func(other *snapshots.Node) bool {
 		if e.request.To.IsZero() {
@@ -38,8 +39,8 @@ func (e *evaluator) mayHaveFailedInChange(node *snapshots.Node, running []*snaps
 	})
 }
 
-// addsRedundancy reports whether a stopped node, once started, could take over work that the running
-// nodes may not cover while one of them restarts.
+// addsRedundancy reports whether a stopped node, once started, could take over work that the
+// running nodes may not cover while one of them restarts.
 func addsRedundancy(node *snapshots.Node, running []*snapshots.Node) bool {
 	return slices.ContainsFunc(node.Roles, func(role cluster.Role) bool {
 		switch role {

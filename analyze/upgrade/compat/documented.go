@@ -26,36 +26,42 @@ var documentedLimits = []documentedLimit{
 	},
 	{
 		id: "cluster-features", feature: "controlled-idempotent-sharding", isClusterWide: true, since: Release(7, 0),
-		consequence: "The cluster was provisioned by 1.7 or newer. An older node erases the cluster's features as soon as it joins. " +
-			"After that, requests with an idempotency key can run twice.",
+		consequence: "The cluster was provisioned by 1.7 or newer. An older node erases the cluster's features as " +
+			"soon as it joins. After that, requests with an idempotency key can run twice.",
 		source: "Restate release notes 1.7.0; restatedev/restate #4776, #4785",
 	},
 	{
 		id: "protocol-7", option: "experimental-enable-protocol-v7", since: Release(7, 0),
-		consequence: "Invocations use service protocol 7. Older releases cannot decode them, even if they have completed and are " +
-			"only retained, and the partition stops. Disabling the option does not convert them.",
+		consequence: "Invocations use service protocol 7. Older releases cannot decode them, even if they have " +
+			"completed and are only retained, and the partition stops. Disabling the option does not convert them.",
 		source: "Restate release notes 1.7.0; restatedev/restate #4601",
 	},
 	{
 		id: "vqueues", feature: "vqueues", option: "experimental-enable-vqueues", since: Release(7, 3),
-		consequence: "Partitions have migrated to vqueues. Restate 1.6 does not run them, and a new replica on 1.7.2 cannot replay " +
-			"the migration.",
+		consequence: "Partitions have migrated to vqueues. " +
+			"Restate 1.6 does not run them, and a new replica on 1.7.2 cannot replay the migration.",
 		source: "Restate release notes 1.7.0, 1.8.0; restatedev/restate #4655",
 	},
 	{
-		id: "unique-random-seeds", feature: "unique_random_seeds", option: "experimental-enable-unique-random-seeds", since: Release(7, 0),
+		id:          "unique-random-seeds",
+		feature:     "unique_random_seeds",
+		option:      "experimental-enable-unique-random-seeds",
+		since:       Release(7, 0),
 		consequence: "Invocations use unique random seeds, which older releases do not support.",
 		source:      "restatedev/restate #4750",
 	},
 	{
 		id: "vqueues-skip-completed", feature: "vqueues_skip_completed",
 		option: "experimental-enable-vqueues-migration-skip-completed", since: Release(7, 5),
-		consequence: "Only some invocations have migrated to vqueues. Older releases do not support a partial migration.",
-		source:      "restatedev/restate #5210, #5211",
+		consequence: "Only some invocations have migrated to vqueues. " +
+			"Older releases do not support a partial migration.",
+		source: "restatedev/restate #5210, #5211",
 	},
 	{
 		id: "preflight-invocation-termination-retention", feature: "preflight_invocation_termination_retention",
-		option: "experimental-enable-preflight-invocation-termination-retention", since: Release(7, 8), source: "Restate's source code",
+		option: "experimental-enable-preflight-invocation-termination-retention",
+		since:  Release(7, 8),
+		source: "Restate's source code",
 	},
 	{
 		id: "vqueue-cleanup", option: "experimental-enable-vqueue-obsolete-cleanup", since: Release(7, 10),
@@ -71,14 +77,24 @@ var documentedLimits = []documentedLimit{
 	{
 		id: "preflight-signals", feature: "preflight_signal_recording",
 		option: "experimental-enable-preflight-signal-recording", since: Release(8, 1),
-		consequence: "Signals are recorded for invocations that have not started. Older releases can no longer open the partitions.",
-		source:      "Restate release notes 1.8.1",
+		consequence: "Signals are recorded for invocations that have not started. " +
+			"Older releases can no longer open the partitions.",
+		source: "Restate release notes 1.8.1",
 	},
 	{id: "byte-offsets", feature: "byte_offsets", since: Release(8, 2), source: "Restate's source code"},
-	{id: "vq-lifecycle-refined", feature: "vq_lifecycle_refined", since: Release(8, 2), source: "Restate's source code"},
-	{id: "output-blob", feature: "invocation_status_output_blob", since: Release(8, 2), source: "Restate's source code"},
 	{
-		id: "journal-v1-retired", feature: "journal_v1_retired", option: "experimental-enable-retire-journal-v1", since: Release(8, 2),
+		id: "vq-lifecycle-refined", feature: "vq_lifecycle_refined", since: Release(8, 2),
+		source: "Restate's source code",
+	},
+	{
+		id: "output-blob", feature: "invocation_status_output_blob", since: Release(8, 2),
+		source: "Restate's source code",
+	},
+	{
+		id:          "journal-v1-retired",
+		feature:     "journal_v1_retired",
+		option:      "experimental-enable-retire-journal-v1",
+		since:       Release(8, 2),
 		consequence: "Partitions have retired journal v1. Older releases can no longer open them.",
 		source:      "restatedev/restate #3184",
 	},

@@ -66,7 +66,9 @@ func (l Limit) Support(target cluster.Release) Support {
 	switch {
 	case target.Compare(l.since) < 0, target.Base().Compare(l.failure.release) <= 0:
 		return Unsupported
-	case !l.works.IsZero() && target.Compare(l.works) >= 0, l.IsDocumented() && l.failure.release.Compare(l.since) < 0:
+	case !l.works.IsZero() && target.Compare(l.works) >= 0:
+		return Supported
+	case l.IsDocumented() && l.failure.release.Compare(l.since) < 0:
 		return Supported
 	}
 	return Unknown
@@ -104,7 +106,10 @@ func (l Limit) Evidence(target cluster.Release) string {
 func (l Limit) withDocumentation(match func(documentedLimit) bool) Limit {
 	if i := slices.IndexFunc(documentedLimits, match); i >= 0 {
 		d := documentedLimits[i]
-		l.ID, l.Consequence, l.since, l.source = d.id, d.consequence, d.since, d.source
+		l.ID = d.id
+		l.Consequence = d.consequence
+		l.since = d.since
+		l.source = d.source
 	}
 	return l
 }
@@ -112,18 +117,19 @@ func (l Limit) withDocumentation(match func(documentedLimit) bool) Limit {
 // FeatureLimit returns the limit of a single feature. Other features may have stopped a
 // measurement, so the one that allowed the longest rollback applies. For storage features, use
 // StorageLimit.
-func FeatureLimit(kind Kind, name string) (l Limit) {
+func FeatureLimit(kind Kind, name string) (limit Limit) {
 	rows := measured().where(func(r *row) bool { return r.hasRun() && slices.Contains(r.features[kind], name) })
 	// The log of a new cluster has no migration to a partition feature, so it is easier to replay.
-	if upgraded := rows.where(func(r *row) bool { return r.origin != r.release }); kind == PartitionFeature && len(upgraded) > 0 {
+	upgraded := rows.where(func(r *row) bool { return r.origin != r.release })
+	if kind == PartitionFeature && len(upgraded) > 0 {
 		rows = upgraded
 	}
 	if len(rows) > 0 {
 		best, _ := rows.extremes()
-		l.ID = strings.ReplaceAll(name, "_", "-")
-		l.works, l.failure = best.bounds()
+		limit.ID = strings.ReplaceAll(name, "_", "-")
+		limit.works, limit.failure = best.bounds()
 	}
-	return l.withDocumentation(func(d documentedLimit) bool {
+	return limit.withDocumentation(func(d documentedLimit) bool {
 		return d.feature == name && name != "" && kind != StorageFeature && (kind == ClusterFeature) == d.isClusterWide
 	})
 }
@@ -145,10 +151,11 @@ func StorageLimit(names []string) Limit {
 	if !isMeasured {
 		groups = nil
 		for _, name := range names {
-			groups = append(groups, rows.where(func(r *row) bool { return slices.Contains(r.features[StorageFeature], name) }))
+			hasFeature := func(r *row) bool { return slices.Contains(r.features[StorageFeature], name) }
+			groups = append(groups, rows.where(hasFeature))
 		}
 	}
-	l := Limit{ID: storageLimitID}
+	limit := Limit{ID: storageLimitID}
 	for _, group := range groups {
 		if len(group) == 0 {
 			return Limit{}
@@ -156,30 +163,31 @@ func StorageLimit(names []string) Limit {
 		best, worst := group.extremes()
 		oldest, failure := best.bounds()
 		works, _ := worst.bounds()
-		if works.Compare(l.works) > 0 {
-			l.works, l.IsAmbiguous = works, isMeasured && oldest != works
+		if works.Compare(limit.works) > 0 {
+			limit.works = works
+			limit.IsAmbiguous = isMeasured && oldest != works
 		}
-		if failure.release.Compare(l.failure.release) > 0 {
-			l.failure = failure
+		if failure.release.Compare(limit.failure.release) > 0 {
+			limit.failure = failure
 		}
 	}
-	return l
+	return limit
 }
 
 // NewStoreLimit returns the limit of a partition store that a release up to newest has created
 // with exactly the given storage features, so that it was never migrated. The limit is unknown if
 // no such release creates these features.
-func NewStoreLimit(names []string, newest cluster.Release) (l Limit) {
+func NewStoreLimit(names []string, newest cluster.Release) (limit Limit) {
 	rows := measured().where(func(r *row) bool {
 		return r.hasRun() && r.origin == r.release && len(r.options) == 0 && r.release.Minor <= newest.Minor &&
 			slices.Equal(r.features[StorageFeature], names)
 	})
 	if len(rows) > 0 {
 		_, worst := rows.extremes()
-		l.ID = storageLimitID
-		l.works, l.failure = worst.bounds()
+		limit.ID = storageLimitID
+		limit.works, limit.failure = worst.bounds()
 	}
-	return l
+	return limit
 }
 
 // RuleBookLimit returns the limit of a log that contains concurrency rules. It concerns only the
@@ -209,17 +217,22 @@ func optionRows(option string, running cluster.Release) table {
 }
 
 // OptionLimit returns the limit of data that the release running wrote with an experimental option.
-func OptionLimit(option string, running cluster.Release) (l Limit) {
+func OptionLimit(option string, running cluster.Release) (limit Limit) {
 	if rows := optionRows(option, running); len(rows) > 0 {
 		_, worst := rows.extremes()
 		_, short, _ := strings.Cut(option, "experimental-")
-		l.ID = strings.TrimPrefix(short, "enable-")
-		l.works, l.failure = worst.bounds()
-		l.Traces = slices.Concat(measured().addedFeatures(worst, PartitionFeature), measured().addedFeatures(worst, StorageFeature))
+		limit.ID = strings.TrimPrefix(short, "enable-")
+		limit.works, limit.failure = worst.bounds()
+		limit.Traces = slices.Concat(
+			measured().addedFeatures(worst, PartitionFeature),
+			measured().addedFeatures(worst, StorageFeature))
 	}
-	return l.withDocumentation(func(d documentedLimit) bool {
+	return limit.withDocumentation(func(d documentedLimit) bool {
+		if option == "" || d.option != option {
+			return false
+		}
 		// Restate 1.6 has an earlier option of the same name as one that 1.7 documents.
-		return d.option == option && option != "" && (l.works.IsZero() || running.Compare(d.since) >= 0)
+		return limit.works.IsZero() || running.Compare(d.since) >= 0
 	})
 }
 
@@ -227,7 +240,8 @@ func OptionLimit(option string, running cluster.Release) (l Limit) {
 // option enabled, to the minor release of to. It returns "" if no such upgrade failed.
 func UpgradeFailure(option string, from, to cluster.Release) string {
 	for _, r := range measured().where(func(r *row) bool { return r.isAbout(option) && IsSameMinor(r.release, from) }) {
-		if last := r.trials[len(r.trials)-1]; r.hasRun() && !last.works() && !IsSameMinor(from, to) && IsSameMinor(last.release, to) {
+		last := r.trials[len(r.trials)-1]
+		if r.hasRun() && !last.works() && !IsSameMinor(from, to) && IsSameMinor(last.release, to) {
 			return fmt.Sprintf("measured: after %v with this option, %s", r.release, last.describe())
 		}
 	}
@@ -263,7 +277,9 @@ func Options() []KnownOption {
 			options = append(options, KnownOption{d.option, d.since})
 		}
 	}
-	slices.SortFunc(options, func(a, b KnownOption) int { return cmp.Or(cmp.Compare(a.Name, b.Name), a.Since.Compare(b.Since)) })
+	slices.SortFunc(options, func(a, b KnownOption) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Since.Compare(b.Since))
+	})
 	return slices.CompactFunc(options, func(a, b KnownOption) bool { return a.Name == b.Name })
 }
 

@@ -36,8 +36,10 @@ func IsSameMinor(a, b cluster.Release) bool { return a.Major == b.Major && a.Min
 
 // Lookup returns the minor release of r, or the zero value if it is unknown.
 func Lookup(r cluster.Release) Minor {
-	if i := slices.IndexFunc(knownReleases, func(known Minor) bool { return IsSameMinor(known.LatestPatch, r) }); i >= 0 {
-		return knownReleases[i]
+	for _, known := range knownReleases {
+		if IsSameMinor(known.LatestPatch, r) {
+			return known
+		}
 	}
 	return Minor{}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -103,7 +104,7 @@ var allRows = sync.OnceValue(func() table {
 // follow.
 var measured = sync.OnceValue(func() table { return allRows().where(func(r *row) bool { return r.activity() == "" }) })
 
-func parseTable(text string) (t table, err error) {
+func parseTable(text string) (rows table, err error) {
 	list := func(cell string) []string {
 		return slices.DeleteFunc(strings.Split(cell, ","), func(name string) bool { return name == "-" })
 	}
@@ -120,22 +121,29 @@ func parseTable(text string) (t table, err error) {
 			return nil, fmt.Errorf("compatibility table: %q does not have 7 columns", line)
 		}
 		stages := strings.Split(cells[2], " then ")
-		r := &row{
-			release: release(cells[0]), origin: release(cells[1]), options: list(stages[len(stages)-1]), isStaged: len(stages) > 1,
-			features: map[Kind][]string{ClusterFeature: list(cells[3]), PartitionFeature: list(cells[4]), StorageFeature: list(cells[5])},
+		measurement := &row{
+			release:  release(cells[0]),
+			origin:   release(cells[1]),
+			options:  list(stages[len(stages)-1]),
+			isStaged: len(stages) > 1,
+			features: map[Kind][]string{
+				ClusterFeature:   list(cells[3]),
+				PartitionFeature: list(cells[4]),
+				StorageFeature:   list(cells[5]),
+			},
 		}
 		for result := range strings.FieldsSeq(cells[6]) {
 			tried, outcome, _ := strings.Cut(result, "=")
-			r.trials = append(r.trials, trial{release(tried), outcome})
+			measurement.trials = append(measurement.trials, trial{release(tried), outcome})
 		}
-		t = append(t, r)
+		rows = append(rows, measurement)
 	}
-	return t, err
+	return rows, err
 }
 
 // where returns the rows that satisfy keep.
 func (t table) where(keep func(*row) bool) table {
-	return slices.DeleteFunc(slices.Clone(t), func(r *row) bool { return !keep(r) })
+	return lists.Filter(t, keep)
 }
 
 // addedFeatures returns the features of the given kind that r has because of its last option: those
@@ -145,9 +153,11 @@ func (t table) addedFeatures(r *row, kind Kind) []string {
 	if len(r.options) == 0 {
 		return added
 	}
+	prerequisites := r.options[:len(r.options)-1]
 	for _, other := range t {
-		if other.release == r.release && other.origin == r.origin && slices.Equal(other.options, r.options[:len(r.options)-1]) {
-			added = slices.DeleteFunc(added, func(name string) bool { return slices.Contains(other.features[kind], name) })
+		if other.release == r.release && other.origin == r.origin && slices.Equal(other.options, prerequisites) {
+			isShared := func(name string) bool { return slices.Contains(other.features[kind], name) }
+			added = slices.DeleteFunc(added, isShared)
 		}
 	}
 	return added

@@ -90,7 +90,8 @@ func describeAmbiguousRevisions(pass *diagnosis.Pass) string {
 			for _, deployment := range newest {
 				ids = append(ids, deployment.ID.String())
 			}
-			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, wording.JoinAnd(ids)))
+			deployments := wording.JoinAnd(ids)
+			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, deployments))
 		}
 	}
 	return textIfAny(found, wording.JoinAnd(found))
@@ -102,7 +103,8 @@ func describeLazyStateServices(pass *diagnosis.Pass) string {
 	var found []string
 	for _, deployment := range capturedDeployments(pass) {
 		for _, service := range deployment.Services {
-			if service.LazyState && !strings.Contains(string(deployment.SDK), "java") && !slices.Contains(found, service.Name.String()) {
+			isAffected := service.LazyState && !strings.Contains(string(deployment.SDK), "java")
+			if isAffected && !slices.Contains(found, service.Name.String()) {
 				found = append(found, service.Name.String())
 			}
 		}

@@ -3,13 +3,13 @@ package knownfaults
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -34,10 +34,11 @@ type Fault struct {
 	Workaround actions.List
 	// Precaution avoids the fault from the first restart on. It may be nil.
 	Precaution *Precaution
-	// Exposure describes the property of the cluster that makes the fault relevant, or returns "" if
-	// the cluster is not exposed. It may be nil if Beside is set.
+	// Exposure describes the property of the cluster that makes the fault relevant, or returns ""
+	// if the cluster is not exposed. It may be nil if Beside is set.
 	Exposure func(*diagnosis.Pass) string
-	// IsExposureTransient is set if restarts alone can expose a healthy cluster, or end its exposure.
+	// IsExposureTransient is set if restarts alone can expose a healthy cluster, or end its
+	// exposure.
 	IsExposureTransient bool
 
 	titleFormat string // %s stands for the affected release
@@ -58,12 +59,12 @@ const EditNoState message.Template = "Stop editing state, whether with `restate 
 
 // OfReleases returns the faults that a release has by itself.
 func OfReleases() []*Fault {
-	return slices.DeleteFunc(slices.Clone(table), func(f *Fault) bool { return !f.Beside.IsZero() })
+	return lists.Filter(table, func(f *Fault) bool { return f.Beside.IsZero() })
 }
 
 // OfMixedReleases returns the faults that need nodes with different releases.
 func OfMixedReleases() []*Fault {
-	return slices.DeleteFunc(slices.Clone(table), func(f *Fault) bool { return f.Beside.IsZero() })
+	return lists.Filter(table, func(f *Fault) bool { return !f.Beside.IsZero() })
 }
 
 // ID identifies the fault in reports, such as "issue-5416". A bug that occurs both in a release by
@@ -73,7 +74,8 @@ func (f *Fault) ID() string { return cmp.Or(f.Name, "issue-"+f.Issue) }
 // Affects reports whether release is in the range of the fault. The zero release stands for Restate
 // 1.5 or older, whose nodes do not report their release. A hotfix has the faults of its release.
 func (f *Fault) Affects(release cluster.Release) bool {
-	return release.Compare(f.Since) >= 0 && (f.Fixed.IsZero() || release.Compare(f.Fixed) < 0)
+	isFixed := !f.Fixed.IsZero() && release.Compare(f.Fixed) >= 0
+	return release.Compare(f.Since) >= 0 && !isFixed
 }
 
 // Title describes the fault of an affected release in one sentence, without the full stop. A

@@ -40,8 +40,9 @@ var table = []*Fault{
 		Issue: "4396", Fixed: compat.Release(6, 2), Severity: lint.Warning,
 		titleFormat: "Invocations that list their state keys can get stuck on %s",
 		Why:         "The invocations fail with error 570 on replay, and are retried repeatedly.",
-		Workaround:  advice("Kill the invocations that are already stuck, and resend their requests. Upgrading does not repair them."),
-		Exposure:    describeLazyStateServices,
+		Workaround: advice(
+			"Kill the invocations that are already stuck, and resend their requests. Upgrading does not repair them."),
+		Exposure: describeLazyStateServices,
 	},
 	{
 		Issue: "5156", Since: compat.Release(4, 0), Fixed: compat.Release(7, 4), Severity: lint.Note,
@@ -55,7 +56,8 @@ var table = []*Fault{
 	{
 		Issue: "4790", Since: compat.Release(7, 0), Fixed: compat.Release(7, 5), Severity: lint.Warning,
 		titleFormat: "A partition can find its own database locked on %s",
-		Why:         "The replica does not start, because the previous partition processor has not released the database.",
+		Why: "The replica does not start, " +
+			"because the previous partition processor has not released the database.",
 		Workaround: actions.List{{
 			Kind: actions.RestartWithChange,
 			Do:   message.New("If the replica does not become ready, restart its node."),
@@ -74,7 +76,9 @@ var table = []*Fault{
 		Workaround:  actions.List{{Kind: actions.TrimLogs}},
 		Exposure: func(pass *diagnosis.Pass) string {
 			const many = 10 // a log that is trimmed regularly has fewer segments
-			return describeLogs(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })
+			return describeLogs(pass, "many segments: ", func(log *snapshots.Log) bool {
+				return len(log.Segments) > many
+			})
 		},
 		IsExposureTransient: true,
 	},
@@ -82,9 +86,10 @@ var table = []*Fault{
 		Issue: "5416", Since: compat.Release(7, 0), Fixed: compat.Release(7, 13), Severity: lint.Note,
 		LosesWrites: true,
 		titleFormat: "On %s, replicas can miss manual changes to object state: do not edit state",
-		Why:         "A replica that missed the change applies it when it becomes the leader, over later acknowledged writes.",
-		Workaround:  advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
-		Precaution:  againstLostWrites,
+		Why: "A replica that missed the change applies it when it becomes the leader, " +
+			"over later acknowledged writes.",
+		Workaround: advice("If you used restate state edit, patch or clear, repeat the change after the upgrade."),
+		Precaution: againstLostWrites,
 		Exposure: func(pass *diagnosis.Pass) string {
 			return describeProcessors(pass, "replicas with vqueues: ", func(p evidence.ProcessorStatus) bool {
 				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
@@ -111,10 +116,12 @@ var table = []*Fault{
 	{
 		Issue: "6065", Severity: lint.Warning,
 		titleFormat: "Nodes on %s can disagree on which deployment serves a service",
-		Why:         "Two deployments provide the same revision of the service, so some new invocations go to the wrong deployment.",
+		Why: "Two deployments provide the same revision of the service, " +
+			"so some new invocations go to the wrong deployment.",
 		Workaround: actions.List{{
-			Kind:    actions.ManageServices,
-			Do:      message.New("Register the deployment that should serve the service again, which gives it a new revision."),
+			Kind: actions.ManageServices,
+			Do: message.New(
+				"Register the deployment that should serve the service again, which gives it a new revision."),
 			Command: message.New("restate deployments register --force URI"),
 		}},
 		Exposure: describeAmbiguousRevisions,
@@ -124,8 +131,9 @@ var table = []*Fault{
 		titleFormat: "%s loses signals to invocations that have not started",
 		Why:         "A signal is lost if its invocation is scheduled, or is waiting for another invocation.",
 		Workaround: actions.List{{
-			Kind:    actions.EditConfiguration,
-			Do:      message.New("Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."),
+			Kind: actions.EditConfiguration,
+			Do: message.New(
+				"Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."),
 			Warning: message.New("This setting makes a rollback to an older release impossible."),
 		}},
 		Exposure: func(pass *diagnosis.Pass) string {
@@ -162,7 +170,8 @@ var table = []*Fault{
 		LosesWrites: true,
 		Beside:      cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "Acknowledged writes can be lost if object state is edited while %s follows a leader on 1.8",
-		Why:         "The follower applies the state change when it becomes the leader, over later writes. Restate 1.7.13 has a fix.",
+		Why: "The follower applies the state change when it becomes the leader, over later writes. " +
+			"Restate 1.7.13 has a fix.",
 		Precaution:  againstLostWrites,
 		observation: "observed with 1.7.12 and 1.8.1",
 	},
@@ -177,7 +186,8 @@ var table = []*Fault{
 		Name: "scopes-too-early", Since: compat.Release(7, 0), Fixed: compat.Release(8, 0),
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleHTTPIngress,
 		titleFormat: "An ingress on 1.8 accepts scoped calls for workers on %s",
-		Why:         "After the migration to vqueues, such a scope ignores its limit, and its objects have lost their lock.",
+		Why: "After the migration to vqueues, such a scope ignores its limit, " +
+			"and its objects have lost their lock.",
 		Precaution: &Precaution{
 			Rule:   "Do not start using scopes until all workers run Restate 1.8.",
 			Reason: "The scopes would lose their limits and locks.",
