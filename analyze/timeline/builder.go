@@ -63,48 +63,56 @@ func newBuilder(t *Timeline, logs []*serverlog.Log) *builder {
 		byPartition: make(map[uint32][]message),
 	}
 	for _, log := range logs {
-		b.droppedBefore, b.To = max(b.droppedBefore, log.DroppedBefore), max(b.To, log.LastTime)
+		b.droppedBefore = max(b.droppedBefore, log.DroppedBefore)
+		b.To = max(b.To, log.LastTime)
 	}
 	for _, log := range logs {
 		b.addLog(log)
 	}
-	for _, log := range logs { // a server that has not joined a cluster has no node id
-		if first := log.Processes[0]; !b.node(log.NodeID()).HasLog && log.LastTime >= b.droppedBefore &&
-			(!first.HasStart || first.LastTime < b.To-minute) {
-			b.unidentifiedLogs, b.allLogsSince = b.unidentifiedLogs+1, endOfTime
+	for _, log := range logs {
+		first := log.Processes[0]
+		// A server that has not joined a cluster has no node id.
+		mayBeJoining := first.HasStart && first.LastTime >= b.To-minute
+		if !b.node(log.NodeID()).HasLog && log.LastTime >= b.droppedBefore && !mayBeJoining {
+			b.unidentifiedLogs++
+			b.allLogsSince = endOfTime
 		}
 	}
 	slices.SortStableFunc(b.messages, compareStartTimes)
 	// Logs that were collected one after another contain the same messages.
-	b.messages = slices.CompactFunc(b.messages, func(a, b message) bool {
-		return a.Time == b.Time && a.Kind == b.Kind && a.ID == b.ID && a.Peer == b.Peer && a.Process.Node.ID == b.Process.Node.ID
-	})
+	b.messages = slices.CompactFunc(b.messages, message.isDuplicateOf)
 	for _, m := range b.messages {
 		b.indexMessage(m)
 	}
 	return b
 }
 
+func (m message) isDuplicateOf(other message) bool {
+	return m.Time == other.Time && m.Kind == other.Kind && m.ID == other.ID && m.Peer == other.Peer &&
+		m.Process.Node.ID == other.Process.Node.ID
+}
+
 // completeNodes sorts and names the nodes, and determines the time that their logs cover.
 func (b *builder) completeNodes() {
 	named := make(map[string]int)
 	for _, id := range slices.Sorted(maps.Keys(b.nodes)) {
-		n := b.nodes[id]
-		slices.SortFunc(n.processes, compareStartTimes)
-		n.Name = cmp.Or(n.Name, string(b.capturedName(id)))
-		named[n.Name]++
-		b.sortedNodes, b.allLogsSince = append(b.sortedNodes, n), max(b.allLogsSince, n.logCoverageStart())
+		node := b.nodes[id]
+		slices.SortFunc(node.processes, compareStartTimes)
+		node.Name = cmp.Or(node.Name, string(b.capturedName(id)))
+		named[node.Name]++
+		b.sortedNodes = append(b.sortedNodes, node)
+		b.allLogsSince = max(b.allLogsSince, node.logCoverageStart())
 	}
-	for _, n := range b.sortedNodes {
-		n.Since = b.From
-		if n.HasLog && n.processes[0].HasStart {
-			n.Since = n.processes[0].FirstTime
+	for _, node := range b.sortedNodes {
+		node.Since = b.From
+		if node.HasLog && node.processes[0].HasStart {
+			node.Since = node.processes[0].FirstTime
 		}
-		n.displayName = cmp.Or(n.Name, n.ID.String())
+		node.displayName = cmp.Or(node.Name, node.ID.String())
 		if len(b.capturedNames) > 0 { // as in the events of the captures
-			n.displayName = statediff.NodeLabel(n.ID, text.Untrusted(n.Name))
-		} else if n.Name != "" && named[n.Name] > 1 {
-			n.displayName = fmt.Sprintf("%s (%s)", n.Name, n.ID)
+			node.displayName = statediff.NodeLabel(node.ID, text.Untrusted(node.Name))
+		} else if node.Name != "" && named[node.Name] > 1 {
+			node.displayName = fmt.Sprintf("%s (%s)", node.Name, node.ID)
 		}
 	}
 	b.logsCoverStart = b.allLogsSince <= b.From+timeTolerance
@@ -121,37 +129,43 @@ func (b *builder) addLog(log *serverlog.Log) {
 			continue
 		}
 		b.From = min(cmp.Or(b.From, endOfTime), max(p.FirstTime, b.droppedBefore))
-		n := b.getOrAddNode(p.Node.ID)
-		n.Name, b.Cluster = cmp.Or(p.Name, n.Name), cmp.Or(b.Cluster, p.Cluster)
+		node := b.getOrAddNode(p.Node.ID)
+		node.Name = cmp.Or(p.Name, node.Name)
+		b.Cluster = cmp.Or(b.Cluster, p.Cluster)
 		if !log.IsStderrOnly() {
-			n.processes, n.HasLog = append(n.processes, process{p}), true
+			node.processes = append(node.processes, process{p})
+			node.HasLog = true
 			b.mayOmitLeaders = b.mayOmitLeaders || !p.Release.Has(cluster.LogsEveryLeader)
 		}
 	}
-	n := b.node(log.NodeID())
-	n.lines, n.warnings = n.lines+log.Lines, n.warnings+log.Warnings
-	n.clockLead, n.hasSubsecondTimes = cmp.Or(n.clockLead, log.ClockLead), n.hasSubsecondTimes || log.HasSubsecondTimes
+	node := b.node(log.NodeID())
+	node.lines += log.Lines
+	node.warnings += log.Warnings
+	node.clockLead = cmp.Or(node.clockLead, log.ClockLead)
+	node.hasSubsecondTimes = node.hasSubsecondTimes || log.HasSubsecondTimes
 }
 
-func (b *builder) indexMessage(m message) {
-	by, peer := b.getOrAddNode(m.Process.Node.ID), b.getOrAddNode(m.Peer.ID)
+func (b *builder) indexMessage(entry message) {
+	by := b.getOrAddNode(entry.Process.Node.ID)
+	peer := b.getOrAddNode(entry.Peer.ID)
 	if by.ID != 0 {
-		by.messages, by.ownMessages[m.Kind] = append(by.messages, m), append(by.ownMessages[m.Kind], m)
+		by.messages = append(by.messages, entry)
+		by.ownMessages[entry.Kind] = append(by.ownMessages[entry.Kind], entry)
 	}
 	if peer.ID != 0 {
-		peer.peerMessages[m.Kind] = append(peer.peerMessages[m.Kind], m)
+		peer.peerMessages[entry.Kind] = append(peer.peerMessages[entry.Kind], entry)
 	}
-	b.byKind[m.Kind] = append(b.byKind[m.Kind], m)
-	switch m.Kind {
+	b.byKind[entry.Kind] = append(b.byKind[entry.Kind], entry)
+	switch entry.Kind {
 	case serverlog.MetadataMembersChanged:
-		for _, id := range m.Nodes {
+		for _, id := range entry.Nodes {
 			b.getOrAddNode(id)
 		}
 	case serverlog.BecameLeader, serverlog.LeadershipConceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed,
 		serverlog.AppendWaveFailed, serverlog.LogReconfigured,
 		serverlog.ReconfigurationFailed, serverlog.PlacementImproving, serverlog.AppendFailed,
 		serverlog.LeaderElectionFailed, serverlog.ReplicaSetChanged, serverlog.ProcessorCaughtUp:
-		b.byPartition[m.ID] = append(b.byPartition[m.ID], m)
+		b.byPartition[entry.ID] = append(b.byPartition[entry.ID], entry)
 	}
 }
 
@@ -181,7 +195,8 @@ func (b *builder) node(id cluster.NodeID) *nodeHistory {
 func (n *nodeHistory) logCoverageStart() Time {
 	if !n.HasLog {
 		return endOfTime
-	} else if n.processes[0].HasStart && n.processes[0].Node.Generation == 1 {
+	}
+	if n.processes[0].HasStart && n.processes[0].Node.Generation == 1 {
 		return 0
 	}
 	return n.processes[0].FirstTime
@@ -193,7 +208,8 @@ func (n *nodeHistory) processAt(at Time) *serverlog.Process {
 	for _, p := range slices.Backward(n.processes[:countBefore(n.processes, at+1)]) {
 		if at < p.LastTime {
 			return p.Process
-		} else if p.HasStart { // earlier processes had exited before this one started
+		}
+		if p.HasStart { // earlier processes had exited before this one started
 			break
 		}
 	}

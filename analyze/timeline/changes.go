@@ -100,39 +100,39 @@ var changeKinds = map[fact]string{
 	partitionReplicas:                   "replicas-changed",
 }
 
-// documentOf returns the metadata key of the one document that has the change e, or else "".
-func documentOf(e *statediff.Event) string {
-	changed := factOf(e)
+// documentOf returns the metadata key of the one document that has the change, or else "".
+func documentOf(change *statediff.Event) string {
+	changed := factOf(change)
 	isInEpoch := changed == partitionLeader || changed == partitionReplicas
 	switch {
-	case e.Kind == "node" && changed != nodeLiveness:
+	case change.Kind == "node" && changed != nodeLiveness:
 		return string(documents.NodesConfig)
-	case e.Kind == "log" && changed != logTrimPoint:
+	case change.Kind == "log" && changed != logTrimPoint:
 		return string(documents.BifrostConfig)
-	case isInEpoch && len(e.Entities) == 1:
-		return fmt.Sprint("pp_epoch_", e.Entities[0].ID)
+	case isInEpoch && len(change.Entities) == 1:
+		return fmt.Sprint("pp_epoch_", change.Entities[0].ID)
 	}
 	return ""
 }
 
-// windowOf returns when the change e of a step happened.
-func (h *historian) windowOf(s *step, e *statediff.Event) Window {
-	key := documentOf(e)
+// windowOf returns when a change of diff happened.
+func (h *historian) windowOf(diff *step, change *statediff.Event) Window {
+	key := documentOf(change)
 	if key == string(documents.NodesConfig) {
-		return s.nodesWindow()
+		return diff.nodesWindow()
 	}
-	version := s.after.versionOf(key)
-	if version != s.before.versionOf(key)+1 {
-		return s.window()
+	version := diff.after.versionOf(key)
+	if version != diff.before.versionOf(key)+1 {
+		return diff.window()
 	}
 	if key == string(documents.BifrostConfig) {
-		return cmp.Or(exactly(h.timeOfVersion(serverlog.LogReconfigured, 0, uint64(version))), s.window())
+		return cmp.Or(exactly(h.timeOfVersion(serverlog.LogReconfigured, 0, uint64(version))), diff.window())
 	}
-	partition := cluster.PartitionID(e.Entities[0].ID)
-	if epoch := s.after.Snapshot.Epoch(partition); epoch != nil && factOf(e) == partitionLeader {
-		return cmp.Or(exactly(h.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch))), s.window())
+	partition := cluster.PartitionID(change.Entities[0].ID)
+	if epoch := diff.after.Snapshot.Epoch(partition); epoch != nil && factOf(change) == partitionLeader {
+		return cmp.Or(exactly(h.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch))), diff.window())
 	}
-	return s.window()
+	return diff.window()
 }
 
 // timeOfVersion returns the time of the last message of the given kind that names number as a logs
@@ -140,7 +140,8 @@ func (h *historian) windowOf(s *step, e *statediff.Event) Window {
 // are skipped, because they name the previous version.
 func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
 	for _, m := range slices.Backward(b.byKind[kind]) {
-		if m.Number == number && m.Reason == "" && (kind != serverlog.BecameLeader || m.ID == uint32(id)) {
+		isOtherPartition := kind == serverlog.BecameLeader && m.ID != uint32(id)
+		if m.Number == number && m.Reason == "" && !isOtherPartition {
 			return m.Time
 		}
 	}
@@ -148,19 +149,19 @@ func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, num
 }
 
 // changesOf returns an event for each change of a step, apart from continuous progress.
-func (h *historian) changesOf(s *step) (events []Event) {
-	if s.IsDiscontinuous() {
+func (h *historian) changesOf(diff *step) (events []Event) {
+	if diff.IsDiscontinuous() {
 		const description = "the cluster went on from older metadata, as after a restore"
-		events = append(events, h.newChange(s.window(), 0, kindChanged, description))
+		events = append(events, h.newChange(diff.window(), 0, kindChanged, description))
 	}
-	for i := range s.Events {
-		e := &s.Events[i]
+	for i := range diff.Events {
+		change := &diff.Events[i]
 		switch {
-		case e.Significance == statediff.SignificanceGrowth, h.isInStoreHistory(s, e):
-		case e.Kind == "node":
-			events = append(events, h.nodeChanges(h.windowOf(s, e), e)...)
+		case change.Significance == statediff.SignificanceGrowth, h.isInStoreHistory(diff, change):
+		case change.Kind == "node":
+			events = append(events, h.nodeChanges(h.windowOf(diff, change), change)...)
 		default:
-			events = append(events, h.otherChange(h.windowOf(s, e), e))
+			events = append(events, h.otherChange(h.windowOf(diff, change), change))
 		}
 	}
 	return events
@@ -200,7 +201,7 @@ func (h *historian) newChange(when Window, node cluster.NodeID, kind, descriptio
 }
 
 func newCapturedEvent(when Window, node cluster.NodeID, name, kind, description string) Event {
-	e := Event{
+	event := Event{
 		Window:      when,
 		Node:        cluster.OptionalNodeID(node),
 		Name:        name,
@@ -210,8 +211,8 @@ func newCapturedEvent(when Window, node cluster.NodeID, name, kind, description 
 		Count:       1,
 	}
 	if when.IsExact() {
-		e.Time = when.Latest
-		e.LastTime = when.Latest
+		event.Time = when.Latest
+		event.LastTime = when.Latest
 	}
-	return e
+	return event
 }

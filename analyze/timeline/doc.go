@@ -3,7 +3,8 @@
 //
 // [New] takes the messages that package serverlog parsed. It derives the downtimes of nodes, the
 // gaps in the logs and the leaders of each partition, and from these the outages, the events and a
-// headline. Package format renders the result.
+// headline. [Printable] renders the result. Read new.go first, which calls these stages in order,
+// and then nodes.go and partitions.go. For captures, begin with history.go.
 //
 // [NewPerCluster] also takes a [Series] of captures. It checks them in order, compares neighbours
 // with package statediff, and follows each error through an [ErrorPeriod]. A capture shows only a

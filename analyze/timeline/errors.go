@@ -145,20 +145,20 @@ func (h *historian) errorsSinceBaselines(now *observation) (records []statediff.
 
 // followErrors updates the errors with the next step, and returns their events. It marks those of
 // changes, the events of the step, that came with an error.
-func (h *historian) followErrors(s *step, changes []Event) (events []Event) {
-	current := append(s.errors(), h.errorsSinceBaselines(s.after)...)
+func (h *historian) followErrors(diff *step, changes []Event) (events []Event) {
+	current := append(diff.errors(), h.errorsSinceBaselines(diff.after)...)
 	isReported := make(map[string]bool)
 	for _, record := range current {
 		isReported[record.Identity()] = true
 	}
 	// Each error is compared with the last capture that had it, which may lie several steps back.
-	since := map[*observation]*step{s.before: s}
+	since := map[*observation]*step{diff.before: diff}
 	for fingerprint, period := range lists.SortedEntries(h.open) {
-		if !s.after.isChecked() {
+		if !diff.after.isChecked() {
 			break
 		}
 		if since[period.last] == nil {
-			since[period.last] = newStep(period.last, s.after)
+			since[period.last] = newStep(period.last, diff.after)
 		}
 		events = append(events, period.addSealedSegments(since[period.last])...)
 		if !isReported[fingerprint] {
@@ -174,55 +174,57 @@ func (h *historian) followErrors(s *step, changes []Event) (events []Event) {
 		known := h.open[record.Identity()]
 		mayBeAnother := known != nil && known.Ending == Undecided && known.segments.IsZero()
 		if known == nil || mayBeAnother {
-			events = append(events, h.begin(s, record, changes))
+			events = append(events, h.begin(diff, record, changes))
 		}
-		h.prolong(h.open[record.Identity()], s.after, record)
+		h.prolong(h.open[record.Identity()], diff.after, record)
 	}
 	return events
 }
 
 // begin opens the period of an error that appeared in a step, and returns its event.
-func (h *historian) begin(s *step, record statediff.Record, changes []Event) Event {
-	p := &ErrorPeriod{
+func (h *historian) begin(diff *step, record statediff.Record, changes []Event) Event {
+	period := &ErrorPeriod{
 		Rule:          record.Rule,
 		Fingerprint:   record.Identity(),
 		Title:         record.Title(),
 		Impact:        ImpactOther,
 		Suppressed:    record.Suppressed,
-		Began:         Window{Latest: s.after.taken.Latest},
+		Began:         Window{Latest: diff.after.taken.Latest},
 		CausedBy:      record.Finding.CausedBy,
 		isAboutMember: record.IsAboutAbsentMember() && record.Affected.Unit == lint.SegmentUnit,
 	}
-	p.predecessor = h.open[p.Fingerprint]
+	period.predecessor = h.open[period.Fingerprint]
 	if record.Rule == statediff.FeaturesLostRule {
-		p.baseline = s.before
+		period.baseline = diff.before
 	}
-	if p.predecessor != nil {
-		p.baseline = cmp.Or(p.predecessor.baseline, p.baseline)
-		p.predecessor.release()
+	if period.predecessor != nil {
+		period.baseline = cmp.Or(period.predecessor.baseline, period.baseline)
+		period.predecessor.release()
 	}
-	h.open[p.Fingerprint] = p
-	h.Errors = append(h.Errors, p)
+	h.open[period.Fingerprint] = period
+	h.Errors = append(h.Errors, period)
 	if id := record.Subject.Node; id != nil {
 		h.rememberName(*id, "")
-		p.Node = cluster.OptionalNodeID(*id)
-		p.Name = h.label(*id)
+		period.Node = cluster.OptionalNodeID(*id)
+		period.Name = h.label(*id)
 	}
-	description := p.Title
-	if p.isAboutMember {
+	description := period.Title
+	if period.isAboutMember {
 		count := record.Affected.Filter(func(r lint.Range) bool { return r.Severity > lint.Note }).Len()
 		segments := wording.Count(count, "log segment")
-		p.Title = fmt.Sprintf("%s was %s while %s still needed it", p.Name, s.after.absenceOf(p.nodeID()), segments)
+		period.Title = fmt.Sprintf("%s was %s while %s still needed it",
+			period.Name, diff.after.absenceOf(period.nodeID()), segments)
 		description = "still in the " + wording.Plural(count, "nodeset of ", "nodesets of ") + segments
 	}
-	if s.before.isChecked() && s.change(p, statediff.FindingNewlyVisible) == nil {
-		p.Began = s.findingsWindow()
-		if p.isAboutMember && s.hasLostMember(p, record.Affected) {
-			p.Began = s.nodesWindow()
+	if diff.before.isChecked() && diff.change(period, statediff.FindingNewlyVisible) == nil {
+		period.Began = diff.findingsWindow()
+		if period.isAboutMember && diff.hasLostMember(period, record.Affected) {
+			period.Began = diff.nodesWindow()
 		}
-		p.Changes = p.claim(changes)
+		period.Changes = period.claim(changes)
 	}
-	return p.newEvent(p.Began, kindErrorBegan, "error"+wording.If(p.Suppressed, " (suppressed)")+": "+description)
+	label := "error" + wording.If(period.Suppressed, " (suppressed)")
+	return period.newEvent(period.Began, kindErrorBegan, label+": "+description)
 }
 
 func (p *ErrorPeriod) nodeID() cluster.NodeID { return cluster.NodeID(p.Node) }
@@ -238,17 +240,17 @@ func (o *observation) absenceOf(id cluster.NodeID) string {
 	return "disabled"
 }
 
-// hasLostMember reports whether the node of p was a regular member of one of segments before the
-// step. The reference then began to dangle with a change of the nodes, whatever the logs did.
-func (s *step) hasLostMember(p *ErrorPeriod, segments lint.Set) bool {
-	wasReported := func(r statediff.Record) bool { return r.Identity() == p.Fingerprint }
+// hasLostMember reports whether the node of period was a regular member of one of segments before
+// the step. The reference then began to dangle with a change of the nodes, whatever the logs did.
+func (s *step) hasLostMember(period *ErrorPeriod, segments lint.Set) bool {
+	wasReported := func(r statediff.Record) bool { return r.Identity() == period.Fingerprint }
 	if slices.ContainsFunc(s.before.state.Findings, wasReported) {
 		return false
 	}
 	for _, log := range s.before.state.Chains {
 		for i := range log.Segments {
 			segment := &log.Segments[i]
-			if segment.Placement == nil || !slices.Contains(segment.Placement.Nodeset, p.nodeID()) {
+			if segment.Placement == nil || !slices.Contains(segment.Placement.Nodeset, period.nodeID()) {
 				continue
 			}
 			if hasSegment(segments, cluster.NewLogletID(log.ID, segment.Index)) {
@@ -288,16 +290,16 @@ func (p *ErrorPeriod) claim(changes []Event) (titles []string) {
 	return titles
 }
 
-// prolong records that the observation now has the error of p, as record.
-func (h *historian) prolong(p *ErrorPeriod, now *observation, record statediff.Record) {
-	p.last = now
-	p.Ending = Ongoing
-	p.Resolution = ""
-	p.Suppressed = p.Suppressed && record.Suppressed
+// prolong records that the observation now has the error of period, as record.
+func (h *historian) prolong(period *ErrorPeriod, now *observation, record statediff.Record) {
+	period.last = now
+	period.Ending = Ongoing
+	period.Resolution = ""
+	period.Suppressed = period.Suppressed && record.Suppressed
 	if record.Affected.Unit == lint.SegmentUnit {
-		p.segments = lint.Union(p.segments, record.Affected)
+		period.segments = lint.Union(period.segments, record.Affected)
 	}
-	rule := analyze.FindRule(h.series.Rules, p.Rule)
+	rule := analyze.FindRule(h.series.Rules, period.Rule)
 	if rule == nil {
 		return
 	}
@@ -306,10 +308,10 @@ func (h *historian) prolong(p *ErrorPeriod, now *observation, record statediff.R
 	hasOutage := slices.ContainsFunc(now.Problems, func(problem *analyze.Problem) bool { return problem.Outage })
 	switch {
 	case rule.Urgency.Topic == lint.TopicOutage && hasOutage:
-		p.Impact = ImpactOutage
+		period.Impact = ImpactOutage
 	case rule.Urgency.Topic == lint.TopicData && isDataEndangered:
-		p.Impact = ImpactData
-		p.RecordsLost = p.RecordsLost || data == statediff.DataLost
+		period.Impact = ImpactData
+		period.RecordsLost = period.RecordsLost || data == statediff.DataLost
 	}
 }
 
@@ -324,8 +326,8 @@ func (s *step) change(p *ErrorPeriod, kind statediff.ChangeKind) *statediff.Find
 }
 
 // addSealedSegments returns an event if further segments of the error were sealed as empty.
-func (p *ErrorPeriod) addSealedSegments(s *step) []Event {
-	change := s.change(p, statediff.FindingSealedEmpty)
+func (p *ErrorPeriod) addSealedSegments(diff *step) []Event {
+	change := diff.change(p, statediff.FindingSealedEmpty)
 	if change == nil {
 		return nil
 	}
@@ -335,43 +337,44 @@ func (p *ErrorPeriod) addSealedSegments(s *step) []Event {
 	}
 	p.sealed = lint.Union(p.sealed, added)
 	p.SealedEmpty = p.sealed.Len()
-	e := p.newEvent(s.window(), kindSealedEmpty, added.String()+" sealed as empty, not trimmed: records may be lost")
+	e := p.newEvent(diff.window(), kindSealedEmpty, added.String()+" sealed as empty, not trimmed: records may be lost")
 	return []Event{e}
 }
 
 // end decides what became of an error that the step no longer reports, and returns an event if that
 // is news. changes are as for followErrors.
-func (p *ErrorPeriod) end(s *step, changes []Event) []Event {
-	if doubt := p.doubtAboutEnd(s); doubt != "" {
+func (p *ErrorPeriod) end(diff *step, changes []Event) []Event {
+	if doubt := p.doubtAboutEnd(diff); doubt != "" {
 		if p.Ending == Undecided {
 			return nil
 		}
 		p.Ending = Undecided
 		p.Resolution = doubt
-		e := p.newEvent(s.window(), kindErrorUndecided, "undecided: "+doubt)
+		e := p.newEvent(diff.window(), kindErrorUndecided, "undecided: "+doubt)
 		e.IsDetail = len(p.CausedBy) > 0
 		return []Event{e}
 	}
 	if p.Ending == Undecided {
 		changes = nil // the repair may lie in an earlier step
 	}
-	p.Ended = s.findingsWindow()
+	p.Ended = diff.findingsWindow()
 	for earlier := p.predecessor; earlier != nil; earlier = earlier.predecessor {
 		earlier.Ended = Window{earlier.LastSeen, p.Ended.Latest}
 		earlier.Ending = Resolved
 		earlier.Resolution = "resolved, after it had been reported again"
 	}
-	downgraded := s.change(p, statediff.FindingDowngraded)
+	downgraded := diff.change(p, statediff.FindingDowngraded)
 	switch {
 	case p.SealedEmpty > 0:
 		p.Ending = SealedEmpty
 		p.Resolution = "no segment is affected any more, but not all were trimmed"
-	case s.after.hasTrimmed(p.segments):
+	case diff.after.hasTrimmed(p.segments):
 		count := p.segments.Len()
 		p.Ending = Trimmed
 		last := wording.Plural(count, "the segment", "the last of "+wording.Count(count, "segment"))
 		p.Resolution = last + " was trimmed" +
-			wording.If(s.before.hasOpen(p.segments), ", unless an open one was sealed as empty, which can lose records")
+			wording.If(diff.before.hasOpen(p.segments),
+				", unless an open one was sealed as empty, which can lose records")
 	case downgraded != nil:
 		p.Ending = Downgraded
 		p.Resolution = fmt.Sprintf("now a %v (%s)", downgraded.Severity, downgraded.Title())
@@ -383,14 +386,14 @@ func (p *ErrorPeriod) end(s *step, changes []Event) []Event {
 }
 
 // doubtAboutEnd returns why the step is no evidence that the error has ended, or "" if it is.
-func (p *ErrorPeriod) doubtAboutEnd(s *step) string {
-	undecided := s.change(p, statediff.FindingUndecided)
+func (p *ErrorPeriod) doubtAboutEnd(diff *step) string {
+	undecided := diff.change(p, statediff.FindingUndecided)
 	switch {
 	case undecided != nil && undecided.IDRegisteredAgain:
 		return "the id is registered again, but only the node's old disk has the records"
-	case undecided != nil, len(s.findings[p.Fingerprint]) == 0:
+	case undecided != nil, len(diff.findings[p.Fingerprint]) == 0:
 		return "no longer reported, but later captures are no evidence of a repair"
-	case s.change(p, statediff.FindingSuperseded) != nil:
+	case diff.change(p, statediff.FindingSuperseded) != nil:
 		return "no longer reported, but possibly hidden by a worse problem"
 	}
 	return ""

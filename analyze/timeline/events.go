@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -33,7 +34,8 @@ func (b *builder) collectEvents() []Event {
 	for _, n := range b.sortedNodes {
 		list = append(list, b.nodeEvents(n)...)
 	}
-	list = append(append(list, b.episodeEvents()...), b.brokenLinkEvents()...)
+	list = append(list, b.episodeEvents()...)
+	list = append(list, b.brokenLinkEvents()...)
 	waited := slices.DeleteFunc(unavailabilitiesOf(b.Partitions), func(s unavailability) bool {
 		return s.Explanation != whyAppendBackoff || !s.AtLeast
 	})
@@ -48,46 +50,60 @@ func (b *builder) collectEvents() []Event {
 	for i := 1; i < len(changed); i++ {
 		for _, id := range changed[i-1].Nodes {
 			if !slices.Contains(changed[i].Nodes, id) {
-				list = append(list, b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata cluster"))
+				left := b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata cluster")
+				list = append(list, left)
 			}
 		}
 	}
 	return list
 }
 
-// nodeEvents returns the downtimes, restarts, clock corrections and the joining of n as events.
-func (b *builder) nodeEvents(n *nodeHistory) (list []Event) {
-	for _, downtime := range n.Downtimes {
-		what, why := causePhrases[downtime.Cause], reasonSuffix(downtime.Reason)
+// nodeEvents returns the downtimes, restarts, clock corrections and the joining of node as events.
+func (b *builder) nodeEvents(node *nodeHistory) (list []Event) {
+	for _, downtime := range node.Downtimes {
+		what := causePhrases[downtime.Cause]
+		why := reasonSuffix(downtime.Reason)
 		switch {
 		case downtime.FailedStarts > 0:
-			e := n.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
+			e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
 				wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
-			e.LastTime, e.Count = max(downtime.To, downtime.FirstFailedStart), downtime.FailedStarts
-			list, why = append(list, e), ""
+			e.LastTime = max(downtime.To, downtime.FirstFailedStart)
+			e.Count = downtime.FailedStarts
+			list = append(list, e)
+			why = ""
 		case downtime.Cause.ProcessSurvives() && downtime.To != 0:
 			what += " for " + wording.Duration(downtime.length())
 		case downtime.AtLeast:
 			what = "started after an unobserved crash"
-		case downtime.To == 0 && b.To-downtime.From > minute && len(startingBetween(n.processes, downtime.From+1, endOfTime)) == 0:
+		case downtime.To == 0 && b.To-downtime.From > minute && !node.hasStartedAfter(downtime.From):
 			what += " and did not return"
 		case downtime.length() <= briefDowntime:
-			what += ", back after " + wording.Duration(downtime.length()) + n.releaseChangeSuffix(downtime.To)
+			what += ", back after " + wording.Duration(downtime.length()) + node.releaseChangeSuffix(downtime.To)
 		}
-		list = append(list, n.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why))
+		list = append(list, node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why))
 		if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
-			list = append(list, n.newEvent(downtime.To, kindStarted, "started%s", n.releaseChangeSuffix(downtime.To)))
+			list = append(list, node.newEvent(downtime.To, kindStarted, "started%s",
+				node.releaseChangeSuffix(downtime.To)))
 		}
 	}
-	list = append(list, n.startEvents()...)
-	if side := map[bool]string{true: "ahead of", false: "behind"}[n.clockLead > 0]; n.HasLog && n.clockLead != 0 {
-		list = append(list, n.newEvent(n.processes[0].FirstTime, "clock-skew",
-			"had a clock %s %s its peers (its timestamps are corrected here)", wording.Duration(n.clockLead.Abs()), side))
+	list = append(list, node.startEvents()...)
+	if node.HasLog && node.clockLead != 0 {
+		side := "behind"
+		if node.clockLead > 0 {
+			side = "ahead of"
+		}
+		skew := wording.Duration(node.clockLead.Abs())
+		list = append(list, node.newEvent(node.processes[0].FirstTime, "clock-skew",
+			"had a clock %s %s its peers (its timestamps are corrected here)", skew, side))
 	}
-	if n.logCoverageStart() == 0 && n.processes[0].FirstTime > b.From+minute {
-		list = append(list, n.newEvent(n.processes[0].FirstTime, kindJoined, "joined as a new node"))
+	if node.logCoverageStart() == 0 && node.processes[0].FirstTime > b.From+minute {
+		list = append(list, node.newEvent(node.processes[0].FirstTime, kindJoined, "joined as a new node"))
 	}
 	return list
+}
+
+func (n *nodeHistory) hasStartedAfter(at Time) bool {
+	return len(startingBetween(n.processes, at+1, endOfTime)) > 0
 }
 
 // startEvents returns an event for each start of n that found no metadata quorum, and for each
@@ -96,10 +112,12 @@ func (n *nodeHistory) startEvents() (list []Event) {
 	var registered *serverlog.Process // the last process that joined the cluster
 	for _, p := range n.processes {
 		if p.LacksQuorum() {
-			list = append(list, n.newEvent(p.FirstTime, kindNoQuorum, "started, but could not join the cluster without a metadata quorum"))
+			list = append(list, n.newEvent(p.FirstTime, kindNoQuorum,
+				"started, but could not join the cluster without a metadata quorum"))
 		}
 		if from, to := p.MovedFrom(cmp.Or(registered, p.Process)); from != "" {
-			list = append(list, n.newEvent(p.FirstTime, kindAddressChanged, "changed its address from %s to %s", from, to))
+			list = append(list, n.newEvent(p.FirstTime, kindAddressChanged, "changed its address from %s to %s",
+				from, to))
 		}
 		if p.AdvertisedAddress != "" {
 			registered = p.Process
@@ -126,23 +144,32 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
-	serverlog.TrimRequested:         {"log-trimmed", "log", "trimmed manually beyond the latest snapshot", ""},
-	serverlog.SegmentSealed:         {kindLogReconfigured, "log", "reconfigured manually", ""},
-	serverlog.SealRequested:         {"log-sealed", "log", "sealed manually", ""},
-	serverlog.SnapshotRequested:     {kindManualSnapshot, "snapshot of partition", "created manually", ""},
-	serverlog.SnapshotRequestFailed: {kindSnapshotFailed, "snapshot of partition", "requested manually, but failed", ""},
-	serverlog.SnapshotFailed:        {kindSnapshotFailed, "snapshot of partition", "failed", ""},
-	serverlog.RepositoryUnreadable:  {"repository-unreadable", "", "cannot read the snapshot repository", ""},
-	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "cannot get a new segment", "cannot get a new segment"},
-	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "fails to start", "fail to start"},
-	serverlog.NoSpareLogServer:      {kindNoSpareLogServer, "log", "has no spare log server", "have no spare log server"},
-	serverlog.AppendWaveFailed:      {"append-failed", "log", "not writable: too few log servers respond", ""},
-	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition", "cannot elect a leader: the metadata store is unresponsive",
+	serverlog.TrimRequested:     {"log-trimmed", "log", "trimmed manually beyond the latest snapshot", ""},
+	serverlog.SegmentSealed:     {kindLogReconfigured, "log", "reconfigured manually", ""},
+	serverlog.SealRequested:     {"log-sealed", "log", "sealed manually", ""},
+	serverlog.SnapshotRequested: {kindManualSnapshot, "snapshot of partition", "created manually", ""},
+	serverlog.SnapshotRequestFailed: {
+		kindSnapshotFailed, "snapshot of partition", "requested manually, but failed", "",
+	},
+	serverlog.SnapshotFailed:       {kindSnapshotFailed, "snapshot of partition", "failed", ""},
+	serverlog.RepositoryUnreadable: {"repository-unreadable", "", "cannot read the snapshot repository", ""},
+	serverlog.ReconfigurationFailed: {
+		"reconfiguration-failed", "log", "cannot get a new segment", "cannot get a new segment",
+	},
+	serverlog.ProcessorFailed: {kindStartFailed, "partition", "fails to start", "fail to start"},
+	serverlog.NoSpareLogServer: {
+		kindNoSpareLogServer, "log", "has no spare log server", "have no spare log server",
+	},
+	serverlog.AppendWaveFailed: {"append-failed", "log", "not writable: too few log servers respond", ""},
+	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition",
+		"cannot elect a leader: the metadata store is unresponsive",
 		"cannot elect a leader: the metadata store is unresponsive"},
-	serverlog.PeerClockAhead:      {"clock-skew", "", "had a clock ahead of its peers", ""},
-	serverlog.PeerDiskReplaced:    {"disk-lost", "", "restarted with an empty disk", ""},
-	serverlog.LogStoreDisabled:    {"writes-rejected", "", "rejects writes until it is restarted", ""},
-	serverlog.SchedulerDisabled:   {"scheduler-disabled", "", "runs no invocations: worker.disable-scheduler is set", ""},
+	serverlog.PeerClockAhead:   {"clock-skew", "", "had a clock ahead of its peers", ""},
+	serverlog.PeerDiskReplaced: {"disk-lost", "", "restarted with an empty disk", ""},
+	serverlog.LogStoreDisabled: {"writes-rejected", "", "rejects writes until it is restarted", ""},
+	serverlog.SchedulerDisabled: {
+		"scheduler-disabled", "", "runs no invocations: worker.disable-scheduler is set", "",
+	},
 	serverlog.MemoryOvercommitted: {"memory-overcommitted", "", "may use more memory than it has", ""},
 	serverlog.FatalError:          {kindStartFailed, "", "exited at startup", "exited at every startup"},
 	serverlog.ServiceUnreachable:  {kindServiceDown, "", "was unreachable", ""},
@@ -159,80 +186,98 @@ type episodeKey struct {
 	name   string // set if the subject is a service or an unidentified server
 }
 
-func episodeKeyOf(m message) (episodeKey, Interval) {
-	s := episodeKey{Kind: m.Kind, reason: m.Reason}
-	switch node := cmp.Or(m.Peer.ID, m.Process.Node.ID); {
-	case m.Kind == serverlog.ServiceUnreachable:
-		s.name = "service at " + m.Subject
-	case eventTemplates[m.Kind].noun != "":
+func episodeKeyOf(entry message) (episodeKey, Interval) {
+	key := episodeKey{Kind: entry.Kind, reason: entry.Reason}
+	switch node := cmp.Or(entry.Peer.ID, entry.Process.Node.ID); {
+	case entry.Kind == serverlog.ServiceUnreachable:
+		key.name = "service at " + entry.Subject
+	case eventTemplates[entry.Kind].noun != "":
 	case node == 0:
-		s.name = cmp.Or(m.Process.Name, "The server")
+		key.name = cmp.Or(entry.Process.Name, "The server")
 	default:
-		s.node = node
+		key.node = node
 	}
-	return s, Interval{From: m.Time, To: m.LastTime}
+	return key, Interval{From: entry.Time, To: entry.LastTime}
 }
 
 // episodeEvents returns an event for each episode: a series of log messages with the same kind,
 // reason and subject. Episodes cover failures of logs and partitions, and operator commands.
 func (b *builder) episodeEvents() (list []Event) {
-	snapshotLSNs, nextSegments := make(map[uint32]uint64), make(map[uint32]uint64)
-	for _, run := range groupConsecutive(slices.DeleteFunc(slices.Clone(b.messages), func(m message) bool {
-		return !b.isEpisodeMessage(m, snapshotLSNs, nextSegments)
-	}), episodeGap, episodeKeyOf) {
-		var ids []cluster.PartitionID
-		s, span := episodeKeyOf(run[0])
-		template, count := eventTemplates[s.Kind], 0
-		for _, m := range run {
-			span.To, count = max(span.To, m.LastTime), count+int(m.Count)
-			if i, found := slices.BinarySearch(ids, cluster.PartitionID(m.ID)); !found && template.noun != "" {
-				ids = slices.Insert(ids, i, cluster.PartitionID(m.ID))
-			}
+	snapshotLSNs := make(map[uint32]uint64)
+	nextSegments := make(map[uint32]uint64)
+	relevant := lists.Filter(b.messages, func(m message) bool {
+		return b.isEpisodeMessage(m, snapshotLSNs, nextSegments)
+	})
+	for _, episode := range groupConsecutive(relevant, episodeGap, episodeKeyOf) {
+		event := b.episodeEvent(episode)
+		isBriefServiceOutage := event.Kind == kindServiceDown && event.LastTime-event.Time <= timeTolerance
+		if !isBriefServiceOutage {
+			list = append(list, event)
 		}
-		what := s.name + wording.NounWithIDs(template.noun, ids) + " " +
-			wording.Plural(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
-		e := b.node(s.node).newEvent(span.From, template.kind, "%s%s", strings.TrimSpace(what), reasonSuffix(s.reason))
-		e.LastTime, e.Count = span.To, count
-		e.Partitions, e.reason = ids, s.reason
-		list = append(list, e)
 	}
-	return slices.DeleteFunc(list, func(e Event) bool { return e.Kind == kindServiceDown && e.LastTime-e.Time <= timeTolerance })
+	return list
 }
 
-// isEpisodeMessage reports whether m belongs in an episode. It must be called in chronological
+// episodeEvent summarizes the messages of one episode, of which there must be at least one.
+func (b *builder) episodeEvent(episode []message) Event {
+	key, span := episodeKeyOf(episode[0])
+	template := eventTemplates[key.Kind]
+	var ids []cluster.PartitionID
+	count := 0
+	for _, m := range episode {
+		span.To = max(span.To, m.LastTime)
+		count += int(m.Count)
+		if i, found := slices.BinarySearch(ids, cluster.PartitionID(m.ID)); !found && template.noun != "" {
+			ids = slices.Insert(ids, i, cluster.PartitionID(m.ID))
+		}
+	}
+	subject := key.name + wording.NounWithIDs(template.noun, ids)
+	verb := wording.Plural(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
+	what := strings.TrimSpace(subject + " " + verb)
+	event := b.node(key.node).newEvent(span.From, template.kind, "%s%s", what, reasonSuffix(key.reason))
+	event.LastTime = span.To
+	event.Count = count
+	event.Partitions = ids
+	event.reason = key.reason
+	return event
+}
+
+// isEpisodeMessage reports whether entry belongs in an episode. It must be called in chronological
 // order, because it records each log's latest snapshot LSN in snapshotLSNs and its next unsealed
 // segment in nextSegments.
-func (b *builder) isEpisodeMessage(m message, snapshotLSNs, nextSegments map[uint32]uint64) bool {
-	switch m.Kind {
+func (b *builder) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map[uint32]uint64) bool {
+	switch entry.Kind {
 	case serverlog.SnapshotAvailable:
-		snapshotLSNs[m.ID] = max(snapshotLSNs[m.ID], m.Number)
+		snapshotLSNs[entry.ID] = max(snapshotLSNs[entry.ID], entry.Number)
 	case serverlog.SnapshotRequested:
-		return !b.hasFailedSnapshotRequest(m.ID, Interval{From: m.LastTime, To: m.LastTime + maxSnapshotDuration}) &&
-			!overlapsAny(b.byKind[serverlog.SnapshotFailed], m.ID, Interval{From: m.LastTime, To: m.LastTime + timeTolerance})
+		request := Interval{From: entry.LastTime, To: entry.LastTime + maxSnapshotDuration}
+		start := Interval{From: entry.LastTime, To: entry.LastTime + timeTolerance}
+		return !b.hasFailedSnapshotRequest(entry.ID, request) &&
+			!overlapsAny(b.byKind[serverlog.SnapshotFailed], entry.ID, start)
 	case serverlog.SnapshotFailed: // otherwise the failed request is reported
-		return !b.hasFailedSnapshotRequest(m.ID, Interval{From: m.Time, To: m.LastTime + timeTolerance})
+		return !b.hasFailedSnapshotRequest(entry.ID, Interval{From: entry.Time, To: entry.LastTime + timeTolerance})
 	case serverlog.TrimRequested:
-		newest, known := snapshotLSNs[m.ID]
-		return known && m.Number > newest && m.Time >= b.allLogsSince
+		newest, known := snapshotLSNs[entry.ID]
+		return known && entry.Number > newest && entry.Time >= b.allLogsSince
 	case serverlog.SegmentSealed:
 		// otherwise a node is catching up on a seal that it missed
-		isNew := m.Number >= nextSegments[m.ID]
-		nextSegments[m.ID] = max(nextSegments[m.ID], m.Number+1)
-		return isNew && b.isManualSeal(m)
+		isNew := entry.Number >= nextSegments[entry.ID]
+		nextSegments[entry.ID] = max(nextSegments[entry.ID], entry.Number+1)
+		return isNew && b.isManualSeal(entry)
 	case serverlog.ReconfigurationFailed:
-		return m.LastTime-m.Time+m.Duration >= briefDowntime/3
+		return entry.LastTime-entry.Time+entry.Duration >= briefDowntime/3
 	case serverlog.ProcessorFailed:
-		return m.Reason != serverlog.ReasonFastForward
+		return entry.Reason != serverlog.ReasonFastForward
 	case serverlog.PeerClockAhead: // a paused process sees all other clocks as ahead
-		by := b.node(m.Process.Node.ID)
-		return !by.isDown(m.Time, timeTolerance) || by.lastDowntime(m.Time).Cause != Paused
+		by := b.node(entry.Process.Node.ID)
+		return !by.isDown(entry.Time, timeTolerance) || by.lastDowntime(entry.Time).Cause != Paused
 	case serverlog.FatalError: // for an identified node, the failure is reported as a downtime
-		return m.Process.Node.ID == 0
+		return entry.Process.Node.ID == 0
 	// with identified logs, these are reported as partition outages
 	case serverlog.AppendWaveFailed, serverlog.LeaderElectionFailed:
 		return b.unidentifiedLogs > 0
 	}
-	return eventTemplates[m.Kind].kind != ""
+	return eventTemplates[entry.Kind].kind != ""
 }
 
 // maxSnapshotDuration is how long after a snapshot request its failure is looked for.
@@ -257,7 +302,8 @@ func overlapsAny(messages []message, partition uint32, during Interval) bool {
 // unless the logs of all nodes cover that time.
 func (b *builder) isManualSeal(sealed message) bool {
 	at := sealed.Time
-	if at-briefDowntime < b.allLogsSince || firstOverlap(b.logGaps, Interval{From: at - episodeGap, To: at + timeTolerance}) != nil {
+	around := Interval{From: at - episodeGap, To: at + timeTolerance}
+	if at-briefDowntime < b.allLogsSince || firstOverlap(b.logGaps, around) != nil {
 		return false
 	}
 	for _, kind := range []serverlog.Kind{serverlog.AppendWaveFailed, serverlog.AppendFailed, serverlog.PeerDead,
@@ -270,8 +316,10 @@ func (b *builder) isManualSeal(sealed message) bool {
 	returned := slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
 		return n.isDown(at, briefDowntime) && n.lastDowntime(at).To != 0
 	})
-	return !returned && !slices.ContainsFunc(slices.Concat(firstMessagesBetween(b.byPartition[sealed.ID],
-		at-episodeGap, at+2*second), firstMessagesBetween(b.byKind[serverlog.SegmentSealed], at-2*second, at)), func(m message) bool {
+	if returned {
+		return false
+	}
+	explainsSeal := func(m message) bool {
 		just := m.Time > at-2*second && m.ID == sealed.ID
 		switch m.Kind {
 		case serverlog.PlacementImproving, serverlog.BecameLeader:
@@ -280,43 +328,60 @@ func (b *builder) isManualSeal(sealed message) bool {
 			return just && m.Time < at
 		}
 		return m.Kind == serverlog.AppendWaveFailed
-	})
+	}
+	ofPartition := firstMessagesBetween(b.byPartition[sealed.ID], at-episodeGap, at+2*second)
+	earlierSeals := firstMessagesBetween(b.byKind[serverlog.SegmentSealed], at-2*second, at)
+	return !slices.ContainsFunc(ofPartition, explainsSeal) && !slices.ContainsFunc(earlierSeals, explainsSeal)
+}
+
+// A linkFailure is the report of a running node that it could not reach another running node.
+type linkFailure struct {
+	Interval
+	reporter, target cluster.NodeID
+	failedAppend     bool // otherwise a connection was lost
+}
+
+// endpoints returns the two nodes in ascending order, and the time of the failure.
+func (f linkFailure) endpoints() ([2]cluster.NodeID, Interval) {
+	return [2]cluster.NodeID{min(f.reporter, f.target), max(f.reporter, f.target)}, f.Interval
+}
+
+func (b *builder) linkFailures() (failures []linkFailure) {
+	add := func(entry message, target cluster.NodeID, from Time) {
+		writer := b.node(entry.Process.Node.ID)
+		peer := b.node(target)
+		areBothUp := writer.ID != 0 && peer.ID != 0 && !writer.isDown(entry.Time, 0) &&
+			!peer.isDown(entry.Time+timeTolerance, timeTolerance+briefDowntime)
+		if areBothUp {
+			span := Interval{From: from, To: entry.LastTime}
+			failures = append(failures, linkFailure{span, writer.ID, target, entry.Kind == serverlog.AppendWaveFailed})
+		}
+	}
+	for _, entry := range b.messages {
+		switch entry.Kind {
+		case serverlog.PeerDisconnected:
+			add(entry, entry.Peer.ID, entry.Time)
+		case serverlog.AppendWaveFailed:
+			for _, id := range entry.Nodes {
+				add(entry, id, entry.Time-firstAppendWaveTimeout)
+			}
+		}
+	}
+	return failures
 }
 
 // brokenLinkEvents returns an event for each period in which two running nodes could not reach each
 // other. Each node must report a failed append to the other or a lost connection, and at least one
 // report must be a failed append.
 func (b *builder) brokenLinkEvents() (list []Event) {
-	type linkFailure struct {
-		Interval
-		reporter, target cluster.NodeID
-		failedAppend     bool
-	}
-	var reports []linkFailure
-	for _, m := range b.messages {
-		blamed, from := m.Nodes, m.Time-firstAppendWaveTimeout
-		if m.Kind == serverlog.PeerDisconnected {
-			blamed, from = []cluster.NodeID{m.Peer.ID}, m.Time
-		} else if m.Kind != serverlog.AppendWaveFailed {
-			continue
-		}
-		for _, id := range blamed {
-			by, peer := b.node(m.Process.Node.ID), b.node(id)
-			if by.ID != 0 && peer.ID != 0 && !by.isDown(m.Time, 0) && !peer.isDown(m.Time+timeTolerance, timeTolerance+briefDowntime) {
-				reports = append(reports, linkFailure{Interval{From: from, To: m.LastTime}, by.ID, id,
-					m.Kind == serverlog.AppendWaveFailed})
-			}
-		}
-	}
-	endpoints := func(report linkFailure) ([2]cluster.NodeID, Interval) {
-		return [2]cluster.NodeID{min(report.reporter, report.target), max(report.reporter, report.target)}, report.Interval
-	}
-	for _, period := range groupConsecutive(reports, 2*episodeGap, endpoints) {
-		nodes, span := endpoints(period[0])
-		mutual, failedAppend := false, false
+	for _, period := range groupConsecutive(b.linkFailures(), 2*episodeGap, linkFailure.endpoints) {
+		nodes, span := period[0].endpoints()
+		var mutual, failedAppend bool
 		for _, report := range period {
-			span.From, span.To = min(span.From, report.From), max(span.To, report.To)
-			mutual, failedAppend = mutual || report.reporter != period[0].reporter, failedAppend || report.failedAppend
+			span.From = min(span.From, report.From)
+			span.To = max(span.To, report.To)
+			mutual = mutual || report.reporter != period[0].reporter
+			failedAppend = failedAppend || report.failedAppend
 		}
 		if mutual && failedAppend {
 			e := new(nodeHistory).newEvent(span.From, kindBrokenLink, "%s and %s could not reach each other for %s",

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -14,19 +15,12 @@ import (
 // summarizeLogs sets Headline and Cause to describe the worst outage. An ongoing outage outranks
 // any that has ended.
 func (t *Timeline) summarizeLogs() {
-	all := groupOutages(slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(s unavailability) bool {
-		return s.overshadowed
-	}), Interval.startTime, briefDowntime)
-	weight := func(o outage) (sum Time) {
-		for _, s := range o {
-			sum += cmp.Or(s.To, t.To) - s.From
-		}
-		if _, longest := o.durationRange(t.To); o.span().To == 0 && longest > briefDowntime {
-			sum += endOfTime / 2
-		}
-		return sum
-	}
-	failedStart := slices.IndexFunc(t.Events, func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 })
+	notable := slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(u unavailability) bool {
+		return u.overshadowed
+	})
+	all := groupOutages(notable, Interval.startTime, briefDowntime)
+	isFailedServerStart := func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 }
+	failedStart := slices.IndexFunc(t.Events, isFailedServerStart)
 	t.Cause = ""
 	switch {
 	case t.unselectedLogs.To != 0:
@@ -38,21 +32,27 @@ func (t *Timeline) summarizeLogs() {
 	case t.totalPartitions == 0 && failedStart >= 0:
 		t.Headline = t.Events[failedStart].Title + "."
 	case t.totalPartitions == 0 && t.membersWithoutQuorum != nil:
-		t.Headline, t.Cause = "The metadata store has no quorum.", strings.TrimSpace(t.quorumSentence())
+		t.Headline = "The metadata store has no quorum."
+		t.Cause = strings.TrimSpace(t.quorumSentence())
 	case t.totalPartitions == 0 && len(t.unjoinedServers) > 0:
 		t.Headline = wording.ListWithVerb(t.unjoinedServers, "has", "have") + " not joined a cluster."
-		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, and do not run " +
-			"restatectl provision: that would create a second cluster. Only if the cluster has never existed, run: restatectl provision"
+		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, " +
+			"and do not run restatectl provision: that would create a second cluster. " +
+			"Only if the cluster has never existed, run: restatectl provision"
 	case len(all) > 0:
-		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) }).withoutPrelude()
-		t.Headline, t.Cause = t.describeOutage(worst), t.describeCause(worst)+t.otherOutagesSentence(all, worst)+t.recoverySentence()
+		byWeight := func(a, b outage) int { return cmp.Compare(a.weight(t.To), b.weight(t.To)) }
+		worst := slices.MaxFunc(all, byWeight).withoutPrelude()
+		t.Headline = t.describeOutage(worst)
+		t.Cause = t.describeCause(worst) + t.otherOutagesSentence(all, worst) + t.recoverySentence()
 		if worst.span().To == 0 {
 			t.Cause += t.quorumSentence()
 		}
 		return
 	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
-		t.Headline = map[bool]string{false: "All", true: "The selected"}[len(t.Partitions) < t.totalPartitions] +
-			" partitions were available."
+		t.Headline = "All partitions were available."
+		if len(t.Partitions) < t.totalPartitions {
+			t.Headline = "The selected partitions were available."
+		}
 	default:
 		t.Headline = "Unknown: these logs do not show whether all partitions were available."
 	}
@@ -101,8 +101,8 @@ func (t *Timeline) quorumSentence() string {
 // headlineServiceOutage makes the longest outage of a user service the headline, if there is one.
 // When all partitions were available, that outage is what clients noticed.
 func (t *Timeline) headlineServiceOutage() {
-	down := slices.DeleteFunc(slices.Clone(startingBetween(t.Events, 0, t.To+1)), func(e Event) bool {
-		return e.Kind != kindServiceDown || e.LastTime < t.From
+	down := lists.Filter(startingBetween(t.Events, 0, t.To+1), func(e Event) bool {
+		return e.Kind == kindServiceDown && e.LastTime >= t.From
 	})
 	if len(down) == 0 {
 		return
@@ -111,9 +111,10 @@ func (t *Timeline) headlineServiceOutage() {
 	t.Cause = "The fault is outside the cluster: start the service, or correct its address. " + t.Headline
 	t.Headline = fmt.Sprintf("The %s from %s. The last error was at %s.", worst.Description,
 		t.FormatTime(worst.Time), t.FormatTime(worst.LastTime))
-	if i := slices.IndexFunc(down, func(e Event) bool { return e.Description == worst.Description && e.Time > worst.LastTime }); i >= 0 {
-		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s.", worst.Description, t.FormatTime(worst.Time),
-			t.FormatTime(worst.LastTime), t.FormatTime(down[i].Time))
+	isRecurrence := func(e Event) bool { return e.Description == worst.Description && e.Time > worst.LastTime }
+	if i := slices.IndexFunc(down, isRecurrence); i >= 0 {
+		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s.", worst.Description,
+			t.FormatTime(worst.Time), t.FormatTime(worst.LastTime), t.FormatTime(down[i].Time))
 	}
 }
 
@@ -143,7 +144,8 @@ func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 	var more []string
 	span := worst.span()
 	for _, o := range all {
-		if _, longest := o.durationRange(t.To); o.span().To != 0 && !o.span().overlaps(span) && longest >= minNotableOutage {
+		_, longest := o.durationRange(t.To)
+		if o.span().To != 0 && !o.span().overlaps(span) && longest >= minNotableOutage {
 			more = append(more, "at "+t.FormatTime(o[0].From)+" ("+wording.Duration(longest)+")")
 		}
 	}
@@ -155,26 +157,28 @@ func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 
 // describeOutage returns a sentence that states which partitions were unavailable, from when and
 // for how long.
-func (t *Timeline) describeOutage(o outage) string {
-	at, span := t.FormatTime(o[0].From), o.span()
-	subject := wording.Capitalize(o.describePartitions(t.totalPartitions))
-	what := subject + wording.Plural(len(o), " was", " were") + " unavailable"
-	ongoing := subject + wording.Plural(len(o), " has", " have") + " been unavailable"
-	if t.logsCoverStart && len(o) == t.totalPartitions && t.totalPartitions > 1 {
-		what, ongoing = "All partitions were unavailable", "All partitions have been unavailable"
+func (t *Timeline) describeOutage(worst outage) string {
+	at := t.FormatTime(worst[0].From)
+	span := worst.span()
+	subject := wording.Capitalize(worst.describePartitions(t.totalPartitions))
+	what := subject + wording.Plural(len(worst), " was", " were") + " unavailable"
+	ongoing := subject + wording.Plural(len(worst), " has", " have") + " been unavailable"
+	if t.logsCoverStart && len(worst) == t.totalPartitions && t.totalPartitions > 1 {
+		what = "All partitions were unavailable"
+		ongoing = "All partitions have been unavailable"
 	}
-	atLeast := map[bool]string{true: "at least "}
-	shortest, longest := o.durationRange(t.To)
+	shortest, longest := worst.durationRange(t.To)
+	haveSimilarLengths := longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)
 	switch {
-	case !slices.ContainsFunc(o, func(s unavailability) bool { return s.To != 0 }):
+	case !slices.ContainsFunc(worst, func(s unavailability) bool { return s.To != 0 }):
 		return fmt.Sprintf("%s since %s.", ongoing, at)
-	case len(o) > 8 || span.To != 0 && (longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)):
-		return fmt.Sprintf("%s for %s%s, starting at %s.", what, atLeast[span.AtLeast], wording.DurationRange(shortest, longest), at)
+	case len(worst) > 8, span.To != 0 && haveSimilarLengths:
+		length := wording.If(span.AtLeast, "at least ") + wording.DurationRange(shortest, longest)
+		return fmt.Sprintf("%s for %s, starting at %s.", what, length, at)
 	}
 	var parts []string
-	all := groupOutages(o, Interval.length, second)
-	for _, group := range all {
-		how := " for " + atLeast[group[0].AtLeast] + wording.Duration(group[0].length())
+	for _, group := range groupOutages(worst, Interval.length, second) {
+		how := " for " + wording.If(group[0].AtLeast, "at least ") + wording.Duration(group[0].length())
 		if group[0].To == 0 {
 			how = " until the end of the logs"
 		}
@@ -183,19 +187,19 @@ func (t *Timeline) describeOutage(o outage) string {
 	return fmt.Sprintf("%s starting at %s: %s.", what, at, strings.Join(parts, ", "))
 }
 
-// describeCause returns a sentence that states the cause of outage o.
-func (t *Timeline) describeCause(o outage) string {
-	span := o.span()
+// describeCause returns a sentence that states the cause of the worst outage.
+func (t *Timeline) describeCause(worst outage) string {
+	span := worst.span()
 	during := func(kind string, in Interval, shortest Time) int {
 		return slices.IndexFunc(t.Events, func(e Event) bool {
-			return e.Kind == kind && e.Node == 0 && e.LastTime-e.Time >= shortest && in.overlaps(Interval{From: e.Time, To: e.LastTime})
+			return e.Kind == kind && e.Node == 0 && e.LastTime-e.Time >= shortest && in.overlaps(e.span())
 		})
 	}
 	began := startingBetween(t.downtimes, span.From-timeTolerance, span.From+timeTolerance+1)
-	failed, cut := during(kindStartFailed, span, briefDowntime), during(kindBrokenLink,
-		Interval{From: span.From, To: span.From + timeTolerance}, 0)
+	failed := during(kindStartFailed, span, briefDowntime)
+	cut := during(kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance}, 0)
 	rejected := slices.IndexFunc(t.Events, func(e Event) bool {
-		return e.reason.IsRejectedWrite() && len(e.Partitions) > 0 && span.overlaps(Interval{From: e.Time, To: e.LastTime})
+		return e.reason.IsRejectedWrite() && len(e.Partitions) > 0 && span.overlaps(e.span())
 	})
 	text := wording.Capitalize(span.Explanation)
 	switch {
@@ -208,7 +212,7 @@ func (t *Timeline) describeCause(o outage) string {
 		text = t.describeNodeFailures(began, span.From)
 	case cut >= 0:
 		text = t.Events[cut].Description
-	case len(o) > 1 && span.Explanation == whyAppendBackoff:
+	case len(worst) > 1 && span.Explanation == whyAppendBackoff:
 		text = "One log after another was waiting to retry a failed append"
 	}
 	if len(startingBetween(t.MetadataQuorumLosses, span.From-timeTolerance, span.From+timeTolerance+1)) > 0 {
@@ -223,19 +227,23 @@ func (t *Timeline) describeCause(o outage) string {
 // that have the same cause as the one closest to the given time, and states whether the nodes
 // failed together or in sequence.
 func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
-	cause := slices.MinFunc(near, func(a, b Downtime) int { return cmp.Compare((a.From - at).Abs(), (b.From - at).Abs()) }).Cause
+	byDistance := func(x, y Downtime) int { return cmp.Compare((x.From - at).Abs(), (y.From - at).Abs()) }
+	cause := slices.MinFunc(near, byDistance).Cause
 	var names []string
 	var first, last Downtime
 	sequential := false
-	for _, a := range near {
-		if a.Cause != cause || slices.Contains(names, a.name) {
+	for _, downtime := range near {
+		if downtime.Cause != cause || slices.Contains(names, downtime.name) {
 			continue
 		}
 		if names == nil {
-			first = a
+			first = downtime
 		}
-		sequential = sequential || a.From-first.From > second && min(first.end(), last.end()) <= a.From
-		names, last = append(names, a.name), a
+		if downtime.From-first.From > second && min(first.end(), last.end()) <= downtime.From {
+			sequential = true
+		}
+		names = append(names, downtime.name)
+		last = downtime
 	}
 	verb := pluralizePhrase(causePhrases[cause])
 	if len(names) > 1 && !sequential {
@@ -244,14 +252,16 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	}
 	meanwhile := ""
 	// the operator may have restarted other nodes just before
-	for _, a := range slices.Backward(t.downtimes[:countBefore(t.downtimes, first.From)]) {
-		if a.Cause != Stopped || a.To == 0 || first.From-a.From > briefDowntime || slices.Contains(names, a.name) {
+	for _, downtime := range slices.Backward(t.downtimes[:countBefore(t.downtimes, first.From)]) {
+		isRecentRestart := downtime.Cause == Stopped && downtime.To != 0 && first.From-downtime.From <= briefDowntime
+		if !isRecentRestart || slices.Contains(names, downtime.name) {
 			continue
 		}
-		if cause == Stopped && first.From-a.To <= timeTolerance {
-			names, first = slices.Insert(names, 0, a.name), a
-		} else if a.To > last.From && a.length() <= briefDowntime {
-			meanwhile = " while " + a.name + " restarted"
+		if cause == Stopped && first.From-downtime.To <= timeTolerance {
+			names = slices.Insert(names, 0, downtime.name)
+			first = downtime
+		} else if downtime.To > last.From && downtime.length() <= briefDowntime {
+			meanwhile = " while " + downtime.name + " restarted"
 		}
 	}
 	if len(names) == 1 {
@@ -263,7 +273,8 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	}
 	until := last.From
 	if cause == Stopped && last.To != 0 {
-		verb, until = "were restarted", last.To
+		verb = "were restarted"
+		until = last.To
 	}
 	return wording.JoinAnd(names) + " " + verb + " one after another within " + wording.Duration(until-first.From)
 }
@@ -279,8 +290,8 @@ func unavailabilitiesOf(partitions []Partition) (all []unavailability) {
 	for _, p := range partitions {
 		for _, s := range p.Outages {
 			longer := func(o Interval) bool { return o.length() > s.length() }
-			all = append(all, unavailability{s, p.ID,
-				slices.ContainsFunc(startingBetween(p.Outages, s.From-briefDowntime, s.From+briefDowntime+1), longer)})
+			near := startingBetween(p.Outages, s.From-briefDowntime, s.From+briefDowntime+1)
+			all = append(all, unavailability{Interval: s, id: p.ID, overshadowed: slices.ContainsFunc(near, longer)})
 		}
 	}
 	return all
@@ -294,16 +305,37 @@ type outage []unavailability
 // not join a group that was over before it began.
 func groupOutages(intervals []unavailability, key func(Interval) Time, tolerance Time) (all []outage) {
 	lastGroup := make(map[cluster.PartitionID]int) // 1-based index of each partition's latest group
-	for _, s := range slices.SortedStableFunc(slices.Values(intervals), func(a, b unavailability) int {
-		return cmp.Compare(key(a.Interval), key(b.Interval))
-	}) {
-		if n := len(all); n == 0 || lastGroup[s.id] == n || key(s.Interval)-key(all[n-1][0].Interval) > tolerance ||
-			s.To == 0 && all[n-1].endedBefore(s.From) {
+	startsGroup := func(next unavailability) bool {
+		if len(all) == 0 || lastGroup[next.id] == len(all) {
+			return true
+		}
+		group := all[len(all)-1]
+		if key(next.Interval)-key(group[0].Interval) > tolerance {
+			return true
+		}
+		return next.To == 0 && group.endedBefore(next.From)
+	}
+	byKey := func(a, b unavailability) int { return cmp.Compare(key(a.Interval), key(b.Interval)) }
+	for _, next := range slices.SortedStableFunc(slices.Values(intervals), byKey) {
+		if startsGroup(next) {
 			all = append(all, nil)
 		}
-		all[len(all)-1], lastGroup[s.id] = append(all[len(all)-1], s), len(all)
+		all[len(all)-1] = append(all[len(all)-1], next)
+		lastGroup[next.id] = len(all)
 	}
 	return all
+}
+
+// weight ranks an outage by the sum of its intervals, measured up to end. An ongoing outage
+// outweighs any that has ended, unless it has only just begun.
+func (o outage) weight(end Time) (sum Time) {
+	for _, interval := range o {
+		sum += cmp.Or(interval.To, end) - interval.From
+	}
+	if _, longest := o.durationRange(end); o.span().To == 0 && longest > briefDowntime {
+		sum += endOfTime / 2
+	}
+	return sum
 }
 
 // endedBefore reports whether every interval of the outage ended before the given time.
@@ -340,7 +372,8 @@ func (o outage) span() Interval {
 // ongoing one began, because they would date it too early.
 func (o outage) withoutPrelude() outage {
 	first := slices.IndexFunc(o, func(s unavailability) bool { return s.To == 0 })
-	return slices.DeleteFunc(slices.Clone(o), func(s unavailability) bool { return first >= 0 && s.end() < o[first].From })
+	isPrelude := func(s unavailability) bool { return first >= 0 && s.end() < o[first].From }
+	return slices.DeleteFunc(slices.Clone(o), isPrelude)
 }
 
 // durationRange returns the shortest and the longest duration in the outage. An ongoing interval is
@@ -348,7 +381,9 @@ func (o outage) withoutPrelude() outage {
 func (o outage) durationRange(end Time) (shortest, longest Time) {
 	shortest = endOfTime
 	for _, s := range o {
-		shortest, longest = min(shortest, cmp.Or(s.To, end)-s.From), max(longest, cmp.Or(s.To, end)-s.From)
+		length := cmp.Or(s.To, end) - s.From
+		shortest = min(shortest, length)
+		longest = max(longest, length)
 	}
 	return shortest, longest
 }
@@ -369,24 +404,27 @@ func (o outage) describePartitions(total int) string {
 // unavailable or recovered at that time.
 func (t *Timeline) annotateEffects() {
 	for i := range t.Events {
-		t.Events[i].Effect, t.Events[i].CausedOutage = "", false
+		t.Events[i].Effect = ""
+		t.Events[i].CausedOutage = false
 	}
 	for _, lost := range t.MetadataQuorumLosses {
 		if e := t.closestEvent(lost.From); e != nil && lost.length() > timeTolerance {
 			e.Effect = "no metadata quorum"
 		}
 	}
-	for _, o := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
-		shortest, longest := o.durationRange(t.To)
-		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(o)
-		what := o.describePartitions(t.totalPartitions) + " unavailable for " + wording.DurationRange(shortest, longest)
-		if ongoing := o.span().To == 0 || recoveryAnnotated; ongoing && t.logsCoverStart && len(o) == t.totalPartitions {
+	for _, group := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
+		shortest, longest := group.durationRange(t.To)
+		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(group)
+		what := group.describePartitions(t.totalPartitions) + " unavailable"
+		switch {
+		case group.span().To != 0 && !recoveryAnnotated:
+			what += " for " + wording.DurationRange(shortest, longest)
+		case t.logsCoverStart && len(group) == t.totalPartitions:
 			what = "all partitions unavailable"
-		} else if ongoing {
-			what = o.describePartitions(t.totalPartitions) + " unavailable"
 		}
-		if e := t.closestEvent(o[0].From); e != nil {
-			e.Effect, e.CausedOutage = joinEffects(e.Effect, what), true
+		if e := t.closestEvent(group[0].From); e != nil {
+			e.Effect = joinEffects(e.Effect, what)
+			e.CausedOutage = true
 		}
 	}
 }
@@ -396,7 +434,8 @@ func (t *Timeline) annotateEffects() {
 func (t *Timeline) closestEvent(at Time) (best *Event) {
 	near := startingBetween(t.Events, at-timeTolerance, at+timeTolerance+1)
 	for i := range near {
-		if near[i].Kind != kindServiceDown && (best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()) {
+		isCloser := best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()
+		if isCloser && near[i].Kind != kindServiceDown {
 			best = &near[i]
 		}
 	}
@@ -417,25 +456,30 @@ func (t *Timeline) annotateRecovery(o outage) bool {
 			}
 		}
 	}
-	for e, ended := range recovered {
-		var parts []string
-		all := groupOutages(ended, Interval.end, second)
-		for i, group := range all {
-			who := group.describePartitions(t.totalPartitions) + " available again"
-			switch {
-			case len(all) > 3 && i == len(all)-1:
-				who = "the rest"
-			case len(all) > 3 && i > 1:
-				continue
-			case i > 0 && len(group) <= 4:
-				who = group.describePartitions(t.totalPartitions)
-			}
-			parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
-			if group.span().AtLeast {
-				parts[len(parts)-1] += " or soon after"
-			}
-		}
-		e.Effect = joinEffects(e.Effect, strings.Join(parts, ", "))
+	for event, ended := range recovered {
+		event.Effect = joinEffects(event.Effect, t.describeRecovery(ended))
 	}
 	return len(recovered) > 0
+}
+
+// describeRecovery states when the partitions of ended became available, with at most three times.
+func (t *Timeline) describeRecovery(ended []unavailability) string {
+	var parts []string
+	all := groupOutages(ended, Interval.end, second)
+	for i, group := range all {
+		who := group.describePartitions(t.totalPartitions) + " available again"
+		switch {
+		case len(all) > 3 && i == len(all)-1:
+			who = "the rest"
+		case len(all) > 3 && i > 1:
+			continue
+		case i > 0 && len(group) <= 4:
+			who = group.describePartitions(t.totalPartitions)
+		}
+		parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
+		if group.span().AtLeast {
+			parts[len(parts)-1] += " or soon after"
+		}
+	}
+	return strings.Join(parts, ", ")
 }

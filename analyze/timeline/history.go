@@ -167,8 +167,8 @@ func (h *historian) observe(sample *Sample, taken Window) (gapReason string) {
 		return err.Error()
 	}
 	now := newObservation(result, taken)
-	s := newStep(h.previous, now)
-	if s.IsDiscontinuous() && !h.isRestored(sample, now) {
+	diff := newStep(h.previous, now)
+	if diff.IsDiscontinuous() && !h.isRestored(sample, now) {
 		h.older = sample
 		const reason = "its metadata does not continue that of the capture before it"
 		return cmp.Or(now.state.Unchecked.Outcome().Reason, reason)
@@ -177,12 +177,12 @@ func (h *historian) observe(sample *Sample, taken Window) (gapReason string) {
 	h.rememberNames(result.Snapshot)
 	// The changes around an incomplete capture are found by comparing its complete neighbours.
 	if h.previous.isChecked() && !now.isChecked() {
-		h.addEvents(h.followErrors(s, nil)...)
+		h.addEvents(h.followErrors(diff, nil)...)
 		h.previousContent = nil
 		return now.state.Unchecked.Reason
 	}
-	changes := h.changesOf(s)
-	errorEvents := h.followErrors(s, changes)
+	changes := h.changesOf(diff)
+	errorEvents := h.followErrors(diff, changes)
 	h.addEvents(changes...)
 	h.addEvents(errorEvents...)
 	h.previous = now
@@ -239,17 +239,15 @@ func (h *historian) label(id cluster.NodeID) string {
 	return wording.If(id != 0, statediff.NodeLabel(id, name))
 }
 
-// selectHistory removes the events of the captures that are outside s, and the errors and the gaps
-// that are outside its time.
-func (t *Timeline) selectHistory(s Selection) {
-	selected := Interval{From: s.Since, To: s.Until}
+// selectHistory removes the events of the captures that are outside selection, and the errors and
+// the gaps that are outside its time.
+func (t *Timeline) selectHistory(selection Selection) {
+	selected := Interval{From: selection.Since, To: selection.Until}
 	isOutside := func(w Window) bool { return !w.interval().overlaps(selected) }
-	nodes := slices.Concat(lists.Map(s.Nodes, t.LookupNodes)...)
-	isChosen := func(id cluster.PartitionID) bool { return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id) }
+	nodes := slices.Concat(lists.Map(selection.Nodes, t.LookupNodes)...)
 	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
-		isOtherNode := len(s.Nodes) > 0 && e.Kind != kindGap && !slices.Contains(nodes, cluster.NodeID(e.Node))
-		isOtherPartition := len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, isChosen)
-		return isOutside(e.Window) || isOtherNode || isOtherPartition
+		isOtherNode := len(selection.Nodes) > 0 && e.Kind != kindGap && !slices.Contains(nodes, cluster.NodeID(e.Node))
+		return isOutside(e.Window) || isOtherNode || selection.excludesPartitionsOf(e)
 	})
 	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool {
 		return isOutside(Window{p.Began.Earliest, p.Ended.Latest})
@@ -260,5 +258,5 @@ func (t *Timeline) selectHistory(s Selection) {
 		t.historySpan = Window{}
 		return
 	}
-	t.historySpan = Window{max(t.historySpan.Earliest, s.Since), min(t.historySpan.Latest, selected.end())}
+	t.historySpan = Window{max(t.historySpan.Earliest, selection.Since), min(t.historySpan.Latest, selected.end())}
 }

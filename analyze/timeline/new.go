@@ -21,81 +21,108 @@ func New(logs []*serverlog.Log) *Timeline { return newTimeline(logs, Series{}) }
 // newTimeline is like New, and adds the history of series, which must be of the same cluster.
 func newTimeline(logs []*serverlog.Log, series Series) *Timeline {
 	logs = serverlog.Merge(logs)
-	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
-	t.membersWithoutQuorum = serverlog.MembersWithoutQuorum(logs)
-	b := newBuilder(t, logs)
+	timeline := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
+	timeline.membersWithoutQuorum = serverlog.MembersWithoutQuorum(logs)
+	b := newBuilder(timeline, logs)
 	b.addHistory(series)
 	b.completeNodes()
 	b.findDowntimes()
 	b.findLogGaps()
-	t.MetadataQuorumLosses = b.findMetadataQuorumLosses()
+	timeline.MetadataQuorumLosses = b.findMetadataQuorumLosses()
 	for _, id := range slices.Sorted(maps.Keys(b.byPartition)) {
-		t.Partitions = append(t.Partitions, b.analyzePartition(id))
+		timeline.Partitions = append(timeline.Partitions, b.analyzePartition(id))
 	}
-	t.totalPartitions, t.Caveats = len(t.Partitions), b.collectCaveats(logs)
-	t.Events = b.collectEvents()
-	slices.SortStableFunc(t.Events, compareStartTimes)
-	t.annotateEffects()
-	t.summarize()
-	return t
+	timeline.totalPartitions = len(timeline.Partitions)
+	timeline.Caveats = b.collectCaveats(logs)
+	timeline.Events = b.collectEvents()
+	slices.SortStableFunc(timeline.Events, compareStartTimes)
+	timeline.annotateEffects()
+	timeline.summarize()
+	return timeline
+}
+
+// logDefects lists the nodes whose logs are incomplete, by kind of defect. Each entry is the name
+// of a node, with the times if the defect has any.
+type logDefects struct {
+	missing, late, gaps, early, withoutWarnings, wholeSeconds []string
+}
+
+func (b *builder) findLogDefects() (defects logDefects) {
+	for _, node := range b.sortedNodes {
+		suffix := " (" + node.displayName + ")"
+		if !node.HasLog {
+			defects.missing = append(defects.missing, node.displayName)
+		} else if !node.processes[0].HasStart || node.logCoverageStart() > b.From+timeTolerance {
+			defects.late = append(defects.late, b.FormatTime(node.logCoverageStart())+suffix)
+		}
+		for _, gap := range node.logGaps {
+			if gap.To == 0 {
+				defects.early = append(defects.early, b.FormatTime(gap.From)+suffix)
+			} else {
+				defects.gaps = append(defects.gaps, b.FormatTime(gap.From)+" and "+b.FormatTime(gap.To)+suffix)
+			}
+		}
+		if node.warnings == 0 && node.lines >= minLinesToExpectWarning {
+			defects.withoutWarnings = append(defects.withoutWarnings, node.displayName)
+		}
+		if !node.hasSubsecondTimes && node.lines >= minLinesToExpectWarning {
+			defects.wholeSeconds = append(defects.wholeSeconds, node.displayName)
+		}
+	}
+	return defects
 }
 
 // collectCaveats returns a sentence for each way in which the logs are incomplete.
 func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
-	caveats, clock := []string{}, b.FormatTime
-	addIf := func(applies bool, parts ...string) {
-		if applies {
-			caveats = append(caveats, strings.Join(parts, ""))
-		}
-	}
-	var missing, late, gaps, early, withoutWarnings, wholeSeconds []string
-	for _, n := range b.sortedNodes {
-		if !n.HasLog {
-			missing = append(missing, n.displayName)
-		} else if !n.processes[0].HasStart || n.logCoverageStart() > b.From+timeTolerance {
-			late = append(late, clock(n.logCoverageStart())+" ("+n.displayName+")")
-		}
-		for _, gap := range n.logGaps {
-			if gap.To == 0 {
-				early = append(early, clock(gap.From)+" ("+n.displayName+")")
-			} else {
-				gaps = append(gaps, clock(gap.From)+" and "+clock(gap.To)+" ("+n.displayName+")")
-			}
-		}
-		if n.warnings == 0 && n.lines >= minLinesToExpectWarning {
-			withoutWarnings = append(withoutWarnings, n.displayName)
-		}
-		if !n.hasSubsecondTimes && n.lines >= minLinesToExpectWarning {
-			wholeSeconds = append(wholeSeconds, n.displayName)
-		}
-	}
 	const mayMiss = ": outages may be missing."
-	mixed := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved })
-	addIf(len(gaps) > 0, "Log lines are missing between ", wording.JoinAnd(gaps), mayMiss)
-	addIf(len(early) > 0, wording.Plural(len(early), "A log ends", "Logs end"), " early, at ", wording.JoinAnd(early), mayMiss)
-	addIf(len(late) > 0, wording.Plural(len(late), "A log begins", "Logs begin"), " late, at ", wording.JoinAnd(late), mayMiss)
-	addIf(mixed, "Several servers wrote to one log, and their lines cannot be told apart", mayMiss, " Save a separate file for "+
-		"each server.")
-	addIf(b.unidentifiedLogs > 0 && !mixed,
-		wording.CountWithVerb(b.unidentifiedLogs, "log", "does not identify its node",
-			"do not identify their nodes"), mayMiss, " A longer excerpt may include the node id.")
-	addIf(b.unidentifiedLogs == 0 && len(missing) > 0,
-		wording.ListWithVerb(missing, "has no log in the input: the state of the partitions that it "+
-			"led is unknown.", "have no logs in the input: the state of the "+
-			"partitions that they led is unknown."))
-	addIf(b.droppedBefore != 0, "There are too many events. Events before ",
-		b.droppedBefore.UTC().Format(time.DateTime), " are omitted; pass a shorter excerpt of the logs to see them.")
-	addIf(len(b.sortedNodes) == maxNodes, "The logs mention ", wording.Count(maxNodes, "node"), " or more: further nodes are omitted.")
-	addIf(len(wholeSeconds) > 0, "The ", wording.Plural(len(wholeSeconds), "log of ", "logs of "),
-		wording.ListWithVerb(wholeSeconds, "has", "have"), " timestamps in whole seconds: outages under 3 s may be missing.")
+	caveats := []string{}
+	add := func(parts ...string) { caveats = append(caveats, strings.Join(parts, "")) }
+	defects := b.findLogDefects()
+	if len(defects.gaps) > 0 {
+		add("Log lines are missing between ", wording.JoinAnd(defects.gaps), mayMiss)
+	}
+	if early := defects.early; len(early) > 0 {
+		add(wording.Plural(len(early), "A log ends", "Logs end"), " early, at ", wording.JoinAnd(early), mayMiss)
+	}
+	if late := defects.late; len(late) > 0 {
+		add(wording.Plural(len(late), "A log begins", "Logs begin"), " late, at ", wording.JoinAnd(late), mayMiss)
+	}
+	if slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved }) {
+		add("Several servers wrote to one log, and their lines cannot be told apart", mayMiss,
+			" Save a separate file for each server.")
+	} else if count := b.unidentifiedLogs; count > 0 {
+		add(wording.CountWithVerb(count, "log", "does not identify its node", "do not identify their nodes"),
+			mayMiss, " A longer excerpt may include the node id.")
+	}
+	if b.unidentifiedLogs == 0 && len(defects.missing) > 0 {
+		add(wording.ListWithVerb(defects.missing,
+			"has no log in the input: the state of the partitions that it led is unknown.",
+			"have no logs in the input: the state of the partitions that they led is unknown."))
+	}
+	if b.droppedBefore != 0 {
+		add("There are too many events. Events before ", b.droppedBefore.UTC().Format(time.DateTime),
+			" are omitted; pass a shorter excerpt of the logs to see them.")
+	}
+	if len(b.sortedNodes) == maxNodes {
+		add("The logs mention ", wording.Count(maxNodes, "node"), " or more: further nodes are omitted.")
+	}
+	logsHave := func(names []string) string {
+		return wording.Plural(len(names), "The log of ", "The logs of ") + wording.ListWithVerb(names, "has", "have")
+	}
+	if len(defects.wholeSeconds) > 0 {
+		add(logsHave(defects.wholeSeconds), " timestamps in whole seconds: outages under 3 s may be missing.")
+	}
 	// without downtimes, a server may have had nothing to warn about
-	calm := len(b.downtimes) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
-	addIf(!calm && len(withoutWarnings) > 0, "The ", wording.Plural(len(withoutWarnings), "log", "logs"), " of ",
-		wording.ListWithVerb(withoutWarnings, "has", "have"),
-		" no warnings. The log levels were stripped, or standard error was not saved", mayMiss)
-	if i := slices.IndexFunc(b.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 }); i >= 0 {
-		addIf(len(caveats) == 0, "The logs do not show which node led partition ", fmt.Sprint(b.Partitions[i].ID), " after ",
-			clock(b.Partitions[i].Unknown[0].From), mayMiss)
+	hasWarnings := func(log *serverlog.Log) bool { return log.Warnings > 0 }
+	isCalm := len(b.downtimes) == 0 && slices.ContainsFunc(logs, hasWarnings)
+	if !isCalm && len(defects.withoutWarnings) > 0 {
+		add(logsHave(defects.withoutWarnings),
+			" no warnings. The log levels were stripped, or standard error was not saved", mayMiss)
+	}
+	i := slices.IndexFunc(b.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 })
+	if i >= 0 && len(caveats) == 0 {
+		add("The logs do not show which node led partition ", fmt.Sprint(b.Partitions[i].ID), " after ",
+			b.FormatTime(b.Partitions[i].Unknown[0].From), mayMiss)
 	}
 	return caveats
 }
@@ -112,18 +139,9 @@ const maxListedNames = 8
 // routine ones first and those that caused an outage last. The result can still exceed limit. A
 // limit of 0 disables this second step.
 func (t *Timeline) CondensedEvents(limit int) (events []Event) {
+	events = mergeSimultaneous(t.Events)
 	kinds := slices.Clone(routineKinds)
-	for _, same := range groupConsecutive(t.Events, second, func(e Event) (string, Interval) {
-		return e.Kind + e.Description, Interval{From: e.Time, To: e.Time}
-	}) {
-		e := same[0]
-		e.nodeNames = []string{e.Name}
-		for _, other := range same[1:] {
-			e.nodeNames = append(e.nodeNames, other.Name)
-			e.Effect, e.CausedOutage = joinEffects(e.Effect, other.Effect), e.CausedOutage || other.CausedOutage
-		}
-		e.nodeNames = slices.Compact(slices.Sorted(slices.Values(e.nodeNames)))
-		events = append(events, e)
+	for _, e := range events {
 		if !slices.Contains(kinds, e.Kind) {
 			kinds = append(kinds, e.Kind)
 		}
@@ -138,20 +156,40 @@ func (t *Timeline) CondensedEvents(limit int) (events []Event) {
 		}
 	}
 	for i := range events {
-		e := &events[i]
-		if e.LastTime > e.Time+briefDowntime && e.Count > 1 {
-			e.Description += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.FormatTime(e.LastTime))
-		}
-		isPassive := Cause(e.Kind) == Isolated || Cause(e.Kind) == Slow
-		if isPassive && len(e.nodeNames) > 1 {
-			e.Description = pluralizePhrase(e.Description)
-		}
-		e.Name, e.Title = strings.Join(e.nodeNames, ", "), strings.TrimSpace(wording.JoinAnd(e.nodeNames)+" "+e.Description)
-		if len(e.nodeNames) > maxListedNames {
-			e.Name = wording.JoinAnd(e.nodeNames)
-		}
+		t.describeMerged(&events[i])
 	}
 	return events
+}
+
+// mergeSimultaneous merges the identical events that several nodes had at the same time.
+func mergeSimultaneous(events []Event) (merged []Event) {
+	keyAndSpan := func(e Event) (string, Interval) { return e.Kind + e.Description, Interval{From: e.Time, To: e.Time} }
+	for _, same := range groupConsecutive(events, second, keyAndSpan) {
+		event := same[0]
+		for _, other := range same[1:] {
+			event.Effect = joinEffects(event.Effect, other.Effect)
+			event.CausedOutage = event.CausedOutage || other.CausedOutage
+		}
+		event.nodeNames = lists.SortedUnion(lists.Map(same, func(e Event) string { return e.Name }))
+		merged = append(merged, event)
+	}
+	return merged
+}
+
+// describeMerged rewrites the texts of event to include all its nodes and repetitions.
+func (t *Timeline) describeMerged(event *Event) {
+	if event.LastTime > event.Time+briefDowntime && event.Count > 1 {
+		event.Description += ", " + wording.Count(event.Count, "time") + " until " + t.FormatTime(event.LastTime)
+	}
+	isPassive := Cause(event.Kind) == Isolated || Cause(event.Kind) == Slow
+	if isPassive && len(event.nodeNames) > 1 {
+		event.Description = pluralizePhrase(event.Description)
+	}
+	event.Title = strings.TrimSpace(wording.JoinAnd(event.nodeNames) + " " + event.Description)
+	event.Name = strings.Join(event.nodeNames, ", ")
+	if len(event.nodeNames) > maxListedNames {
+		event.Name = wording.JoinAnd(event.nodeNames)
+	}
 }
 
 // IsRoutine reports whether the event is of a kind that occurs in normal operation and caused no
@@ -162,20 +200,22 @@ func (e *Event) IsRoutine() bool { return !e.CausedOutage && slices.Contains(rou
 // follow each other within window.
 func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (list []Event) {
 	last := -1
-	for _, e := range events {
+	for _, event := range events {
 		switch {
-		case e.Kind != kind || e.CausedOutage != causedOutage:
-			list = append(list, e)
-		case last < 0 || e.Time-list[last].LastTime > window:
-			last, list = len(list), append(list, e)
+		case event.Kind != kind || event.CausedOutage != causedOutage:
+			list = append(list, event)
+		case last < 0 || event.Time-list[last].LastTime > window:
+			last = len(list)
+			list = append(list, event)
 		default:
 			first := &list[last]
-			first.Count, first.LastTime = first.Count+e.Count, e.LastTime
-			first.Effect = map[bool]string{true: "partitions were unavailable each time"}[causedOutage]
-			first.nodeNames = append(first.nodeNames,
-				slices.DeleteFunc(e.nodeNames, func(name string) bool { return slices.Contains(first.nodeNames, name) })...)
+			first.Count += event.Count
+			first.LastTime = event.LastTime
+			first.Effect = wording.If(causedOutage, "partitions were unavailable each time")
+			isListed := func(name string) bool { return slices.Contains(first.nodeNames, name) }
+			first.nodeNames = append(first.nodeNames, slices.DeleteFunc(event.nodeNames, isListed)...)
 			// the texts differ in the length of the downtime
-			if e.Description != first.Description {
+			if event.Description != first.Description {
 				first.Description = cmp.Or(causePhrases[Cause(kind)], first.Description)
 			}
 		}
@@ -191,39 +231,49 @@ type Selection struct {
 	Nodes        []string // node ids such as "N3", or node names
 }
 
-// Select removes everything outside s from the timeline, and recomputes the headline and the
-// effects of events.
-func (t *Timeline) Select(s Selection) {
-	window := Interval{From: s.Since, To: s.Until}
+func (s Selection) includesPartition(id cluster.PartitionID) bool {
+	return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id)
+}
+
+// excludesPartitionsOf reports whether event is about partitions, none of which is selected.
+func (s Selection) excludesPartitionsOf(event Event) bool {
+	return len(event.Partitions) > 0 && !slices.ContainsFunc(event.Partitions, s.includesPartition)
+}
+
+// Select removes everything outside selection from the timeline, and recomputes the headline and
+// the effects of events.
+func (t *Timeline) Select(selection Selection) {
+	window := Interval{From: selection.Since, To: selection.Until}
 	isOutside := func(i Interval) bool { return !i.overlaps(window) }
-	chosen := func(id cluster.PartitionID) bool { return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id) }
-	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !chosen(p.ID) })
+	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !selection.includesPartition(p.ID) })
 	for i := range t.Partitions {
 		t.Partitions[i].Outages = slices.DeleteFunc(t.Partitions[i].Outages, isOutside)
 		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
 	}
 	t.MetadataQuorumLosses = slices.DeleteFunc(t.MetadataQuorumLosses, isOutside)
-	t.selectHistory(s)
+	t.selectHistory(selection)
 	if t.To == 0 {
 		t.summarize()
 		return
 	}
 	covered := Interval{From: t.From, To: t.To}
-	if !isOutside(covered) && s.Since != 0 && s.Since < t.From {
+	if !isOutside(covered) && selection.Since != 0 && selection.Since < t.From {
 		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
 	}
 	if isOutside(covered) {
 		t.unselectedLogs = covered
 	}
-	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
-	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen)
-	})
+	t.From = max(t.From, selection.Since)
+	t.To = min(t.To, window.end())
+	t.Events = slices.DeleteFunc(t.Events, selection.excludesPartitionsOf)
 	t.annotateEffects()
 	t.summarize()
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
 		matchesNode := func(given string) bool { return slices.Contains(t.LookupNodes(given), cluster.NodeID(e.Node)) }
-		return isOutside(Interval{From: e.Time, To: e.LastTime}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, matchesNode)
+		if isOutside(e.span()) {
+			return true
+		}
+		return len(selection.Nodes) > 0 && !slices.ContainsFunc(selection.Nodes, matchesNode)
 	})
 }
 

@@ -11,57 +11,54 @@ import (
 // With default settings, a node declares a peer dead after one second without gossip. A delay
 // beyond slowDetection means that the observer itself was slow, and beyond pausedDetection that it
 // was paused.
-const slowDetection, pausedDetection = 1600 * millisecond, 2500 * millisecond
+const (
+	slowDetection   = 1600 * millisecond
+	pausedDetection = 2500 * millisecond
+)
 
 // findDowntimes determines when each node was down. Shutdowns and starts are taken from the node's
 // own log, and crashes from the logs of its peers.
 func (b *builder) findDowntimes() {
 	ending := make(map[*serverlog.Process]bool)
-	for _, m := range b.messages {
-		by, peer := b.node(m.Process.Node.ID), b.node(m.Peer.ID)
-		switch m.Kind {
+	for _, entry := range b.messages {
+		by := b.node(entry.Process.Node.ID)
+		peer := b.node(entry.Peer.ID)
+		switch entry.Kind {
 		case serverlog.ShutdownSignal, serverlog.PeerStopping:
-			b.node(cmp.Or(m.Peer.ID, by.ID)).beginDowntime(m.Time, Stopped)
+			b.node(cmp.Or(entry.Peer.ID, by.ID)).beginDowntime(entry.Time, Stopped)
 		case serverlog.ShuttingDown, serverlog.FatalError:
-			ending[m.Process] = ending[m.Process] || m.Kind == serverlog.ShuttingDown
-			downtime := by.beginDowntime(m.Time, Exited)
-			downtime.Reason = cmp.Or(downtime.Reason, m.Reason)
-			// the replacing process is already running
-			if m.Reason == serverlog.ReasonPreempted && downtime.To == 0 {
-				downtime.To = min(m.Process.LastTime, m.Time+timeTolerance) + 1
-				downtime.ReadyTime = downtime.To
-			}
+			ending[entry.Process] = ending[entry.Process] || entry.Kind == serverlog.ShuttingDown
+			by.recordExit(entry)
 		case serverlog.ProcessPaused:
-			by.recordPause(m)
+			by.recordPause(entry)
 		case serverlog.PeerDead:
 			switch {
 			// the observer was paused or is shutting down; the peer is alive
-			case m.Time-by.lastResumed < timeTolerance || ending[m.Process]:
-			case m.Duration > pausedDetection:
-				by.recordPause(m)
+			case entry.Time-by.lastResumed < timeTolerance || ending[entry.Process]:
+			case entry.Duration > pausedDetection:
+				by.recordPause(entry)
 			default:
-				b.handlePeerDead(m, by, peer)
-				by.reclassifyAsSlow(m, m.Duration > slowDetection)
-				peer.reclassifyAsSlow(m, false)
+				b.handlePeerDead(entry, by, peer)
+				by.reclassifyAsSlow(entry, entry.Duration > slowDetection)
+				peer.reclassifyAsSlow(entry, false)
 			}
 		case serverlog.ServerStarting:
-			if b.recordStart(by, m.Time); m.Process.LacksQuorum() {
-				by.prolongDowntime(m.Time)
+			b.recordStart(by, entry.Time)
+			if entry.Process.LacksQuorum() {
+				by.prolongDowntime(entry.Time)
 			}
 		case serverlog.RolesStarted:
 			if downtime := by.lastDowntime(endOfTime); downtime != nil && downtime.To != 0 {
-				downtime.ReadyTime = cmp.Or(downtime.ReadyTime, m.Time)
+				downtime.ReadyTime = cmp.Or(downtime.ReadyTime, entry.Time)
 			}
-		case serverlog.PeerAlive: // ends the downtime of a node whose own log lacks the start
-			if downtime := peer.lastDowntime(endOfTime); downtime != nil && downtime.From <= m.Time-m.Duration+timeTolerance {
-				downtime.To = cmp.Or(downtime.To, max(m.Time-m.Duration, downtime.From+1))
-				downtime.ReadyTime = cmp.Or(downtime.ReadyTime, downtime.To)
-			}
+		case serverlog.PeerAlive:
+			peer.recordSeenAlive(entry.Time - entry.Duration)
 		}
 	}
 	for _, n := range b.sortedNodes {
 		for _, downtime := range n.Downtimes {
-			downtime.node, downtime.name = n.ID, n.displayName
+			downtime.node = n.ID
+			downtime.name = n.displayName
 			b.downtimes = append(b.downtimes, downtime)
 		}
 		b.Nodes = append(b.Nodes, n.Node)
@@ -69,18 +66,41 @@ func (b *builder) findDowntimes() {
 	slices.SortStableFunc(b.downtimes, compareStartTimes)
 }
 
+// recordExit begins a downtime of n with the shutdown or the fatal error that it logged in entry.
+func (n *nodeHistory) recordExit(entry message) {
+	downtime := n.beginDowntime(entry.Time, Exited)
+	downtime.Reason = cmp.Or(downtime.Reason, entry.Reason)
+	// the replacing process is already running
+	if entry.Reason == serverlog.ReasonPreempted && downtime.To == 0 {
+		downtime.To = min(entry.Process.LastTime, entry.Time+timeTolerance) + 1
+		downtime.ReadyTime = downtime.To
+	}
+}
+
+// recordSeenAlive ends the downtime of n when a peer saw it alive, if its own log lacks the start.
+func (n *nodeHistory) recordSeenAlive(at Time) {
+	if downtime := n.lastDowntime(endOfTime); downtime != nil && downtime.From <= at+timeTolerance {
+		downtime.To = cmp.Or(downtime.To, max(at, downtime.From+1))
+		downtime.ReadyTime = cmp.Or(downtime.ReadyTime, downtime.To)
+	}
+}
+
 // beginDowntime starts a downtime of n, unless one is in progress, and returns the current
 // downtime. A node that restarted but never started all its roles counts as still down.
 func (n *nodeHistory) beginDowntime(at Time, cause Cause) *Downtime {
 	last := n.lastDowntime(endOfTime)
+	hasRecovered := last != nil && last.ReadyTime != 0 && at >= last.ReadyTime
+	isLaterStop := last != nil && cause == Stopped && at > last.end()+briefDowntime
 	switch {
-	case last == nil || last.ReadyTime != 0 && at >= last.ReadyTime || cause == Stopped && at > last.end()+briefDowntime:
+	case last == nil, hasRecovered, isLaterStop:
 		n.Downtimes = append(n.Downtimes, Downtime{Interval: Interval{From: at}, Cause: cause})
 	case at >= last.end():
-		last.To, last.FirstFailedStart = 0, cmp.Or(last.FirstFailedStart, at)
+		last.To = 0
+		last.FirstFailedStart = cmp.Or(last.FirstFailedStart, at)
 		last.FailedStarts++
 	case last.AtLeast && at < last.From:
-		last.From, last.AtLeast = at, false
+		last.From = at
+		last.AtLeast = false
 	}
 	return &n.Downtimes[len(n.Downtimes)-1]
 }
@@ -95,41 +115,51 @@ func (n *nodeHistory) recordPause(m message) {
 			downtime.From = min(downtime.From, last.From)
 		}
 	}
-	n.Downtimes, n.lastResumed = append(n.Downtimes, downtime), m.Time
+	n.Downtimes = append(n.Downtimes, downtime)
+	n.lastResumed = m.Time
 }
 
 // reclassifyAsSlow changes the cause of n's downtime from Isolated or Unreachable to Slow if n
 // detected a failure late itself, or if peers received gossip from n in the meantime. Early gossip
 // does not count, because peers keep forwarding n's last message for a while.
 func (n *nodeHistory) reclassifyAsSlow(died message, isLate bool) {
+	if !n.isDown(died.Time, 0) {
+		return
+	}
 	downtime := n.lastDowntime(died.Time)
-	if n.isDown(died.Time, 0) && (downtime.Cause == Isolated || downtime.Cause == Unreachable) &&
-		(isLate || died.Number > 0 && died.Time > downtime.From+pausedDetection) {
+	if downtime.Cause != Isolated && downtime.Cause != Unreachable {
+		return
+	}
+	hasGossiped := died.Number > 0 && died.Time > downtime.From+pausedDetection
+	if isLate || hasGossiped {
 		downtime.Cause = Slow
 	}
 }
 
-// recordStart ends the current downtime of n. If no downtime is in progress, it records an
+// recordStart ends the current downtime of node. If no downtime is in progress, it records an
 // unobserved crash before this start.
-func (b *builder) recordStart(n *nodeHistory, at Time) {
-	if last := n.lastDowntime(endOfTime); last != nil && last.To == 0 {
+func (b *builder) recordStart(node *nodeHistory, at Time) {
+	if last := node.lastDowntime(endOfTime); last != nil && last.To == 0 {
 		last.To = at
 		return
 	}
-	i := countBefore(n.processes, at)
-	if i == 0 || slices.ContainsFunc(startingBetween(n.messages, at, at+minute), func(m message) bool {
-		return m.Reason == serverlog.ReasonPreempted
-	}) {
+	i := countBefore(node.processes, at)
+	isPreemption := func(m message) bool { return m.Reason == serverlog.ReasonPreempted }
+	if i == 0 || slices.ContainsFunc(startingBetween(node.messages, at, at+minute), isPreemption) {
 		return // the first start, or a second process next to a running one
 	}
-	downtime, p := Downtime{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
+	downtime := Downtime{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}
+	previous := node.processes[i-1].Process
 	// If all nodes crashed at nearly the same time, their last messages are about lost connections.
-	for _, m := range firstMessagesBetween(b.byKind[serverlog.PeerDisconnected], p.LastTime-second, at) {
-		if downtime.AtLeast && (m.Process == p || m.Peer.ID == n.ID) && m.Process.LastTime < m.Time+second && !b.hasSurvivor(m.Time) {
-			downtime.From, downtime.AtLeast = m.Time, false
+	for _, m := range firstMessagesBetween(b.byKind[serverlog.PeerDisconnected], previous.LastTime-second, at) {
+		involvesNode := m.Process == previous || m.Peer.ID == node.ID
+		if involvesNode && m.Process.LastTime < m.Time+second && !b.hasSurvivor(m.Time) {
+			downtime.From = m.Time
+			downtime.AtLeast = false
+			break
 		}
 	}
-	n.Downtimes = append(n.Downtimes, downtime)
+	node.Downtimes = append(node.Downtimes, downtime)
 }
 
 // hasSurvivor reports whether a process that ran at the given time kept running long enough to
@@ -178,10 +208,10 @@ func (b *builder) hasLostMostPeers(n *nodeHistory, at Time) bool {
 	return 2*n.countPeersDeclaredDead(at) > len(b.sortedNodes)
 }
 
-// isCrashWitness reports whether a peer whose log has ended can be taken as crashed because observer
-// declared it dead at the given time. An observer that lost most peers may be isolated itself, and
-// only the silence of their logs speaks against that. That silence counts if lines from that time
-// were kept at all, as the observer's broken connections show.
+// isCrashWitness reports whether a peer whose log has ended can be taken as crashed because
+// observer declared it dead at the given time. An observer that lost most peers may be isolated
+// itself, and only the silence of their logs speaks against that. That silence counts if lines from
+// that time were kept at all, as the observer's broken connections show.
 func (b *builder) isCrashWitness(observer *nodeHistory, at Time) bool {
 	return !b.hasLostMostPeers(observer, at) ||
 		len(startingBetween(observer.ownMessages[serverlog.PeerDisconnected], at-timeTolerance, at+briefDowntime)) > 0
@@ -203,66 +233,107 @@ func (b *builder) countObservers(dead *nodeHistory, at Time) (count int, more bo
 	return min(count, maxMessagesPerQuery), more
 }
 
-// handlePeerDead processes the message m in which observer declares peer dead. It records a
+// handlePeerDead processes the message died in which observer declares peer dead. It records a
 // downtime if a majority of the possible observers agree, or if peer came back with a new
 // generation.
-func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
-	if last := peer.lastDowntime(endOfTime); peer.ID == 0 || last != nil && last.To == 0 && last.ReadyTime == 0 && !last.AtLeast {
-		return // the peer is already down
-	}
-	returns := firstMessagesBetween(peer.peerMessages[serverlog.PeerAlive], m.Time, endOfTime)
-	restarted := len(returns) > 0 && returns[0].Peer.Generation > m.Peer.Generation
-	runs := peer.processAt(m.Time) != nil
-	peerSawFailures := len(firstMessagesBetween(peer.ownMessages[serverlog.PeerDead], m.Time-timeTolerance, m.Time+minute))+
-		len(firstMessagesBetween(peer.ownMessages[serverlog.ProcessPaused], m.Time-timeTolerance, m.Time+minute)) > 0
-	observers, hasUnloggedObservers := b.countObservers(peer, m.Time)
-	// A new generation proves a crash without other observers, even if the peer's log lacks the
-	// start.
-	crashed := restarted && peer.HasLog && (!runs || !peerSawFailures && peer.processAt(m.Time) == peer.processAt(returns[0].Time))
-	agreeing := max(countNodePairs(firstMessagesBetween(peer.peerMessages[serverlog.PeerDead], m.Time, m.Time+timeTolerance)), 1)
-	if !crashed && 2*agreeing <= observers {
+func (b *builder) handlePeerDead(died message, observer, peer *nodeHistory) {
+	last := peer.lastDowntime(endOfTime)
+	isAlreadyDown := last != nil && last.To == 0 && last.ReadyTime == 0 && !last.AtLeast
+	if peer.ID == 0 || isAlreadyDown {
 		return
 	}
-	coversTime := func(own message) bool {
-		return own.Time < m.Time+timeTolerance || own.Time-own.Duration < m.Time && own.Kind <= serverlog.ProcessPaused
-	}
-	cause, at := Crashed, m.Time-m.Duration
-	switch more := observer.countPeersDeclaredDead(m.Time) - peer.countPeersDeclaredDead(m.Time); {
-	case !peer.HasLog && !restarted:
-		cause = Unreachable
-	case crashed, !runs && (restarted || b.isCrashWitness(observer, m.Time)):
-	case !slices.ContainsFunc(firstMessagesBetween(peer.messages, m.Time-timeTolerance, endOfTime), coversTime):
-		peer.recordLogGap(m.Time) // the peer's log has nothing from that time
+	returns := firstMessagesBetween(peer.peerMessages[serverlog.PeerAlive], died.Time, endOfTime)
+	cause := b.classifyDeath(died, observer, peer, returns)
+	if cause == "" {
 		return
-	// the observer itself was paused or isolated
-	case !peerSawFailures || more > 0 || more == 0 && hasUnloggedObservers:
-		return
-	default: // peers keep forwarding its last gossip for a while
-		cause, at = Isolated, at-200*millisecond
 	}
+	at := died.Time - died.Duration
+	if cause == Isolated { // peers keep forwarding its last gossip for a while
+		at -= 200 * millisecond
+	}
+	disconnects := peer.peerMessages[serverlog.PeerDisconnected]
 	// a broken connection gives a more precise time
-	if broke := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], at-second, at); len(broke) > 0 {
+	if broke := startingBetween(disconnects, at-second, at); len(broke) > 0 {
 		at = broke[0].Time
 	}
 	// A server sends no gossip while it opens its stores, which took 17 s after a crash. Its peers
 	// may only now notice that its predecessor is gone.
-	if last := peer.lastDowntime(endOfTime); last != nil && last.To != 0 && last.ReadyTime == 0 && at >= last.To &&
-		peer.startedOtherGeneration(last.To, m.Peer.Generation) {
-		broke := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], last.To-timeTolerance, last.To)
+	isStarting := last != nil && last.To != 0 && last.ReadyTime == 0 && at >= last.To
+	if isStarting && peer.startedOtherGeneration(last.To, died.Peer.Generation) {
+		broke := startingBetween(disconnects, last.To-timeTolerance, last.To)
 		if last.AtLeast && len(broke) > 0 {
 			peer.beginDowntime(broke[0].Time, cause)
 		}
 		return
 	}
 	// when the observer saw the peer alive again
-	back := slices.IndexFunc(returns, func(r message) bool { return r.Process == m.Process })
-	if !b.hasLostMostPeers(observer, m.Time) || back < 0 || returns[back].Peer != m.Peer {
+	back := slices.IndexFunc(returns, func(r message) bool { return r.Process == died.Process })
+	hasPeerSurvived := back >= 0 && returns[back].Peer == died.Peer
+	if !hasPeerSurvived || !b.hasLostMostPeers(observer, died.Time) {
 		peer.beginDowntime(at, cause)
-		// the observer lost most peers, which never restarted: it was the isolated one
-	} else if downtime := observer.beginDowntime(at, Isolated); downtime.To == 0 {
+		return
+	}
+	// The observer lost most peers, which never restarted, so it was the isolated node.
+	downtime := observer.beginDowntime(at, Isolated)
+	if downtime.To == 0 {
 		downtime.To = returns[back].Time - returns[back].Duration
 		downtime.ReadyTime = downtime.To
 	}
+}
+
+// classifyDeath returns why observer declared peer dead in the message died, or "" if the logs do
+// not show that peer was down. returns are the later messages that declare peer alive. If the log
+// of peer lacks that time, classifyDeath records the gap.
+func (b *builder) classifyDeath(died message, observer, peer *nodeHistory, returns []message) Cause {
+	at := died.Time
+	hasRestarted := len(returns) > 0 && returns[0].Peer.Generation > died.Peer.Generation
+	running := peer.processAt(at)
+	peerSawFailures := peer.hasSeenFailures(at)
+	// A new generation proves a crash without other observers, even if the peer's log lacks the
+	// start.
+	if hasRestarted && peer.HasLog {
+		lacksStart := !peerSawFailures && running == peer.processAt(returns[0].Time)
+		if running == nil || lacksStart {
+			return Crashed
+		}
+	}
+	observers, hasUnloggedObservers := b.countObservers(peer, at)
+	declarations := firstMessagesBetween(peer.peerMessages[serverlog.PeerDead], at, at+timeTolerance)
+	agreeing := max(countNodePairs(declarations), 1)
+	switch {
+	case 2*agreeing <= observers:
+		return ""
+	case !peer.HasLog && !hasRestarted:
+		return Unreachable
+	case running == nil && hasRestarted, running == nil && b.isCrashWitness(observer, at):
+		return Crashed
+	case !peer.hasMessageFrom(at):
+		peer.recordLogGap(at)
+		return ""
+	}
+	surplus := observer.countPeersDeclaredDead(at) - peer.countPeersDeclaredDead(at)
+	isUndecidedTie := surplus == 0 && hasUnloggedObservers
+	if !peerSawFailures || surplus > 0 || isUndecidedTie {
+		return "" // the observer itself was paused or isolated
+	}
+	return Isolated
+}
+
+// hasSeenFailures reports whether n logged a dead peer or its own pause at or soon after the time.
+func (n *nodeHistory) hasSeenFailures(at Time) bool {
+	hasLogged := func(kind serverlog.Kind) bool {
+		return len(startingBetween(n.ownMessages[kind], at-timeTolerance, at+minute)) > 0
+	}
+	return hasLogged(serverlog.PeerDead) || hasLogged(serverlog.ProcessPaused)
+}
+
+// hasMessageFrom reports whether n logged a message around the given time, or a later message whose
+// duration reaches back to it.
+func (n *nodeHistory) hasMessageFrom(at Time) bool {
+	return slices.ContainsFunc(firstMessagesBetween(n.messages, at-timeTolerance, endOfTime), func(m message) bool {
+		reachesBack := m.Time-m.Duration < at && m.Kind <= serverlog.ProcessPaused
+		return m.Time < at+timeTolerance || reachesBack
+	})
 }
 
 // recordLogGap records a gap in the log of n around a time at which n must have logged something.
@@ -270,7 +341,8 @@ func (n *nodeHistory) recordLogGap(at Time) {
 	if !n.HasLog || at < n.processes[0].FirstTime+timeTolerance {
 		return
 	}
-	gap, last := Interval{From: n.processes[0].FirstTime}, n.processes[len(n.processes)-1].LastTime
+	gap := Interval{From: n.processes[0].FirstTime}
+	last := n.processes[len(n.processes)-1].LastTime
 	if i := countBefore(n.messages, at-timeTolerance); i > 0 {
 		gap.From = n.messages[i-1].Time
 	}
@@ -291,36 +363,9 @@ func (n *nodeHistory) recordLogGap(at Time) {
 // must log the transitions of a peer between alive and dead in alternation, and must log the
 // transitions that other nodes log.
 func (b *builder) findLogGaps() {
-	last := make(map[[2]any]serverlog.Message)
-	for _, m := range b.messages {
-		if m.Kind < serverlog.PeerDead || m.Kind > serverlog.PeerDisconnected {
-			continue
-		}
-		was, dies := last[[2]any{m.Process, m.Peer.ID}], m.Kind == serverlog.PeerDead && m.Number == 0
-		if p := b.node(m.Peer.ID).processAt(m.Process.FirstTime + second); was.Kind == 0 && m.Process.HasStart && p != nil &&
-			p.Node.Generation != 0 && p.Node.Generation < m.Peer.Generation {
-			// the writer ran at the same time as an earlier generation of the peer
-			was = serverlog.Message{Kind: serverlog.PeerAlive, Time: m.Process.FirstTime, Peer: p.Node}
-		}
-		twice := was.Kind == m.Kind && (dies || m.Kind == serverlog.PeerAlive) || dies && was.Kind == serverlog.PeerLeft
-		if by := b.node(m.Process.Node.ID); (twice || dies && was.Kind == serverlog.PeerAlive && was.Peer != m.Peer) &&
-			m.Time > was.Time+timeTolerance {
-			by.logGaps = append(by.logGaps, Interval{From: was.Time, To: m.Time})
-		}
-		last[[2]any{m.Process, m.Peer.ID}] = *m.Message
-	}
-	for _, a := range b.downtimes {
-		n := b.node(a.node)
-		if a.To != 0 && !a.Cause.ProcessSurvives() && a.Reason != serverlog.ReasonPreempted &&
-			len(startingBetween(n.ownMessages[serverlog.ServerStarting], a.From, a.To+timeTolerance)) == 0 {
-			n.recordLogGap(a.To) // only peers logged the node's start
-		}
-		gone, back := a.From+2*timeTolerance, max(a.end(), a.ReadyTime)+briefDowntime
-		for kind, until := range map[serverlog.Kind]Time{serverlog.PeerDead: gone, serverlog.PeerLeft: gone, serverlog.PeerAlive: back} {
-			if heard := startingBetween(n.peerMessages[kind], a.From, until); len(heard) > 0 && a.Cause != Slow && a.Cause != Isolated {
-				b.requireInAllLogs(heard[0])
-			}
-		}
+	b.findSkippedTransitions()
+	for i := range b.downtimes {
+		b.requireDowntimeInLogs(&b.downtimes[i])
 	}
 	for _, n := range b.sortedNodes {
 		n.logGaps = mergeOverlapping(n.logGaps)
@@ -329,14 +374,81 @@ func (b *builder) findLogGaps() {
 	b.logGaps = mergeOverlapping(b.logGaps)
 }
 
+// findSkippedTransitions records a gap between two messages of a process about one peer if another
+// transition of that peer must lie between them.
+func (b *builder) findSkippedTransitions() {
+	type view struct {
+		writer *serverlog.Process
+		peer   cluster.NodeID
+	}
+	last := make(map[view]serverlog.Message)
+	for _, entry := range b.messages {
+		if entry.Kind < serverlog.PeerDead || entry.Kind > serverlog.PeerDisconnected {
+			continue
+		}
+		key := view{entry.Process, entry.Peer.ID}
+		previous := last[key]
+		if previous.Kind == 0 && entry.Process.HasStart {
+			// the writer may have run at the same time as an earlier generation of the peer
+			peer := b.node(entry.Peer.ID).processAt(entry.Process.FirstTime + second)
+			if peer != nil && peer.Node.Generation != 0 && peer.Node.Generation < entry.Peer.Generation {
+				previous = serverlog.Message{Kind: serverlog.PeerAlive, Time: entry.Process.FirstTime, Peer: peer.Node}
+			}
+		}
+		if entry.skipsTransitionAfter(&previous) && entry.Time > previous.Time+timeTolerance {
+			writer := b.node(entry.Process.Node.ID)
+			writer.logGaps = append(writer.logGaps, Interval{From: previous.Time, To: entry.Time})
+		}
+		last[key] = *entry.Message
+	}
+}
+
+// skipsTransitionAfter reports whether m cannot directly follow previous: the peer returns twice,
+// dies twice, or dies with another generation than the one that was alive.
+func (m message) skipsTransitionAfter(previous *serverlog.Message) bool {
+	dies := m.Kind == serverlog.PeerDead && m.Number == 0
+	switch previous.Kind {
+	case serverlog.PeerDead, serverlog.PeerLeft:
+		return dies
+	case serverlog.PeerAlive:
+		otherGenerationDies := dies && previous.Peer != m.Peer
+		return m.Kind == serverlog.PeerAlive || otherGenerationDies
+	}
+	return false
+}
+
+// requireDowntimeInLogs records a gap in each log that lacks the beginning or the end of downtime.
+func (b *builder) requireDowntimeInLogs(downtime *Downtime) {
+	node := b.node(downtime.node)
+	hasRestarted := downtime.To != 0 && !downtime.Cause.ProcessSurvives() &&
+		downtime.Reason != serverlog.ReasonPreempted
+	starts := node.ownMessages[serverlog.ServerStarting]
+	if hasRestarted && len(startingBetween(starts, downtime.From, downtime.To+timeTolerance)) == 0 {
+		node.recordLogGap(downtime.To) // only peers logged the node's start
+	}
+	if downtime.Cause == Slow || downtime.Cause == Isolated {
+		return
+	}
+	require := func(kind serverlog.Kind, until Time) {
+		if reported := startingBetween(node.peerMessages[kind], downtime.From, until); len(reported) > 0 {
+			b.requireInAllLogs(reported[0])
+		}
+	}
+	require(serverlog.PeerDead, downtime.From+2*timeTolerance)
+	require(serverlog.PeerLeft, downtime.From+2*timeTolerance)
+	require(serverlog.PeerAlive, max(downtime.end(), downtime.ReadyTime)+briefDowntime)
+}
+
 // requireInAllLogs records a gap in the log of each running node that lacks a message about the
 // same peer near the time of reported.
 func (b *builder) requireInAllLogs(reported message) {
-	same := func(m message) bool { return m.Peer.ID == reported.Peer.ID && m.Kind != serverlog.PeerDisconnected }
+	isAboutPeer := func(m message) bool { return m.Peer.ID == reported.Peer.ID && m.Kind != serverlog.PeerDisconnected }
+	from := reported.Time - timeTolerance
+	until := reported.Time + 2*timeTolerance
 	for _, n := range b.sortedNodes {
-		runs := n.HasLog && n.ID != reported.Peer.ID && !n.isDown(reported.Time+2*timeTolerance, briefDowntime) &&
+		runs := n.HasLog && n.ID != reported.Peer.ID && !n.isDown(until, briefDowntime) &&
 			reported.Time+timeTolerance < b.To
-		if runs && !slices.ContainsFunc(startingBetween(n.messages, reported.Time-timeTolerance, reported.Time+2*timeTolerance), same) {
+		if runs && !slices.ContainsFunc(startingBetween(n.messages, from, until), isAboutPeer) {
 			n.recordLogGap(reported.Time)
 		}
 	}
@@ -347,26 +459,29 @@ func (b *builder) requireInAllLogs(reported message) {
 func (b *builder) findMetadataQuorumLosses() []Interval {
 	var lost []Interval
 	changed := b.byKind[serverlog.MetadataMembersChanged]
-	for _, a := range b.downtimes {
-		i := countBefore(changed, a.From+1)
+	for _, downtime := range b.downtimes {
+		i := countBefore(changed, downtime.From+1)
 		if i == 0 || len(changed[i-1].Nodes) == 0 {
 			continue
 		}
 		members := changed[i-1].Nodes
 		var returns []Time // when each member that is down returns
 		for _, id := range members {
-			if n := b.node(id); n.isDown(a.From, 0) {
-				returns = append(returns, n.lastDowntime(a.From).end())
+			if n := b.node(id); n.isDown(downtime.From, 0) {
+				returns = append(returns, n.lastDowntime(downtime.From).end())
 			}
 		}
 		slices.Sort(returns)
-		if lacking := cluster.Majority(len(members)) - (len(members) - len(returns)); lacking > 0 {
-			back := returns[lacking-1]
-			if won := startingBetween(b.byKind[serverlog.MetadataLeaderElected], back, back+briefDowntime); len(won) > 0 {
-				back = won[0].Time
-			}
-			lost = append(lost, Interval{From: a.From, To: back % endOfTime})
+		running := len(members) - len(returns)
+		lacking := cluster.Majority(len(members)) - running
+		if lacking <= 0 {
+			continue
 		}
+		back := returns[lacking-1]
+		if won := startingBetween(b.byKind[serverlog.MetadataLeaderElected], back, back+briefDowntime); len(won) > 0 {
+			back = won[0].Time
+		}
+		lost = append(lost, Interval{From: downtime.From, To: zeroIfEndless(back)})
 	}
 	return mergeOverlapping(lost)
 }

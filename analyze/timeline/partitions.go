@@ -13,6 +13,9 @@ import (
 // because its log has no write quorum.
 const whyAppendBackoff = "its log was waiting to retry a failed append"
 
+// whyNoNewSegment is the explanation for a partition that waits for a reconfiguration of its log.
+const whyNoNewSegment = "its log could not get a new segment"
+
 const (
 	// minOutage is the shortest outage that is reported. In a shorter one, most requests are merely
 	// delayed.
@@ -42,67 +45,112 @@ func (l leadership) directlyFollows(previous leadership) bool {
 
 // analyzePartition determines when partition id was unavailable, and when its state is unknown.
 func (b *builder) analyzePartition(id uint32) Partition {
-	p := Partition{ID: cluster.PartitionID(id)}
+	partition := Partition{ID: cluster.PartitionID(id)}
 	messages := b.byPartition[id]
 	leaderships := b.loggedLeaderships(messages)
 	failed := slices.IndexFunc(messages, func(m message) bool {
 		return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.ReasonFastForward
 	})
 	switch {
-	// a node went down before the first known leader
-	case len(leaderships) > 0 && b.logsCoverStart && countBefore(b.downtimes, leaderships[0].From) > 0 && leaderships[0].epoch > 2:
-		p.Unknown = []Interval{{From: b.From, To: leaderships[0].From}}
 	case len(leaderships) > 0:
+		first := leaderships[0]
+		hasEarlierDowntime := countBefore(b.downtimes, first.From) > 0
+		if b.logsCoverStart && hasEarlierDowntime && first.epoch > 2 {
+			partition.Unknown = []Interval{{From: b.From, To: first.From}}
+		}
 	case failed >= 0 && b.logsCoverStart && len(b.logGaps) == 0 && !b.mayOmitLeaders:
-		p.Outages = []Interval{{From: messages[failed].Time, Explanation: "the partition processor " +
-			"fails to start" + reasonSuffix(messages[failed].Reason)}}
-		return p
+		explanation := "the partition processor fails to start" + reasonSuffix(messages[failed].Reason)
+		partition.Outages = []Interval{{From: messages[failed].Time, Explanation: explanation}}
+		return partition
 	default: // no leader is logged, as with releases up to 1.7.2
 		if !b.logsCoverStart {
-			p.Unknown = []Interval{{From: b.From, To: b.allLogsSince % endOfTime}}
+			partition.Unknown = []Interval{{From: b.From, To: zeroIfEndless(b.allLogsSince)}}
 		}
 		leaderships = b.inferLeaderships(startingBetween(messages, b.allLogsSince, endOfTime))
 	}
-	withEnd := append(slices.Clone(leaderships), leadership{})
-	for i, l := range leaderships {
-		next := withEnd[i+1]
-		l.To, p.Since = next.From, leaderships[0].From
-		known := b.leaderCertainUntil(l, next, messages)
-		add := func(s Interval, sure bool) {
-			if sure {
-				p.Outages = append(p.Outages, s)
-			} else if s.length() >= minOutage {
-				p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
-			}
+	if len(leaderships) > 0 {
+		partition.Since = leaderships[0].From
+	}
+	for i, leader := range leaderships {
+		var next leadership // zero after the last
+		if i+1 < len(leaderships) {
+			next = leaderships[i+1]
 		}
-		add(Interval{From: known, To: l.To}, false) // empty if the leadership is certain
-		if b.hasDisabledScheduler(l) {
-			until := min(known, l.end()) % endOfTime // 0 if the outage is ongoing
-			add(Interval{From: l.From, To: until, Explanation: l.displayName + " leads it with worker.disable-scheduler"}, true)
+		leader.To = next.From
+		b.addLeaderOutages(&partition, leader, next, messages)
+		b.addLogOutages(&partition, leader, next, leaderships, messages)
+	}
+	isTooShort := func(span Interval) bool { return span.length() < minOutage }
+	partition.Outages = slices.DeleteFunc(mergeOverlapping(partition.Outages), isTooShort)
+	partition.Unknown = mergeOverlapping(partition.Unknown)
+	return partition
+}
+
+// addPossibleOutage records span as an outage if isCertain is set, and otherwise as unknown.
+func (p *Partition) addPossibleOutage(span Interval, isCertain bool) {
+	if isCertain {
+		p.Outages = append(p.Outages, span)
+	} else {
+		p.addUnknown(span)
+	}
+}
+
+// addUnknown records span as unknown, unless it is too short to hide an outage.
+func (p *Partition) addUnknown(span Interval) {
+	if span.length() >= minOutage {
+		p.Unknown = append(p.Unknown, Interval{From: span.From, To: span.To})
+	}
+}
+
+// addLeaderOutages adds the intervals in which leader did not serve partition, or may not have.
+func (b *builder) addLeaderOutages(partition *Partition, leader, next leadership, messages []message) {
+	certainUntil := b.leaderCertainUntil(leader, next, messages)
+	partition.addUnknown(Interval{From: certainUntil, To: leader.To}) // empty if all is certain
+	if b.hasDisabledScheduler(leader) {
+		partition.Outages = append(partition.Outages, Interval{
+			From:        leader.From,
+			To:          zeroIfEndless(min(certainUntil, leader.end())),
+			Explanation: leader.displayName + " leads it with worker.disable-scheduler",
+		})
+	}
+	isCertain := func(span Interval) bool {
+		switch {
+		case span.To == leader.To && next.indirect: // the successor may have taken over earlier
+			return false
+		case span.To == 0 && leader.mayHaveEndedBefore(span.From, messages):
+			return false
+		case next.directlyFollows(leader):
+			return true
 		}
-		for _, s := range b.leaderlessIntervals(l, messages) {
-			add(s, !(s.To == l.To && next.indirect) && !(s.To == 0 && l.mayHaveEndedBefore(s.From, messages)) &&
-				(next.directlyFollows(l) ||
-					s.From < known && !b.mayHideLeader(s, l.nodeHistory) && b.isOutageExplained(s, l, next, messages)))
-		}
-		for _, m := range startingBetween(messages, l.From, l.end()) {
-			switch {
-			// an isolated leader is replaced by another node
-			case l.ID == 0 || l.ID != m.Process.Node.ID || l.isDown(m.Time, 0):
-			case m.Kind == serverlog.AppendWaveFailed:
-				s := b.appendBackoffInterval(m, leaderships)
-				add(s, (s.To != 0 || s.From >= b.allLogsSince) && !b.mayHideLeader(s, l.nodeHistory) &&
-					(!b.logsCoverStart || next.epoch <= l.epoch+2))
-			case m.IsRejectedWrite():
-				add(b.rejectedWriteInterval(m, messages), true)
-			case (m.Kind == serverlog.LogReconfigured || m.Kind == serverlog.ReconfigurationFailed) && m.Duration > slowReconfiguration:
-				add(Interval{From: m.LastTime - m.Duration, To: m.LastTime, Explanation: "its log could not get a new segment"}, true)
-			}
+		return span.From < certainUntil && !b.mayHideLeader(span, leader.nodeHistory) &&
+			b.isOutageExplained(span, leader, next, messages)
+	}
+	for _, span := range b.leaderlessIntervals(leader, messages) {
+		partition.addPossibleOutage(span, isCertain(span))
+	}
+}
+
+// addLogOutages adds the intervals in which leader could not append to the log of partition. all
+// are the leaderships of that partition.
+func (b *builder) addLogOutages(partition *Partition, leader, next leadership, all []leadership, messages []message) {
+	skipsEpochs := b.logsCoverStart && next.epoch > leader.epoch+2
+	for _, entry := range startingBetween(messages, leader.From, leader.end()) {
+		isReconfiguration := entry.Kind == serverlog.LogReconfigured || entry.Kind == serverlog.ReconfigurationFailed
+		switch {
+		case leader.ID == 0, leader.ID != entry.Process.Node.ID:
+		case leader.isDown(entry.Time, 0): // an isolated leader is replaced by another node
+		case entry.Kind == serverlog.AppendWaveFailed:
+			span := b.appendBackoffInterval(entry, all)
+			isCovered := span.To != 0 || span.From >= b.allLogsSince
+			isCertain := isCovered && !b.mayHideLeader(span, leader.nodeHistory) && !skipsEpochs
+			partition.addPossibleOutage(span, isCertain)
+		case entry.IsRejectedWrite():
+			partition.Outages = append(partition.Outages, b.rejectedWriteInterval(entry, messages))
+		case isReconfiguration && entry.Duration > slowReconfiguration:
+			span := Interval{From: entry.LastTime - entry.Duration, To: entry.LastTime, Explanation: whyNoNewSegment}
+			partition.Outages = append(partition.Outages, span)
 		}
 	}
-	p.Outages = slices.DeleteFunc(mergeOverlapping(p.Outages), func(s Interval) bool { return s.length() < minOutage })
-	p.Unknown = mergeOverlapping(p.Unknown)
-	return p
 }
 
 // mayHaveEndedBefore reports whether l is inferred, and its node stopped running the partition
@@ -112,7 +160,8 @@ func (l leadership) mayHaveEndedBefore(at Time, messages []message) bool {
 		return false
 	}
 	for _, m := range slices.Backward(startingBetween(messages, at-briefDowntime, at)) {
-		if m.Process.Node.ID == l.ID && (m.Kind == serverlog.ProcessorStopped || m.Kind == serverlog.ProcessorStarted) {
+		isStartOrStop := m.Kind == serverlog.ProcessorStopped || m.Kind == serverlog.ProcessorStarted
+		if m.Process.Node.ID == l.ID && isStartOrStop {
 			return m.Kind == serverlog.ProcessorStopped
 		}
 	}
@@ -121,31 +170,43 @@ func (l leadership) mayHaveEndedBefore(at Time, messages []message) bool {
 
 // hasDisabledScheduler reports whether the leader logged a disabled scheduler when it took over.
 // The partition then runs no invocations until the leadership ends.
-func (b *builder) hasDisabledScheduler(l leadership) bool {
-	logged := startingBetween(b.byKind[serverlog.SchedulerDisabled], l.From-timeTolerance, l.From+timeTolerance)
-	return l.ID != 0 && slices.ContainsFunc(logged, func(m message) bool { return m.Process.Node.ID == l.ID })
+func (b *builder) hasDisabledScheduler(leader leadership) bool {
+	disabled := b.byKind[serverlog.SchedulerDisabled]
+	logged := startingBetween(disabled, leader.From-timeTolerance, leader.From+timeTolerance)
+	return leader.ID != 0 && slices.ContainsFunc(logged, func(m message) bool { return m.Process.Node.ID == leader.ID })
 }
 
-// leaderCertainUntil returns the time up to which the node of l is known to have led, or endOfTime
-// if it led until next.
-func (b *builder) leaderCertainUntil(l, next leadership, messages []message) Time {
-	during := startingBetween(messages, l.From+timeTolerance, l.end())
-	ofOther := func(m message) bool {
-		return m.Kind == serverlog.PlacementImproving && (m.Process.Node.ID != l.ID || m.Process.FirstTime > l.From)
+// leaderCertainUntil returns the time up to which the node of leader is known to have led, or
+// endOfTime if it led until next.
+func (b *builder) leaderCertainUntil(leader, next leadership, messages []message) Time {
+	if next.directlyFollows(leader) {
+		return endOfTime
+	}
+	during := startingBetween(messages, leader.From+timeTolerance, leader.end())
+	showsOtherLeader := func(m message) bool {
+		if m.Kind != serverlog.PlacementImproving {
+			return false
+		}
+		return m.Process.Node.ID != leader.ID || m.Process.FirstTime > leader.From
+	}
+	explainsSkip := func(m message) bool {
+		isOwnFailedAppend := m.Kind == serverlog.AppendWaveFailed && m.Process.Node.ID == leader.ID
+		return m.isPartitionFailure() || isOwnFailedAppend
 	}
 	// A failed election consumes one epoch. Otherwise, a skipped epoch means an unlogged leader,
 	// which may be the node that went down.
-	skips := next.epoch > l.epoch+2 || next.epoch != 0 && len(startingBetween(l.Downtimes, l.From, l.end())) == 0 &&
-		len(startingBetween(b.downtimes, l.From, l.end())) > 0
-	leads := func(m message) bool {
-		return m.isPartitionFailure() || m.Kind == serverlog.AppendWaveFailed && m.Process.Node.ID == l.ID
+	mayHaveLostOtherLeader := next.epoch != 0 &&
+		len(startingBetween(leader.Downtimes, leader.From, leader.end())) == 0 &&
+		len(startingBetween(b.downtimes, leader.From, leader.end())) > 0
+	skipsLeader := next.epoch > leader.epoch+2 || mayHaveLostOtherLeader
+	switch {
+	case leader.From < b.allLogsSince,
+		skipsLeader && !slices.ContainsFunc(during, explainsSkip),
+		slices.ContainsFunc(during, showsOtherLeader):
+		return leader.From
 	}
-	switch gap := firstOverlap(b.logGaps, l.Interval); {
-	case next.directlyFollows(l):
-	case l.From < b.allLogsSince || skips && !slices.ContainsFunc(during, leads) || slices.ContainsFunc(during, ofOther):
-		return l.From
-	case gap != nil:
-		return max(l.From, gap.From)
+	if gap := firstOverlap(b.logGaps, leader.Interval); gap != nil {
+		return max(leader.From, gap.From)
 	}
 	return endOfTime
 }
@@ -154,41 +215,55 @@ func (m message) isPartitionFailure() bool {
 	return m.Kind == serverlog.ProcessorFailed || m.Kind == serverlog.ReconfigurationFailed
 }
 
-// isOutageExplained reports whether the logs account for the whole duration of s. If they do not,
-// the line that ends the outage may be missing.
-func (b *builder) isOutageExplained(s Interval, l, next leadership, messages []message) bool {
-	end := cmp.Or(s.To, b.To)
+// isOutageExplained reports whether the logs account for the whole duration of span. If they do
+// not, the line that ends the outage may be missing.
+func (b *builder) isOutageExplained(span Interval, leader, next leadership, messages []message) bool {
+	end := cmp.Or(span.To, b.To)
 	failoverTime := briefDowntime // upper bound for replacing a leader
 	if next.epoch != 0 {          // an epoch is missing from the logs
 		failoverTime = minOutage
 	}
-	explained := []Interval{{From: s.From, To: s.From + failoverTime}}
+	explained := []Interval{{From: span.From, To: span.From + failoverTime}}
 	for _, n := range b.sortedNodes {
-		if downtime := n.lastDowntime(end); downtime != nil && downtime.end() > s.From &&
-			(downtime.To != 0 || downtime.Cause != Isolated) && (n != l.nodeHistory || len(b.sortedNodes) < 3) {
+		downtime := n.lastDowntime(end)
+		if downtime == nil || downtime.end() <= span.From {
+			continue
+		}
+		isStillIsolated := downtime.To == 0 && downtime.Cause == Isolated
+		isReplaceableLeader := n == leader.nodeHistory && len(b.sortedNodes) >= 3
+		if !isStillIsolated && !isReplaceableLeader {
 			explained = append(explained, Interval{From: downtime.From, To: downtime.end() + failoverTime})
 		}
 	}
-	for _, m := range startingBetween(messages, s.From, end+1) {
-		if m.isPartitionFailure() {
+	for _, m := range startingBetween(messages, span.From, end+1) {
+		endsWithCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Time == end
+		switch {
+		case m.isPartitionFailure():
 			explained = append(explained, Interval{From: m.Time - briefDowntime, To: m.LastTime + 2*briefDowntime})
-		} else if m.Kind == serverlog.LeaderElectionFailed || m.Kind == serverlog.LogReconfigured ||
-			m.Kind == serverlog.ProcessorCaughtUp && m.Time == end {
-			explained = append(explained, Interval{From: m.Time - max(m.Duration, briefDowntime), To: m.LastTime + failoverTime})
+		case m.Kind == serverlog.LeaderElectionFailed, m.Kind == serverlog.LogReconfigured, endsWithCatchUp:
+			began := m.Time - max(m.Duration, briefDowntime)
+			explained = append(explained, Interval{From: began, To: m.LastTime + failoverTime})
 		}
 	}
-	return mergeOverlapping(explained)[0].To >= end && (b.logsCoverStart || s.From >= b.allLogsSince+timeTolerance)
+	isCovered := b.logsCoverStart || span.From >= b.allLogsSince+timeTolerance
+	return isCovered && mergeOverlapping(explained)[0].To >= end
 }
 
 // loggedLeaderships returns the leaderships that the messages name explicitly, one per epoch, in
 // epoch order.
 func (b *builder) loggedLeaderships(messages []message) (leaderships []leadership) {
-	for _, m := range messages {
-		if m.Kind == serverlog.BecameLeader {
-			leaderships = append(leaderships, leadership{Interval{From: m.Time}, b.node(m.Process.Node.ID), m.Number, false})
-		} else if m.Kind == serverlog.LeadershipConceded && m.Number != 0 && m.Peer.ID != 0 {
-			leaderships = append(leaderships, leadership{Interval{From: m.Time}, b.node(m.Peer.ID), m.Number, true})
+	for _, entry := range messages {
+		logged := leadership{Interval: Interval{From: entry.Time}, epoch: entry.Number}
+		switch {
+		case entry.Kind == serverlog.BecameLeader:
+			logged.nodeHistory = b.node(entry.Process.Node.ID)
+		case entry.Kind == serverlog.LeadershipConceded && entry.Number != 0 && entry.Peer.ID != 0:
+			logged.nodeHistory = b.node(entry.Peer.ID)
+			logged.indirect = true
+		default:
+			continue
 		}
+		leaderships = append(leaderships, logged)
 	}
 	slices.SortStableFunc(leaderships, func(a, b leadership) int { return cmp.Compare(a.epoch, b.epoch) })
 	leaderships = slices.CompactFunc(leaderships, func(a, b leadership) bool { return a.epoch == b.epoch })
@@ -201,82 +276,120 @@ func (b *builder) loggedLeaderships(messages []message) (leaderships []leadershi
 // inferLeaderships infers the leaders of a partition for releases that do not log them. Only the
 // leader writes messages about the partition's log, and a node that reconfigures the log leads from
 // then on.
-func (b *builder) inferLeaderships(messages []message) (leaderships []leadership) {
-	add := func(from Time, n *nodeHistory) {
-		leaderships = append(leaderships, leadership{Interval: Interval{From: max(from, b.allLogsSince)}, nodeHistory: n})
-	}
+func (b *builder) inferLeaderships(messages []message) []leadership {
 	// any node may be a replica until a message names the replica set
 	replicas := slices.Collect(maps.Keys(b.nodes))
 	if i := slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ReplicaSetChanged }); i >= 0 {
 		replicas = messages[i].Nodes
 	}
-	since := b.From // when the current replica set took effect
-	for _, m := range messages {
-		if m.Kind == serverlog.ReplicaSetChanged {
-			leader := b.node(preferredLeader(m))
-			// the replica set changed because the leader went down
-			if downtime := leader.lastDowntime(m.Time); leaderships == nil && leader.isDown(m.Time, briefDowntime) &&
-				downtime.From >= max(b.allLogsSince, since) {
-				add(since, leader)
-			}
-			since = m.Time
+	inference := leaderInference{builder: b, partitionMessages: messages, replicas: replicas, replicasSince: b.From}
+	for _, entry := range messages {
+		if entry.Kind == serverlog.ReplicaSetChanged {
+			inference.observeReplicaChange(entry)
 		}
-		by := b.node(m.Process.Node.ID)
-		// An isolated node's messages do not reflect the cluster. But if it still tries to append,
-		// it was the leader when it became isolated.
-		if by.isDown(m.Time, 0) {
-			if downtime := by.lastDowntime(m.Time); m.Kind == serverlog.AppendWaveFailed && leaderships == nil && downtime != nil {
-				add(downtime.From, by)
-			}
-			continue
-		}
-		var leader *nodeHistory
-		for i := len(leaderships) - 1; i >= 0 && leader == nil; i-- {
-			if leaderships[i].From <= m.Time {
-				leader = leaderships[i].nodeHistory
-			}
-		}
-		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.LeaderElectionFailed
-		if m.Kind == serverlog.LogReconfigured && leader == nil {
-			if downtime := b.lastDowntimeOfAll(replicas, m.Time-m.Duration); downtime != nil {
-				add(downtime.From, b.node(downtime.node))
-			} else {
-				replaces = m.Duration > 0
-			}
-		}
-		// the writer replaces a leader that just went down; after a network partition this takes
-		// longer
-		for _, downtime := range startingBetween(b.downtimes, m.Time-briefDowntime, m.Time+1) {
-			n := b.node(downtime.node)
-			if just := m.Time-downtime.From <= timeTolerance || leader == nil && downtime.Cause == Isolated; replaces &&
-				just && (leader == nil || !leader.isDown(m.Time, 0)) && n != by && n != leader {
-				add(downtime.From, n)
-			}
-		}
-		switch {
-		case m.Kind == serverlog.LogReconfigured:
-			add(caughtUpTime(messages, m), by)
-		case m.Kind != serverlog.AppendWaveFailed && m.Kind != serverlog.PlacementImproving:
-		// the writer may have led since its last start
-		case leader == nil && by.lastDowntime(m.Time) != nil:
-			add(max(m.Process.FirstTime, by.lastDowntime(m.Time).To), by)
-		case leader == nil:
-			add(max(m.Process.FirstTime, b.From), by)
-		case leader.ID != by.ID && !leader.isDown(m.Time, 0):
-			leaderships = append(leaderships, leadership{Interval: Interval{From: m.Time}, nodeHistory: by, indirect: true})
+		inference.observeWriter(entry)
+	}
+	if downtime := b.lastDowntimeOfAll(replicas, b.To); downtime != nil && inference.leaderships == nil {
+		inference.add(downtime.From, b.node(downtime.node))
+	}
+	return inference.leaderships
+}
+
+// A leaderInference is the state of inferLeaderships for one partition.
+type leaderInference struct {
+	*builder
+	partitionMessages []message
+	replicas          []cluster.NodeID // the first known replica set
+	replicasSince     Time             // when the current replica set took effect
+	leaderships       []leadership
+}
+
+func (in *leaderInference) add(from Time, node *nodeHistory) {
+	span := Interval{From: max(from, in.allLogsSince)}
+	in.leaderships = append(in.leaderships, leadership{Interval: span, nodeHistory: node})
+}
+
+// leaderAt returns the leader that has been inferred for the given time, or nil.
+func (in *leaderInference) leaderAt(at Time) *nodeHistory {
+	for _, leader := range slices.Backward(in.leaderships) {
+		if leader.From <= at {
+			return leader.nodeHistory
 		}
 	}
-	if downtime := b.lastDowntimeOfAll(replicas, b.To); downtime != nil && leaderships == nil {
-		add(downtime.From, b.node(downtime.node))
+	return nil
+}
+
+// observeReplicaChange infers the first leader if the replica set changed because it went down.
+func (in *leaderInference) observeReplicaChange(entry message) {
+	leader := in.node(preferredLeader(entry))
+	if in.leaderships == nil && leader.isDown(entry.Time, briefDowntime) &&
+		leader.lastDowntime(entry.Time).From >= max(in.allLogsSince, in.replicasSince) {
+		in.add(in.replicasSince, leader)
 	}
-	return leaderships
+	in.replicasSince = entry.Time
+}
+
+// observeWriter infers whether the node that logged entry leads, and since when.
+func (in *leaderInference) observeWriter(entry message) {
+	writer := in.node(entry.Process.Node.ID)
+	// An isolated node's messages do not reflect the cluster. But if it still tries to append,
+	// it was the leader when it became isolated.
+	if writer.isDown(entry.Time, 0) {
+		if entry.Kind == serverlog.AppendWaveFailed && in.leaderships == nil {
+			in.add(writer.lastDowntime(entry.Time).From, writer)
+		}
+		return
+	}
+	leader := in.leaderAt(entry.Time)
+	in.addReplacedLeaders(entry, writer, leader)
+	switch {
+	case entry.Kind == serverlog.LogReconfigured:
+		in.add(caughtUpTime(in.partitionMessages, entry), writer)
+	case entry.Kind != serverlog.AppendWaveFailed && entry.Kind != serverlog.PlacementImproving:
+	// the writer may have led since its last start
+	case leader == nil && writer.lastDowntime(entry.Time) != nil:
+		in.add(max(entry.Process.FirstTime, writer.lastDowntime(entry.Time).To), writer)
+	case leader == nil:
+		in.add(max(entry.Process.FirstTime, in.From), writer)
+	case leader.ID != writer.ID && !leader.isDown(entry.Time, 0):
+		successor := leadership{Interval: Interval{From: entry.Time}, nodeHistory: writer, indirect: true}
+		in.leaderships = append(in.leaderships, successor)
+	}
+}
+
+// addReplacedLeaders infers that the nodes that just went down had led, if entry shows that writer
+// takes over. leader is the leader as known so far, or nil.
+func (in *leaderInference) addReplacedLeaders(entry message, writer, leader *nodeHistory) {
+	takesOver := entry.Kind == serverlog.AppendFailed || entry.Kind == serverlog.LeaderElectionFailed
+	if entry.Kind == serverlog.LogReconfigured && leader == nil {
+		if downtime := in.lastDowntimeOfAll(in.replicas, entry.Time-entry.Duration); downtime != nil {
+			in.add(downtime.From, in.node(downtime.node))
+			return
+		}
+		takesOver = entry.Duration > 0
+	}
+	if !takesOver {
+		return
+	}
+	if leader != nil && leader.isDown(entry.Time, 0) {
+		return // writer replaces the known leader
+	}
+	for _, downtime := range startingBetween(in.downtimes, entry.Time-briefDowntime, entry.Time+1) {
+		node := in.node(downtime.node)
+		mayBeSlowFailover := leader == nil && downtime.Cause == Isolated
+		isRecent := entry.Time-downtime.From <= timeTolerance || mayBeSlowFailover
+		if isRecent && node != writer && node != leader {
+			in.add(downtime.From, node)
+		}
+	}
 }
 
 // caughtUpTime returns when the node that logged a reconfiguration began to serve: after catching
 // up with the log if it had to, and otherwise at once.
 func caughtUpTime(messages []message, extended message) Time {
 	for _, m := range firstMessagesBetween(messages, extended.Time, endOfTime) {
-		if m.Kind == serverlog.ProcessorCaughtUp && m.Process == extended.Process && m.Time-m.Duration <= extended.Time {
+		isOwnCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Process == extended.Process
+		if isOwnCatchUp && m.Time-m.Duration <= extended.Time {
 			return m.Time
 		}
 	}
@@ -287,9 +400,10 @@ func caughtUpTime(messages []message, extended message) Time {
 // run: the first one up to Restate 1.6, and the last one in 1.7.0 to 1.7.2. It returns 0 for
 // unknown releases and for later ones, which log replicas sorted by id.
 func preferredLeader(moved message) cluster.NodeID {
-	if release := moved.Process.Release; len(moved.Nodes) == 0 || release.MayHave(cluster.SortedReplicasInLog) {
+	switch release := moved.Process.Release; {
+	case len(moved.Nodes) == 0, release.MayHave(cluster.SortedReplicasInLog):
 		return 0
-	} else if release.Has(cluster.LastReplicaLeads) {
+	case release.Has(cluster.LastReplicaLeads):
 		return moved.Nodes[len(moved.Nodes)-1]
 	}
 	return moved.Nodes[0]
@@ -299,79 +413,89 @@ func preferredLeader(moved message) cluster.NodeID {
 // were down until shortly before the given time. Otherwise it returns nil.
 func (b *builder) lastDowntimeOfAll(nodes []cluster.NodeID, at Time) *Downtime {
 	for _, downtime := range slices.Backward(b.downtimes[:countBefore(b.downtimes, at+1)]) {
+		if !slices.Contains(nodes, downtime.node) {
+			continue
+		}
 		ran := func(id cluster.NodeID) bool {
 			return !b.node(id).isDown(downtime.From, 0) || !b.node(id).isDown(at, briefDowntime)
 		}
-		if slices.Contains(nodes, downtime.node) && slices.ContainsFunc(nodes, ran) {
-			break
-		} else if slices.Contains(nodes, downtime.node) {
-			return &downtime
+		if slices.ContainsFunc(nodes, ran) {
+			return nil
 		}
+		return &downtime
 	}
 	return nil
 }
 
-// leaderlessIntervals returns the intervals of l in which its node was down or no longer ran the
-// partition. A paused leader resumes unless it was replaced. A leader that shuts down serves until
-// its processor stops.
-func (b *builder) leaderlessIntervals(l leadership, messages []message) (intervals []Interval) {
-	stopped := func(messages []message) int {
-		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.Process.Node.ID == l.ID })
-	}
-	for _, downtime := range startingBetween(l.Downtimes, l.From, l.end()) {
-		if downtime.To == l.From {
+// leaderlessIntervals returns the intervals of leader in which its node was down or no longer ran
+// the partition. A paused leader resumes unless it was replaced. A leader that shuts down serves
+// until its processor stops.
+func (b *builder) leaderlessIntervals(leader leadership, messages []message) (intervals []Interval) {
+	isOwnStop := func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.Process.Node.ID == leader.ID }
+	for _, downtime := range startingBetween(leader.Downtimes, leader.From, leader.end()) {
+		if downtime.To == leader.From {
 			continue
 		}
-		s := Interval{
+		span := Interval{
 			From:        downtime.From,
-			To:          l.To,
-			Explanation: l.displayName + " " + causePhrases[downtime.Cause],
+			To:          leader.To,
+			Explanation: leader.displayName + " " + causePhrases[downtime.Cause],
 			AtLeast:     downtime.AtLeast,
 		}
-		if soon := startingBetween(messages, s.From, s.From+briefDowntime); downtime.Cause == Stopped && stopped(soon) >= 0 {
-			s.From = soon[stopped(soon)].Time
+		if downtime.Cause == Stopped {
+			soon := startingBetween(messages, span.From, span.From+briefDowntime)
+			if i := slices.IndexFunc(soon, isOwnStop); i >= 0 {
+				span.From = soon[i].Time
+			}
 		}
-		if downtime.Cause.ProcessSurvives() && downtime.end()+timeTolerance < l.end() {
-			s.To = downtime.To
+		if downtime.Cause.ProcessSurvives() && downtime.end()+timeTolerance < leader.end() {
+			span.To = downtime.To
 		}
-		intervals = append(intervals, s)
-		if s.To == l.To {
+		intervals = append(intervals, span)
+		if span.To == leader.To {
 			break
 		}
 	}
 	// With an inferred leadership, the node may already have been a follower when its processor
 	// stopped.
-	if during := startingBetween(messages, l.From+1, cmp.Or(l.To, b.To-briefDowntime)); l.ID != 0 && l.epoch != 0 && stopped(during) >= 0 {
+	if leader.ID == 0 || leader.epoch == 0 {
+		return intervals
+	}
+	during := startingBetween(messages, leader.From+1, cmp.Or(leader.To, b.To-briefDowntime))
+	if i := slices.IndexFunc(during, isOwnStop); i >= 0 {
 		intervals = append(intervals, Interval{
-			From:        during[stopped(during)].Time,
-			To:          l.To,
-			Explanation: l.displayName + " gave up leadership",
+			From:        during[i].Time,
+			To:          leader.To,
+			Explanation: leader.displayName + " gave up leadership",
 		})
 	}
 	return intervals
 }
 
-// appendBackoffInterval returns the outage that the AppendWaveFailed message m implies. The outage
-// ends with a new leader, with a new segment, or with the next retry, whose success is not logged.
-// The interval is empty if the segment had been replaced before the append began.
-func (b *builder) appendBackoffInterval(m message, leaderships []leadership) Interval {
-	s := Interval{To: m.LastTime + m.Duration, Explanation: whyAppendBackoff, AtLeast: true}
-	if s.To > b.To {
-		s.To, s.AtLeast = 0, false // the retry is after the end of the logs and may fail too
+// appendBackoffInterval returns the outage that the AppendWaveFailed message wave implies. The
+// outage ends with a new leader, with a new segment, or with the next retry, whose success is not
+// logged. The interval is empty if the segment had been replaced before the append began.
+func (b *builder) appendBackoffInterval(wave message, leaderships []leadership) Interval {
+	span := Interval{To: wave.LastTime + wave.Duration, Explanation: whyAppendBackoff, AtLeast: true}
+	if span.To > b.To { // the retry is after the end of the logs and may fail too
+		span.To = 0
+		span.AtLeast = false
 	}
-	for _, id := range m.Nodes {
-		if n := b.node(id); n.isDown(m.Time, 0) {
-			s.From = max(s.From, n.lastDowntime(m.Time).From)
+	for _, id := range wave.Nodes {
+		if n := b.node(id); n.isDown(wave.Time, 0) {
+			span.From = max(span.From, n.lastDowntime(wave.Time).From)
 		}
 	}
-	s.From = cmp.Or(s.From, m.Time-firstAppendWaveTimeout)
-	if others := startingBetween(leaderships, s.From+1, s.end()); len(others) > 0 {
-		s.To, s.AtLeast = others[0].From, false
+	span.From = cmp.Or(span.From, wave.Time-firstAppendWaveTimeout)
+	if others := startingBetween(leaderships, span.From+1, span.end()); len(others) > 0 {
+		span.To = others[0].From
+		span.AtLeast = false
 	}
-	if replaced := b.segmentReplacedAt(m, s.end()); replaced < s.end() {
-		s.To, s.AtLeast = max(s.From, replaced), true
+	if replaced := b.segmentReplacedAt(wave, span.end()); replaced < span.end() {
+		span.To = max(span.From, replaced)
+		span.AtLeast = true
 	}
-	return s
+	return span
 }
 
 // segmentReplacedAt returns the time of the first message that shows a later segment than the one
@@ -396,22 +520,27 @@ func (b *builder) segmentReplacedAt(wave message, until Time) Time {
 // rejectedWriteInterval returns the outage of a sealed log whose new segment the metadata store
 // rejects, according to m. It lasts until the log is reconfigured.
 func (b *builder) rejectedWriteInterval(m message, messages []message) Interval {
-	s := Interval{From: min(m.Time, m.LastTime-m.Duration), Explanation: "its log could not get a new segment"}
+	span := Interval{From: min(m.Time, m.LastTime-m.Duration), Explanation: whyNoNewSegment}
 	later := startingBetween(messages, m.LastTime, m.LastTime+episodeGap)
 	if i := slices.IndexFunc(later, func(m message) bool { return m.Kind == serverlog.LogReconfigured }); i >= 0 {
-		s.To = later[i].Time
+		span.To = later[i].Time
 	} else if m.LastTime+episodeGap < b.To { // the retries ended without a trace
-		s.To, s.AtLeast = m.LastTime, true
+		span.To = m.LastTime
+		span.AtLeast = true
 	}
-	return s
+	return span
 }
 
-// mayHideLeader reports whether another node could have led the partition during s without a trace,
-// because a log has a gap there or the log of a running node ends earlier.
-func (b *builder) mayHideLeader(s Interval, leader *nodeHistory) bool {
+// mayHideLeader reports whether another node could have led the partition during span without a
+// trace, because a log has a gap there or the log of a running node ends earlier.
+func (b *builder) mayHideLeader(span Interval, leader *nodeHistory) bool {
 	// for an ongoing outage, it suffices that the logs cover its start
-	s.To = cmp.Or(s.To, s.From+2*timeTolerance)
-	return firstOverlap(b.logGaps, s) != nil || slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
-		return n != leader && n.HasLog && n.processes[len(n.processes)-1].LastTime < s.To-timeTolerance && !n.isDown(s.To, 0)
-	})
+	span.To = cmp.Or(span.To, span.From+2*timeTolerance)
+	logEndsEarly := func(n *nodeHistory) bool {
+		if n == leader || !n.HasLog {
+			return false
+		}
+		return n.processes[len(n.processes)-1].LastTime < span.To-timeTolerance && !n.isDown(span.To, 0)
+	}
+	return firstOverlap(b.logGaps, span) != nil || slices.ContainsFunc(b.sortedNodes, logEndsEarly)
 }

@@ -18,7 +18,7 @@ const MaxEventsShown = 35
 // Printable formats the timelines of clusters in order, each with its headline first and then its
 // events. version is the version of restate-lint, for the JSON header.
 func Printable(version string, timelines []*Timeline) page.Answer {
-	a := page.Answer{BuildPage: func(p *page.Page) {
+	answer := page.Answer{BuildPage: func(p *page.Page) {
 		for i, tl := range timelines {
 			if i > 0 {
 				p.AddBlankLine()
@@ -27,9 +27,9 @@ func Printable(version string, timelines []*Timeline) page.Answer {
 		}
 	}}
 	for _, tl := range timelines {
-		a.JSONValues = append(a.JSONValues, func() any { return NewReport(version, tl) })
+		answer.JSONValues = append(answer.JSONValues, func() any { return NewReport(version, tl) })
 	}
-	return a
+	return answer
 }
 
 func addTimeline(p *page.Page, tl *Timeline) {

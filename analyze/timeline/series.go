@@ -50,22 +50,22 @@ type content struct {
 // NewSample returns the sample of a capture. Its time is the one that the capture recorded, or else
 // the date in its name.
 func NewSample(capture *evidence.Capture) *Sample {
-	c := &content{
+	contents := &content{
 		source:        string(capture.Name),
 		cluster:       identity{float64(capture.Fingerprint()), strings.Clone(string(capture.ClusterName()))},
 		versions:      versionsOf(capture.Snapshot),
 		recorded:      exactly(timeOf(capture.Origin.CapturedAt)),
 		nodesModified: nodesModifiedAt(capture.Snapshot),
 	}
-	if c.recorded.IsExact() && capture.Record != nil {
-		c.recorded.Latest = max(c.recorded.Latest, timeOf(capture.Record.FinishedAt))
+	if contents.recorded.IsExact() && capture.Record != nil {
+		contents.recorded.Latest = max(contents.recorded.Latest, timeOf(capture.Record.FinishedAt))
 	}
 	for _, store := range capture.Stores {
 		if len(store.History) > 0 {
-			c.storeValues = slices.Concat(c.storeValues, store.History, store.Values)
+			contents.storeValues = slices.Concat(contents.storeValues, store.History, store.Values)
 		}
 	}
-	return c.sample(c.source)
+	return contents.sample(contents.source)
 }
 
 // UnreadableSample returns the sample of an unreadable capture. reason must not be empty.
@@ -138,20 +138,20 @@ const maxExportDelay = 10 * minute
 // happens if names are in local time. samples must be in order.
 func findMisdated(samples []*Sample) *Sample {
 	var newest *Sample // the last with the highest version of the nodes
-	for _, s := range samples {
-		isDatedByName := s.isDated() && s.recorded == Window{}
-		if !isDatedByName || s.nodesModified == 0 {
+	for _, sample := range samples {
+		isDatedByName := sample.isDated() && sample.recorded == Window{}
+		if !isDatedByName || sample.nodesModified == 0 {
 			continue
 		}
-		if s.nodesModified > s.taken.Latest+maxExportDelay {
-			return s
+		if sample.nodesModified > sample.taken.Latest+maxExportDelay {
+			return sample
 		}
-		isChanged := newest != nil && s.nodesModified > newest.nodesModified
-		if isChanged && s.nodesModified < newest.taken.Earliest-maxExportDelay {
+		isChanged := newest != nil && sample.nodesModified > newest.nodesModified
+		if isChanged && sample.nodesModified < newest.taken.Earliest-maxExportDelay {
 			return newest
 		}
-		if newest == nil || s.nodesModified >= newest.nodesModified {
-			newest = s
+		if newest == nil || sample.nodesModified >= newest.nodesModified {
+			newest = sample
 		}
 	}
 	return nil

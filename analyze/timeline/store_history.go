@@ -48,13 +48,13 @@ func (h *historian) addStoreHistory(samples []*Sample) {
 	}
 }
 
-// isInStoreHistory reports whether addStoreHistory has added the change e of a step between two
-// captures.
-func (h *historian) isInStoreHistory(s *step, e *statediff.Event) bool {
-	key := documentOf(e)
+// isInStoreHistory reports whether addStoreHistory has added the change of a step between
+// two captures.
+func (h *historian) isInStoreHistory(diff *step, change *statediff.Event) bool {
+	key := documentOf(change)
 	stored, isStored := h.storedVersions[key]
-	before := s.before.versionOf(key)
-	after := s.after.versionOf(key)
+	before := diff.before.versionOf(key)
+	after := diff.after.versionOf(key)
 	return isStored && stored.first <= before && before < after && after <= stored.last
 }
 

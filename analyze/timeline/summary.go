@@ -64,38 +64,40 @@ func (t *Timeline) hasCheckedSelectedTime() bool {
 }
 
 // DescribeError returns a sentence with the impact, the time and the title of an error.
-func (t *Timeline) DescribeError(p *ErrorPeriod) string {
-	when := "from " + t.describeWindow(p.Began)
-	switch p.Ending {
+func (t *Timeline) DescribeError(period *ErrorPeriod) string {
+	when := "from " + t.describeWindow(period.Began)
+	switch period.Ending {
 	case Ongoing:
-		when = "since " + t.describeWindow(p.Began)
+		when = "since " + t.describeWindow(period.Began)
 	case Undecided:
 		when += ", with no known end"
 	default:
-		when += " until " + t.describeWindow(p.Ended)
+		when += " until " + t.describeWindow(period.Ended)
 	}
-	return impactLabels[p.Impact] + wording.If(p.Suppressed, " (suppressed)") + " " + when + ": " + p.Title + "."
+	label := impactLabels[period.Impact] + wording.If(period.Suppressed, " (suppressed)")
+	return label + " " + when + ": " + period.Title + "."
 }
 
 // describeCourse returns the sentences on the cause of an error, its harm and its end.
-func (t *Timeline) describeCourse(p *ErrorPeriod) string {
+func (t *Timeline) describeCourse(period *ErrorPeriod) string {
 	var sentences []string
 	for _, cause := range t.Errors {
-		if cause.explains(p) {
-			sentences = append(sentences, wording.Plural(len(p.CausedBy), "Cause: ", "One cause: ")+cause.Title+".")
+		if cause.explains(period) {
+			label := wording.Plural(len(period.CausedBy), "Cause: ", "One cause: ")
+			sentences = append(sentences, label+cause.Title+".")
 			break
 		}
 	}
-	if p.RecordsLost {
+	if period.RecordsLost {
 		sentences = append(sentences, "Records were lost.")
 	}
-	if p.SealedEmpty > 0 {
-		segments := wording.CountWithVerb(p.SealedEmpty, "segment", "was", "were")
+	if period.SealedEmpty > 0 {
+		segments := wording.CountWithVerb(period.SealedEmpty, "segment", "was", "were")
 		sentences = append(sentences, "Records may be lost: "+segments+
 			" sealed as empty while a member was absent. Keep the disk of that member.")
 	}
-	if p.Resolution != "" {
-		sentences = append(sentences, wording.Capitalize(p.Resolution)+".")
+	if period.Resolution != "" {
+		sentences = append(sentences, wording.Capitalize(period.Resolution)+".")
 	}
 	return strings.Join(sentences, " ")
 }

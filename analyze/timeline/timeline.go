@@ -118,19 +118,25 @@ type Event struct {
 
 func (e Event) startTime() Time { return e.Time }
 
+// span returns the time from the first to the last occurrence of the event.
+func (e *Event) span() Interval { return Interval{From: e.Time, To: e.LastTime} }
+
 // Values of Event.Kind. Partitions can recover after the first two.
 const (
-	kindStarted, kindLogWritable            = "started", "log-writable"
-	kindNoQuorum                            = "no-quorum"
-	kindAddressChanged                      = "address-changed"
-	kindJoined                              = "joined"
-	kindLeftMetadataStore                   = "left-metadata-store"
-	kindRemoved                             = "removed"
-	kindNoSpareLogServer                    = "no-spare-log-server"
-	kindSnapshotFailed                      = "snapshot-failed"
-	kindStartFailed                         = "start-failed"
-	kindBrokenLink, kindServiceDown         = "broken-link", "service-down"
-	kindLogReconfigured, kindManualSnapshot = "log-reconfigured", "manual-snapshot"
+	kindStarted           = "started"
+	kindLogWritable       = "log-writable"
+	kindNoQuorum          = "no-quorum"
+	kindAddressChanged    = "address-changed"
+	kindJoined            = "joined"
+	kindLeftMetadataStore = "left-metadata-store"
+	kindRemoved           = "removed"
+	kindNoSpareLogServer  = "no-spare-log-server"
+	kindSnapshotFailed    = "snapshot-failed"
+	kindStartFailed       = "start-failed"
+	kindBrokenLink        = "broken-link"
+	kindServiceDown       = "service-down"
+	kindLogReconfigured   = "log-reconfigured"
+	kindManualSnapshot    = "manual-snapshot"
 )
 
 // Values of Event.Kind that only captures yield.
@@ -189,6 +195,9 @@ func (i Interval) end() Time                { return cmp.Or(i.To, endOfTime) }
 func (i Interval) length() Time             { return i.end() - i.From }
 func (i Interval) overlaps(o Interval) bool { return i.From <= o.end() && o.From <= i.end() }
 
+// zeroIfEndless is the inverse of Interval.end: it turns endOfTime into the 0 of an ongoing period.
+func zeroIfEndless(end Time) Time { return end % endOfTime }
+
 // mergeOverlapping sorts intervals in place and returns a list in which overlapping ones are
 // joined.
 func mergeOverlapping(intervals []Interval) []Interval {
@@ -198,7 +207,8 @@ func mergeOverlapping(intervals []Interval) []Interval {
 		if last := len(list) - 1; last < 0 || !list[last].overlaps(i) {
 			list = append(list, i)
 		} else if i.end() > list[last].end() {
-			list[last].To, list[last].AtLeast = i.To, i.AtLeast
+			list[last].To = i.To
+			list[last].AtLeast = i.AtLeast
 		}
 	}
 	return list
@@ -225,9 +235,8 @@ func compareStartTimes[T interface{ startTime() Time }](a, b T) int {
 // firstOverlap returns the first of the sorted, disjoint intervals that overlaps target, or nil if
 // none does.
 func firstOverlap(intervals []Interval, target Interval) *Interval {
-	if i := sort.Search(len(intervals), func(i int) bool {
-		return intervals[i].end() >= target.From
-	}); i < len(intervals) && intervals[i].overlaps(target) {
+	i := sort.Search(len(intervals), func(i int) bool { return intervals[i].end() >= target.From })
+	if i < len(intervals) && intervals[i].overlaps(target) {
 		return &intervals[i]
 	}
 	return nil
@@ -236,13 +245,16 @@ func firstOverlap(intervals []Interval, target Interval) *Interval {
 // groupConsecutive groups the items that have the same key and follow each other with pauses of at
 // most maxGap.
 func groupConsecutive[T any, K comparable](items []T, maxGap Time, keyAndSpan func(T) (K, Interval)) (all [][]T) {
-	open, until := make(map[K]int), make(map[K]Time)
+	open := make(map[K]int)
+	until := make(map[K]Time)
 	for _, item := range items {
 		key, span := keyAndSpan(item)
 		if until[key] == 0 || span.From-until[key] > maxGap {
-			open[key], all = len(all), append(all, nil)
+			open[key] = len(all)
+			all = append(all, nil)
 		}
-		all[open[key]], until[key] = append(all[open[key]], item), max(until[key], span.To)
+		all[open[key]] = append(all[open[key]], item)
+		until[key] = max(until[key], span.To)
 	}
 	return all
 }
@@ -289,8 +301,13 @@ const (
 
 // causePhrases maps each cause to the phrase that follows the node's name in an event.
 var causePhrases = map[Cause]string{
-	Stopped: "shut down on request", Crashed: "crashed", Exited: "exited", Paused: "stalled",
-	Isolated: "was isolated by a network partition", Slow: "was too slow to gossip with its peers", Unreachable: "was unreachable",
+	Stopped:     "shut down on request",
+	Crashed:     "crashed",
+	Exited:      "exited",
+	Paused:      "stalled",
+	Isolated:    "was isolated by a network partition",
+	Slow:        "was too slow to gossip with its peers",
+	Unreachable: "was unreachable",
 }
 
 // pluralizePhrase adapts a phrase about one node to several nodes.

@@ -3,7 +3,9 @@ package timeline
 import (
 	"cmp"
 	"time"
-) // A Window bounds the time at which something happened. Both bounds are inclusive, and each is 0
+)
+
+// A Window bounds the time at which something happened. Both bounds are inclusive, and each is 0
 // (null in JSON) if it is unknown. They are equal if the time is exact.
 type Window struct {
 	Earliest Time `json:"earliest"`
