@@ -34,12 +34,21 @@ type Diff struct {
 // the report header.
 func NewDiff(version string, before, after *diagnosis.Result) *Diff {
 	header := analyze.NewHeader(version, after.Snapshot)
-	// The report mentions the nodes of both captures, so it omits the name of a node whose id was reused.
+	// The report mentions the nodes of both captures, so it omits the name of a node whose id was
+	// reused.
 	header.NodeNames = slices.DeleteFunc(header.NodeNames, func(named analyze.NodeName) bool {
 		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
 		return earlier != nil && earlier.Name != named.Name
 	})
-	d := statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))
-	return &Diff{header, before.Name, before.CapturedAt, before.Health, after.Health, before.Verdict, after.Verdict,
-		describe.Services(after.Capture), d}
+	return &Diff{
+		Header:           header,
+		BeforeName:       before.Name,
+		BeforeCapturedAt: before.CapturedAt,
+		Before:           before.Health,
+		After:            after.Health,
+		BeforeVerdict:    before.Verdict,
+		AfterVerdict:     after.Verdict,
+		Difference:       statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result)),
+		Services:         describe.Services(after.Capture),
+	}
 }

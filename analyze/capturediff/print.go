@@ -15,25 +15,35 @@ import (
 )
 
 // Printable formats the changes to a cluster between two captures.
-func Printable(d *Diff) page.Answer {
-	a := page.NewAnswer(d, addDiff).WithJSON(func() any { return diffJSON(d) })
-	a.SkipComment = !d.HasChanges() && d.Unchecked == nil
+func Printable(diff *Diff) page.Answer {
+	a := page.NewAnswer(diff, addDiff).WithJSON(func() any { return diffJSON(diff) })
+	a.SkipComment = !diff.HasChanges() && diff.Unchecked == nil
 	return a
 }
 
-func addDiff(p *page.Page, d *Diff) {
-	summary := wording.JoinWithDots(report.FormatInventory(d.ClusterName, &d.Inventory), d.period())
+func addDiff(p *page.Page, diff *Diff) {
+	summary := wording.JoinWithDots(report.FormatInventory(diff.ClusterName, &diff.Inventory), diff.period())
 	p.AddLine(summary).NoWrap = p.Width == 0
-	report.AddLegend(p, d.NodeNames, d.After.Unresponsive)
+	report.AddLegend(p, diff.NodeNames, diff.After.Unresponsive)
 	p.AddBlankLine()
-	statediff.AddWarnings(p, d.Difference)
-	if d.BeforeVerdict.WithCaveats() == d.AfterVerdict.WithCaveats() {
-		addAlignedVerdict(p, "Before and after:", d.AfterVerdict).IsHeadline = true
+	statediff.AddWarnings(p, diff.Difference)
+	if diff.BeforeVerdict.WithCaveats() == diff.AfterVerdict.WithCaveats() {
+		addAlignedVerdict(p, "Before and after:", diff.AfterVerdict).IsHeadline = true
 	} else {
-		addAlignedVerdict(p, "Before:", d.BeforeVerdict)
-		addAlignedVerdict(p, "After:", d.AfterVerdict).IsHeadline = true
+		addAlignedVerdict(p, "Before:", diff.BeforeVerdict)
+		addAlignedVerdict(p, "After:", diff.AfterVerdict).IsHeadline = true
 	}
-	different := d.HasChanges()
+	hasChanges := diff.HasChanges()
+	diff.removeRedundantEvents()
+	statediff.AddDifference(p, diff.Difference)
+	if !hasChanges {
+		p.AddParagraph(diff.describeNoChange()).IsHeadline = true
+		addOlderDeployments(p, diff.Services)
+	}
+}
+
+// removeRedundantEvents removes the events that the two verdicts already state or supersede.
+func (d *Diff) removeRedundantEvents() {
 	for i := range d.Events {
 		// do not report the restart of a node that is unresponsive again
 		if e := &d.Events[i]; e.Fact == "generation" {
@@ -47,21 +57,19 @@ func addDiff(p *page.Page, d *Diff) {
 		isShown := e.IsAboutHealth() && verdictsShowHealth
 		return isShown || len(e.Entities) == 0
 	})
-	statediff.AddDifference(p, d.Difference)
-	if !different {
-		conclusion := "No difference."
-		if d.Unchecked != nil {
-			conclusion = "It is unknown whether the captures differ: they could not both be checked."
-		} else if len(d.Events) > 0 {
-			conclusion = "No significant difference: these changes are routine in a healthy cluster."
-		} else if len(d.NoLongerCaptured) > 0 {
-			conclusion = "No difference in the data that both captures contain."
-		}
-		p.AddParagraph(conclusion).IsHeadline = true
+}
+
+// describeNoChange returns the conclusion of a diff without significant changes.
+func (d *Diff) describeNoChange() string {
+	switch {
+	case d.Unchecked != nil:
+		return "It is unknown whether the captures differ: they could not both be checked."
+	case len(d.Events) > 0:
+		return "No significant difference: these changes are routine in a healthy cluster."
+	case len(d.NoLongerCaptured) > 0:
+		return "No difference in the data that both captures contain."
 	}
-	if !different {
-		addOlderDeployments(p, d.Services)
-	}
+	return "No difference."
 }
 
 // period returns the times of the two captures, or "" if neither is known.
@@ -93,7 +101,8 @@ func addOlderDeployments(p *page.Page, services []describe.Service) {
 		for _, entry := range p.TruncateList(lines, statediff.MaxNamesShown) {
 			p.AddIndented(2, entry).NoWrap = true
 		}
-		p.AddIndented(2, "To roll back to an older deployment, run: ", page.Code.Span("restate deployments register --force URI")).NoWrap = true
+		command := page.Code.Span("restate deployments register --force URI")
+		p.AddIndented(2, "To roll back to an older deployment, run: ", command).NoWrap = true
 	}
 }
 
@@ -106,11 +115,16 @@ func addAlignedVerdict(p *page.Page, label string, v diagnosis.Verdict) *page.Bl
 	})
 }
 
-func diffJSON(d *Diff) any {
+func diffJSON(diff *Diff) any {
 	return struct {
 		*Diff
 		Before   diagnosis.HealthJSON `json:"before"`
 		After    diagnosis.HealthJSON `json:"after"`
 		Findings []report.Change      `json:"findings"`
-	}{d, diagnosis.NewHealthJSON(d.Before), diagnosis.NewHealthJSON(d.After), statediff.ChangesJSON(d.Findings)}
+	}{
+		diff,
+		diagnosis.NewHealthJSON(diff.Before),
+		diagnosis.NewHealthJSON(diff.After),
+		statediff.ChangesJSON(diff.Findings),
+	}
 }
