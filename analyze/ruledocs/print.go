@@ -23,8 +23,8 @@ type ruleJSON struct {
 	Doc      lint.Doc         `json:"doc"`
 }
 
-// PrintableList formats a list of rules. If profile is not nil, its settings come first, with how many of
-// the total rules it selects. The JSON form includes each rule's documentation.
+// PrintableList formats a list of rules. If profile is not nil, its settings come first, with how
+// many of the total rules it selects. The JSON form includes each rule's documentation.
 func PrintableList(profile *analyze.Profile, list []*lint.Rule, total int) page.Answer {
 	all := []ruleJSON{}
 	for _, rule := range list {
@@ -39,16 +39,22 @@ func PrintableList(profile *analyze.Profile, list []*lint.Rule, total int) page.
 		if profile != nil {
 			addProfile(p, page.SanitizedCopy(profile), len(list), total)
 		}
-		ids, severities := 0, 0
-		for _, rule := range list {
-			ids, severities = max(ids, len(rule.ID)+2), max(severities, len(rule.Severity.String())+1)
-		}
-		p.Width = ids + severities + 39 // leaves 38 columns for the summary
-		for _, rule := range list {
-			p.AddItem(0, ids+severities,
-				page.Join(page.PadRight(rule.ID, ids), page.SeverityStyles[rule.Severity].Span(rule.Severity.String())), rule.Summary)
-		}
+		addRuleList(p, list)
 	}}
+}
+
+// addRuleList adds the id, the severity and the summary of each rule, in aligned columns.
+func addRuleList(p *page.Page, rules []*lint.Rule) {
+	var idWidth, severityWidth int
+	for _, rule := range rules {
+		idWidth = max(idWidth, len(rule.ID)+2)
+		severityWidth = max(severityWidth, len(rule.Severity.String())+1)
+	}
+	p.Width = idWidth + severityWidth + 39 // leaves 38 columns for the summary
+	for _, rule := range rules {
+		severity := page.SeverityStyles[rule.Severity].Span(rule.Severity.String())
+		p.AddItem(0, idWidth+severityWidth, page.Join(page.PadRight(rule.ID, idWidth), severity), rule.Summary)
+	}
 }
 
 // addProfile adds the settings of a profile that selects chosen of total rules.
@@ -68,8 +74,8 @@ func addProfile(p *page.Page, profile *analyze.Profile, chosen, total int) {
 	p.AddBlankLine()
 }
 
-// PrintableReference formats a table of the rules followed by their documentation. It is meant for the
-// Markdown format.
+// PrintableReference formats a table of the rules followed by their documentation. It is meant for
+// the Markdown format.
 func PrintableReference(all []*lint.Rule) page.Answer {
 	return page.Answer{BuildPage: func(p *page.Page) {
 		table := "| rule | severity | reported when |\n|---|---|---|"
@@ -123,14 +129,18 @@ func addRuleDoc(p *page.Page, rule *lint.Rule) {
 	}
 	list(append(about, "applies to: "+releases)...)
 	doc := &rule.Doc
-	for _, section := range [][2]string{{"What it checks", doc.Checks}, {"Why it matters", doc.Why},
-		{"When it is harmless", doc.WhenHarmless}, {"What to do", doc.Fix}} {
-		p.AddSection(section[0])
-		prose(section[1])
+	section := func(title, text string) {
+		p.AddSection(title)
+		prose(text)
 	}
+	section("What it checks", doc.Checks)
+	section("Why it matters", doc.Why)
+	section("When it is harmless", doc.WhenHarmless)
+	section("What to do", doc.Fix)
 	var options []string
 	for _, o := range rule.Options {
-		options = append(options, fmt.Sprintf("`%s`: %s Default: %d. Range: %d to %d.", o.Name, o.Doc, o.Default, o.Min, o.Max))
+		line := fmt.Sprintf("`%s`: %s Default: %d. Range: %d to %d.", o.Name, o.Doc, o.Default, o.Min, o.Max)
+		options = append(options, line)
 	}
 	if len(options) > 0 {
 		p.AddSection("Options")
