@@ -19,8 +19,8 @@ func CreateSnapshot(id cluster.PartitionID) actions.Action {
 	return actions.CreateMissingSnapshots.For(message.Partitions(id))
 }
 
-// Unrepairable returns the action for a defect that no tested step repairs. The sentence states what
-// remains.
+// Unrepairable returns the action for a defect that no tested step repairs. The sentence states
+// what remains.
 func Unrepairable(sentence message.Template) actions.Action {
 	return actions.NoKnownRepair.Described(sentence)
 }
@@ -39,7 +39,11 @@ func ForbidRestarts(action actions.Action, node *snapshots.Node) actions.Action 
 // Restart returns the action to restart the given nodes, or any node if none are given. The planner
 // adds a warning if something becomes unavailable.
 func Restart(sentence message.Message, nodes ...*snapshots.Node) actions.Action {
-	return actions.Action{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(references.NodeIDs(nodes)...)}
+	return actions.Action{
+		Kind: actions.RestartWithChange,
+		Do:   sentence,
+		Args: message.Nodes(references.NodeIDs(nodes)...),
+	}
 }
 
 // NewRestart is like New, for a restart of the given nodes, or of any node if nodes is empty.
@@ -83,12 +87,12 @@ func MetadataGetCommand[Key ~string](key Key) message.Message {
 // ExportMetadata returns the actions that export the documents for which pasted output stands
 // in. The nodes configuration comes last, so that it includes every node that the log metadata
 // references.
-func ExportMetadata(s *snapshots.Snapshot) actions.List {
+func ExportMetadata(snapshot *snapshots.Snapshot) actions.List {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
 	export := func(kind documents.Kind) message.Message {
 		return message.New("restatectl metadata get -k {}", kind).RedirectTo(string(kind) + ".json")
 	}
-	if s.Logs != nil {
+	if snapshot.Logs != nil {
 		return actions.List{{
 			Kind:    actions.Recapture,
 			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),

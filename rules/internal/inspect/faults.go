@@ -10,8 +10,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// ForEachNode returns a function for diagnosis.Faults that calls report for each node of the fault. It
-// suits the faults of an assessed cluster, whose nodes all have an entry.
+// ForEachNode returns a function for diagnosis.Faults that calls report for each node of the fault.
+// It suits the faults of an assessed cluster, whose nodes all have an entry.
 func ForEachNode(report func(*diagnosis.Pass, *snapshots.Node)) func(*diagnosis.Pass, *health.Condition) {
 	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		for _, id := range fault.Nodes {

@@ -10,8 +10,8 @@ import (
 )
 
 // RegisteredNodes returns all registered nodes, which excludes removed ones.
-func RegisteredNodes(p *diagnosis.Pass) []*snapshots.Node {
-	return p.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })
+func RegisteredNodes(pass *diagnosis.Pass) []*snapshots.Node {
+	return pass.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
 // IsWorker reports whether node has the worker role, whatever its worker state.

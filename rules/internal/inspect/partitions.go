@@ -10,11 +10,14 @@ import (
 
 // NodesAppliedUpTo returns the nodes whose working replica of the partition has applied the log at
 // least up to lsn. captured is false if the capture has no processor status for the partition.
-func NodesAppliedUpTo(pass *diagnosis.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, captured bool) {
+func NodesAppliedUpTo(
+	pass *diagnosis.Pass, id cluster.PartitionID, lsn cluster.LSN,
+) (nodes []cluster.NodeID, captured bool) {
 	all := pass.Capture.Live.ProcessorsOf(id)
-	return ProcessorNodeIDs(lists.Filter(all, func(p evidence.ProcessorStatus) bool {
+	caughtUp := lists.Filter(all, func(p evidence.ProcessorStatus) bool {
 		return p.LastAppliedLSN >= lsn && p.BrokenReason == ""
-	})), len(all) > 0
+	})
+	return ProcessorNodeIDs(caughtUp), len(all) > 0
 }
 
 // ProcessorNodeIDs returns the node of each processor, in the same order and with repeats.
@@ -29,6 +32,9 @@ func IsAheadOfLog(p evidence.ProcessorStatus) bool { return p.IsAheadOfLog() }
 // IsPartitionReplicationUnsatisfiable reports whether the active workers cannot satisfy the table's
 // partition replication.
 func IsPartitionReplicationUnsatisfiable(pass *diagnosis.Pass, table *snapshots.Partitions) bool {
-	return table.Replication.Copies() > 0 && HasWorkerStates(pass) &&
-		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.ReplicaCandidateFilter()), table.Replication).Possible()
+	if table.Replication.Copies() == 0 || !HasWorkerStates(pass) {
+		return false
+	}
+	workers := pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.ReplicaCandidateFilter())
+	return !cluster.SelectReplicas(workers, table.Replication).Possible()
 }

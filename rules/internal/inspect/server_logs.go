@@ -18,50 +18,64 @@ import (
 // ReadLog returns the action to read a node's server log. hint, which may be nil, is appended as a
 // second sentence.
 func ReadLog(node fmt.Stringer, hint message.Message) actions.Action {
-	return actions.Action{Kind: actions.Inspect, Do: slices.Concat(message.New("Read the server log of {}.", node), hint)}
+	return actions.Action{
+		Kind: actions.Inspect,
+		Do:   slices.Concat(message.New("Read the server log of {}.", node), hint),
+	}
 }
 
-// AddLogEvidence extends f with the cause and the start time of a failure, if a captured server log
-// has an unresolved error about it. If partition is nil, it looks for an error of the node.
-// Otherwise it looks for an error of the partition on that node, or on any node if node is 0. The
-// actions of f are then replaced by a specific remediation, if one is known.
-func AddLogEvidence(p *diagnosis.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
-	t := loggedErrorOf(p, node, partition)
-	if t == nil {
+// AddLogEvidence extends finding with the cause and the start time of a failure, if a captured
+// server log has an unresolved error about it. If partition is nil, it looks for an error of the
+// node. Otherwise it looks for an error of the partition on that node, or on any node if node is 0.
+// The actions of finding are then replaced by a specific remediation, if one is known.
+func AddLogEvidence(pass *diagnosis.Pass, finding *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
+	logged := loggedErrorOf(pass, node, partition)
+	if logged == nil {
 		return
 	}
-	cause := string(t.Reason)
-	if t.Quote != "" && (t.Reason == "" || strings.HasPrefix(cause, t.Quote)) {
-		cause = `"` + t.Quote + `"`
+	cause := string(logged.Reason)
+	quoteCoversReason := logged.Reason == "" || strings.HasPrefix(cause, logged.Quote)
+	if logged.Quote != "" && quoteCoversReason {
+		cause = `"` + logged.Quote + `"`
 	}
-	f.Why = strings.TrimSpace(fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v. %s", p.Capture.WriterOf(t),
-		t.Time.UTC().Format(time.DateTime), cause, f.Why))
-	f.AddEvidence(t.Source.Pos(t.Offset, ""), "the error in the server log")
-	if t.Kind == serverlog.FatalError { // the steps that start a node already respond to its error
+	writer := pass.Capture.WriterOf(logged)
+	since := logged.Time.UTC().Format(time.DateTime)
+	sentence := fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v.", writer, since, cause)
+	finding.Why = strings.TrimSpace(sentence + " " + finding.Why)
+	finding.AddEvidence(logged.Source.Pos(logged.Offset, ""), "the error in the server log")
+	if logged.Kind == serverlog.FatalError { // the steps that start a node already respond to its error
 		return
 	}
-	switch writer := p.Capture.WriterOf(t); {
-	case t.Subject != "":
-		f.Actions = actions.KillInvocation.UnlessEmpty(message.Args{Partitions: []cluster.PartitionID{*partition}, Invocations: []string{t.Subject}})
-	case t.Reason == serverlog.ReasonForeignSnapshots:
-		f.Actions = actions.List{{Kind: actions.ChangeSnapshotDestination}}
-	case t.Reason == serverlog.ReasonDiskFull:
-		f.Actions = actions.FreeDiskSpace.UnlessEmpty(message.Nodes(writer))
-	case t.Reason == serverlog.ReasonNewerMetadata:
-		f.Actions = actions.List{{Kind: actions.UndoDowngrade}}
+	switch {
+	case logged.Subject != "":
+		finding.Actions = actions.KillInvocation.UnlessEmpty(message.Args{
+			Partitions:  []cluster.PartitionID{*partition},
+			Invocations: []string{logged.Subject},
+		})
+	case logged.Reason == serverlog.ReasonForeignSnapshots:
+		finding.Actions = actions.List{{Kind: actions.ChangeSnapshotDestination}}
+	case logged.Reason == serverlog.ReasonDiskFull:
+		finding.Actions = actions.FreeDiskSpace.UnlessEmpty(message.Nodes(writer))
+	case logged.Reason == serverlog.ReasonNewerMetadata:
+		finding.Actions = actions.List{{Kind: actions.UndoDowngrade}}
 	case partition != nil:
-		f.Actions = actions.FixReplicaError.UnlessEmpty(message.Args{Partitions: []cluster.PartitionID{*partition}, Nodes: []cluster.NodeID{writer}})
+		finding.Actions = actions.FixReplicaError.UnlessEmpty(message.Args{
+			Partitions: []cluster.PartitionID{*partition},
+			Nodes:      []cluster.NodeID{writer},
+		})
 	}
 }
 
 // loggedErrorOf returns the error that AddLogEvidence looks for, or nil. A fatal error does not
 // count for a node that is running again.
-func loggedErrorOf(p *diagnosis.Pass, node cluster.NodeID, partition *cluster.PartitionID) *serverlog.Message {
+func loggedErrorOf(pass *diagnosis.Pass, node cluster.NodeID, partition *cluster.PartitionID) *serverlog.Message {
 	if partition != nil {
-		return p.Capture.ProcessorError(*partition, node)
+		return pass.Capture.ProcessorError(*partition, node)
 	}
-	isRunning := p.Health.Basis != health.MetadataOnly && p.Health.IsUp(node)
-	return p.Capture.LoggedError(func(m *serverlog.Message) bool {
-		return (m.Kind == serverlog.LogStoreDisabled || m.Kind == serverlog.FatalError && !isRunning) && p.Capture.WriterOf(m) == node
+	isRunning := pass.Health.Basis != health.MetadataOnly && pass.Health.IsUp(node)
+	return pass.Capture.LoggedError(func(m *serverlog.Message) bool {
+		hasExited := m.Kind == serverlog.FatalError && !isRunning
+		isFailure := hasExited || m.Kind == serverlog.LogStoreDisabled
+		return isFailure && pass.Capture.WriterOf(m) == node
 	})
 }

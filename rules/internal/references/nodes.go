@@ -18,7 +18,8 @@ func RelatedNode(pass *lint.Pass, id cluster.NodeID) []lint.Evidence {
 	case nodes.Class(id) == cluster.Unlisted:
 		return lint.EvidenceAt(nodes.Document.Pos(nodes.Document.Offset, ""), "the table nodes does not list %v", id)
 	case node == nil:
-		return lint.EvidenceAt(nodes.Get(nodes.MaxID()).Pos, "the highest id in the nodes configuration is %v", nodes.MaxID())
+		highest := nodes.MaxID()
+		return lint.EvidenceAt(nodes.Get(highest).Pos, "the highest id in the nodes configuration is %v", highest)
 	case node.Removed:
 		return lint.EvidenceAt(node.Pos, "%v was removed (its entry is a tombstone)", id)
 	}

@@ -53,11 +53,12 @@ func DescribeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) 
 
 // FormatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
 // object. The phrase begins with "at least" if the metadata is incomplete.
-func FormatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) string {
-	count, noun := n.Nodesets.Count(noderefs.Untrimmed), "log segment"
+func FormatDependents(pass *lint.Pass, refs *noderefs.NodeRefs, pronoun string) string {
+	count := refs.Nodesets.Count(noderefs.Untrimmed)
+	noun := "log segment"
 	if count == 0 {
-		count = cmp.Or(max(len(n.CurrentReplicaOf), len(n.NextReplicaOf), len(n.FrozenLeaderOf)),
-			n.SequencerOf.Count(noderefs.Open))
+		count = cmp.Or(max(len(refs.CurrentReplicaOf), len(refs.NextReplicaOf), len(refs.FrozenLeaderOf)),
+			refs.SequencerOf.Count(noderefs.Open))
 		noun = "partition"
 	}
 	phrase := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
@@ -69,23 +70,23 @@ func FormatDependents(pass *lint.Pass, n *noderefs.NodeRefs, pronoun string) str
 
 // Describe summarizes the segments and partitions that reference a node, and returns the
 // position of the first reference of each kind.
-func Describe(n *noderefs.NodeRefs) (text string, related []lint.Evidence) {
+func Describe(refs *noderefs.NodeRefs) (text string, related []lint.Evidence) {
 	var uses []string
-	if open := n.Nodesets.Filter(noderefs.Open); len(open) > 0 {
+	if open := refs.Nodesets.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", ""))
 		related = append(related, lint.Evidence{
 			Message: "an open segment with the node in its nodeset",
-			Pos:     open[0].MemberPos(n.ID),
+			Pos:     open[0].MemberPos(refs.ID),
 		})
 	}
-	if sealed := n.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
+	if sealed := refs.Nodesets.Filter(noderefs.Sealed); len(sealed) > 0 {
 		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
 		related = append(related, lint.Evidence{
 			Message: "a sealed segment with the node in its nodeset",
-			Pos:     sealed[0].MemberPos(n.ID),
+			Pos:     sealed[0].MemberPos(refs.ID),
 		})
 	}
-	if open := n.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
+	if open := refs.SequencerOf.Filter(noderefs.Open); len(open) > 0 {
 		uses = append(uses, formatSegments(open, "open segment", " as sequencer"))
 		related = append(related, lint.Evidence{
 			Message: "an open segment with the node as its sequencer",
@@ -96,11 +97,16 @@ func Describe(n *noderefs.NodeRefs) (text string, related []lint.Evidence) {
 		return phrases.IfAny(ids, what+" of "+wording.NounWithIDs("partition", ids))
 	}
 	uses = append(uses, phrases.NonEmpty(
-		formatPartitions("the replica set", n.CurrentReplicaOf), formatPartitions("the pending replica set", n.NextReplicaOf),
-		formatPartitions("the leadership pin", n.PinnedLeaderOf), formatPartitions("the frozen leadership", n.FrozenLeaderOf),
+		formatPartitions("the replica set", refs.CurrentReplicaOf),
+		formatPartitions("the pending replica set", refs.NextReplicaOf),
+		formatPartitions("the leadership pin", refs.PinnedLeaderOf),
+		formatPartitions("the frozen leadership", refs.FrozenLeaderOf),
 	)...)
-	if n.PartitionPos.Source != nil {
-		related = append(related, lint.Evidence{Message: "a partition that references the node", Pos: n.PartitionPos})
+	if refs.PartitionPos.Source != nil {
+		related = append(related, lint.Evidence{
+			Message: "a partition that references the node",
+			Pos:     refs.PartitionPos,
+		})
 	}
 	return wording.JoinAnd(uses), related
 }
@@ -114,7 +120,8 @@ func formatSegments(segments noderefs.Segments, noun, suffix string) string {
 // SummarizeSegments returns a phrase such as "2 open segments (1_1 and 3_1) and 9 sealed segments
 // (0_0, 1_0 and 7 more)".
 func SummarizeSegments(segments noderefs.Segments) string {
-	open, sealed := segments.Filter(noderefs.Open), segments.Filter(noderefs.Sealed|noderefs.Trimmed)
+	open := segments.Filter(noderefs.Open)
+	sealed := segments.Filter(noderefs.Sealed | noderefs.Trimmed)
 	parts := phrases.NonEmpty(formatSegments(open, "open segment", ""), formatSegments(sealed, "sealed segment", ""))
 	return cmp.Or(strings.Join(parts, " and "), "no segment")
 }

@@ -58,27 +58,28 @@ func WorstSegment(segments noderefs.Segments) noderefs.Segment {
 	return segments[0]
 }
 
-// WithSegments completes f, a finding about the durability of segments whose details describe
+// WithSegments completes a finding about the durability of segments whose details describe
 // WorstSegment. It adds the affected set, the trim point, and the action to retire the segments.
-func WithSegments(pass *lint.Pass, f lint.Finding, segments noderefs.Segments) lint.Finding {
+func WithSegments(pass *lint.Pass, finding lint.Finding, segments noderefs.Segments) lint.Finding {
 	worst := WorstSegment(segments)
-	f.Affected = SegmentSet(segments)
+	finding.Affected = SegmentSet(segments)
 	if len(segments) > 1 {
-		f.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
+		finding.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
 	}
 	if point := worst.Log.TrimPoint; worst.State == noderefs.Trimmed {
-		f.Why = "The whole segment is below the trim point. It is no longer read, and the next trim removes it."
+		finding.Why = "The whole segment is below the trim point. It is no longer read, and the next trim removes it."
 		if slices.Contains(pass.Model.UntrimmableLogs(), worst.Log.ID) {
-			f.Why = "The whole segment is below the trim point. It is no longer read, but its log cannot be trimmed."
+			finding.Why = "The whole segment is below the trim point. " +
+				"It is no longer read, but its log cannot be trimmed."
 		}
-		f.Evidence = append(f.Evidence, RelatedTrimPoint(worst.Log, point, ""))
+		finding.Evidence = append(finding.Evidence, RelatedTrimPoint(worst.Log, point, ""))
 	} else if point.Report != nil && worst.State != noderefs.Open {
-		f.Evidence = append(f.Evidence, RelatedTrimPoint(worst.Log, point, " only"))
+		finding.Evidence = append(finding.Evidence, RelatedTrimPoint(worst.Log, point, " only"))
 	}
-	if pass.WantsDetails() && !f.Actions.Has(actions.TrimLogs) {
-		f.Actions = append(f.Actions, retire.Segments(pass.Snapshot, segments)...)
+	if pass.WantsDetails() && !finding.Actions.Has(actions.TrimLogs) {
+		finding.Actions = append(finding.Actions, retire.Segments(pass.Snapshot, segments)...)
 	}
-	return f
+	return finding
 }
 
 // RelatedTrimPoint returns the position of the log server's status row that shows the log's trim
