@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
@@ -28,7 +27,13 @@ var LogNotTrimmed = &lint.Rule{
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.BifrostConfig},
 	Options: []lint.Option{
-		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that a log may have."},
+		{
+			Name:    "max-segments",
+			Default: 50,
+			Min:     1,
+			Max:     1_000_000,
+			Doc:     "The largest number of segments that a log may have.",
+		},
 		{
 			Name:    "max-days",
 			Default: 7,
@@ -43,8 +48,15 @@ var LogNotTrimmed = &lint.Rule{
 func checkLogNotTrimmed(pass *diagnosis.Pass) {
 	reportOverdueSnapshots(pass)
 	reportStaleSnapshots(pass)
+	reportLongChains(pass)
+}
+
+// reportLongChains reports the logs that have more than max-segments segments.
+func reportLongChains(pass *diagnosis.Pass) {
 	maxSegments := pass.Option("max-segments")
-	long := inspect.FilterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool { return int64(len(log.Segments)) > maxSegments })
+	long := inspect.FilterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
+		return int64(len(log.Segments)) > maxSegments
+	})
 	if len(long) == 0 {
 		return
 	}
@@ -72,16 +84,17 @@ func reportOverdueSnapshots(pass *diagnosis.Pass) {
 		if leader == nil {
 			continue
 		}
-		pass.ReportAs(lint.Predicate{One: "is overdue for a snapshot", Many: "are overdue for a snapshot"}, lint.Finding{
+		says := lint.Predicate{One: "is overdue for a snapshot", Many: "are overdue for a snapshot"}
+		pass.ReportAs(says, lint.Finding{
 			Subject:  lint.Subject{Partition: &partition.ID},
 			Observed: wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
 			Expected: "a snapshot after the configured interval",
-			Why:      "The log cannot be trimmed further. If the snapshot repository is unreachable, new replicas cannot start either.",
-			Pos:      leader.Pos(),
+			Why: "The log cannot be trimmed further. " +
+				"If the snapshot repository is unreachable, new replicas cannot start either.",
+			Pos: leader.Pos(),
 			Actions: actions.List{
-				{Kind: actions.Inspect, Do: message.New("Check that {}, the partition leader, can write to worker.snapshots.destination. "+
-					"Look for the error in its server log.",
-					leader.Node.ID)},
+				actions.Inspect.Described("Check that {}, the partition leader, can write to "+
+					"worker.snapshots.destination. Look for the error in its server log.", leader.Node.ID),
 				advice.CreateSnapshot(partition.ID),
 			},
 		})
@@ -91,7 +104,8 @@ func reportOverdueSnapshots(pass *diagnosis.Pass) {
 // reportStaleSnapshots reports active partitions whose latest snapshot is more than max-days older
 // than the median of all partitions.
 func reportStaleSnapshots(pass *diagnosis.Pass) {
-	repo, maxLag := pass.Capture.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
+	repo := pass.Capture.Repository
+	maxLag := time.Duration(pass.Option("max-days")) * 24 * time.Hour
 	if repo == nil {
 		return
 	}
@@ -109,7 +123,8 @@ func reportStaleSnapshots(pass *diagnosis.Pass) {
 		if overdue, _ := pass.Health.Evidence().OverdueSnapshot(latest.Partition); overdue != nil {
 			continue // reportOverdueSnapshots covers this partition
 		}
-		if idle := captured && len(nodes) == 0; idle || latest.CreatedAt.IsZero() || median.Sub(latest.CreatedAt) <= maxLag {
+		isIdle := captured && len(nodes) == 0
+		if isIdle || latest.CreatedAt.IsZero() || median.Sub(latest.CreatedAt) <= maxLag {
 			continue
 		}
 		pass.Report(lint.Finding{

@@ -56,71 +56,88 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 	tail := log.Tail()
 	status := pass.Health
 	says := lint.Predicate{One: "is not writable", Many: "are not writable"}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID},
 		Expected: "a log that accepts writes",
 		Pos:      log.SegmentPos(i),
 	}
 	// restatectl panics on a chain with only a seal marker
 	if i == 0 && tail.Kind == snapshots.SealMarker {
-		f.Actions = advice.NewRestart(nil, "If the log stays sealed, restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))
+		finding.Actions = advice.NewRestart(nil, "If the log stays sealed, restart the node that leads partition {}.",
+			pass.Snapshot.Partitions.IDOfLog(log.ID))
 	}
 	if tail.Kind == snapshots.SealMarker {
-		f.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)
+		finding.Observed = fmt.Sprintf("sealed at LSN %d", tail.BaseLSN)
 	}
 	switch {
 	case tail.Kind != snapshots.SealMarker:
-		release := pass.Snapshot.Release()
-		isUnwritable := func(m cluster.Member) bool {
-			return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
-				slices.Contains(status.NodesWith(
-					health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultNoLogServerRole), m.Node)
-		}
-		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
-		writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
-		ids := cluster.IDs(writable)
-		missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
-		_, needed := phrases.Shortfalls(missing)
-		f.Evidence = []lint.Evidence{{Subject: f.Subject, Nodeset: lint.NodesetOf(members), Pos: f.Pos}}
-		f.Observed = "writable members: " + wording.JoinAnd(ids)
-		if len(writable) == 0 {
-			f.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
-		} else if len(missing) > 0 {
-			f.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.", needed, wording.ListWithVerb(ids, "is", "are"))
-		} else if slices.Contains(status.Find(health.SequencersBackingOff).Logs, log.ID) {
-			f.Why = "An append has failed, and the sequencer is waiting to retry it."
-		} else if status.Evidence().IsSequencerGone(log.ID) {
-			f.Why = fmt.Sprintf("The sequencer %v is gone, and the segment cannot be sealed and replaced.", tail.Sequencer)
-		} else {
-			f.Why = "Enough members are up, but the sequencer cannot write to them, or the segment cannot be sealed and replaced."
-		}
-		f.Evidence = append(f.Evidence, references.RelatedMembers(pass.Pass, members, isUnwritable)...)
+		explainOpenSegment(pass, log, &finding)
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
-		says.One, says.Many = "is permanently sealed", "are permanently sealed"
-		f.Why = "The log can never get another segment, so its partition stays unavailable."
-		f.Actions = actions.List{advice.Unrepairable("A log that is permanently sealed cannot be reopened.")}
+		says.One = "is permanently sealed"
+		says.Many = "are permanently sealed"
+		finding.Why = "The log can never get another segment, so its partition stays unavailable."
+		finding.Actions = actions.List{advice.Unrepairable("A log that is permanently sealed cannot be reopened.")}
 	case status.Logs.State(log.ID) == health.Unknown:
-		f.Severity, says = lint.Warning, lint.Predicate{One: "is sealed", Many: "are sealed"}
-		f.Why = "The capture does not show whether Restate can open a new segment."
+		finding.Severity = lint.Warning
+		says = lint.Predicate{One: "is sealed", Many: "are sealed"}
+		finding.Why = "The capture does not show whether Restate can open a new segment."
 	case !stopped:
-		f.IsTransient = true
-		f.Severity = lint.Warning
+		finding.IsTransient = true
+		finding.Severity = lint.Warning
 		says.One = "is sealed until the next write opens a new segment"
 		says.Many = "are sealed until the next write opens a new segment"
-		f.Why = "The next write opens a new segment."
-		if f.Actions == nil {
-			f.Actions = actions.ReopenLogs.UnlessEmpty(message.Logs(log.ID))
+		finding.Why = "The next write opens a new segment."
+		if finding.Actions == nil {
+			finding.Actions = actions.ReopenLogs.UnlessEmpty(message.Logs(log.ID))
 		}
 	case status.Metadata.State == health.Unavailable:
-		f.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
+		finding.Why = "The log is sealed, and cannot get a new segment while the metadata store has no quorum."
 	default:
-		f.Why = "The log is sealed, and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
+		finding.Why = "The log is sealed, " +
+			"and cannot get a new segment because Restate selects no nodeset that satisfies the default replication."
 	}
-	if slices.ContainsFunc(pass.Capture.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), inspect.IsAheadOfLog) {
-		f.IsTransient = false
-		f.Why += " Its partition has applied more records than the log contains. Resolve that before anything is written to the log."
-		f.Actions = advice.Inspect("Read what to do about a partition that is ahead of its log.",
+	partition := pass.Snapshot.Partitions.IDOfLog(log.ID)
+	if slices.ContainsFunc(pass.Capture.Live.ProcessorsOf(partition), inspect.IsAheadOfLog) {
+		finding.IsTransient = false
+		finding.Why += " Its partition has applied more records than the log contains. " +
+			"Resolve that before anything is written to the log."
+		finding.Actions = advice.Inspect("Read what to do about a partition that is ahead of its log.",
 			"restate-lint explain partition-not-working")
 	}
-	return says, f
+	return says, finding
+}
+
+// explainOpenSegment fills in finding with the reason why the log's open segment accepts no writes.
+func explainOpenSegment(pass *diagnosis.Pass, log *snapshots.Log, finding *lint.Finding) {
+	tail := log.Tail()
+	status := pass.Health
+	release := pass.Snapshot.Release()
+	isUnwritable := func(m cluster.Member) bool {
+		return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
+			slices.Contains(status.NodesWith(
+				health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultNoLogServerRole), m.Node)
+	}
+	members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
+	writable := slices.DeleteFunc(slices.Clone(members), isUnwritable)
+	ids := cluster.IDs(writable)
+	missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
+	_, needed := phrases.Shortfalls(missing)
+	finding.Evidence = []lint.Evidence{{Subject: finding.Subject, Nodeset: lint.NodesetOf(members), Pos: finding.Pos}}
+	finding.Observed = "writable members: " + wording.JoinAnd(ids)
+	switch {
+	case len(writable) == 0:
+		finding.Why = fmt.Sprintf("The write quorum is %s, but no member is writable.", needed)
+	case len(missing) > 0:
+		finding.Why = fmt.Sprintf("The write quorum is %s, but only %s writable.",
+			needed, wording.ListWithVerb(ids, "is", "are"))
+	case slices.Contains(status.Find(health.SequencersBackingOff).Logs, log.ID):
+		finding.Why = "An append has failed, and the sequencer is waiting to retry it."
+	case status.Evidence().IsSequencerGone(log.ID):
+		finding.Why = fmt.Sprintf("The sequencer %v is gone, and the segment cannot be sealed and replaced.",
+			tail.Sequencer)
+	default:
+		finding.Why = "Enough members are up, but the sequencer cannot write to them, " +
+			"or the segment cannot be sealed and replaced."
+	}
+	finding.Evidence = append(finding.Evidence, references.RelatedMembers(pass.Pass, members, isUnwritable)...)
 }

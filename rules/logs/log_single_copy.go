@@ -33,7 +33,9 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 	var single, local, inMemory noderefs.Segments
 	for log := range pass.Snapshot.Logs.All() {
 		for i := range log.Segments {
-			switch segment, at := &log.Segments[i], noderefs.NewSegment(log, i, snapshots.TrimPoint{}); {
+			segment := &log.Segments[i]
+			at := noderefs.NewSegment(log, i, snapshots.TrimPoint{})
+			switch {
 			case segment.Kind == snapshots.InMemory:
 				inMemory = append(inMemory, at)
 			case segment.Kind == snapshots.Local:
@@ -45,41 +47,20 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 			}
 		}
 	}
-	writers, provider := inspect.NodesetCandidates(pass), pass.Snapshot.Logs.DefaultProvider
-	report := func(part string, segments noderefs.Segments, byDefault bool, f lint.Finding) {
-		if len(segments) == 0 && !byDefault {
-			return
-		}
-		f.Subject = lint.DocumentSubject(documents.BifrostConfig, part)
-		f.Observed = references.SummarizeSegments(segments)
-		f.Expected = "two copies of each record"
-		f.IsRestartSafe = part != "in-memory" // a restart keeps the disk
-		open := segments.Filter(noderefs.Open)
-		if byDefault {
-			f.Pos, f.Observed = provider.Pos, "the default for new segments; "+f.Observed
-		} else if first := slices.Concat(open, segments)[0]; first.Metadata().Placement != nil {
-			f.Pos = first.Log.ReplicationPos(first.ChainIndex)
-		} else {
-			f.Pos = first.Log.SegmentPos(first.ChainIndex)
-		}
-		if logs := open.Logs(); len(logs) > 0 {
-			f.Actions = slices.Concat(f.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))
-		}
-		pass.Report(f)
-	}
-	kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-	toReplicated := actions.List{remediation.ReplicateLogsAction(len(writers))}
-	report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
+	servers := len(inspect.NodesetCandidates(pass))
+	toReplicated := actions.List{remediation.ReplicateLogsAction(servers)}
+	reportSingleCopy(pass, "in-memory", inMemory, isDefaultProvider(pass, snapshots.InMemory), lint.Finding{
 		Title:   "Logs are stored only in the memory of one node",
 		Why:     "Every restart loses all records. The in-memory provider is only for tests.",
 		Actions: toReplicated,
 	})
+	isLocalByDefault := isDefaultProvider(pass, snapshots.Local)
 	switch open := local.Filter(noderefs.Open); {
-	case len(open) > 0 || kind(snapshots.Local):
+	case len(open) > 0 || isLocalByDefault:
 		if len(inspect.RegisteredNodes(pass)) < 2 {
 			return // a single node has nowhere to replicate to
 		}
-		report("local", open, kind(snapshots.Local), lint.Finding{
+		reportSingleCopy(pass, "local", open, isLocalByDefault, lint.Finding{
 			Title:   "New records are stored on the disk of only one node",
 			Why:     "If that disk fails, the records are lost. No other node can read them or take over.",
 			Actions: toReplicated,
@@ -90,29 +71,72 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 		if len(inspect.RegisteredNodes(pass)) < 2 {
 			severity = lint.Note // no other node needs the segments yet
 		}
-		report("history", local, false, lint.Finding{
+		reportSingleCopy(pass, "history", local, false, lint.Finding{
 			Severity: severity,
 			Title:    "Old log segments are stored on the disk of only one node",
 			Why:      "No other node can read these segments. No node can be removed until they are trimmed.",
 			Actions:  actions.List{retire.TrimAction(pass.Snapshot, local.Logs()...)},
 		})
 	}
-	if len(writers) > 1 {
-		f := lint.Finding{Title: "Each record has only one copy", Why: "If a log server's disk fails, its records are lost."}
-		switch logs := single.Logs(); {
-		case len(logs) == 0:
-			f.Title = "New segments will store only one copy of each record"
-		case len(logs) < pass.Snapshot.Logs.Len():
-			f.Title = "Each new record of " + wording.NounWithIDs("log", logs) + " has only one copy"
-		}
-		byDefault := inspect.DefaultReplication(pass).Copies() == 1
-		if byDefault {
-			f.Actions = actions.List{actions.RaiseReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})}
-			if len(writers) == 2 {
-				f.Actions[0].Do = message.New("Add a third log server, then raise the replication to two copies.")
-				f.Actions[0].Warning = message.New("Do not raise the replication with only two log servers: every write would need both of them.")
-			}
-		}
-		report("", single, byDefault, f)
+	if servers > 1 {
+		reportReplicationOfOne(pass, single, servers)
 	}
+}
+
+func isDefaultProvider(pass *diagnosis.Pass, kind snapshots.LogletKind) bool {
+	provider := pass.Snapshot.Logs.DefaultProvider
+	return provider != nil && provider.Kind == kind
+}
+
+// reportReplicationOfOne reports the segments in single, and the default replication if it asks
+// for one copy too. servers is the number of log servers that Restate can select.
+func reportReplicationOfOne(pass *diagnosis.Pass, single noderefs.Segments, servers int) {
+	finding := lint.Finding{
+		Title: "Each record has only one copy",
+		Why:   "If a log server's disk fails, its records are lost.",
+	}
+	switch logs := single.Logs(); {
+	case len(logs) == 0:
+		finding.Title = "New segments will store only one copy of each record"
+	case len(logs) < pass.Snapshot.Logs.Len():
+		finding.Title = "Each new record of " + wording.NounWithIDs("log", logs) + " has only one copy"
+	}
+	byDefault := inspect.DefaultReplication(pass).Copies() == 1
+	if byDefault {
+		twoCopies := message.Args{Replication: cluster.Replication{Node: 2}}
+		finding.Actions = actions.List{actions.RaiseReplication.For(twoCopies)}
+		if servers == 2 {
+			finding.Actions[0].Do = message.New("Add a third log server, then raise the replication to two copies.")
+			finding.Actions[0].Warning = message.New(
+				"Do not raise the replication with only two log servers: every write would need both of them.")
+		}
+	}
+	reportSingleCopy(pass, "", single, byDefault, finding)
+}
+
+// reportSingleCopy completes and reports finding, unless no segment is or will be affected.
+// byDefault is true if new segments get a single copy too. part is the part of the subject.
+func reportSingleCopy(
+	pass *diagnosis.Pass, part string, segments noderefs.Segments, byDefault bool, finding lint.Finding,
+) {
+	if len(segments) == 0 && !byDefault {
+		return
+	}
+	finding.Subject = lint.DocumentSubject(documents.BifrostConfig, part)
+	finding.Observed = references.SummarizeSegments(segments)
+	finding.Expected = "two copies of each record"
+	finding.IsRestartSafe = part != "in-memory" // a restart keeps the disk
+	open := segments.Filter(noderefs.Open)
+	if byDefault {
+		finding.Pos = pass.Snapshot.Logs.DefaultProvider.Pos
+		finding.Observed = "the default for new segments; " + finding.Observed
+	} else if first := slices.Concat(open, segments)[0]; first.Metadata().Placement != nil {
+		finding.Pos = first.Log.ReplicationPos(first.ChainIndex)
+	} else {
+		finding.Pos = first.Log.SegmentPos(first.ChainIndex)
+	}
+	if logs := open.Logs(); len(logs) > 0 {
+		finding.Actions = slices.Concat(finding.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))
+	}
+	pass.Report(finding)
 }

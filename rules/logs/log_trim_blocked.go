@@ -44,9 +44,10 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 	}
 	members = lists.SortedUnion(members)
 	missing := lists.Filter(pass.Snapshot.Nodes.Members(members), func(m cluster.Member) bool {
-		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) || pass.Health.IsImpaired(m.Node)
+		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) ||
+			pass.Health.IsImpaired(m.Node)
 	})
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, "trim"),
 		Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed",
 		Observed: "sealed segments without a write quorum",
@@ -56,16 +57,16 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
 	}
 	if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
-		f.Pos = first.Pos()
+		finding.Pos = first.Pos()
 	}
 	down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
 		return slices.Contains(members, n.ID) && pass.Health.IsUnresponsive(n.ID)
 	})
 	if len(down) == len(missing) && len(down) > 0 {
 		isDown, areDown := pass.Health.DownPhrases(references.NodeIDs(down)...)
-		f.Title += " while " + wording.ListWithVerb(down, isDown, areDown)
+		finding.Title += " while " + wording.ListWithVerb(down, isDown, areDown)
 	} else if len(missing) > 0 {
-		f.Title += ": old segments have no write quorum without " + phrases.NodeIDs(cluster.IDs(missing))
+		finding.Title += ": old segments have no write quorum without " + phrases.NodeIDs(cluster.IDs(missing))
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }

@@ -58,9 +58,10 @@ func checkDeclaredReplication(pass *diagnosis.Pass) {
 			Expected: "the same replication in the settings and in the cluster",
 			Why: "Restate reads this setting only when it provisions a cluster. " +
 				"New records have fewer copies than the setting suggests.",
-			Pos:      at,
-			Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-			Actions:  actions.List{actions.RaiseReplication.For(message.Args{Replication: declared})},
+			Pos: at,
+			Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos,
+				"the default log replication is %v", configured),
+			Actions: actions.List{actions.RaiseReplication.For(message.Args{Replication: declared})},
 		})
 		return true
 	}
@@ -82,15 +83,17 @@ func checkLogDrift(pass *diagnosis.Pass) {
 		return
 	}
 	pass.RequireDocuments(documents.BifrostConfig)
-	several := len(inspect.NodesetCandidates(pass)) > 1
+	hasSeveralServers := len(inspect.NodesetCandidates(pass)) > 1
 	var behind []*snapshots.Log
 	var observed []string
 	for log := range pass.Snapshot.Logs.All() {
 		switch tail := log.Tail(); {
-		case tail == nil || tail.Placement == nil && !tail.IsUndecodable():
+		case tail == nil:
+		case tail.Placement == nil && !tail.IsUndecodable(): // not a replicated segment
 		case tail.Placement == nil || tail.Placement.Replication.Copies() == 0:
 			pass.MarkMissing(documents.BifrostConfig)
-		case tail.Placement.Replication.IsWeakerThan(configured) && (!several || tail.Placement.Replication.Copies() > 1):
+		case hasSeveralServers && tail.Placement.Replication.Copies() == 1: // log-single-copy reports it
+		case tail.Placement.Replication.IsWeakerThan(configured):
 			behind = append(behind, log)
 			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, tail.Placement.Replication))
 		}
@@ -105,8 +108,9 @@ func checkLogDrift(pass *diagnosis.Pass) {
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than configured.",
 		Pos:      behind[0].ReplicationPos(len(behind[0].Segments) - 1),
-		Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", configured),
-		Actions:  actions.MoveLogWrites.UnlessEmpty(message.Logs(inspect.LogIDs(behind)...)),
+		Evidence: lint.EvidenceAt(pass.Snapshot.Logs.DefaultProvider.Pos,
+			"the default log replication is %v", configured),
+		Actions: actions.MoveLogWrites.UnlessEmpty(message.Logs(inspect.LogIDs(behind)...)),
 	})
 }
 
@@ -116,13 +120,16 @@ func checkPartitionDrift(pass *diagnosis.Pass) {
 		return // not captured, "everywhere", unset or unsatisfiable
 	}
 	behind := lists.Filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
-		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(table.Replication)
+		current := epoch.Current
+		pending := epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(table.Replication)
 		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 &&
 			current.Replication.IsWeakerThan(table.Replication) && !pending
 	})
-	for _, epochs := range lists.GroupBy(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
-		first, ids := epochs[0], lists.Map(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
-		f := lint.Finding{
+	isFrozen := func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }
+	for _, epochs := range lists.GroupBy(behind, isFrozen) {
+		first := epochs[0]
+		ids := lists.Map(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
+		finding := lint.Finding{
 			Subject: lint.DocumentSubject(documents.PartitionTable, ""),
 			Title:   weakerThanConfiguredTitle("partition", ids),
 			Observed: wording.JoinAnd(lists.Map(epochs, func(epoch *snapshots.Epoch) string {
@@ -132,17 +139,19 @@ func checkPartitionDrift(pass *diagnosis.Pass) {
 			Why:      "These partitions have fewer replicas, or replicas in fewer zones, than configured.",
 			Pos:      first.Current.ReplicationPos,
 			Evidence: lint.EvidenceAt(table.ReplicationPos, "the partition replication is %v", table.Replication),
-			Actions:  advice.New(actions.CaptureAgain, "Capture again in a minute: Restate usually adds the missing replicas."),
+			Actions: advice.New(actions.CaptureAgain,
+				"Capture again in a minute: Restate usually adds the missing replicas."),
 		}
 		if first.PlacementFreeze != nil {
-			f.Subject.Part = "frozen"
-			f.Why = "The replication does not change until the placement is unfrozen."
+			finding.Subject.Part = "frozen"
+			finding.Why = "The replication does not change until the placement is unfrozen."
 			for _, epoch := range phrases.TruncateList(epochs) {
-				f.AddEvidence(epoch.PlacementFreeze.Pos, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
+				finding.AddEvidence(epoch.PlacementFreeze.Pos,
+					"partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
-			f.Actions = actions.List{actions.UnfreezePlacement.For(message.Partitions(ids...))}
+			finding.Actions = actions.List{actions.UnfreezePlacement.For(message.Partitions(ids...))}
 		}
-		pass.Report(f)
+		pass.Report(finding)
 	}
 }
 

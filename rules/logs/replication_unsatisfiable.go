@@ -32,8 +32,8 @@ var ReplicationUnsatisfiable = &lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicFault},
 	Explains: []lint.Explanation{explains.BlocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
-	SimulateRepair: func(f *lint.Finding, repair *lint.Repair) {
-		if f.Subject.Document == string(documents.BifrostConfig) {
+	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
+		if finding.Subject.Document == string(documents.BifrostConfig) {
 			repair.LogReplication = true
 		} else {
 			repair.PartitionReplication = true
@@ -73,30 +73,27 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 	if !isLogReplicationUnsatisfiable(pass) || pass.Health.Has(health.SelfProvisioned) {
 		return
 	}
-	logs, replication := pass.Snapshot.Logs, inspect.DefaultReplication(pass)
+	logs := pass.Snapshot.Logs
+	replication := inspect.DefaultReplication(pass)
 	selection := inspect.SelectNodeset(pass, replication)
 	candidates := inspect.NodesetCandidates(pass)
-	list := actions.List{{Kind: actions.AddLogServer}}
-	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
-		list = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
-	} else if lower, ok := cluster.LowerForLogs(replication, pass.Snapshot.Nodes.Members(references.NodeIDs(candidates))); ok {
-		list = actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
-	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
 		Observed: "log servers in state read-write: " + wording.JoinAnd(candidates),
 		Expected: "log servers that can satisfy the default replication " + replication.String(),
-		Why:      "Restate accepted this replication, but will eventually seal every log and be unable to open a new segment.",
-		Pos:      logs.DefaultProvider.Pos,
-		Actions:  list,
+		Why: "Restate accepted this replication, " +
+			"but will eventually seal every log and be unable to open a new segment.",
+		Pos:     logs.DefaultProvider.Pos,
+		Actions: logServerShortageActions(pass, replication, candidates),
 	}
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return node.IsNodesetCandidate() || node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
+		isProvisioning := node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
+		return node.IsNodesetCandidate() || isProvisioning
 	})
 	if cluster.SelectNodeset(withProvisioning, replication, 0).Possible() {
-		f.Severity = lint.Warning
-		f.Observed += "; enough once the provisioning nodes are ready"
+		finding.Severity = lint.Warning
+		finding.Observed += "; enough once the provisioning nodes are ready"
 	}
 	// Use the effective metadata, because the stored logs may not show the seals yet.
 	closed := inspect.FilterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
@@ -104,30 +101,56 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 	})
 	if n := len(closed); n > 0 {
 		if n == logs.Len() && pass.IsComplete(documents.BifrostConfig) {
-			f.Title = "No log is writable: "
+			finding.Title = "No log is writable: "
 		}
-		f.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
-		f.AddEvidence(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
+		finding.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
+		finding.AddEvidence(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
 	}
 	if len(selection.Shortfalls) > 0 {
-		f.Title += "the configured log replication " + formatShortage(selection.Shortfalls, "is eligible", "are eligible")
+		finding.Title += "the configured log replication " +
+			formatShortage(selection.Shortfalls, "is eligible", "are eligible")
 	} else {
-		f.Title += "the default replication needs zones, but there is no zone for " + phrases.NodeIDs(selection.Unlocated)
-		unlocated := lists.Filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(selection.Unlocated, n.ID) })
-		located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(unlocated, n) })
-		if cluster.SelectNodeset(located, replication, 0).Possible() {
-			f.Actions = actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(selection.Unlocated...))
-		} else {
-			f.Actions = advice.NewRestart(unlocated, "Set `location` in the configuration of {}, and restart each changed node.", selection.Unlocated)
-		}
+		finding.Title += "the default replication needs zones, but there is no zone for " +
+			phrases.NodeIDs(selection.Unlocated)
+		finding.Actions = missingZoneActions(pass, candidates, selection.Unlocated)
 	}
-	pass.Report(f)
+	pass.Report(finding)
+}
+
+// logServerShortageActions returns the remediation if the candidates are too few for
+// replication.
+func logServerShortageActions(
+	pass *diagnosis.Pass, replication cluster.Replication, candidates []*snapshots.Node,
+) actions.List {
+	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
+		return actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
+	}
+	members := pass.Snapshot.Nodes.Members(references.NodeIDs(candidates))
+	if lower, ok := cluster.LowerForLogs(replication, members); ok {
+		return actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
+	}
+	return actions.List{{Kind: actions.AddLogServer}}
+}
+
+// missingZoneActions returns the remediation for the log servers ids among candidates, which have
+// no zone. They are drained if the others satisfy the default replication.
+func missingZoneActions(pass *diagnosis.Pass, candidates []*snapshots.Node, ids []cluster.NodeID) actions.List {
+	unlocated := lists.Filter(candidates, func(n *snapshots.Node) bool { return slices.Contains(ids, n.ID) })
+	located := pass.Snapshot.Nodes.Candidates(func(n *snapshots.Node) bool {
+		return n.IsNodesetCandidate() && !slices.Contains(unlocated, n)
+	})
+	if cluster.SelectNodeset(located, inspect.DefaultReplication(pass), 0).Possible() {
+		return actions.DrainUnlocatedServers.UnlessEmpty(message.Nodes(ids...))
+	}
+	return advice.NewRestart(unlocated,
+		"Set `location` in the configuration of {}, and restart each changed node.", ids)
 }
 
 // checkNodesetRejection reports a default replication for which Restate can select a nodeset that
 // it then rejects.
 func checkNodesetRejection(pass *diagnosis.Pass) {
-	provider, servers := pass.Snapshot.Logs.ReplicatedProvider(), pass.Snapshot.Nodes.Candidates((*snapshots.Node).IsNodesetCandidate)
+	provider := pass.Snapshot.Logs.ReplicatedProvider()
+	servers := pass.Snapshot.Nodes.Candidates((*snapshots.Node).IsNodesetCandidate)
 	if !cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected {
 		return
 	}
@@ -135,21 +158,23 @@ func checkNodesetRejection(pass *diagnosis.Pass) {
 	if !isPossible { // a log server has no zone
 		reliable = cluster.Replication{Node: uint8(provider.Replication.Copies()), Region: provider.Replication.Region}
 	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, ""),
 		Title: fmt.Sprintf("With the log replication %v, Restate can select a nodeset in too few zones, and reject it",
 			provider.Replication),
 		Observed: "log servers in " + formatDomains(inspect.NodesetCandidates(pass), cluster.ZoneScope),
 		Expected: "a replication that every selected nodeset satisfies",
-		Why:      "Restate spreads a nodeset over the regions only, and tries once. A log whose nodeset it rejects stays sealed.",
-		Pos:      provider.Pos,
-		Actions:  actions.List{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
+		Why: "Restate spreads a nodeset over the regions only, and tries once. " +
+			"A log whose nodeset it rejects stays sealed.",
+		Pos:     provider.Pos,
+		Actions: actions.List{actions.LowerLogReplication.For(message.Args{Replication: reliable})},
 	}
-	if slices.ContainsFunc(pass.Health.SealedLogs, func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }) {
-		f.Severity = lint.Error
+	isUnavailable := func(id cluster.LogID) bool { return pass.Health.Logs.State(id) == health.Unavailable }
+	if slices.ContainsFunc(pass.Health.SealedLogs, isUnavailable) {
+		finding.Severity = lint.Error
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 // formatShortage returns a phrase such as "needs 5 nodes, but only 3 are eligible", which ends with
@@ -167,14 +192,15 @@ func checkPartitionReplication(pass *diagnosis.Pass) {
 	if !inspect.IsPartitionReplicationUnsatisfiable(pass, table) {
 		return
 	}
-	takes := pass.Snapshot.Nodes.ReplicaCandidateFilter()
-	candidates := pass.Snapshot.Nodes.Registered(takes)
+	isCandidate := pass.Snapshot.Nodes.ReplicaCandidateFilter()
+	candidates := pass.Snapshot.Nodes.Registered(isCandidate)
 	withProvisioning := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return takes(node) || inspect.IsWorker(node) && node.WorkerState.IsProvisioning()
+		isProvisioning := inspect.IsWorker(node) && node.WorkerState.IsProvisioning()
+		return isCandidate(node) || isProvisioning
 	})
-	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
+	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(isCandidate), table.Replication)
 	shortage := formatShortage(selection.Shortfalls, "has an active worker", "have an active worker")
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
 		Title:    "No partition can get new replicas: the configured partition replication " + shortage,
 		Observed: "workers in state active: " + wording.JoinAnd(candidates),
@@ -184,14 +210,15 @@ func checkPartitionReplication(pass *diagnosis.Pass) {
 		Actions:  remediation.WorkerShortageActions(pass.Snapshot.Nodes, table.Replication),
 	}
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
-		f.Title = "Independently of the logs, " + wording.Uncapitalize(f.Title)
+		finding.Title = "Independently of the logs, " + wording.Uncapitalize(finding.Title)
 	}
-	f.Observed += phrases.IfAny(selection.Unlocated, "; without the zone that the replication needs: "+phrases.NodeIDs(selection.Unlocated))
+	finding.Observed += phrases.IfAny(selection.Unlocated,
+		"; without the zone that the replication needs: "+phrases.NodeIDs(selection.Unlocated))
 	if cluster.SelectReplicas(withProvisioning, table.Replication).Possible() {
-		f.Severity = lint.Warning
-		f.Observed += "; enough once the provisioning nodes are ready"
+		finding.Severity = lint.Warning
+		finding.Observed += "; enough once the provisioning nodes are ready"
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 // formatDomains counts and names the zones or regions of the nodes, as in "2 zones (eu.a and

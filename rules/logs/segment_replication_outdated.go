@@ -49,9 +49,7 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 			placement := segment.Metadata().Placement
 			pass.Require(!segment.Metadata().IsUndecodable(), documents.BifrostConfig)
 			// Other rules report open and local segments, and members that lost their copies.
-			if segment.State == noderefs.Open || placement == nil ||
-				placement.MemberCounts.Lost+placement.MemberCounts.Undetermined > 0 ||
-				placement.Replication.Copies() == 0 || placement.MemberCounts.Distinct < placement.Replication.Copies() {
+			if segment.State == noderefs.Open || placement == nil || !isIntact(placement) {
 				continue
 			}
 			switch isWeaker := placement.Replication.IsWeakerThan(wanted); {
@@ -65,16 +63,18 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 			}
 		}
 	}
-	report := func(segments noderefs.Segments, f lint.Finding, singular, plural, why string) {
+	report := func(segments noderefs.Segments, finding lint.Finding, singular, plural, why string) {
 		if len(segments) == 0 {
 			return
 		}
 		first := segments[0]
-		f.Title = references.SegmentsTitle(references.SegmentSet(segments), singular, plural)
-		f.Observed, f.Expected = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication), "the default replication "+wanted.String()
-		f.Pos, f.Why = first.Log.ReplicationPos(first.ChainIndex), "Restate never copies old records to other nodes. "+why
-		f.AddEvidence(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted)
-		pass.Report(references.WithSegments(pass.Pass, f, segments))
+		finding.Title = references.SegmentsTitle(references.SegmentSet(segments), singular, plural)
+		finding.Observed = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication)
+		finding.Expected = "the default replication " + wanted.String()
+		finding.Pos = first.Log.ReplicationPos(first.ChainIndex)
+		finding.Why = "Restate never copies old records to other nodes. " + why
+		finding.AddEvidence(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted)
+		pass.Report(references.WithSegments(pass.Pass, finding, segments))
 	}
 	for id, segments := range lists.SortedEntries(byOnlyMember) {
 		report(segments, lint.Finding{Subject: lint.Subject{Node: &id}},
@@ -87,4 +87,12 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 	const weak = " written with less replication than the cluster now requires"
 	report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}}, "was"+weak, "were"+weak,
 		"The nodeset has enough members, but a record that was written while one of them was down has fewer copies.")
+}
+
+// isIntact reports whether placement has enough members for its own replication, and none of them
+// may have lost its copies.
+func isIntact(placement *snapshots.Placement) bool {
+	counts := placement.MemberCounts
+	copies := placement.Replication.Copies()
+	return counts.Lost+counts.Undetermined == 0 && copies > 0 && counts.Distinct >= copies
 }

@@ -59,12 +59,13 @@ func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
 // underReplicatedFinding returns the finding for segments whose intact members cannot satisfy their
 // replication. Either all or none of them must have an intact member.
 func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) lint.Finding {
-	segment, set := references.WorstSegment(segments), references.SegmentSet(segments)
+	segment := references.WorstSegment(segments)
+	set := references.SegmentSet(segments)
 	placement := segment.Metadata().Placement
 	members := references.MembersOf(pass.Pass, segment)
 	left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
 	have, want := phrases.Shortfalls(cluster.NewChecker(left, placement.Replication).Shortfalls())
-	f := lint.Finding{
+	finding := lint.Finding{
 		Title:    references.SegmentsTitle(set, "is under-replicated", "are under-replicated"),
 		Observed: have + " with the segment's records",
 		Expected: "at least " + want,
@@ -74,10 +75,11 @@ func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) li
 		Evidence: references.RelatedMembers(pass.Pass, members, cluster.Member.IsLost),
 	}
 	if len(left) == 0 {
-		f.Severity, f.Title = lint.Error, references.SegmentsTitle(set, "has no usable copy left", "have no usable copy left")
-		f.Why = "The segment's records are lost, unless its partition has already applied all of them."
+		finding.Severity = lint.Error
+		finding.Title = references.SegmentsTitle(set, "has no usable copy left", "have no usable copy left")
+		finding.Why = "The segment's records are lost, unless its partition has already applied all of them."
 	}
-	return references.WithSegments(pass.Pass, f, segments)
+	return references.WithSegments(pass.Pass, finding, segments)
 }
 
 // replicatedSegments yields every segment that has a nodeset. If a segment cannot be decoded, it
