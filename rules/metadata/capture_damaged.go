@@ -34,6 +34,11 @@ func checkCaptureDamaged(pass *diagnosis.Pass) {
 	reportClusterMismatch(pass)
 	reportUnreadableStores(pass)
 	reportOrphanedEpochs(pass)
+	reportDamagedText(pass)
+}
+
+// reportDamagedText reports the anomalies that an edit or a conversion of a file leaves behind.
+func reportDamagedText(pass *diagnosis.Pass) {
 	titles := map[text.AnomalyKind]string{
 		text.DuplicateKey:     "duplicate key",
 		text.ControlCharacter: "unescaped control character in a string",
@@ -48,7 +53,7 @@ func checkCaptureDamaged(pass *diagnosis.Pass) {
 		if !ok {
 			return
 		}
-		f := lint.Finding{
+		finding := lint.Finding{
 			Subject:  subject,
 			Title:    subject.Document + ": " + title,
 			Observed: anomaly.Value,
@@ -58,19 +63,25 @@ func checkCaptureDamaged(pass *diagnosis.Pass) {
 			Actions:  actions.List{advice.ExportAgain(anomaly.Document)},
 		}
 		if anomaly.Kind == text.DuplicateKey {
-			f.Title += ": " + anomaly.Value
-			f.Expected = "unique keys"
-			f.Why += " restate-lint uses the first value; other tools may use the last."
+			finding.Title += ": " + anomaly.Value
+			finding.Expected = "unique keys"
+			finding.Why += " restate-lint uses the first value; other tools may use the last."
 		}
-		pass.Report(f)
+		pass.Report(finding)
 	})
+	reportRoundedNumbers(pass, rounded)
+}
+
+// reportRoundedNumbers reports the rounded integers, with one finding per document.
+func reportRoundedNumbers(pass *diagnosis.Pass, rounded []snapshots.Anomaly) {
 	for _, list := range lists.GroupBy(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
 		document := list[0].Document
 		// independent of the order in the file
 		first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
 		pass.Report(lint.Finding{
-			Subject:  lint.Subject{Document: document.Key()},
-			Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
+			Subject: lint.Subject{Document: document.Key()},
+			Title: fmt.Sprintf("%s: %s rounded",
+				document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
 			Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
 			Expected: "exact 64-bit integers",
 			Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
@@ -90,8 +101,9 @@ func reportOrphanedEpochs(pass *diagnosis.Pass) {
 	for _, epoch := range pass.Snapshot.Epochs {
 		if table.Get(epoch.Partition) == nil {
 			pass.Report(lint.Finding{
-				Subject:  lint.Subject{Document: epoch.Document.Key()},
-				Title:    fmt.Sprintf("%s belongs to a partition that is not in the partition table", epoch.Document.Key()),
+				Subject: lint.Subject{Document: epoch.Document.Key()},
+				Title: fmt.Sprintf("%s belongs to a partition that is not in the partition table",
+					epoch.Document.Key()),
 				Observed: "epoch metadata of an unknown partition",
 				Expected: "a partition that is in the partition table",
 				Why:      "The document comes from another cluster, or the partition table is older or was edited.",
@@ -119,11 +131,12 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 		if len(duplicates[kept.Key()]) == 0 {
 			continue
 		}
-		others := kept.FindDifferent(slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
+		copies := slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })
+		others := kept.FindDifferent(copies...)
 		if len(others) == 0 {
 			continue
 		}
-		f := lint.Finding{
+		finding := lint.Finding{
 			Subject:      lint.Subject{Document: kept.Key(), Part: "twice"},
 			Title:        fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
 			ShowObserved: true,
@@ -135,15 +148,17 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 		}
 		for i, other := range others {
 			if i < phrases.MaxListed {
-				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				f.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
+				finding.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
+				finding.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
 			}
 			if names[other] != names[kept] {
-				f.Severity = lint.Error // the nodesets of one cluster may have been compared with the nodes of the other
-				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
+				// the nodesets of one cluster may have been compared with the nodes of the other
+				finding.Severity = lint.Error
+				finding.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q",
+					kept.Key(), names[kept], names[other])
 			}
 		}
-		pass.Report(f)
+		pass.Report(finding)
 	}
 }
 
@@ -174,9 +189,11 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 			if isTornTail(store, problem) || problem.Cause.PreventsReading() {
 				continue
 			}
-			what, subject := string(store.Kind), lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
+			what := string(store.Kind)
+			subject := lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
 			if stores.IsMetadataKey(problem.Key) {
-				what, subject = problem.Key, lint.Subject{Document: problem.Key, Part: "store"}
+				what = problem.Key
+				subject = lint.Subject{Document: problem.Key, Part: "store"}
 			}
 			reason := formatStorePosition(pass.Capture, store, problem) + ": " + problem.Reason
 			all = append(all, lint.Finding{
@@ -190,19 +207,20 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 			})
 		}
 	}
-	for _, same := range lists.GroupBy(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
-		f := same[0]
+	for _, same := range lists.GroupBy(all, func(finding lint.Finding) lint.Subject { return finding.Subject }) {
+		finding := same[0]
 		if len(same) > 1 {
-			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
+			finding.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
-		f.Observed = strings.Join(lists.Map(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
-		pass.Report(f)
+		reasons := lists.Map(same[:min(len(same), 10)], func(other lint.Finding) string { return other.Observed })
+		finding.Observed = strings.Join(reasons, "; ")
+		pass.Report(finding)
 	}
 }
 
 // formatStorePosition returns the file and, if known, the byte offset of a problem in a store.
-func formatStorePosition(s *evidence.Capture, store *stores.Store, problem stores.ReadError) string {
-	place := s.ReadErrorFile(store, problem).String()
+func formatStorePosition(capture *evidence.Capture, store *stores.Store, problem stores.ReadError) string {
+	place := capture.ReadErrorFile(store, problem).String()
 	if problem.Offset > 0 {
 		place += fmt.Sprintf(", byte %d", problem.Offset)
 	}

@@ -1,12 +1,11 @@
 package metadata
 
 import (
-	"slices"
-
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
@@ -39,10 +38,9 @@ func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
 			addresses = append(addresses, failure.Address)
 		}
 	}
-	slices.Sort(addresses)
 	observed := wording.Count(len(failures), "read") + " of the capture failed with a connection error"
-	if addresses = slices.Compact(addresses); len(addresses) > 0 {
-		observed += " for " + wording.JoinAnd(addresses)
+	if len(addresses) > 0 {
+		observed += " for " + wording.JoinAnd(lists.SortedUnion(addresses))
 	}
 	pass.Report(lint.Finding{
 		Title:    "Some requests to the metadata store fail: a member of etcd is unreachable",

@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -58,7 +57,7 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 	for fingerprint, markers := range foreign {
 		first := markers[0]
 		sources := lists.Map(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
-		f := lint.Finding{
+		finding := lint.Finding{
 			Subject: lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
 			Title: wording.Plural(len(sources), "The data directory with ", "The data directories with ") +
 				wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
@@ -70,15 +69,17 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 			Pos:      first.FingerprintPos,
 			Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
 			Actions: actions.List{
-				{Kind: actions.EditConfiguration, Do: message.New("Do not start a server with this data directory. Give the node its own data directory.")},
-				{Kind: actions.Inspect, Do: message.New("Find out which cluster the directory belongs to. " +
-					"Do not delete it: it may be the only copy of that cluster's data.")},
+				actions.EditConfiguration.Described(
+					"Do not start a server with this data directory. Give the node its own data directory."),
+				actions.Inspect.Described("Find out which cluster the directory belongs to. " +
+					"Do not delete it: it may be the only copy of that cluster's data."),
 			},
 		}
 		if fingerprint == 0 {
-			f.Subject.Part = "cluster-name"
-			f.Why, f.Pos = "A server refuses to start with this data directory.", first.ClusterNamePos
+			finding.Subject.Part = "cluster-name"
+			finding.Why = "A server refuses to start with this data directory."
+			finding.Pos = first.ClusterNamePos
 		}
-		pass.Report(f)
+		pass.Report(finding)
 	}
 }

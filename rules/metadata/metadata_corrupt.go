@@ -47,7 +47,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
 			return // reportCorruptChains covers this log
 		}
-		f := lint.Finding{
+		finding := lint.Finding{
 			Subject:  subject,
 			Observed: anomaly.Value,
 			Expected: anomaly.Expected,
@@ -62,20 +62,25 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 			pass.MarkUndecided(reasonNewerRelease)
 			return
 		case anomaly.Kind == text.InvalidValue:
-			f.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
-			f.Why = "No server can decode this document. Running servers keep using their cached older version."
-			f.Actions = actions.List{advice.ExportAgain(anomaly.Document),
+			finding.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
+			finding.Why = "No server can decode this document. Running servers keep using their cached older version."
+			finding.Actions = actions.List{advice.ExportAgain(anomaly.Document),
 				advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)}
 		default:
-			f.Severity = lint.Warning
-			f.Title = what + " is " + anomaly.Value + ", which is an unknown value"
-			f.Why = "A newer Restate release may have written the value. Releases that do not know the value cannot decode the document."
-			f.Actions = actions.List{
-				{Kind: actions.Inspect, Do: message.New("If the cluster runs a newer Restate release, check the capture with a newer restate-lint.")},
+			finding.Severity = lint.Warning
+			finding.Title = what + " is " + anomaly.Value + ", which is an unknown value"
+			finding.Why = "A newer Restate release may have written the value. " +
+				"Releases that do not know the value cannot decode the document."
+			finding.Actions = actions.List{
+				{
+					Kind: actions.Inspect,
+					Do: message.New(
+						"If the cluster runs a newer Restate release, check the capture with a newer restate-lint."),
+				},
 				advice.ExportAgain(anomaly.Document),
 			}
 		}
-		pass.Report(f)
+		pass.Report(finding)
 	})
 }
 
@@ -87,21 +92,26 @@ func reportNodeIDZero(pass *diagnosis.Pass) {
 	if nodes.Class(0) != cluster.Registered {
 		return
 	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.Subject{Node: new(cluster.NodeID)},
 		Title:    "N0 is registered with the reserved node id 0",
 		Observed: "node id 0",
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
-		Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)},
+		Actions: actions.List{
+			advice.RecaptureNodes,
+			advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil),
+		},
 	}
-	if !pass.Snapshot.Release().Has(cluster.RecordsRelease) && (logs == nil || logs.DefaultProvider == nil) {
-		f.Severity = lint.Note
-		f.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
-		f.Actions = advice.New(actions.ChooseRelease, "Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
+	hasDefaultProvider := logs != nil && logs.DefaultProvider != nil
+	if !pass.Snapshot.Release().Has(cluster.RecordsRelease) && !hasDefaultProvider {
+		finding.Severity = lint.Note
+		finding.Why = "Restate 1.0 and 1.1 numbered nodes from 0. Restate 1.2 and 1.3 assign the node a new id."
+		finding.Actions = advice.New(actions.ChooseRelease,
+			"Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 func reportCorruptChains(pass *diagnosis.Pass) {
@@ -112,7 +122,8 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 			continue
 		}
 		if log != pass.Snapshot.Logs.Get(log.ID) {
-			pass.Report(corruptLogFinding(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
+			pass.Report(corruptLogFinding(pass, log, "duplicate",
+				"a second entry for this log", "one entry for each log"))
 		}
 		if len(log.Segments) == 0 {
 			pass.Report(corruptLogFinding(pass, log, "empty", "its chain has no segment", "at least one segment"))
@@ -129,25 +140,27 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 }
 
 // corruptSegmentsFinding returns the finding for segments that violate invariants of their chains.
-func corruptSegmentsFinding(s *evidence.Capture, corrupt noderefs.Segments) lint.Finding {
+func corruptSegmentsFinding(capture *evidence.Capture, corrupt noderefs.Segments) lint.Finding {
 	first := corrupt[0].Metadata()
-	f := lint.Finding{
+	finding := lint.Finding{
 		Affected: references.SegmentSet(corrupt),
 		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", first.BaseLSN, first.Index, first.Kind),
 		Expected: "a valid log chain",
 		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
-		Actions:  chainRepairActions(s),
+		Actions:  chainRepairActions(capture),
 	}
 	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
 		at, problems := validateSegment(segment.Log, segment.ChainIndex)
-		f.Evidence = append(f.Evidence, lint.Evidence{
+		finding.Evidence = append(finding.Evidence, lint.Evidence{
 			Subject: lint.Subject{Log: &segment.Log.ID, Segment: &segment.Metadata().Index},
 			Message: strings.Join(problems, ", and "),
 			Pos:     at(segment.ChainIndex),
 		})
 	}
-	f.Pos, f.Title = f.Evidence[0].Pos, references.SegmentsTitle(f.Affected, "is corrupt: "+f.Evidence[0].Message, "are corrupt")
-	return f
+	finding.Pos = finding.Evidence[0].Pos
+	finding.Title = references.SegmentsTitle(finding.Affected,
+		"is corrupt: "+finding.Evidence[0].Message, "are corrupt")
+	return finding
 }
 
 func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
@@ -164,8 +177,9 @@ func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed,
 
 // chainRepairActions returns the remediation for a corrupt log chain. It depends on whether the
 // servers have already loaded the corrupt version.
-func chainRepairActions(s *evidence.Capture) actions.List {
-	if view := s.Live.ReportedVersion(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
+func chainRepairActions(capture *evidence.Capture) actions.List {
+	view := capture.Live.ReportedVersion(documents.BifrostConfig)
+	if view != nil && view.Version >= capture.Logs.Document.Version {
 		return actions.List{advice.Unrepairable("The log metadata is corrupt.")}
 	}
 	return remediation.RepairDocumentActions(documents.BifrostConfig)
@@ -209,12 +223,14 @@ func validateSegment(log *snapshots.Log, i int) (at func(int) text.Position, pro
 		case segment.BaseLSN <= before.BaseLSN:
 			report(log.SegmentPos, "base LSN %d is not above the previous base LSN %d", segment.BaseLSN, before.BaseLSN)
 		case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
-			report(log.SegmentPos, "the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
+			report(log.SegmentPos,
+				"the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
 		}
 		switch marker := segment.Kind == snapshots.SealMarker; {
 		// a marker that replaced an empty segment has a higher index
 		case marker && segment.Index < before.Index:
-			report(log.SegmentPos, "the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
+			report(log.SegmentPos,
+				"the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
 		case !marker && segment.Index <= before.Index:
 			report(log.SegmentPos, "it is listed after segment %d", before.Index)
 		}
@@ -238,7 +254,8 @@ func validateSegment(log *snapshots.Log, i int) (at func(int) text.Position, pro
 	case placement.MemberCounts.Distinct < len(placement.Nodeset):
 		report(log.ReplicationPos, "its nodeset contains a node twice")
 	case placement.ReplicationErr == nil && wanted > placement.MemberCounts.Distinct:
-		report(log.ReplicationPos, "replication %v needs %d copies, but the nodeset has %s", placement.Replication, wanted,
+		report(log.ReplicationPos,
+			"replication %v needs %d copies, but the nodeset has %s", placement.Replication, wanted,
 			wording.Count(placement.MemberCounts.Distinct, "node"))
 	}
 	return at, problems

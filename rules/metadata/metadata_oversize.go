@@ -19,14 +19,17 @@ import (
 
 const (
 	// defaultMessageLimit is the default size limit for a metadata document in Restate 1.6 and
-	// later, in bytes. legacyMessageLimit is the fixed limit of earlier releases.
-	defaultMessageLimit, legacyMessageLimit = 32 << 20, 4 << 20
+	// later, in bytes.
+	defaultMessageLimit = 32 << 20
+	// legacyMessageLimit is the fixed limit of earlier releases.
+	legacyMessageLimit = 4 << 20
 	// defaultEtcdRequestLimit is the default of etcd's --max-request-bytes.
 	defaultEtcdRequestLimit = 1536 << 10
 	// dynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
 	dynamoDBItemLimit = 400 << 10
 	// Restate warns from 80% of the message size limit, and refuses to write from 95%.
-	sizeWarningPercent, sizeErrorPercent = 80, 95
+	sizeWarningPercent = 80
+	sizeErrorPercent   = 95
 )
 
 // MetadataOversize reports that a metadata document is close to a size limit.
@@ -36,11 +39,19 @@ var MetadataOversize = &lint.Rule{
 	Category: lint.Metadata,
 	Explains: []lint.Explanation{lint.Explain(lint.SameDocument, "metadata-store-unusable")},
 	Options: []lint.Option{{
-		Name: "limit-mib", Default: 0, Min: 0, Max: 4095,
-		Doc: "The `networking.message-size-limit` of the nodes, in MiB. 0 means the value in the capture, or else the default of the release.",
+		Name:    "limit-mib",
+		Default: 0,
+		Min:     0,
+		Max:     4095,
+		Doc: "The `networking.message-size-limit` of the nodes, in MiB. " +
+			"0 means the value in the capture, or else the default of the release.",
 	}, {
-		Name: "etcd-request-limit-kib", Default: 0, Min: 0, Max: 4095 << 10,
-		Doc: "The `--max-request-bytes` of etcd, in KiB. 0 means etcd's default of 1536, unless a larger document is stored.",
+		Name:    "etcd-request-limit-kib",
+		Default: 0,
+		Min:     0,
+		Max:     4095 << 10,
+		Doc: "The `--max-request-bytes` of etcd, in KiB. " +
+			"0 means etcd's default of 1536, unless a larger document is stored.",
 	}},
 	WithModel: diagnosis.Checks{Run: checkMetadataOversize},
 }
@@ -48,23 +59,30 @@ var MetadataOversize = &lint.Rule{
 func checkMetadataOversize(pass *diagnosis.Pass) {
 	limits := sizeLimits(pass)
 	for _, kind := range sizeCheckedKinds {
-		d := pass.Snapshot.Document(kind)
-		if d == nil {
+		document := pass.Snapshot.Document(kind)
+		if document == nil {
 			pass.Require(isKnownAbsent(pass.Capture, kind), kind)
 			continue
 		}
-		pass.Require(d.Complete, kind)
-		size, exact := pass.Capture.StoredSize(d, limits[0].bytes*sizeWarningPercent/100)
+		pass.Require(document.Complete, kind)
+		size, exact := pass.Capture.StoredSize(document, limits[0].bytes*sizeWarningPercent/100)
 		// of equally severe limits, MaxFunc returns the first, which is the smallest
-		limit := slices.MaxFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.severityAt(size), b.severityAt(size)) })
+		limit := slices.MaxFunc(limits, func(a, b sizeLimit) int {
+			return cmp.Compare(a.severityAt(size), b.severityAt(size))
+		})
 		if limit.severityAt(size) != 0 {
-			pass.Report(oversizeFinding(pass, d, size, exact, limit))
+			pass.Report(oversizeFinding(pass, document, size, exact, limit))
 		}
 	}
 }
 
 // sizeCheckedKinds are the documents that grow with the cluster.
-var sizeCheckedKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry}
+var sizeCheckedKinds = []documents.Kind{
+	documents.NodesConfig,
+	documents.BifrostConfig,
+	documents.PartitionTable,
+	documents.SchemaRegistry,
+}
 
 // A sizeLimit is one limit on the stored size of a metadata document.
 type sizeLimit struct {
@@ -73,7 +91,7 @@ type sizeLimit struct {
 	name, why string
 	// maxSeverity is the severity from sizeErrorPercent on.
 	maxSeverity lint.Severity
-	// actions follow those that shrink the document.
+	// plannedActions follow those that shrink the document.
 	plannedActions actions.List
 }
 
@@ -91,16 +109,20 @@ func (l sizeLimit) severityAt(size int64) lint.Severity {
 // sizeLimits returns the limits that apply to the cluster, smallest first. There is at least one.
 func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 	limits := []sizeLimit{{
-		bytes: cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Capture)), name: "the message size limit",
-		why: "Above the limit, Restate can neither write the document nor send it to the nodes.", maxSeverity: lint.Error,
+		bytes:       cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Capture)),
+		name:        "the message size limit",
+		why:         "Above the limit, Restate can neither write the document nor send it to the nodes.",
+		maxSeverity: lint.Error,
 	}}
 	switch pass.Capture.MetadataStore.Type {
 	case evidence.Etcd:
 		limits = append(limits, etcdLimits(pass)...)
 	case evidence.DynamoDB:
 		limits = append(limits, sizeLimit{
-			bytes: dynamoDBItemLimit, name: "DynamoDB's item size limit", maxSeverity: lint.Error,
-			why: "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
+			bytes:       dynamoDBItemLimit,
+			name:        "DynamoDB's item size limit",
+			maxSeverity: lint.Error,
+			why:         "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
 		})
 	}
 	slices.SortStableFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.bytes, b.bytes) })
@@ -110,22 +132,28 @@ func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 // etcdLimits returns the limits that apply only if the metadata store is etcd.
 func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 	limits = append(limits, sizeLimit{
-		bytes: integrity.EtcdReadLimit, name: "the size that Restate can read from etcd", maxSeverity: lint.Error,
+		bytes:       integrity.EtcdReadLimit,
+		name:        "the size that Restate can read from etcd",
+		maxSeverity: lint.Error,
 		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
 			"Without the schema registry, that node has no services.",
 	})
 	request := sizeLimit{
-		bytes: pass.Option("etcd-request-limit-kib") << 10, name: "etcd's request limit", maxSeverity: lint.Warning,
-		why: "Above the limit, etcd rejects every change to the document.",
+		bytes:       pass.Option("etcd-request-limit-kib") << 10,
+		name:        "etcd's request limit",
+		maxSeverity: lint.Warning,
+		why:         "Above the limit, etcd rejects every change to the document.",
 	}
 	if request.bytes == 0 && !exceedsEtcdDefault(pass.Capture) {
-		request.bytes, request.name = defaultEtcdRequestLimit, "etcd's default request limit"
+		request.bytes = defaultEtcdRequestLimit
+		request.name = "etcd's default request limit"
 	}
 	if request.bytes > 0 && request.bytes < integrity.EtcdReadLimit {
 		request.plannedActions = actions.List{{
-			Kind:    actions.EditConfiguration,
-			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
-			Warning: message.New("Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
+			Kind: actions.EditConfiguration,
+			Do:   message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
+			Warning: message.New(
+				"Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
 		}}
 		limits = append(limits, request)
 	}
@@ -134,8 +162,8 @@ func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 
 // messageSizeLimit returns the smallest message size limit of any node, in bytes. It prefers the
 // values that running nodes report to those in configuration files.
-func messageSizeLimit(s *evidence.Capture) int64 {
-	if s.Nodes != nil && !s.Release().Has(cluster.RecordsRelease) {
+func messageSizeLimit(capture *evidence.Capture) int64 {
+	if capture.Nodes != nil && !capture.Release().Has(cluster.RecordsRelease) {
 		return legacyMessageLimit
 	}
 	var reported, configured []int64
@@ -146,10 +174,10 @@ func messageSizeLimit(s *evidence.Capture) int64 {
 		return sizes
 	}
 	for _, name := range []string{"networking.message-size-limit", "metadata-client.message-size-limit"} {
-		for _, setting := range s.Live.SettingsOf(name) {
+		for _, setting := range capture.Live.SettingsOf(name) {
 			reported = add(reported, setting.Value)
 		}
-		for _, config := range s.Configs {
+		for _, config := range capture.Configs {
 			configured = add(configured, config.FormatValue(name))
 		}
 	}
@@ -164,50 +192,65 @@ func messageSizeLimit(s *evidence.Capture) int64 {
 
 // exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.
 // An estimated size has to exceed the default by a tenth.
-func exceedsEtcdDefault(s *evidence.Capture) bool {
+func exceedsEtcdDefault(capture *evidence.Capture) bool {
 	return slices.ContainsFunc(sizeCheckedKinds, func(kind documents.Kind) bool {
-		d := s.Document(kind)
+		d := capture.Document(kind)
 		if d == nil {
 			return false
 		}
-		size, exact := s.StoredSize(d, defaultEtcdRequestLimit)
-		return exact && size > defaultEtcdRequestLimit || size > defaultEtcdRequestLimit*11/10
+		size, exact := capture.StoredSize(d, defaultEtcdRequestLimit)
+		if exact {
+			return size > defaultEtcdRequestLimit
+		}
+		return size > defaultEtcdRequestLimit*11/10
 	})
 }
 
-// oversizeFinding returns the finding for the document d, whose stored size in bytes is close to
+// oversizeFinding returns the finding for document, whose stored size in bytes is close to
 // limit or above it. exact is false if the size is an estimate.
-func oversizeFinding(pass *diagnosis.Pass, d *documents.Document, size int64, exact bool, limit sizeLimit) lint.Finding {
+func oversizeFinding(
+	pass *diagnosis.Pass, document *documents.Document, size int64, exact bool, limit sizeLimit,
+) lint.Finding {
 	about := "about "
 	if exact {
 		about = ""
 	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Severity: limit.severityAt(size),
-		Subject:  lint.Subject{Document: d.Key()},
-		Title:    fmt.Sprintf("%s is at %s%d%% of %s", d.Key(), about, size*100/limit.bytes, limit.name),
+		Subject:  lint.Subject{Document: document.Key()},
+		Title:    fmt.Sprintf("%s is at %s%d%% of %s", document.Key(), about, size*100/limit.bytes, limit.name),
 		Observed: fmt.Sprintf("%s%s as stored", about, formatSize(size)),
 		Expected: "well below " + formatSize(limit.bytes),
 		Why:      limit.why,
-		Pos:      lint.DocumentPos(d),
+		Pos:      lint.DocumentPos(document),
 	}
-	switch d.Kind {
+	switch document.Kind {
 	case documents.SchemaRegistry:
-		f.Actions = actions.List{
-			{Kind: actions.Inspect, Do: message.New("Find the deployments that are no longer in use."), Command: message.New("restate deployments list")},
-			{Kind: actions.ManageServices, Do: message.New("Remove each of them to shrink the schema registry."), Command: message.New("restate deployments remove ID")},
+		finding.Actions = actions.List{
+			{
+				Kind:    actions.Inspect,
+				Do:      message.New("Find the deployments that are no longer in use."),
+				Command: message.New("restate deployments list"),
+			},
+			{
+				Kind:    actions.ManageServices,
+				Do:      message.New("Remove each of them to shrink the schema registry."),
+				Command: message.New("restate deployments remove ID"),
+			},
 		}
 	case documents.BifrostConfig:
-		f.Actions = actions.List{retire.TrimAction(pass.Snapshot)}
+		finding.Actions = actions.List{retire.TrimAction(pass.Snapshot)}
 	}
-	f.Actions = append(f.Actions, limit.plannedActions...)
-	return f
+	finding.Actions = append(finding.Actions, limit.plannedActions...)
+	return finding
 }
 
 // isKnownAbsent reports whether the store is known to have no document of the kind, like the schema
 // registry before the first deployment.
-func isKnownAbsent(s *evidence.Capture, kind documents.Kind) bool {
-	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound })
+func isKnownAbsent(capture *evidence.Capture, kind documents.Kind) bool {
+	return slices.ContainsFunc(capture.Gaps, func(gap documents.Gap) bool {
+		return gap.Kind == kind && gap.KeyNotFound
+	})
 }
 
 // formatSize formats n bytes in MiB, or in KiB if they are less than half a MiB.

@@ -47,7 +47,7 @@ func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 	store := pass.Health.Metadata
 	nodes := inspect.RegisteredNodes(pass)
 	members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "metadata-servers"),
 		Title:    "The metadata store did not respond",
 		Observed: "members: " + wording.JoinAnd(members),
@@ -58,24 +58,25 @@ func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 			"restatectl metadata-server list-servers"),
 	}
 	if len(members) > 0 {
-		f.Pos = members[0].MetadataServerStatePos
+		finding.Pos = members[0].MetadataServerStatePos
 	}
 	switch {
 	case pass.Health.HasStoreDefect(integrity.StoreLostEncoding):
-		f.Title = "The nodes cannot read their metadata"
+		finding.Title = "The nodes cannot read their metadata"
 	case store.Members == 0 && pass.Capture.Record.MetadataStoreUnresponsive():
 	case store.Members > 0 && store.Alive == 0:
-		f.Title = "The metadata store has no quorum: no member is up"
+		finding.Title = "The metadata store has no quorum: no member is up"
 	case store.Members > 0:
-		f.Title = "The metadata store has no quorum: " + pass.Health.DescribeQuorum()
+		finding.Title = "The metadata store has no quorum: " + pass.Health.DescribeQuorum()
 	case len(members) == 0 && len(nodes) > 0 && !pass.Capture.Record.MetadataStoreUnresponsive():
-		f.Title = "No metadata server is a member of the metadata store"
-		f.Pos = nodes[0].MetadataServerStatePos
-		if server := lists.FindFirst(nodes, func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }); server != nil {
-			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(server.ID))}
+		finding.Title = "No metadata server is a member of the metadata store"
+		finding.Pos = nodes[0].MetadataServerStatePos
+		isServer := func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) }
+		if server := lists.FindFirst(nodes, isServer); server != nil {
+			finding.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(server.ID))}
 		}
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 func reportRemovedVoter(pass *diagnosis.Pass, node *snapshots.Node) {

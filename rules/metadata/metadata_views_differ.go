@@ -43,17 +43,19 @@ func checkMetadataViewsDiffer(pass *diagnosis.Pass) {
 // reportOutdatedViews reports each document of which the nodes have cached an older version than
 // the metadata store holds.
 func reportOutdatedViews(pass *diagnosis.Pass) {
-	s := pass.Capture
+	capture := pass.Capture
 	for _, pair := range []struct{ stored, asked documents.Kind }{
 		{documents.NodesConfig, documents.LiveNodes},
 		{documents.BifrostConfig, documents.LiveLogs},
 		{documents.PartitionTable, documents.LivePartitions},
 	} {
-		document, view := s.Document(pair.stored), s.Live.ReportedVersion(pair.stored)
-		stored := pass.Require(document != nil && document.Version > 0, pair.stored)
-		if pass.Require(view != nil, pair.asked) && stored && document.Version > view.Version &&
-			pass.Require(!mayHaveChangedDuringCapture(s, pair.stored), pair.asked) {
-			pass.Report(outdatedViewFinding(document, view, s.IsUndecodable(pair.stored)))
+		document := capture.Document(pair.stored)
+		view := capture.Live.ReportedVersion(pair.stored)
+		isStored := pass.Require(document != nil && document.Version > 0, pair.stored)
+		isReported := pass.Require(view != nil, pair.asked)
+		isOutdated := isStored && isReported && document.Version > view.Version
+		if isOutdated && pass.Require(!mayHaveChangedDuringCapture(capture, pair.stored), pair.asked) {
+			pass.Report(outdatedViewFinding(document, view, capture.IsUndecodable(pair.stored)))
 		}
 	}
 }
@@ -70,24 +72,27 @@ const maxRecordsOfNewSegment = 100
 // taken. A table that was queried at the same time then has an older version. The log metadata
 // has no timestamp, so its change is older than the capture only if a segment that the cached copy
 // lacks has many records.
-func mayHaveChangedDuringCapture(s *evidence.Capture, kind documents.Kind) bool {
+func mayHaveChangedDuringCapture(capture *evidence.Capture, kind documents.Kind) bool {
 	switch {
-	case s.IsUndecodable(kind):
+	case capture.IsUndecodable(kind):
 		return false
-	case s.Record == nil || s.Record.CapturedAt.IsZero(): // the times of the reads are unknown
-		return kind != documents.PartitionTable && s.Document(kind).Version-s.Live.ReportedVersion(kind).Version <= maxRacingVersions
-	case s.ChangedDuringCapture(kind):
+	case capture.Record == nil || capture.Record.CapturedAt.IsZero(): // the times of the reads are unknown
+		return kind != documents.PartitionTable &&
+			capture.Document(kind).Version-capture.Live.ReportedVersion(kind).Version <= maxRacingVersions
+	case capture.ChangedDuringCapture(kind):
 		return true
-	case kind == documents.NodesConfig && s.Nodes != nil:
-		modified, known := s.Nodes.ModifiedAt.Time()
-		return !known || !modified.Before(s.Record.CapturedAt)
+	case kind == documents.NodesConfig && capture.Nodes != nil:
+		modified, known := capture.Nodes.ModifiedAt.Time()
+		return !known || !modified.Before(capture.Record.CapturedAt)
 	case kind != documents.BifrostConfig:
 		return false
 	}
-	for log := range s.Logs.All() {
-		cached, tail := s.Cached.Logs.Get(log.ID), log.Tail()
-		if cached != nil && cached.Tail() != nil && tail != nil && tail.Index > cached.Tail().Index &&
-			slices.ContainsFunc(s.Live.LogletWorkers(tail), func(w *evidence.LogletWorker) bool { return w.LocalTail > maxRecordsOfNewSegment }) {
+	hasManyRecords := func(worker *evidence.LogletWorker) bool { return worker.LocalTail > maxRecordsOfNewSegment }
+	for log := range capture.Logs.All() {
+		cached := capture.Cached.Logs.Get(log.ID)
+		tail := log.Tail()
+		cacheLacksTail := cached != nil && cached.Tail() != nil && tail != nil && tail.Index > cached.Tail().Index
+		if cacheLacksTail && slices.ContainsFunc(capture.Live.LogletWorkers(tail), hasManyRecords) {
 			return false
 		}
 	}
@@ -96,11 +101,13 @@ func mayHaveChangedDuringCapture(s *evidence.Capture, kind documents.Kind) bool 
 
 func outdatedViewFinding(document *documents.Document, view *evidence.ReportedVersion, unreadable bool) lint.Finding {
 	key := document.Key()
-	f := lint.Finding{
+	finding := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.Subject{Document: key},
-		Title:    fmt.Sprintf("The nodes still use %s %v, but the metadata store holds %v", key, view.Version, document.Version),
-		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
+		Title: fmt.Sprintf("The nodes still use %s %v, but the metadata store holds %v",
+			key, view.Version, document.Version),
+		Observed: fmt.Sprintf("the node is %s behind the store",
+			wording.Count(int(document.Version-view.Version), "version")),
 		Expected: "the same version when no change is in progress",
 		Why:      "The metadata changed during the capture, or the nodes cannot decode the newer version.",
 		Pos:      lint.DocumentPos(document),
@@ -112,11 +119,13 @@ func outdatedViewFinding(document *documents.Document, view *evidence.ReportedVe
 		}},
 	}
 	if unreadable {
-		f.Severity = lint.Error
-		f.Why = "No server can decode the stored version. Running servers keep using their cached older version."
-		f.Actions = actions.List{advice.ForbidRestarts(advice.Unrepairable("The stored document is not the one that the nodes use."), nil)}
+		finding.Severity = lint.Error
+		finding.Why = "No server can decode the stored version. Running servers keep using their cached older version."
+		finding.Actions = actions.List{
+			advice.ForbidRestarts(advice.Unrepairable("The stored document is not the one that the nodes use."), nil),
+		}
 	}
-	return f
+	return finding
 }
 
 // reportRaftInconsistencies reports conflicting, uncommitted and torn Raft logs in the data
@@ -141,14 +150,17 @@ func reportRaftInconsistencies(pass *diagnosis.Pass, store *stores.Store) {
 		pass.Report(lint.Finding{
 			Severity: lint.Warning,
 			Subject:  metadataServerSubject(member, "torn"),
-			Title:    fmt.Sprintf("The Raft log of metadata server %s ends with an incomplete record", uniqueMemberName(raft, member)),
+			Title: fmt.Sprintf("The Raft log of metadata server %s ends with an incomplete record",
+				uniqueMemberName(raft, member)),
 			Observed: fmt.Sprintf("%s is valid up to byte %d; the last complete entry is %d",
 				path.Base(member.TornWrite.Source), member.TornWrite.Offset, member.LastEntry.Index),
 			Expected: "a Raft log that ends with a complete record",
-			Why:      "This is normal after a server is killed. If the copied file was truncated instead, later writes are missing too.",
-			Pos:      pass.Capture.ReadErrorPos(store, stores.ReadError{Source: member.TornWrite.Source}),
-			Actions: advice.New(actions.Recapture, "Compare the size of the copied file with the original on the node. "+
-				"If the sizes differ, copy the file again."),
+			Why: "This is normal after a server is killed. " +
+				"If the copied file was truncated instead, later writes are missing too.",
+			Pos: pass.Capture.ReadErrorPos(store, stores.ReadError{Source: member.TornWrite.Source}),
+			Actions: advice.New(actions.Recapture,
+				"Compare the size of the copied file with the original on the node. "+
+					"If the sizes differ, copy the file again."),
 		})
 	}
 }
@@ -157,40 +169,52 @@ func reportRaftInconsistencies(pass *diagnosis.Pass, store *stores.Store) {
 // the server whose values are used, or that belongs to another cluster.
 func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
 	raft := store.Raft
-	used, member := &raft.Members[raft.SourceMember], &raft.Members[conflict.Member]
-	f := lint.Finding{
-		Subject:      metadataServerSubject(member, "conflict"),
-		Title:        fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs", memberDisplayName(member), memberDisplayName(used)),
+	used := &raft.Members[raft.SourceMember]
+	member := &raft.Members[conflict.Member]
+	usedName := uniqueMemberName(raft, used)
+	memberName := uniqueMemberName(raft, member)
+	finding := lint.Finding{
+		Subject: metadataServerSubject(member, "conflict"),
+		Title: fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs",
+			memberDisplayName(member), memberDisplayName(used)),
 		ShowObserved: true,
 		Observed: fmt.Sprintf("entry %d has term %d on %s and term %d on %s, which this report uses",
-			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
+			conflict.Index, conflict.Terms[1], memberName, conflict.Terms[0], usedName),
 		Expected: "the same entries on all members",
-		Why:      "Raft does not produce such a conflict. One directory belongs to another cluster, is an old copy, or is damaged.",
-		Pos:      pass.Capture.ReadErrorPos(store, stores.ReadError{Source: member.Directory}),
+		Why: "Raft does not produce such a conflict. " +
+			"One directory belongs to another cluster, is an old copy, or is damaged.",
+		Pos: pass.Capture.ReadErrorPos(store, stores.ReadError{Source: member.Directory}),
 		Evidence: lint.EvidenceAt(pass.Capture.ReadErrorPos(store, stores.ReadError{Source: used.Directory}),
-			"this report uses %s, which has the most recent Raft log", uniqueMemberName(raft, used)),
-		Actions: actions.List{{Kind: actions.EditConfiguration, Do: message.New("Do not run servers with the conflicting data directories in one cluster.")},
-			{Kind: actions.Inspect, Do: message.New("Find out which directory belongs to another cluster or is an old copy, " +
-				"and run the check again without that directory.")}},
+			"this report uses %s, which has the most recent Raft log", usedName),
+		Actions: actions.List{
+			actions.EditConfiguration.Described(
+				"Do not run servers with the conflicting data directories in one cluster."),
+			actions.Inspect.Described("Find out which directory belongs to another cluster or is an old copy, " +
+				"and run the check again without that directory."),
+		},
 	}
 	if memberDisplayName(member) == memberDisplayName(used) {
-		f.Title = "Two directories of metadata server " + memberDisplayName(used) + " have conflicting Raft logs"
+		finding.Title = "Two directories of metadata server " + memberDisplayName(used) + " have conflicting Raft logs"
 	}
 	if conflict.Terms[0] == conflict.Terms[1] {
-		f.Observed = fmt.Sprintf("entry %d has term %d but different contents on %s and on %s, which this report uses",
-			conflict.Index, conflict.Terms[0], uniqueMemberName(raft, member), uniqueMemberName(raft, used))
+		finding.Observed = fmt.Sprintf(
+			"entry %d has term %d but different contents on %s and on %s, which this report uses",
+			conflict.Index, conflict.Terms[0], memberName, usedName)
 	}
 	if conflict.OtherCluster {
-		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = "The input contains data directories from two different clusters"
-		f.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s", uniqueMemberName(raft, member),
-			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
-		f.Expected = "directories from one cluster"
-		f.Why = "The directories come from two clusters. This report ignores the other cluster."
-		f.Actions = actions.List{{Kind: actions.EditConfiguration, Do: message.New("When you start nodes, do not mix the data directories of the two clusters.")},
-			{Kind: actions.Inspect, Do: message.New("Check the directories of each cluster separately.")}}
+		finding.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
+		finding.Title = "The input contains data directories from two different clusters"
+		finding.Observed = fmt.Sprintf("%s belongs to %s; %s, which this report uses, belongs to %s",
+			memberName, formatMemberCluster(member), usedName, formatMemberCluster(used))
+		finding.Expected = "directories from one cluster"
+		finding.Why = "The directories come from two clusters. This report ignores the other cluster."
+		finding.Actions = actions.List{
+			actions.EditConfiguration.Described(
+				"When you start nodes, do not mix the data directories of the two clusters."),
+			actions.Inspect.Described("Check the directories of each cluster separately."),
+		}
 	}
-	return f
+	return finding
 }
 
 // uncommittedEntriesFinding returns the finding for Raft log entries that are not known to be
@@ -203,7 +227,7 @@ func uncommittedEntriesFinding(pass *diagnosis.Pass, store *stores.Store) lint.F
 	if first == last {
 		entries = fmt.Sprintf("entry %d", first)
 	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.Subject{Part: "uncommitted"},
 		Title:    fmt.Sprintf("A quorum of metadata servers did not commit %s of the Raft log", entries),
@@ -213,27 +237,32 @@ func uncommittedEntriesFinding(pass *diagnosis.Pass, store *stores.Store) lint.F
 		Why:      "These writes were never acknowledged, and may be discarded when the servers restart.",
 		Pos:      pass.Capture.ReadErrorPos(store, stores.ReadError{Source: used.Directory}),
 		Actions: actions.List{
-			{Kind: actions.Recapture, Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
-			{Kind: actions.EditConfiguration, Do: message.New("Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",
-				cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
+			actions.Recapture.Described(
+				"Copy the directories of all metadata servers while they are stopped, and keep the copies."),
+			actions.EditConfiguration.Described(
+				"Start at least {} of {}, each with its own data directory. Raft then commits or discards the entries.",
+				cluster.Majority(len(used.Voters)), formatVoters(used.Voters)),
 		},
 	}
 	if keys := keysChangedAfter(store, raft.CommitIndex); len(keys) > 0 {
-		f.Observed += "; uncommitted: " + strings.Join(keys, ", ")
+		finding.Observed += "; uncommitted: " + strings.Join(keys, ", ")
 	}
 	if !raft.CommitIndexExact {
-		f.Severity = lint.Note
-		f.Title = fmt.Sprintf("Too few disks were captured to determine whether the metadata servers committed %s", entries)
-		f.Expected = "the directories of a majority of the metadata servers"
-		f.Why = "The cluster may discard the most recent writes."
-		f.Actions = advice.New(actions.Recapture, "Also copy the replicated-metadata-server directories of the other nodes, and check all copies together.")
+		finding.Severity = lint.Note
+		finding.Title = fmt.Sprintf(
+			"Too few disks were captured to determine whether the metadata servers committed %s", entries)
+		finding.Expected = "the directories of a majority of the metadata servers"
+		finding.Why = "The cluster may discard the most recent writes."
+		finding.Actions = advice.New(actions.Recapture,
+			"Also copy the replicated-metadata-server directories of the other nodes, and check all copies together.")
 	}
-	return f
+	return finding
 }
 
 // formatVoters lists the node ids of the Raft voters in ascending order.
 func formatVoters(voters []uint64) string {
-	return wording.JoinAnd(lists.Map(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
+	sorted := slices.Sorted(slices.Values(voters))
+	return wording.JoinAnd(lists.Map(sorted, func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
 }
 
 // keysChangedAfter describes up to phrases.MaxListed keys that were written or deleted by Raft log

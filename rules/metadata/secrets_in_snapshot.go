@@ -45,6 +45,7 @@ func checkSecretsInSnapshot(pass *diagnosis.Pass) {
 		}
 	}
 	for _, secrets := range lists.GroupBy(registry.Secrets, func(secret schema.Secret) string { return secret.Owner }) {
-		report(lint.DocumentSubject(documents.SchemaRegistry, phrases.SubjectPart(secrets[0].Owner)), secrets[0].Owner, secrets)
+		owner := secrets[0].Owner
+		report(lint.DocumentSubject(documents.SchemaRegistry, phrases.SubjectPart(owner)), owner, secrets)
 	}
 }
