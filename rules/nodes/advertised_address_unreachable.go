@@ -40,13 +40,7 @@ func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 	readable := 0
 	for _, node := range nodes {
 		if strings.ContainsAny(string(node.Address), "$<>{}%") {
-			f := addressFinding(node, 0, "The address contains an unexpanded placeholder.")
-			if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
-				f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
-					serverconfig.FormatPlaceholder(found) + " in its address was not expanded"
-				f.Actions = actions.List{actions.FixAddressPlaceholder.For(message.Args{Nodes: []cluster.NodeID{node.ID}, Text: serverconfig.FormatPlaceholder(found)})}
-			}
-			pass.Report(f)
+			pass.Report(placeholderFinding(node))
 			continue
 		}
 		address, ok := inspect.Endpoint(pass, node)
@@ -58,9 +52,11 @@ func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 		case address.IsLoopback():
 			local = append(local, node)
 		case address.IP.IsUnspecified():
-			pass.Report(addressFinding(node, 0, "With this address, each peer connects to itself and considers the node dead."))
+			pass.Report(addressFinding(node, 0,
+				"With this address, each peer connects to itself and considers the node dead."))
 		case address.IP.IsLinkLocalUnicast():
-			pass.Report(addressFinding(node, lint.Warning, "Only machines on the same link can reach a link-local address."))
+			pass.Report(addressFinding(node, lint.Warning,
+				"Only machines on the same link can reach a link-local address."))
 		case address.Scheme == "http" && address.Port == "80":
 			pass.Report(addressFinding(node, lint.Warning,
 				"The address uses port 80, the default for http. Nodes listen on port 5122 by default."))
@@ -73,6 +69,19 @@ func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 		pass.Report(addressFinding(node, 0,
 			"With this address, peers on other machines connect to themselves and consider the node dead."))
 	}
+}
+
+// placeholderFinding returns the finding for a node whose address has characters of a template.
+func placeholderFinding(node *snapshots.Node) lint.Finding {
+	finding := addressFinding(node, 0, "The address contains an unexpanded placeholder.")
+	if found := serverconfig.PlaceholderPattern.FindString(string(node.Address)); found != "" {
+		placeholder := serverconfig.FormatPlaceholder(found)
+		finding.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
+			placeholder + " in its address was not expanded"
+		args := message.Args{Nodes: []cluster.NodeID{node.ID}, Text: placeholder}
+		finding.Actions = actions.List{actions.FixAddressPlaceholder.For(args)}
+	}
+	return finding
 }
 
 func addressFinding(node *snapshots.Node, severity lint.Severity, why string) lint.Finding {
@@ -88,7 +97,7 @@ func addressFinding(node *snapshots.Node, severity lint.Severity, why string) li
 		Expected: "an address that the other nodes can reach, such as http://host:5122/",
 		Why:      why,
 		Pos:      node.AddressPos,
-		Actions: actions.List{advice.Restart(
-			message.New("Set advertised-address of {} to an address that its peers can reach, and restart the node.", node), node)},
+		Actions: advice.NewRestart([]*snapshots.Node{node},
+			"Set advertised-address of {} to an address that its peers can reach, and restart the node.", node),
 	}
 }

@@ -18,7 +18,8 @@ var ClusterNotFormed = &lint.Rule{
 			health.NoResponse:           reportUnformed(lint.Error, "no metadata from any server"),
 			health.ServersUnjoined:      reportUnformed(lint.Error, "server logs that end before the server joins"),
 			health.MembersWithoutQuorum: reportUnformed(lint.Error, "server logs that end without a metadata leader"),
-			health.SelfProvisioned:      reportUnformed(lint.Warning, "one node, with auto-provision and the addresses of others"),
+			health.SelfProvisioned: reportUnformed(lint.Warning,
+				"one node, with auto-provision and the addresses of others"),
 		},
 	},
 }

@@ -34,15 +34,17 @@ func checkDrainIncomplete(pass *diagnosis.Pass) {
 	})
 	index := references.To(pass.Pass, leaving)
 	for _, node := range leaving {
-		references, uses := index.Lookup(node.ID), &noderefs.NodeRefs{ID: node.ID}
+		refs := index.Lookup(node.ID)
+		uses := &noderefs.NodeRefs{ID: node.ID}
 		if node.IsWorkerLeaving() {
-			uses.CurrentReplicaOf, uses.NextReplicaOf = references.CurrentReplicaOf, references.NextReplicaOf
-			uses.PartitionPos = references.PartitionPos
+			uses.CurrentReplicaOf = refs.CurrentReplicaOf
+			uses.NextReplicaOf = refs.NextReplicaOf
+			uses.PartitionPos = refs.PartitionPos
 			// the table lists the expected epochs
 			pass.RequireDocuments(documents.EpochMetadata, documents.PartitionTable)
 		}
 		if node.StorageState.IsDraining() {
-			uses.Nodesets = references.Nodesets.Filter(noderefs.Untrimmed)
+			uses.Nodesets = refs.Nodesets.Filter(noderefs.Untrimmed)
 			pass.RequireDocuments(documents.BifrostConfig)
 		}
 		if uses.IsNeeded() {
@@ -53,31 +55,37 @@ func checkDrainIncomplete(pass *diagnosis.Pass) {
 
 // drainIncompleteFinding returns the finding for a draining node that the segments or partitions in
 // uses still depend on.
-func drainIncompleteFinding(pass *diagnosis.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.NodeRefs) lint.Finding {
+func drainIncompleteFinding(
+	pass *diagnosis.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.NodeRefs,
+) lint.Finding {
 	listed, related := references.Describe(uses)
-	f := lint.Finding{
-		Subject:  lint.NodeSubject(node),
-		Title:    node.String() + " is being drained, but cannot be removed yet: " + references.FormatDependents(pass.Pass, uses, "it"),
-		Observed: fmt.Sprintf("log server %s, worker %s; referenced by %s", node.StorageState, node.WorkerState, listed),
+	finding := lint.Finding{
+		Subject: lint.NodeSubject(node),
+		Title: node.String() + " is being drained, but cannot be removed yet: " +
+			references.FormatDependents(pass.Pass, uses, "it"),
+		Observed: fmt.Sprintf("log server %s, worker %s; referenced by %s",
+			node.StorageState, node.WorkerState, listed),
 		Expected: "no references to a node that is being drained",
 		Why:      "Removing the node would lose the data that it holds.",
 		Pos:      node.StorageStatePos,
 		Evidence: related,
 	}
-	f.Actions = append(retire.Node(pass.Snapshot, index, uses), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+	finding.Actions = append(retire.Node(pass.Snapshot, index, uses),
+		actions.RecheckRemovable.For(message.Nodes(node.ID)))
 	if len(uses.CurrentReplicaOf)+len(uses.NextReplicaOf) > 0 {
-		f.Pos = node.WorkerStatePos
+		finding.Pos = node.WorkerStatePos
 		if table := pass.Snapshot.Partitions; table != nil && inspect.IsPartitionReplicationUnsatisfiable(pass, table) {
-			f.Why += fmt.Sprintf(" Its replicas cannot move: the other workers cannot satisfy the partition replication %v.",
+			finding.Why += fmt.Sprintf(
+				" Its replicas cannot move: the other workers cannot satisfy the partition replication %v.",
 				table.Replication)
-			f.Actions = actions.ReactivateWorker.UnlessEmpty(message.Nodes(node.ID))
+			finding.Actions = actions.ReactivateWorker.UnlessEmpty(message.Nodes(node.ID))
 		}
 	} else if uses.Nodesets.Count(noderefs.Open) == 0 {
-		f.Severity = lint.Note
+		finding.Severity = lint.Note
 	}
-	// no log can leave the node
-	if servers := remediation.ReadOnlyServersNeeded(pass.Health); uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 {
-		f.Actions = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
+	servers := remediation.ReadOnlyServersNeeded(pass.Health)
+	if uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 { // no log can leave the node
+		finding.Actions = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
 	}
-	return f
+	return finding
 }

@@ -5,8 +5,6 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
@@ -45,8 +43,7 @@ func checkLocationInconsistent(pass *diagnosis.Pass) {
 		Why:      "Data cannot be replicated across zones until every node has a zone.",
 		Pos:      without[0].LocationPos,
 		Evidence: lint.EvidenceAt(with[0].LocationPos, "%v has the location %q", with[0].ID, with[0].Location.String()),
-		Actions: actions.List{advice.Restart(
-			message.New("Set `location` in the configuration of {}, and restart each changed node.",
-				without), without...)},
+		Actions: advice.NewRestart(without,
+			"Set `location` in the configuration of {}, and restart each changed node.", without),
 	})
 }

@@ -58,12 +58,14 @@ func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 	for _, node := range lost {
 		named := index.Lookup(node.ID).Nodesets
 		says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
-		f := lint.Finding{
-			Subject:  lint.NodeSubject(node),
-			Observed: fmt.Sprintf("storage state %s; %s", node.StorageState, references.FormatNodesetMembership(pass.Pass, named)),
+		finding := lint.Finding{
+			Subject: lint.NodeSubject(node),
+			Observed: fmt.Sprintf("storage state %s; %s",
+				node.StorageState, references.FormatNodesetMembership(pass.Pass, named)),
 			Expected: "a log server with its data",
-			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
-			Pos:      node.StorageStatePos,
+			Why: "Every segment with the node in its nodeset has lost a copy. " +
+				"The node's log server refuses to start.",
+			Pos: node.StorageStatePos,
 		}
 		switch state := node.StorageState; {
 		case state.HasLostData() && state.IsRetired():
@@ -71,33 +73,37 @@ func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 			says.Many = "are marked as gone, but log segments still need them"
 			if !hasFault(pass, node, health.UnderReplicated) {
 				says = lint.Predicate{One: "is marked as gone", Many: "are marked as gone"}
-				f.Severity = lint.Warning // no untrimmed record had a copy on the node
+				finding.Severity = lint.Warning // no untrimmed record had a copy on the node
 			}
-			f.Expected = "a node that is trimmed out of all nodesets, and then removed"
-			f.Why = "Restate no longer counts on the copies on the node, whether or not its disk exists."
-			f.Actions = append(retire.Segments(pass.Snapshot, named), actions.RecheckRemovable.For(message.Nodes(node.ID)))
+			finding.Expected = "a node that is trimmed out of all nodesets, and then removed"
+			finding.Why = "Restate no longer counts on the copies on the node, whether or not its disk exists."
+			finding.Actions = append(retire.Segments(pass.Snapshot, named),
+				actions.RecheckRemovable.For(message.Nodes(node.ID)))
 		case state.AwaitsRepair():
 			if pass.Health.Evidence().ReportedLoglets(node.ID) { // a server that detects a loss exits
 				says.One = "is running, but is marked as data-loss"
 				says.Many = "are running, but are marked as data-loss"
 			}
-			f.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, named), node.ID)
+			finding.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, named), node.ID)
 		case stores.Damaged[node.ID] == nil:
 			says.One = "lacks log records that have too few copies"
 			says.Many = "lack log records that have too few copies"
-			f.Observed = "a tail below the end of " + wording.JoinAnd(stores.Short[node.ID])
-			f.Why = "A write quorum stored these records, so at least one of the members without them has lost data."
-			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
+			finding.Observed = "a tail below the end of " + wording.JoinAnd(stores.Short[node.ID])
+			finding.Why = "A write quorum stored these records, " +
+				"so at least one of the members without them has lost data."
+			finding.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
 		default:
 			segments := stores.Damaged[node.ID]
-			says.One, says.Many = "is running, but has lost its older log data", "are running, but have lost their older log data"
-			f.Observed = fmt.Sprintf("no records of %s: %s", wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
-			f.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
+			says.One = "is running, but has lost its older log data"
+			says.Many = "are running, but have lost their older log data"
+			finding.Observed = fmt.Sprintf("no records of %s: %s",
+				wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
+			finding.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
 				"If another node fails now, records can be lost.",
 				wording.Count(len(segments), "log segment"))
-			f.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
+			finding.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
 		}
-		pass.ReportAs(says, f)
+		pass.ReportAs(says, finding)
 	}
 }
 
@@ -105,7 +111,8 @@ func reportPossiblyWiped(pass *diagnosis.Pass, node *snapshots.Node) {
 	pass.ReportAs(lint.Predicate{One: "may have lost records"}, lint.Finding{
 		Severity: lint.Note,
 		Subject:  lint.NodeSubject(node),
-		Observed: "no records of " + wording.JoinAnd(pass.Health.Evidence().Durability.LogStores.PossiblyEmptied[node.ID]),
+		Observed: "no records of " +
+			wording.JoinAnd(pass.Health.Evidence().Durability.LogStores.PossiblyEmptied[node.ID]),
 		Expected: "a log server with its data",
 		Why:      "Either the node lost its disk, or it was down while these segments were written.",
 		Pos:      node.Pos,

@@ -21,7 +21,8 @@ var LogStoreForeign = &lint.Rule{
 	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 60},
 	Explains: []lint.Explanation{
 		explains.NodeLossAffectsNodesets,
-		lint.Explain(lint.SameCluster, "fingerprint-mismatch", "log-records-lost", "partition-not-working", "replica-not-ready"),
+		lint.Explain(lint.SameCluster,
+			"fingerprint-mismatch", "log-records-lost", "partition-not-working", "replica-not-ready"),
 	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.ForeignDisks: reportForeignDisks, health.SequencerDisputed: reportDisputes},
@@ -37,12 +38,14 @@ func reportForeignDisks(pass *diagnosis.Pass, fault *health.Condition) {
 	for _, id := range fault.Nodes {
 		row := pass.Health.Evidence().Durability.LogStores.Foreign[id]
 		const origin = " of another cluster, or of another history of this one"
-		pass.ReportAs(lint.Predicate{One: "has the log store" + origin, Many: "have the log stores" + origin}, lint.Finding{
+		says := lint.Predicate{One: "has the log store" + origin, Many: "have the log stores" + origin}
+		pass.ReportAs(says, lint.Finding{
 			Subject:  lint.Subject{Node: &id},
 			Observed: fmt.Sprintf("its sequencer of segment %v is %v", row.Loglet, row.Sequencer),
 			Expected: "the sequencer that the log metadata names, which never changes",
-			Why:      "Loglet ids are the same in all clusters, so the node offers foreign records, and logs are sealed at foreign tails.",
-			Pos:      row.Pos(),
+			Why: "Loglet ids are the same in all clusters, so the node offers foreign records, " +
+				"and logs are sealed at foreign tails.",
+			Pos: row.Pos(),
 		})
 	}
 }

@@ -52,30 +52,43 @@ func checkNodeDead(pass *diagnosis.Pass) {
 	var drained []*snapshots.Node // no fault of the cluster, which does not depend on them
 	for _, node := range inspect.RegisteredNodes(pass) {
 		switch reported := live.Node(node.ID); {
-		case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
+		case reported == nil:
 			pass.MarkMissing(documents.LiveNodes)
-		case reported.State == evidence.Dead && pass.Health.IsUnresponsive(node.ID) &&
-			node.Lifecycle() != snapshots.Decommissioned && !pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData):
-			drained = append(drained, node)
-		case reported.State != evidence.Dead && reported.State != evidence.Alive && reported.State != evidence.FailingOver:
+		case reported.Generation != 0 && reported.Generation < node.Generation.Generation:
+			pass.MarkMissing(documents.LiveNodes) // the row predates the node's last start
+		case reported.State == evidence.Dead:
+			if isDownWithoutFault(pass, node) {
+				drained = append(drained, node)
+			}
+		case reported.State != evidence.Alive && reported.State != evidence.FailingOver:
 			pass.MarkMissing(documents.LiveNodes)
 		}
 	}
 	reportDeadNodes(pass, drained, "")
 }
 
+// isDownWithoutFault reports whether node is down and not yet decommissioned, but no fault of the
+// cluster names it.
+func isDownWithoutFault(pass *diagnosis.Pass, node *snapshots.Node) bool {
+	return pass.Health.IsUnresponsive(node.ID) && node.Lifecycle() != snapshots.Decommissioned &&
+		!pass.Health.IsImpaired(node.ID) && !hasFault(pass, node, health.NodesDown, health.NodesLostData)
+}
+
 func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {
 	if fault.Kind == health.NodesLostData && pass.Health.Basis == health.MetadataOnly {
 		return // only inferred from the storage state
 	}
-	reportDeadNodes(pass, lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
-		return cmp.Or(inspect.NodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Capture)}) // an outage can hide the nodes configuration
-	}), fault.Name)
+	dead := lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
+		// an outage can hide the nodes configuration
+		return cmp.Or(inspect.NodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Capture)})
+	})
+	reportDeadNodes(pass, dead, fault.Name)
 }
 
 // reportDeadNodes reports the nodes dead. zone is the name of the zone that they form, or empty.
 func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) {
-	index, severity := references.To(pass.Pass, dead), lint.Warning
+	index := references.To(pass.Pass, dead)
+	severity := lint.Warning
 	// the observer itself may be the isolated node
 	if pass.Health.Basis == health.SingleObserver {
 		severity = lint.Error
@@ -83,7 +96,7 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 	for _, node := range dead {
 		phrase, pluralPhrase := pass.Health.DownPhrases(node.ID)
 		says := lint.Predicate{One: phrase, Many: pluralPhrase}
-		f := lint.Finding{
+		finding := lint.Finding{
 			Subject:  lint.NodeSubject(node),
 			Severity: severity,
 			Observed: references.FormatNodesetMembership(pass.Pass, index.Lookup(node.ID).Nodesets),
@@ -93,16 +106,16 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 			Evidence: references.RelatedNode(pass.Pass, node.ID),
 		}
 		if zone != "" {
-			f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
+			finding.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + finding.Why
 		}
 		if node.StorageState.AwaitsRepair() {
-			f.Why = "The node's log server lost its data and refuses to start."
+			finding.Why = "The node's log server lost its data and refuses to start."
 		}
 		if !hasFault(pass, node, health.NodesDown) && !node.StorageState.AwaitsRepair() { // no fault has its actions
-			f.Actions, _ = remediation.ExitErrorActions(pass.Health, []cluster.NodeID{node.ID})
+			finding.Actions, _ = remediation.ExitErrorActions(pass.Health, []cluster.NodeID{node.ID})
 		}
-		inspect.AddLogEvidence(pass, &f, node.ID, nil)
-		pass.ReportAs(says, f)
+		inspect.AddLogEvidence(pass, &finding, node.ID, nil)
+		pass.ReportAs(says, finding)
 	}
 }
 

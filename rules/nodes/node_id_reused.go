@@ -29,7 +29,10 @@ var NodeIDReused = &lint.Rule{
 
 func checkNodeIDReused(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
-	highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]lint.Finding)
+	highest := make(map[cluster.NodeID]uint32)
+	ahead := make(map[cluster.NodeID]lint.Finding)
+	// isAhead reports whether generation is newer than the registered one and all seen so far,
+	// and records it in highest.
 	isAhead := func(generation cluster.GenerationalNodeID) bool {
 		node := nodes.Get(generation.ID)
 		if node == nil || node.Removed || generation.Generation <= node.Generation.Generation ||
@@ -46,8 +49,10 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 		}
 	}
 	for _, reported := range cmp.Or(pass.Capture.Live, new(evidence.LiveState)).Nodes {
-		if generation := (cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}); isAhead(generation) {
-			ahead[generation.ID] = generationAheadFinding(nodes, generation, "generation in the live state", reported.Pos())
+		generation := cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}
+		if isAhead(generation) {
+			ahead[generation.ID] = generationAheadFinding(nodes, generation,
+				"generation in the live state", reported.Pos())
 		}
 	}
 	// Any old segment may mean the earlier server, whose copies the present one may lack.
@@ -66,28 +71,28 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 			}
 			sequencer := log.Segments[i].Sequencer
 			if isAhead(sequencer) {
-				f := generationAheadFinding(nodes, sequencer,
+				finding := generationAheadFinding(nodes, sequencer,
 					fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerPos(i))
 				if !log.IsOpen(i) && pass.Health.Basis == health.Observed && len(pass.Health.StoreDefects) == 0 {
-					f.Actions = append(f.Actions, trimAll)
+					finding.Actions = append(finding.Actions, trimAll)
 				}
-				ahead[sequencer.ID] = f
+				ahead[sequencer.ID] = finding
 			}
 			before := latest.Get(sequencer.ID)
 			latest.Set(sequencer.ID, segmentRef{log, i})
-			if before.log == log && log.Segments[before.index].Sequencer.Generation > sequencer.Generation &&
-				!reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Registered {
+			wentBack := before.log == log && log.Segments[before.index].Sequencer.Generation > sequencer.Generation
+			if wentBack && !reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Registered {
 				reused[sequencer.ID] = true
-				f := generationRegressionFinding(log, before.index, i, nodes.Get(sequencer.ID))
-				f.Actions = actions.List{trimAll}
-				pass.Report(f)
+				finding := generationRegressionFinding(log, before.index, i, nodes.Get(sequencer.ID))
+				finding.Actions = actions.List{trimAll}
+				pass.Report(finding)
 			}
 		}
 	}
-	for id, f := range ahead {
+	for id, finding := range ahead {
 		if !reused[id] && !pass.Capture.Observations.RestartedDuringCapture(id) &&
 			pass.Require(!pass.Capture.ChangedDuringCapture(documents.NodesConfig), documents.NodesConfig) {
-			pass.Report(f)
+			pass.Report(finding)
 		}
 	}
 }
@@ -95,10 +100,12 @@ func checkNodeIDReused(pass *diagnosis.Pass) {
 // generationRegressionFinding returns the finding for a log in which the segment at index later has
 // an older generation of node as its sequencer than the segment at index earlier.
 func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint.Finding {
-	before, after := log.Segments[earlier].Sequencer, log.Segments[later].Sequencer
+	before := log.Segments[earlier].Sequencer
+	after := log.Segments[later].Sequencer
 	return lint.Finding{
-		Subject:  lint.NodeSubject(node),
-		Title:    node.String() + fmt.Sprintf(" went back to a lower generation: log %d references %v, and later %v", log.ID, before, after),
+		Subject: lint.NodeSubject(node),
+		Title: node.String() +
+			fmt.Sprintf(" went back to a lower generation: log %d references %v, and later %v", log.ID, before, after),
 		Observed: fmt.Sprintf("%v, then %v as sequencers of one log", before, after),
 		Expected: "a generation that only increases",
 		Why: "A stale process may not be fenced off. " +
@@ -119,7 +126,8 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: lint.NodeSubject(node),
-		Title: node.String() + fmt.Sprintf(" has a generation (restart counter) of %d in the nodes configuration, but other metadata says %d",
+		Title: node.String() + fmt.Sprintf(
+			" has a generation (restart counter) of %d in the nodes configuration, but other metadata says %d",
 			node.Generation.Generation, generation.Generation),
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),

@@ -70,7 +70,7 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 
 func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snapshots.Node, expected string) {
 	says := lint.Predicate{One: fault.Kind.Describe(1), Many: fault.Kind.Describe(2)}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.NodeSubject(node),
 		Observed: "fault: " + fault.Kind.Label(),
 		Expected: expected,
@@ -81,15 +81,18 @@ func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snaps
 	case health.IngressHangs:
 		says.One = "is running, but requests through its ingress time out"
 		says.Many = "are running, but requests through their ingresses time out"
-		i := slices.IndexFunc(pass.Health.Ingresses, func(ingress health.Ingress) bool { return ingress.Node == node.ID })
-		f.Observed = "no response from " + wording.NounWithIDs("partition", pass.Health.Ingresses[i].TimedOut)
-		f.Why = "Client requests take the same route as the test requests of the capture."
+		i := slices.IndexFunc(pass.Health.Ingresses, func(ingress health.Ingress) bool {
+			return ingress.Node == node.ID
+		})
+		finding.Observed = "no response from " + wording.NounWithIDs("partition", pass.Health.Ingresses[i].TimedOut)
+		finding.Why = "Client requests take the same route as the test requests of the capture."
 	case health.SequencersIsolated:
-		says.One, says.Many = "cannot reach enough log servers", "cannot reach enough log servers"
-		f.Observed = "sequencers that back off although their log servers are healthy"
+		says.One = "cannot reach enough log servers"
+		says.Many = "cannot reach enough log servers"
+		finding.Observed = "sequencers that back off although their log servers are healthy"
 	case health.FaultUnreachable:
-		f.Observed = "address " + node.Address.String()
-		f.AddEvidence(node.AddressPos, "the advertised address of %v", node.ID)
+		finding.Observed = "address " + node.Address.String()
+		finding.AddEvidence(node.AddressPos, "the advertised address of %v", node.ID)
 		if ends := fault.BrokenLink(); len(ends) > 0 {
 			peer := ends[0]
 			if peer == node.ID {
@@ -99,6 +102,6 @@ func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snaps
 			says.Many = "are running, but cannot connect to each other"
 		}
 	}
-	inspect.AddLogEvidence(pass, &f, node.ID, nil)
-	pass.ReportAs(says, f)
+	inspect.AddLogEvidence(pass, &finding, node.ID, nil)
+	pass.ReportAs(says, finding)
 }

@@ -47,7 +47,10 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 			Expected: "the names of all registered nodes",
 			Why:      "Every node will register as a new node when it restarts.",
 			Pos:      lint.DocumentPos(nodes.Document),
-			Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable(nameConflict), nil)},
+			Actions: actions.List{
+				advice.RecaptureNodes,
+				advice.ForbidRestarts(advice.Unrepairable(nameConflict), nil),
+			},
 		})
 	}
 	lookupByName := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
@@ -58,51 +61,60 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 		if len(owners[entry.Name]) > 0 || nodes.Class(entry.Node) == cluster.Removed {
 			continue
 		}
-		pass.Report(lint.Finding{
-			Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
-			Title:    fmt.Sprintf("The name %q maps to %v, but no node has this name", entry.Name, entry.Node),
-			Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
-			Expected: "the name of a registered or removed node",
-			Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
-			Pos:      entry.Pos,
-			Evidence: references.RelatedNode(pass.Pass, entry.Node),
-			Actions: actions.List{advice.RecaptureNodes, {
-				Kind: actions.NoKnownRepair, Do: message.New(nameConflict),
-				Warning: message.New("Do not start a node named {} until the metadata is repaired.", entry.Name.Quoted()),
-			}},
-		})
+		pass.Report(unownedNameFinding(pass, entry))
 	}
-	for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }) {
+	isFirstOwner := func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }
+	for _, node := range nodes.Registered(isFirstOwner) {
 		switch entry := lookupByName[node.Name]; {
 		case len(owners[node.Name]) > 1:
 			pass.Report(duplicateNameFinding(owners[node.Name]))
-		case len(lookupByName) > 0 && (entry == nil || entry.Node != node.ID):
+		case len(lookupByName) == 0: // reported above, once for all nodes
+		case entry == nil || entry.Node != node.ID:
 			pass.Report(wrongNameLookupFinding(pass, node, entry))
 		}
 	}
 }
 
+// unownedNameFinding returns the finding for an entry of name_lookup whose name no node has.
+func unownedNameFinding(pass *diagnosis.Pass, entry *snapshots.NameLookup) lint.Finding {
+	nodes := pass.Snapshot.Nodes
+	return lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
+		Title:    fmt.Sprintf("The name %q maps to %v, but no node has this name", entry.Name, entry.Node),
+		Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
+		Expected: "the name of a registered or removed node",
+		Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
+		Pos:      entry.Pos,
+		Evidence: references.RelatedNode(pass.Pass, entry.Node),
+		Actions: actions.List{advice.RecaptureNodes, {
+			Kind:    actions.NoKnownRepair,
+			Do:      message.New(nameConflict),
+			Warning: message.New("Do not start a node named {} until the metadata is repaired.", entry.Name.Quoted()),
+		}},
+	}
+}
+
 func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.NodeSubject(nodes[0]),
 		Title:    fmt.Sprintf("%s have the same name, %q", wording.JoinAnd(references.NodeIDs(nodes)), nodes[0].Name),
 		Observed: wording.Count(len(nodes), "node") + " with the same name",
 		Expected: "a unique name for every node",
 		Why:      "A node looks up its entry by name, so only one of these nodes can run.",
 		Pos:      nodes[0].NamePos,
-		Actions: actions.List{{Kind: actions.Inspect, Do: message.New("Check which of these nodes is running."), Command: message.New("restatectl status")},
-			{Kind: actions.EditConfiguration, Do: message.New("Give every server a unique node-name.")}},
+		Actions: append(advice.Inspect("Check which of these nodes is running.", "restatectl status"),
+			actions.EditConfiguration.Described("Give every server a unique node-name.")),
 	}
 	for _, other := range phrases.TruncateList(nodes)[1:] {
-		f.AddEvidence(other.NamePos, "%v has the same name", other.ID)
+		finding.AddEvidence(other.NamePos, "%v has the same name", other.ID)
 	}
-	return f
+	return finding
 }
 
 // wrongNameLookupFinding returns the finding for a node whose name resolves to another node in
 // name_lookup. entry is nil if the name is not in name_lookup at all.
 func wrongNameLookupFinding(pass *diagnosis.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.NodeSubject(node),
 		Title:    fmt.Sprintf("The name %q does not map to %v", node.Name, node.ID),
 		Observed: "no entry in name_lookup",
@@ -112,14 +124,15 @@ func wrongNameLookupFinding(pass *diagnosis.Pass, node *snapshots.Node, entry *s
 		Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable(nameConflict), node)},
 	}
 	if entry != nil {
-		f.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v", node.Name, entry.Node, node.ID)
-		f.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
-		f.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
-		f.Pos = entry.Pos
-		f.AddEvidence(node.NamePos, "%v has this name", node.ID)
+		finding.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v",
+			node.Name, entry.Node, node.ID)
+		finding.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
+		finding.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)
+		finding.Pos = entry.Pos
+		finding.AddEvidence(node.NamePos, "%v has this name", node.ID)
 		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Registered {
-			f.Evidence = append(f.Evidence, references.RelatedNode(pass.Pass, entry.Node)...)
+			finding.Evidence = append(finding.Evidence, references.RelatedNode(pass.Pass, entry.Node)...)
 		}
 	}
-	return f
+	return finding
 }

@@ -18,9 +18,10 @@ func reportPastedDataLoss(pass *diagnosis.Pass) {
 			Subject:  lint.Subject{Node: &node.ID},
 			Observed: fmt.Sprintf("storage state %s", node.StorageState),
 			Expected: "a log server with its data",
-			Why:      "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start.",
-			Pos:      node.StorageStatePos,
-			Actions:  advice.ExportMetadata(pass.Snapshot),
+			Why: "Every segment with the node in its nodeset has lost a copy. " +
+				"The node's log server refuses to start.",
+			Pos:     node.StorageStatePos,
+			Actions: advice.ExportMetadata(pass.Snapshot),
 		})
 	}
 }
@@ -28,11 +29,11 @@ func reportPastedDataLoss(pass *diagnosis.Pass) {
 // reportPastedDownNodes reports the nodes that pasted restatectl output shows as offline or dead,
 // if there is no nodes configuration with which the health of the cluster could be assessed.
 func reportPastedDownNodes(pass *diagnosis.Pass) {
-	s := pass.Capture
-	if s.Pasted == nil || s.Nodes != nil || s.Record != nil {
+	capture := pass.Capture
+	if capture.Pasted == nil || capture.Nodes != nil || capture.Record != nil {
 		return
 	}
-	for _, observation := range s.ReportedDown() {
+	for _, observation := range capture.ReportedDown() {
 		id := observation.Target.ID
 		pass.ReportAs(lint.Predicate{One: "is down or unreachable", Many: "are down or unreachable"}, lint.Finding{
 			Subject:  lint.Subject{Node: &id},
@@ -41,8 +42,9 @@ func reportPastedDownNodes(pass *diagnosis.Pass) {
 			Why:      "Pasted output does not show whether the cluster is available without the node.",
 			Pos:      observation.Pos(),
 			Actions: actions.List{{
-				Kind:    actions.Recapture,
-				Do:      message.New("Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),
+				Kind: actions.Recapture,
+				Do: message.New(
+					"Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),
 				Command: message.Verbatim("restate-lint capture | sh").RedirectTo("capture.tar"),
 			}},
 		})

@@ -20,14 +20,14 @@ func hasFault(pass *diagnosis.Pass, node *snapshots.Node, kinds ...health.Kind) 
 }
 
 // capturePos returns the position for a finding about the capture as a whole. It may be zero.
-func capturePos(s *evidence.Capture) text.Position {
+func capturePos(capture *evidence.Capture) text.Position {
 	switch {
-	case len(s.Documents) > 0:
-		return lint.DocumentPos(cmp.Or(s.Document(documents.NodesConfig), s.Documents[0]))
-	case len(s.Gaps) > 0:
-		return text.Position{File: s.Gaps[0].Source}
-	case s.Record != nil && s.Record.Source != nil:
-		return s.Record.Source.Pos(0, "")
+	case len(capture.Documents) > 0:
+		return lint.DocumentPos(cmp.Or(capture.Document(documents.NodesConfig), capture.Documents[0]))
+	case len(capture.Gaps) > 0:
+		return text.Position{File: capture.Gaps[0].Source}
+	case capture.Record != nil && capture.Record.Source != nil:
+		return capture.Record.Source.Pos(0, "")
 	}
 	return text.Position{}
 }

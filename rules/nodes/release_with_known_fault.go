@@ -38,7 +38,7 @@ func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
 			}
 			continue
 		}
-		f := lint.Finding{
+		finding := lint.Finding{
 			Severity: bug.Severity,
 			Subject:  lint.DocumentSubject(documents.NodesConfig, bug.ID()),
 			Title:    bug.Title(affected[0].Release),
@@ -48,15 +48,15 @@ func checkReleaseWithKnownFault(pass *diagnosis.Pass) {
 			Pos:      affected[0].ReleasePos,
 			Actions:  bug.Workaround,
 		}
-		f.IsTransient = bug.IsExposureTransient
+		finding.IsTransient = bug.IsExposureTransient
 		if !bug.Fixed.IsZero() {
-			f.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
-			f.Actions = append(slices.Clip(f.Actions),
+			finding.Expected = fmt.Sprintf("Restate %v or newer", bug.Fixed)
+			finding.Actions = append(slices.Clip(finding.Actions),
 				advice.Restart(message.New("Restart {} with Restate {} or newer{}.", affected,
 					bug.Fixed, rollingRestartSuffix(affected)), affected...))
 		}
-		if f.Observed != "" {
-			pass.Report(f)
+		if finding.Observed != "" {
+			pass.Report(finding)
 		}
 	}
 }

@@ -34,7 +34,8 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 		return
 	}
 	pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-	for _, role := range cluster.NeededRoles(inspect.EffectiveRelease(pass), inspect.DefaultReplication(pass).Copies() > 0) {
+	hasReplicatedLogs := inspect.DefaultReplication(pass).Copies() > 0
+	for _, role := range cluster.NeededRoles(inspect.EffectiveRelease(pass), hasReplicatedLogs) {
 		if slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(role) }) {
 			continue
 		}

@@ -40,10 +40,11 @@ var SinglePointOfFailure = &lint.Rule{
 }
 
 func checkSinglePointOfFailure(pass *diagnosis.Pass) {
-	if !pass.Require(pass.Snapshot.Logs == nil || pass.IsComplete(documents.BifrostConfig), documents.BifrostConfig) {
+	if !pass.Require(!hasPartialLogs(pass), documents.BifrostConfig) {
 		return
 	}
-	status, nodes := pass.Health, inspect.RegisteredNodes(pass)
+	status := pass.Health
+	nodes := inspect.RegisteredNodes(pass)
 	if len(nodes) < 2 {
 		return
 	}
@@ -60,9 +61,20 @@ func checkSinglePointOfFailure(pass *diagnosis.Pass) {
 			Expected: "a simulation of every node failure",
 			Why:      "The simulated failures cause no outage, but others may.",
 			Pos:      lint.DocumentPos(pass.Snapshot.Nodes.Document),
-			Actions:  advice.New(actions.Inspect, "Before you stop a node, simulate that with `restate-lint whatif --without NODE`."),
+			Actions: advice.New(actions.Inspect,
+				"Before you stop a node, simulate that with `restate-lint whatif --without NODE`."),
 		})
 	}
+	checkSingleReplica(pass)
+	checkSingleIngress(pass, nodes)
+}
+
+// hasPartialLogs reports whether the log metadata was captured, but not all of it is readable.
+func hasPartialLogs(pass *diagnosis.Pass) bool {
+	return pass.Snapshot.Logs != nil && !pass.IsComplete(documents.BifrostConfig)
+}
+
+func checkSingleReplica(pass *diagnosis.Pass) {
 	workers := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
 		return inspect.IsWorker(n) && n.WorkerState.IsActive()
 	})
@@ -72,12 +84,20 @@ func checkSinglePointOfFailure(pass *diagnosis.Pass) {
 			Title:    fmt.Sprintf("Partitions have only one replica, although there are %d workers", len(workers)),
 			Observed: fmt.Sprintf("partition replication %v", table.Replication),
 			Expected: "two replicas",
-			Why:      "If a worker fails, its partitions are unavailable until another worker has caught up from a snapshot.",
-			Pos:      table.ReplicationPos,
-			Actions:  actions.List{actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 2}})},
+			Why: "If a worker fails, " +
+				"its partitions are unavailable until another worker has caught up from a snapshot.",
+			Pos: table.ReplicationPos,
+			Actions: actions.List{
+				actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 2}}),
+			},
 		})
 	}
-	ingress := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleHTTPIngress) })
+}
+
+func checkSingleIngress(pass *diagnosis.Pass, nodes []*snapshots.Node) {
+	ingress := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+		return n.HasRole(cluster.RoleHTTPIngress)
+	})
 	if len(ingress) == 1 && len(nodes) > 2 {
 		pass.Report(lint.Finding{
 			Subject:  lint.Subject{Node: new(ingress[0].ID), Part: string(cluster.RoleHTTPIngress)},
@@ -91,14 +111,15 @@ func checkSinglePointOfFailure(pass *diagnosis.Pass) {
 	}
 }
 
-// isSettled reports whether the layout of the cluster decides which nodes are critical, and not a fault.
+// isSettled reports whether the layout of the cluster decides which nodes are critical, and not a
+// fault.
 func isSettled(status *health.Status) bool {
 	isAvailable := status.Service == health.ServiceAvailable || status.IsDegradedUntilNextWrite()
 	return isAvailable && !status.MustWait() && status.Data != health.AtRisk && status.Data != health.Lost
 }
 
 func reportCriticalNodes(pass *diagnosis.Pass, fault *health.Condition) {
-	if isSettled(pass.Health) && (pass.Snapshot.Logs == nil || pass.IsComplete(documents.BifrostConfig)) {
+	if isSettled(pass.Health) && !hasPartialLogs(pass) {
 		pass.Report(criticalNodesFinding(pass, fault))
 	}
 }
@@ -106,68 +127,94 @@ func reportCriticalNodes(pass *diagnosis.Pass, fault *health.Condition) {
 // criticalNodesFinding returns the finding for the nodes whose individual failure would cause an
 // outage.
 func criticalNodesFinding(pass *diagnosis.Pass, fault *health.Condition) lint.Finding {
-	status, critical := pass.Health, lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node { return inspect.NodeEntry(pass, id) })
-	f := lint.Finding{
+	status := pass.Health
+	critical := lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node { return inspect.NodeEntry(pass, id) })
+	keep := "keep"
+	if len(critical) == 2 {
+		keep = "both keep"
+	} else if len(critical) > 2 {
+		keep = "all keep"
+	}
+	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "nodes"),
-		Title:    wording.JoinAnd(critical) + " must " + [...]string{"keep", "both keep", "all keep"}[min(len(critical), 3)-1] + " running",
+		Title:    wording.JoinAnd(critical) + " must " + keep + " running",
 		Expected: "a cluster that tolerates the loss of any one node",
 		Pos:      critical[0].Pos,
 	}
 	var stops []string
 	if status.Metadata.State == health.NoRedundancy {
 		stops = append(stops, "the metadata store")
-		f.Pos = critical[0].MetadataServerStatePos
+		finding.Pos = critical[0].MetadataServerStatePos
 		if status.Metadata.Members == 2 {
-			f.Title = "The metadata store has only two members, and needs both for a quorum"
+			finding.Title = "The metadata store has only two members, and needs both for a quorum"
 		}
 		if status.Metadata.Alive > status.Metadata.Quorum && len(status.Evidence().PossibleVoters()) > 0 {
-			f.Title = "The metadata store may have no spare voter"
-			f.Actions = advice.New(actions.Inspect, "Check a full capture, which shows the members of the metadata store.")
-		} else if others := pass.Snapshot.Nodes.Registered((*snapshots.Node).CanJoinMetadataStore); len(others) > 0 {
-			f.Actions = actions.List{actions.AddMetadataMember.For(message.Nodes(others[0].ID))}
-		} else if others := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
-			return !n.HasRole(cluster.RoleMetadataServer)
-		}); len(others) > 0 {
-			f.Actions = append(advice.NewRestart(others[:1], "Add the metadata-server role to {}, and restart that node.", others[0]),
-				actions.AddMetadataMember.For(message.Nodes(others[0].ID)))
+			finding.Title = "The metadata store may have no spare voter"
+			finding.Actions = advice.New(actions.Inspect,
+				"Check a full capture, which shows the members of the metadata store.")
 		} else {
-			f.Actions = advice.New(actions.EditConfiguration, "Start another node with the metadata-server role.")
+			finding.Actions = addVoterActions(pass)
 		}
 	}
-	cause := ""
-	if logs := logsWithoutSpareMembers(status); len(logs) > 0 {
-		servers := len(inspect.NodesetCandidates(pass))
-		readOnly := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
-			return n.HasRole(cluster.RoleLogServer) && n.StorageState.IsDraining()
-		})
-		switch {
-		case len(readOnly) > 0 && servers <= inspect.DefaultReplication(pass).Copies():
-			cause = ", because " + wording.ListWithVerb(readOnly, "is", "are") + " read-only"
-			f.Actions = append(f.Actions, advice.New(actions.EditConfiguration, "Add a log server, or make {} read-write again.", wording.JoinOr(readOnly))...)
-		case servers < 3:
-			f.Actions = append(f.Actions, actions.Action{Kind: actions.EditConfiguration, Do: message.New("Add a log server. " +
-				"With two copies on three log servers, the logs tolerate the loss of one.")})
-		case inspect.DefaultReplication(pass).Copies() == 1: // sealing needs every member of any nodeset
-		// the default suffices, but the logs do not use it yet
-		case inspect.DefaultReplication(pass).Copies() <= cluster.MaxRecommendedCopies(servers):
-			f.Actions = append(f.Actions, actions.MoveLogWrites.For(message.Logs(logs...)))
-		default:
-			lower := cluster.Replication{Node: uint8(min(cluster.MaxRecommendedCopies(servers), math.MaxUint8))}
-			f.Actions = append(f.Actions, actions.LowerLogReplication.For(message.Args{Replication: lower}))
-		}
-	}
+	logActions, cause := spareLogServerActions(pass)
+	finding.Actions = append(finding.Actions, logActions...)
 	stops = append(stops, phrases.NonEmpty(phrases.Count(status.Logs.NoRedundancy, "log"),
 		phrases.Count(status.Partitions.NoRedundancy, "partition"))...)
 	one := wording.Plural(len(critical), "this node", "one of these nodes")
-	f.Observed = "at risk without " + one + ": " + strings.Join(stops, ", ")
-	f.Why = status.Describe(*fault).String() + " At risk: " + strings.Join(stops, ", ") + "."
+	finding.Observed = "at risk without " + one + ": " + strings.Join(stops, ", ")
+	finding.Why = status.Describe(*fault).String() + " At risk: " + strings.Join(stops, ", ") + "."
 	if !pass.Target().IsZero() { // an upgrade restarts every node
-		f.Severity, f.IsRestartSafe = lint.Warning, true
-		f.Title, f.Observed = describeRollingRestart(status, critical)
+		finding.Severity = lint.Warning
+		finding.IsRestartSafe = true
+		finding.Title, finding.Observed = describeRollingRestart(status, critical)
 		cause = cmp.Or(cause, causeOfDowntime(pass))
 	}
-	f.Title += cause
-	return f
+	finding.Title += cause
+	return finding
+}
+
+// addVoterActions returns the shortest way to another member of the metadata store.
+func addVoterActions(pass *diagnosis.Pass) actions.List {
+	nodes := pass.Snapshot.Nodes
+	if ready := nodes.Registered((*snapshots.Node).CanJoinMetadataStore); len(ready) > 0 {
+		return actions.List{actions.AddMetadataMember.For(message.Nodes(ready[0].ID))}
+	}
+	others := nodes.Registered(func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) })
+	if len(others) == 0 {
+		return advice.New(actions.EditConfiguration, "Start another node with the metadata-server role.")
+	}
+	addRole := advice.NewRestart(others[:1], "Add the metadata-server role to {}, and restart that node.", others[0])
+	return append(addRole, actions.AddMetadataMember.For(message.Nodes(others[0].ID)))
+}
+
+// spareLogServerActions returns the actions after which every log tolerates the loss of a log
+// server. cause ends a title, and is "" unless read-only servers are the reason.
+func spareLogServerActions(pass *diagnosis.Pass) (list actions.List, cause string) {
+	logs := logsWithoutSpareMembers(pass.Health)
+	if len(logs) == 0 {
+		return nil, ""
+	}
+	servers := len(inspect.NodesetCandidates(pass))
+	readOnly := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
+		return n.HasRole(cluster.RoleLogServer) && n.StorageState.IsDraining()
+	})
+	switch copies := inspect.DefaultReplication(pass).Copies(); {
+	case len(readOnly) > 0 && servers <= copies:
+		cause = ", because " + wording.ListWithVerb(readOnly, "is", "are") + " read-only"
+		list = advice.New(actions.EditConfiguration,
+			"Add a log server, or make {} read-write again.", wording.JoinOr(readOnly))
+	case servers < 3:
+		list = advice.New(actions.EditConfiguration,
+			"Add a log server. With two copies on three log servers, the logs tolerate the loss of one.")
+	case copies == 1: // sealing needs every member of any nodeset
+	case copies <= cluster.MaxRecommendedCopies(servers):
+		// the default suffices, but the logs do not use it yet
+		list = actions.List{actions.MoveLogWrites.For(message.Logs(logs...))}
+	default:
+		lower := cluster.Replication{Node: uint8(min(cluster.MaxRecommendedCopies(servers), math.MaxUint8))}
+		list = actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
+	}
+	return list, cause
 }
 
 // causeOfDowntime returns the end of a title that says why some nodes cannot restart without an
@@ -180,8 +227,9 @@ func causeOfDowntime(pass *diagnosis.Pass) string {
 	case len(status.Evidence().PossibleVoters()) > 0:
 		causes = append(causes, "nodes without the metadata-server role may count toward the metadata quorum")
 	default:
+		state := func(*snapshots.Node) string { return "no voter" }
 		causes = append(causes, "the metadata store has only "+wording.Count(status.Metadata.Alive, "voter")+
-			nameIdleNodes(pass, (*snapshots.Node).CanJoinMetadataStore, func(*snapshots.Node) string { return "no voter" }))
+			nameIdleNodes(pass, (*snapshots.Node).CanJoinMetadataStore, state))
 	}
 	if logs := logsWithoutSpareMembers(status); len(logs) > 0 {
 		isIdle := func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleLogServer) && !n.StorageState.IsActive() }
@@ -240,7 +288,8 @@ func describeRollingRestart(status *health.Status, critical []*snapshots.Node) (
 	default:
 		title = "Restarting " + wording.JoinOr(critical) + " may cause an outage"
 	}
-	stops := lists.Map(lists.GroupBy(critical, func(n *snapshots.Node) string { return lost[n] }), func(nodes []*snapshots.Node) string {
+	byLoss := lists.GroupBy(critical, func(n *snapshots.Node) string { return lost[n] })
+	stops := lists.Map(byLoss, func(nodes []*snapshots.Node) string {
 		return "unavailable without " + wording.JoinOr(nodes) + ": " + lost[nodes[0]]
 	})
 	if more := len(stops) - phrases.MaxListed; more > 0 {
@@ -249,34 +298,41 @@ func describeRollingRestart(status *health.Status, critical []*snapshots.Node) (
 	return title, strings.Join(stops, "; ")
 }
 
-// reportCriticalDomains reports the zones or regions that the cluster is certain not to survive. That
-// is a note even with enough of them, because healthy clusters often keep their voters in fewer.
-func reportCriticalDomains(pass *diagnosis.Pass, c *health.Condition) {
-	critical := c.Domains
+// reportCriticalDomains reports the zones or regions that the cluster is certain not to survive.
+// That is a note even with enough of them, because healthy clusters often keep their voters in
+// fewer.
+func reportCriticalDomains(pass *diagnosis.Pass, fault *health.Condition) {
+	critical := fault.Domains
 	if critical == nil || !isSettled(pass.Health) {
 		return
 	}
 	scope := critical.Scope.String()
-	f := lint.Finding{
-		Subject:       lint.DocumentSubject(documents.NodesConfig, scope+"s"),
-		Title:         "The cluster does not survive the loss of " + scope + " " + wording.JoinOr(critical.Locations),
-		Observed:      "nodes in " + wording.Count(critical.Total, scope),
-		Expected:      "a cluster that tolerates the loss of any one " + scope,
-		Why:           fmt.Sprintf("The replication spreads copies over %ss, but staying available without one takes %d of them.", scope, critical.Needed),
+	finding := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.NodesConfig, scope+"s"),
+		Title:    "The cluster does not survive the loss of " + scope + " " + wording.JoinOr(critical.Locations),
+		Observed: "nodes in " + wording.Count(critical.Total, scope),
+		Expected: "a cluster that tolerates the loss of any one " + scope,
+		Why: fmt.Sprintf(
+			"The replication spreads copies over %ss, but staying available without one takes %d of them.",
+			scope, critical.Needed),
 		Pos:           lint.DocumentPos(pass.Snapshot.Nodes.Document),
 		Actions:       advice.New(actions.EditConfiguration, "Add nodes in another {}.", scope),
 		IsRestartSafe: true,
 	}
 	if critical.Total >= critical.Needed {
-		f.Why = fmt.Sprintf("The replication spreads copies over %ss, but a quorum or a role depends on one of them.", scope)
-		f.Actions = advice.New(actions.Inspect, "Find out what stops with `restate-lint whatif --survey`, and spread that over all {}s.", scope)
+		finding.Why = fmt.Sprintf(
+			"The replication spreads copies over %ss, but a quorum or a role depends on one of them.", scope)
+		finding.Actions = advice.New(actions.Inspect,
+			"Find out what stops with `restate-lint whatif --survey`, and spread that over all {}s.", scope)
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 // logsWithoutSpareMembers returns the logs without redundancy, except those that would have it with
 // more metadata servers.
 func logsWithoutSpareMembers(status *health.Status) []cluster.LogID {
 	withQuorum := status.Evidence().Scenarios().AfterRepair(&lint.Repair{MetadataQuorum: true})
-	return lists.Filter(status.Logs.NoRedundancy, func(id cluster.LogID) bool { return withQuorum.ToleratedFailures(id) < 1 })
+	return lists.Filter(status.Logs.NoRedundancy, func(id cluster.LogID) bool {
+		return withQuorum.ToleratedFailures(id) < 1
+	})
 }

@@ -32,7 +32,9 @@ var VersionSkew = &lint.Rule{
 
 func checkVersionSkew(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
-	running := lists.Filter(inspect.RegisteredNodes(pass), func(n *snapshots.Node) bool { return !pass.Health.IsUnresponsive(n.ID) })
+	running := lists.Filter(inspect.RegisteredNodes(pass), func(n *snapshots.Node) bool {
+		return !pass.Health.IsUnresponsive(n.ID)
+	})
 	unversioned := lists.Filter(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 	running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 	if len(running) == 0 {
@@ -45,7 +47,7 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 	runs := lists.Map(phrases.TruncateList(releases), func(of []*snapshots.Node) string {
 		return fmt.Sprint(wording.ListWithVerb(of, "runs ", "run "), of[0].Release)
 	})
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "releases"),
 		Title:    "The nodes run different releases: " + strings.Join(runs, "; "),
 		Observed: wording.Count(len(releases), "release"),
@@ -56,21 +58,23 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 	}
 	switch apart := newest.Minor - oldest.Minor; {
 	case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
-		f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
+		finding.Why = fmt.Sprintf(
+			"Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
 			oldest, strings.Join(nodes.Features, ", "))
-		f.AddEvidence(nodes.FeaturesPos, "the features of the cluster")
+		finding.AddEvidence(nodes.FeaturesPos, "the features of the cluster")
 	case newest.Major != oldest.Major || apart > 1:
-		f.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
+		finding.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
 	case apart == 1:
-		f.Severity = lint.Warning
-		f.Why = "Mixed releases are expected during a rolling upgrade, but should not last."
+		finding.Severity = lint.Warning
+		finding.Why = "Mixed releases are expected during a rolling upgrade, but should not last."
 	case len(unversioned) > 0:
-		f.Severity = lint.Note
-		f.Title = fmt.Sprintf("%s no release; other nodes run %v", wording.ListWithVerb(unversioned, "reports", "report"), newest)
-		f.Why = "A node without a release runs Restate 1.5 or older, " +
+		finding.Severity = lint.Note
+		finding.Title = fmt.Sprintf("%s no release; other nodes run %v",
+			wording.ListWithVerb(unversioned, "reports", "report"), newest)
+		finding.Why = "A node without a release runs Restate 1.5 or older, " +
 			"or a node with Restate 1.5 was the last to write the nodes configuration."
-		f.Pos = unversioned[0].ReleasePos
-		f.Actions = actions.List{{
+		finding.Pos = unversioned[0].ReleasePos
+		finding.Actions = actions.List{{
 			Kind:    actions.Inspect,
 			Do:      message.New("Check the release on each of these nodes."),
 			Command: message.New("restate-server --version"),
@@ -78,13 +82,14 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 	default:
 		return
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
-// skewActions returns the actions that bring the oldest of the running nodes one release closer to the
-// newest. running must be sorted by release.
+// skewActions returns the actions that bring the oldest of the running nodes one release closer to
+// the newest. running must be sorted by release.
 func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
-	oldest, newest := running[0].Release, running[len(running)-1].Release
+	oldest := running[0].Release
+	newest := running[len(running)-1].Release
 	next := compat.NextRelease(oldest, newest)
 	behind := lists.Filter(running, func(n *snapshots.Node) bool { return n.Release.Compare(next) < 0 })
 	caution := ""
@@ -98,8 +103,9 @@ func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
 		return actions.List{upgrade}
 	}
 	return actions.List{upgrade, {
-		Kind:    actions.CaptureAgain,
-		Do:      message.New("Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
+		Kind: actions.CaptureAgain,
+		Do: message.New(
+			"Leave the newer nodes as they are. Capture the cluster again, and check the next upgrade."),
 		Command: message.New("restate-lint upgrade --to {} CAPTURE", newest),
 	}}
 }
