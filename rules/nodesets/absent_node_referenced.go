@@ -77,7 +77,7 @@ func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	))
 	verb := wording.Plural(count, " references it", " reference it")
 	says := lint.Predicate{One: isUnknown.One + ", but " + users + verb}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject: lint.Subject{Node: &refs.ID},
 		Observed: wording.Join(phrases.NonEmpty(
 			phrases.IfAny(segments, "sequencer of "+references.SummarizeSegments(segments)),
@@ -89,8 +89,8 @@ func reportUnknownNode(pass *lint.Pass, refs *noderefs.NodeRefs) {
 		Evidence: references.RelatedNode(pass, refs.ID),
 	}
 	if len(partitions) == 0 && segments.Count(noderefs.Open) == 0 {
-		f.Severity = lint.Warning // writes and replay work (Restate 1.8.1)
-		f.Why = "A sealed segment needs no sequencer, but the metadata was edited, or comes from two clusters."
+		finding.Severity = lint.Warning // writes and replay work (Restate 1.8.1)
+		finding.Why = "A sealed segment needs no sequencer, but the metadata was edited, or comes from two clusters."
 	}
-	pass.ReportAs(says, withUnknownNodeActions(pass, refs, f))
+	pass.ReportAs(says, withUnknownNodeActions(pass, refs, finding))
 }

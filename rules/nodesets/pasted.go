@@ -19,11 +19,11 @@ import (
 // quorums or data loss, and their steps only collect evidence.
 func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 	return func(pass *lint.Pass) {
-		s := pass.Snapshot
+		snapshot := pass.Snapshot
 		byMember := make(map[cluster.NodeID][]*snapshots.Loglet)
-		for _, loglet := range s.PastedLoglets() {
+		for _, loglet := range snapshot.PastedLoglets() {
 			for _, id := range loglet.Nodeset {
-				if slices.Contains(presences, s.Presence(id)) {
+				if slices.Contains(presences, snapshot.Presence(id)) {
 					byMember[id] = append(byMember[id], loglet)
 				}
 			}
@@ -44,7 +44,8 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots
 		Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[0].ID),
 		Expected: "a nodeset of registered nodes that are not disabled",
 		Why: "The segment may have fewer copies than configured, and tolerates fewer failures. " +
-			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, not a cluster failure.",
+			"If `restatectl replicated-loglet info` panicked on it, that is a bug in restatectl, " +
+			"not a cluster failure.",
 		Pos:     loglets[0].Pos,
 		Actions: advice.ExportMetadata(pass.Snapshot),
 	})

@@ -59,7 +59,7 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 	id := refs.ID
 	placement := references.WorstSegment(refs.Nodesets).Metadata().Placement
 	counts := placement.MemberCounts
-	f := lint.Finding{
+	finding := lint.Finding{
 		Observed: fmt.Sprintf("%d of %s left for replication %v",
 			counts.Effective(), wording.Count(counts.Distinct, "member"), placement.Replication),
 		Expected: "no removed node in the nodeset of an untrimmed segment",
@@ -70,17 +70,17 @@ func reportRemovedMember(pass *lint.Pass, index *noderefs.Index, refs *noderefs.
 	switch pass.Snapshot.Nodes.Class(id) {
 	case cluster.Unlisted:
 		absence = isUnlisted
-		f.Why = "The table nodes shows no tombstones: only nodes_config tells a removed node from an unknown one. " +
-			idReuseWarning(id)
+		finding.Why = "The table nodes shows no tombstones: " +
+			"only nodes_config tells a removed node from an unknown one. " + idReuseWarning(id)
 	case cluster.Registered:
 		absence = wasDisabled
-		f.Why = fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
+		finding.Why = fmt.Sprintf("Restate no longer reads the copies of records on %v.", id)
 		restore = actions.EnableLogServerReads.UnlessEmpty(message.Nodes(id))
 	}
 	if refs.Nodesets.Count(noderefs.Untrimmed) > 0 && pass.WantsDetails() {
-		f.Actions = append(retire.Node(pass.Snapshot, index, refs), restore...)
+		finding.Actions = append(retire.Node(pass.Snapshot, index, refs), restore...)
 	}
-	reportAbsentMember(pass, refs, absence, f)
+	reportAbsentMember(pass, refs, absence, finding)
 }
 
 // The ways in which a nodeset member can be absent.
@@ -91,23 +91,24 @@ var (
 	isUnknown   = lint.Predicate{One: "is not in the nodes configuration", Many: "are not in the nodes configuration"}
 )
 
-// reportAbsentMember completes and reports f, which describes the worst segment that has the node of
-// refs in its nodeset. It is the only finding for that node, so it lists the node's other uses too.
-func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.Predicate, f lint.Finding) {
-	f.Pos = references.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
-	f.Subject = lint.Subject{Node: &refs.ID}
+// reportAbsentMember completes and reports finding, which describes the worst segment that has the
+// node of refs in its nodeset. It is the only finding for that node, so it lists the node's other
+// uses too.
+func reportAbsentMember(pass *lint.Pass, refs *noderefs.NodeRefs, absence lint.Predicate, finding lint.Finding) {
+	finding.Pos = references.WorstSegment(refs.Nodesets).MemberPos(refs.ID)
+	finding.Subject = lint.Subject{Node: &refs.ID}
 	if node := pass.Snapshot.Nodes.Get(refs.ID); node != nil {
-		f.Subject = lint.NodeSubject(node)
+		finding.Subject = lint.NodeSubject(node)
 	}
-	f.Evidence = references.RelatedNode(pass, refs.ID)
+	finding.Evidence = references.RelatedNode(pass, refs.ID)
 	if uses, at := references.DescribeOtherUses(refs); uses != "" {
-		f.AddEvidence(at, "%v is also referenced by %s", refs.ID, uses)
+		finding.AddEvidence(at, "%v is also referenced by %s", refs.ID, uses)
 	}
 	says := stillListed(absence, len(refs.Nodesets))
 	if count := refs.Nodesets.Count(noderefs.Untrimmed); count > 0 {
 		says = stillNeeded(pass, absence, count)
 	}
-	pass.ReportAs(says, references.WithSegments(pass, f, refs.Nodesets))
+	pass.ReportAs(says, references.WithSegments(pass, finding, refs.Nodesets))
 }
 
 // stillNeeded returns "was removed, but 3 log segments still need it", for that absence and count.

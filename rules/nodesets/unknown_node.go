@@ -18,9 +18,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// UnknownNode reports a nodeset member that is not in the nodes configuration, or whose id now belongs
-// to a node that was never a log server. Pasted output does not show tombstones, so there it also
-// reports members that may have been removed.
+// UnknownNode reports a nodeset member that is not in the nodes configuration, or whose id now
+// belongs to a node that was never a log server. Pasted output does not show tombstones, so there
+// it also reports members that may have been removed.
 var UnknownNode = &lint.Rule{
 	ID:         "nodeset-unknown-node",
 	Severity:   lint.Error,
@@ -52,47 +52,48 @@ func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
 		return m.CanRespond() && !m.WasNeverLogServer()
 	})
-	f := lint.Finding{
+	finding := lint.Finding{
 		Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
 			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
 		Expected: "a nodeset of registered nodes",
 	}
 	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {
-		f.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."
+		finding.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."
 		says := lint.Predicate{
 			One:  "was a log server until a node without that role reused its id",
 			Many: "were log servers until nodes without that role reused their ids",
 		}
-		reportAbsentMember(pass, refs, says, f)
+		reportAbsentMember(pass, refs, says, finding)
 		return
 	}
-	f.Why = "The unknown member may have records, and never responds, so the segment tolerates one failure fewer. " +
-		idReuseWarning(refs.ID)
-	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, f))
+	finding.Why = "The unknown member may have records, and never responds, " +
+		"so the segment tolerates one failure fewer. " + idReuseWarning(refs.ID)
+	reportAbsentMember(pass, refs, isUnknown, withUnknownNodeActions(pass, refs, finding))
 }
 
-// withUnknownNodeActions returns f with the actions of the unknown node of refs.
-func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, f lint.Finding) lint.Finding {
-	s := pass.Snapshot
-	if mayHaveJoinedLater(s) {
-		f.Why += " The node may also have joined after the nodes configuration was captured."
-		f.Actions = actions.List{advice.RecaptureNodes}
+// withUnknownNodeActions returns finding with the actions of the unknown node of refs.
+func withUnknownNodeActions(pass *lint.Pass, refs *noderefs.NodeRefs, finding lint.Finding) lint.Finding {
+	snapshot := pass.Snapshot
+	if mayHaveJoinedLater(snapshot) {
+		finding.Why += " The node may also have joined after the nodes configuration was captured."
+		finding.Actions = actions.List{advice.RecaptureNodes}
 	}
 	if segments := slices.Concat(refs.Nodesets, refs.SequencerOf); len(segments) == 0 {
-		f.Actions = append(f.Actions, advice.ListPartitions)
+		finding.Actions = append(finding.Actions, advice.ListPartitions)
 	} else if pass.WantsDetails() {
-		f.Actions = append(f.Actions, retire.Segments(s, segments)...)
+		finding.Actions = append(finding.Actions, retire.Segments(snapshot, segments)...)
 	}
-	return f
+	return finding
 }
 
-// mayHaveJoinedLater reports whether a node may have joined after the nodes configuration was exported.
-// Each join raises the document's version. With force-node-id, the new id need not be the highest.
-func mayHaveJoinedLater(s *snapshots.Snapshot) bool {
-	document := s.Document(documents.NodesConfig)
+// mayHaveJoinedLater reports whether a node may have joined after the nodes configuration was
+// exported. Each join raises the document's version. With force-node-id, the new id need not be the
+// highest.
+func mayHaveJoinedLater(snapshot *snapshots.Snapshot) bool {
+	document := snapshot.Document(documents.NodesConfig)
 	if document == nil {
 		return false
 	}
-	inUse := s.Origin.NodesVersionInUse // 0 if unknown
+	inUse := snapshot.Origin.NodesVersionInUse // 0 if unknown
 	return inUse == 0 || inUse > document.Version
 }
