@@ -13,14 +13,16 @@ import (
 // describeHolders returns one or two sentences that name the records of gap and the disks that have
 // them.
 func describeHolders(gap *durability.Hole) string {
+	count := len(gap.Holders)
 	switch {
 	case len(gap.Unflushed) > 0:
-		return fmt.Sprintf("Only the %s on %s %s known to have %v. %s not flushed them, and would lose them in a crash.",
-			wording.Plural(len(gap.Holders), "replica", "replicas"), wording.JoinAnd(gap.Holders),
-			wording.Plural(len(gap.Holders), "is", "are"), gap.Range, wording.ListWithVerb(gap.Unflushed, "has", "have"))
-	case len(gap.Holders) > 0:
-		return fmt.Sprintf("Keep the %s of %s, the only known %s of %v.", wording.Plural(len(gap.Holders), "disk", "disks"),
-			wording.JoinAnd(gap.Holders), wording.Plural(len(gap.Holders), "copy", "copies"), gap.Range)
+		return fmt.Sprintf(
+			"Only the %s on %s %s known to have %v. %s not flushed them, and would lose them in a crash.",
+			wording.Plural(count, "replica", "replicas"), wording.JoinAnd(gap.Holders),
+			wording.Plural(count, "is", "are"), gap.Range, wording.ListWithVerb(gap.Unflushed, "has", "have"))
+	case count > 0:
+		return fmt.Sprintf("Keep the %s of %s, the only known %s of %v.", wording.Plural(count, "disk", "disks"),
+			wording.JoinAnd(gap.Holders), wording.Plural(count, "copy", "copies"), gap.Range)
 	case len(gap.PossibleHolders) > 0:
 		return fmt.Sprintf("No replica reports %v, but a partition store on %s may have them.", gap.Range,
 			wording.JoinOr(gap.PossibleHolders))

@@ -35,12 +35,14 @@ func checkKeyRangesBroken(pass *diagnosis.Pass) {
 	for partition := range table.All() {
 		switch {
 		case partition != table.Get(partition.ID):
-			reportWithTableRepair(pass, invalidPartitionFinding(partition, "twice", "is listed twice", "two entries with the same id"))
+			finding := invalidPartitionFinding(partition, "twice", "is listed twice", "two entries with the same id")
+			reportWithTableRepair(pass, finding)
 		case partition.Start > partition.End:
-			f := invalidPartitionFinding(partition, "reversed", "owns no key",
+			finding := invalidPartitionFinding(partition, "reversed", "owns no key",
 				fmt.Sprintf("its range starts at %d and ends at %d", partition.Start, partition.End))
-			f.Expected, f.Why = "a range of at least one key", "No request is routed to this partition."
-			reportWithTableRepair(pass, f)
+			finding.Expected = "a range of at least one key"
+			finding.Why = "No request is routed to this partition."
+			reportWithTableRepair(pass, finding)
 		default:
 			ranges = append(ranges, partition)
 		}
@@ -60,35 +62,39 @@ func reportHolesAndOverlaps(pass *diagnosis.Pass, ranges []*snapshots.Partition)
 	for _, partition := range ranges {
 		switch {
 		case furthest != nil && partition.Start <= furthest.End:
-			f := invalidPartitionFinding(partition, "", "",
+			finding := invalidPartitionFinding(partition, "", "",
 				fmt.Sprintf("partition %d from %d to %d, partition %d from %d to %d", furthest.ID, furthest.Start,
 					furthest.End, partition.ID, partition.Start, partition.End))
-			f.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID,
+			finding.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID,
 				formatKeyCount(partition.Start, min(partition.End, furthest.End), "keys"))
-			f.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
-			overlaps = append(overlaps, f)
+			finding.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
+			overlaps = append(overlaps, finding)
 		case partition.Start > next:
-			f := keyHoleFinding(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
-			f.Subject, f.Pos = lint.Subject{Partition: &partition.ID}, partition.Pos
+			finding := keyHoleFinding(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
+			finding.Subject = lint.Subject{Partition: &partition.ID}
+			finding.Pos = partition.Pos
 			if furthest != nil {
-				f.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
+				finding.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
 			}
-			holes = append(holes, f)
+			holes = append(holes, finding)
 		}
 		if furthest == nil || partition.End > furthest.End {
-			furthest, next = partition, partition.End+1
+			furthest = partition
+			next = partition.End + 1
 		}
 	}
 	switch {
 	case furthest == nil:
-		f := keyHoleFinding(0, math.MaxUint64, "across the whole key space")
-		f.Title = "No key belongs to a partition"
-		f.Subject, f.Pos = lint.DocumentSubject(documents.PartitionTable, ""), lint.DocumentPos(pass.Snapshot.Partitions.Document)
-		holes = append(holes, f)
+		finding := keyHoleFinding(0, math.MaxUint64, "across the whole key space")
+		finding.Title = "No key belongs to a partition"
+		finding.Subject = lint.DocumentSubject(documents.PartitionTable, "")
+		finding.Pos = lint.DocumentPos(pass.Snapshot.Partitions.Document)
+		holes = append(holes, finding)
 	case furthest.End < math.MaxUint64:
-		f := keyHoleFinding(next, math.MaxUint64, fmt.Sprintf("after partition %d", furthest.ID))
-		f.Subject, f.Pos = lint.Subject{Partition: &furthest.ID, Part: "behind"}, furthest.Pos
-		holes = append(holes, f)
+		finding := keyHoleFinding(next, math.MaxUint64, fmt.Sprintf("after partition %d", furthest.ID))
+		finding.Subject = lint.Subject{Partition: &furthest.ID, Part: "behind"}
+		finding.Pos = furthest.Pos
+		holes = append(holes, finding)
 	}
 	reportOrSummarize(pass, "holes", holes)
 	reportOrSummarize(pass, "overlaps", overlaps)
@@ -106,9 +112,9 @@ func reportOrSummarize(pass *diagnosis.Pass, noun string, findings []lint.Findin
 }
 
 func reportWithTableRepair(pass *diagnosis.Pass, findings ...lint.Finding) {
-	for _, f := range findings {
-		f.Actions = remediation.RepairDocumentActions(documents.PartitionTable)
-		pass.Report(f)
+	for _, finding := range findings {
+		finding.Actions = remediation.RepairDocumentActions(documents.PartitionTable)
+		pass.Report(finding)
 	}
 }
 

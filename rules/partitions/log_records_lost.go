@@ -40,8 +40,8 @@ func checkLogRecordsLost(pass *diagnosis.Pass) {
 	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 }
 
-func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
-	gap := p.Missing
+func reportLostRecords(pass *diagnosis.Pass, partition *durability.Partition) {
+	gap := partition.Missing
 	says := lint.Predicate{
 		One:  "cannot get a new replica: old records are missing from its log",
 		Many: "cannot get new replicas: old records are missing from their logs",
@@ -52,42 +52,46 @@ func reportLostRecords(pass *diagnosis.Pass, p *durability.Partition) {
 			Many: "lack old records in their logs, and no snapshot is known to cover them",
 		}
 	}
-	f := lint.Finding{
-		Subject:  lint.Subject{Partition: &p.ID},
+	finding := lint.Finding{
+		Subject:  lint.Subject{Partition: &partition.ID},
 		Expected: "every record in the log or in the latest snapshot",
 	}
-	f.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", p.Log.ID, gap.Range)
-	f.Why = "A new replica waits forever for these records. " + describeHolders(gap)
-	next := slices.IndexFunc(p.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
+	finding.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", partition.Log.ID, gap.Range)
+	finding.Why = "A new replica waits forever for these records. " + describeHolders(gap)
+	next := slices.IndexFunc(partition.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
 	if next < 0 {
-		next = len(p.Log.Segments)
+		next = len(partition.Log.Segments)
 	}
-	f.Pos = p.Log.SegmentPos(max(next-1, 0))
-	pass.ReportAs(says, f)
+	finding.Pos = partition.Log.SegmentPos(max(next-1, 0))
+	pass.ReportAs(says, finding)
 }
 
-func reportParkedReplicas(pass *diagnosis.Pass, p *durability.Partition) {
+func reportParkedReplicas(pass *diagnosis.Pass, partition *durability.Partition) {
 	says := lint.Predicate{
 		One:  "may have lost records: a replica is ahead of its log",
 		Many: "may have lost records: replicas are ahead of their logs",
 	}
-	processors := pass.Capture.Live.ProcessorsOf(p.ID)
+	processors := pass.Capture.Live.ProcessorsOf(partition.ID)
 	pass.ReportAs(says, lint.Finding{
-		Subject:  lint.Subject{Partition: &p.ID},
-		Observed: "parked as ahead_of_log on " + phrases.NodeIDs(p.AheadOfLog),
+		Subject:  lint.Subject{Partition: &partition.ID},
+		Observed: "parked as ahead_of_log on " + phrases.NodeIDs(partition.AheadOfLog),
 		Expected: "every record in the log or in the latest snapshot",
-		Why: wording.JoinAnd(p.AheadOfLog) + " found the log shorter than what was already applied. Either the " +
-			"other replicas lack acknowledged writes, or a returning sequencer reported a wrong tail.",
+		Why: wording.JoinAnd(partition.AheadOfLog) +
+			" found the log shorter than what was already applied. Either the other replicas " +
+			"lack acknowledged writes, or a returning sequencer reported a wrong tail.",
 		Pos: processors[slices.IndexFunc(processors, inspect.IsAheadOfLog)].Pos(),
 	})
 }
 
-func reportLeftLocalLog(pass *diagnosis.Pass, p *durability.Partition) {
-	set := pass.Snapshot.Epoch(p.ID).Current
-	pass.ReportAs(lint.Predicate{One: "moved away from its local log", Many: "moved away from their local logs"}, lint.Finding{
-		Subject: lint.Subject{Partition: &p.ID}, Pos: set.Pos,
+func reportLeftLocalLog(pass *diagnosis.Pass, partition *durability.Partition) {
+	set := pass.Snapshot.Epoch(partition.ID).Current
+	says := lint.Predicate{One: "moved away from its local log", Many: "moved away from their local logs"}
+	pass.ReportAs(says, lint.Finding{
+		Subject:  lint.Subject{Partition: &partition.ID},
+		Pos:      set.Pos,
 		Observed: fmt.Sprintf("version %d of the replica set: %s", set.Version, phrases.NodeIDs(set.ReplicaSet)),
 		Expected: "a partition that stays on the node of its local log",
-		Why:      "The new leader starts on an empty log. Requests succeed, but the earlier state is only on the former node.",
+		Why: "The new leader starts on an empty log. " +
+			"Requests succeed, but the earlier state is only on the former node.",
 	})
 }

@@ -61,34 +61,37 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 		return p.EffectiveMode == cluster.Leader && p.BrokenReason == ""
 	})
 	var says lint.Predicate
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.Subject{Partition: &partition.ID},
 		Expected: "exactly one working leader",
 		Pos:      partition.Pos,
 		Actions:  actions.List{advice.ListPartitions},
 	}
 	if len(processors) > 0 {
-		f.Pos = processors[0].Pos()
+		finding.Pos = processors[0].Pos()
 	}
 	sampled := pass.Health.Evidence().LeaderProgress(partition)
-	leader, backlog := pass.Capture.Live.StalledLeader(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log))
-	if leader != nil && sampled.Trend == evidence.NotCompared {
-		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &f)
-		f.Pos = leader.Pos()
-	} else if sampled.Trend == evidence.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable {
-		says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &f)
-		f.Pos = sampled.Pos()
-	} else if isPartitionDown(pass, partition.ID) {
-		says = explainUnavailable(pass, partition, processors, &f)
-		inspect.AddLogEvidence(pass, &f, 0, &partition.ID)
-	} else if len(leaders) > 1 && !isHandover(pass, partition.ID) {
-		says.One, says.Many = fmt.Sprintf("has %d leaders", len(leaders)), "have several leaders"
-		f.Observed = "leaders: " + phrases.NodeIDs(inspect.ProcessorNodeIDs(leaders))
-		f.Why = "Only the newest leader can write. Requests that reach another leader hang."
-	} else {
+	log := pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
+	leader, backlog := pass.Capture.Live.StalledLeader(partition.ID, log)
+	switch {
+	case leader != nil && sampled.Trend == evidence.NotCompared:
+		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &finding)
+		finding.Pos = leader.Pos()
+	case sampled.Trend == evidence.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable:
+		says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &finding)
+		finding.Pos = sampled.Pos()
+	case isPartitionDown(pass, partition.ID):
+		says = explainUnavailable(pass, partition, processors, &finding)
+		inspect.AddLogEvidence(pass, &finding, 0, &partition.ID)
+	case len(leaders) > 1 && !isHandover(pass, partition.ID):
+		says.One = fmt.Sprintf("has %d leaders", len(leaders))
+		says.Many = "have several leaders"
+		finding.Observed = "leaders: " + phrases.NodeIDs(inspect.ProcessorNodeIDs(leaders))
+		finding.Why = "Only the newest leader can write. Requests that reach another leader hang."
+	default:
 		return
 	}
-	pass.ReportAs(says, f)
+	pass.ReportAs(says, finding)
 }
 
 // isHandover reports whether a second leader of the partition is only a cached status from before a
@@ -96,63 +99,77 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 // shows the partition as available.
 func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
 	state := pass.Health.Partitions.State(id)
-	return pass.Capture.Progress != nil && (state == health.Available || state == health.NoRedundancy)
+	isAvailable := state == health.Available || state == health.NoRedundancy
+	return pass.Capture.Progress != nil && isAvailable
 }
 
-// explainStall fills in f for a leader that has applied its log up to the LSN applied, and not the
-// backlog records after it.
-func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, f *lint.Finding) (says lint.Predicate) {
-	says.One, says.Many = "has a stalled leader", "have stalled leaders"
-	f.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
-	f.Why = fmt.Sprintf("%v is the leader, but has not applied %s.", leader, wording.Count(int(backlog), "pending record"))
+// explainStall fills in finding for a leader that has applied its log up to the LSN applied, and
+// not the backlog records after it.
+func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, finding *lint.Finding) (says lint.Predicate) {
+	says.One = "has a stalled leader"
+	says.Many = "have stalled leaders"
+	finding.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
+	finding.Why = fmt.Sprintf("%v is the leader, but has not applied %s.",
+		leader, wording.Count(int(backlog), "pending record"))
 	return says
 }
 
-// explainUnavailable fills in f with the reason why the partition is unavailable, and with the
-// remediation. processors are the captured statuses of the partition's replicas.
-func explainUnavailable(pass *diagnosis.Pass, partition *snapshots.Partition, processors []evidence.ProcessorStatus, f *lint.Finding) (says lint.Predicate) {
+// explainUnavailable fills in finding with the reason why the partition is unavailable, and with
+// the remediation. processors are the captured statuses of the partition's replicas.
+func explainUnavailable(
+	pass *diagnosis.Pass, partition *snapshots.Partition, processors []evidence.ProcessorStatus, finding *lint.Finding,
+) (says lint.Predicate) {
 	var reasons []string
 	for _, p := range processors {
 		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
 			reasons = append(reasons, p.BrokenReason)
 		}
 	}
-	says.One, says.Many = "is unavailable: it has no working leader", "are unavailable: they have no working leader"
-	f.Observed, f.Why = "replicas: "+phrases.NodeIDs(inspect.ProcessorNodeIDs(processors)), "All requests to the partition hang."
+	says.One = "is unavailable: it has no working leader"
+	says.Many = "are unavailable: they have no working leader"
+	finding.Observed = "replicas: " + phrases.NodeIDs(inspect.ProcessorNodeIDs(processors))
+	finding.Why = "All requests to the partition hang."
 	epoch := pass.Snapshot.Epoch(partition.ID)
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
-		f.Observed = "replicas: " + phrases.NodeIDs(epoch.Current.ReplicaSet)
+		finding.Observed = "replicas: " + phrases.NodeIDs(epoch.Current.ReplicaSet)
 	}
 	switch state := pass.Health.Evidence().PartitionState(partition.ID); {
 	case slices.ContainsFunc(processors, inspect.IsAheadOfLog):
 		says.One = "is unavailable: some records of its log can no longer be read"
 		says.Many = "are unavailable: some records of their logs can no longer be read"
-		f.Why = fmt.Sprintf("The partition has applied more records than log %d contains. The log lost records or was recreated.",
+		finding.Why = fmt.Sprintf(
+			"The partition has applied more records than log %d contains. The log lost records or was recreated.",
 			partition.Log)
-		f.Actions = actions.List{
-			actions.PreservePartitionStores.For(message.Args{Nodes: inspect.ProcessorNodeIDs(processors), Partitions: []cluster.PartitionID{partition.ID}}),
+		finding.Actions = actions.List{
+			actions.PreservePartitionStores.For(message.Args{
+				Nodes:      inspect.ProcessorNodeIDs(processors),
+				Partitions: []cluster.PartitionID{partition.ID},
+			}),
 			{Kind: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
 		}
 	case pass.Capture.RejectedWrite(partition.Log) != nil:
 		rejected := pass.Capture.RejectedWrite(partition.Log)
 		says.One = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
 		says.Many = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)
-		f.AddEvidence(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
+		finding.AddEvidence(rejected.Source.Pos(rejected.Offset, ""), "the error in the server log")
 	case len(reasons) > 0:
-		f.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
+		finding.Why = "The replicas are parked: " + strings.Join(reasons, ", ") + ". " + finding.Why
 	case pass.Health.Logs.State(partition.Log) == health.Unavailable:
-		says.One, says.Many = "is unavailable: its log is not writable", "are unavailable: their logs are not writable"
-		f.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, f.Why)
+		says.One = "is unavailable: its log is not writable"
+		says.Many = "are unavailable: their logs are not writable"
+		finding.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, finding.Why)
 	case state.IsStranded():
-		says.One = "is unavailable: its replica " + explainStranded(state.Stranded[0], f)
+		says.One = "is unavailable: its replica " + explainStranded(state.Stranded[0], finding)
 		says.Many = "are unavailable: their replicas cannot read their logs"
 	case pass.Health.MayLackTail(partition.Log):
-		f.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s", partition.Log, f.Why)
+		finding.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s",
+			partition.Log, finding.Why)
 	case len(processors) > 0 && lists.All(processors, isStarting):
-		f.Why += " All its replicas are still starting."
+		finding.Why += " All its replicas are still starting."
 	case pass.Health.Scenarios.Unanimous((*sim.Scenario).HasIngress) == sim.No && pass.Health.IsUp(state.Leader):
-		says.One, says.Many = "is unavailable: no node accepts requests", "are unavailable: no node accepts requests"
-		f.Why = "No node with the http-ingress role is up."
+		says.One = "is unavailable: no node accepts requests"
+		says.Many = "are unavailable: no node accepts requests"
+		finding.Why = "No node with the http-ingress role is up."
 	}
 	return says
 }

@@ -30,20 +30,22 @@ var PartitionWithoutLog = &lint.Rule{
 
 func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 	logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
-	if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || noProcessorStarted(pass.Capture.Live)) {
+	if logs.Len() == 0 && noPartitionStarted(pass) {
 		pass.Require(len(pass.Snapshot.Epochs) > 0 || table.Len() == 0, documents.EpochMetadata)
-		return // no partition has started yet
+		return
 	}
 	for partition := range table.All() {
 		// an unreadable log may be the missing one
-		if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !hasLoggedStartFailure(pass, partition) {
+		isMissing := logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig)
+		if isMissing && !hasLoggedStartFailure(pass, partition) {
 			says := lint.Predicate{
 				One:  fmt.Sprintf("points to log %d, which does not exist", partition.Log),
 				Many: "point to logs that do not exist",
 			}
 			pass.ReportAs(says, lint.Finding{
-				Subject:  lint.Subject{Partition: &partition.ID},
-				Observed: fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
+				Subject: lint.Subject{Partition: &partition.ID},
+				Observed: fmt.Sprintf("%s, %s",
+					wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
 				Expected: "a log for every partition",
 				Why:      "All requests to the partition hang.",
 				Pos:      partition.Pos,
@@ -55,7 +57,15 @@ func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 			})
 		}
 	}
-	for _, same := range lists.GroupBy(slices.Collect(table.All()), func(p *snapshots.Partition) cluster.LogID { return p.Log }) {
+	reportSharedLogs(pass)
+	reportOrphanedLogs(pass)
+}
+
+// reportSharedLogs reports the logs that belong to several partitions.
+func reportSharedLogs(pass *diagnosis.Pass) {
+	table := pass.Snapshot.Partitions
+	logOf := func(p *snapshots.Partition) cluster.LogID { return p.Log }
+	for _, same := range lists.GroupBy(slices.Collect(table.All()), logOf) {
 		if log := same[0].Log; len(same) > 1 {
 			ids := lists.Map(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
 			pass.Report(lint.Finding{
@@ -65,16 +75,17 @@ func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 				Expected: "a log for every partition",
 				Why:      "Each of these partitions would apply the records of the others.",
 				Pos:      table.Get(ids[0]).Pos,
-				Actions:  actions.List{advice.Unrepairable("The partition table gives several partitions the same log.")},
+				Actions: actions.List{
+					advice.Unrepairable("The partition table gives several partitions the same log."),
+				},
 			})
 		}
 	}
-	reportOrphanedLogs(pass)
 }
 
 // stopWorkers returns the action that keeps the workers from creating a missing log anew.
 func stopWorkers(pass *diagnosis.Pass) actions.Action {
-	workers := pass.Health.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
+	workers := pass.Health.Evidence().EffectiveNodes.Registered(inspect.IsWorker)
 	action := actions.Action{
 		Kind: actions.StopWorkers,
 		Do:   message.New("Stop the workers before they write to an empty log."),
@@ -86,27 +97,33 @@ func stopWorkers(pass *diagnosis.Pass) actions.Action {
 	return action
 }
 
-// noProcessorStarted reports whether the workers have partition processors, and all of them are
-// still starting.
-func noProcessorStarted(live *evidence.LiveState) bool {
-	return live != nil && len(live.Processors) > 0 &&
-		lists.All(live.Processors, func(p evidence.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" })
+// noPartitionStarted reports whether there is no epoch metadata, or the workers have partition
+// processors and all of them are still starting.
+func noPartitionStarted(pass *diagnosis.Pass) bool {
+	if len(pass.Snapshot.Epochs) == 0 {
+		return true
+	}
+	live := pass.Capture.Live
+	isStillStarting := func(p evidence.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" }
+	return live != nil && len(live.Processors) > 0 && lists.All(live.Processors, isStillStarting)
 }
 
 // reportOrphanedLogs reports the logs that belong to no partition.
 func reportOrphanedLogs(pass *diagnosis.Pass) {
 	table := pass.Snapshot.Partitions
 	orphans := inspect.LogIDs(inspect.FilterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
-		return table.OfLog(log.ID) == nil && (table.Len() > 0 || uint64(log.ID) >= table.Count)
+		isImpliedByCount := table.Len() == 0 && uint64(log.ID) < table.Count
+		return table.OfLog(log.ID) == nil && !isImpliedByCount
 	}))
 	if len(orphans) == 0 {
 		return
 	}
+	partitions := max(table.Len(), int(min(table.Count, 1<<16)))
 	pass.Report(lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.DocumentSubject(documents.PartitionTable, ""),
 		Title:    "No partition uses " + wording.NounWithIDs("log", orphans),
-		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
+		Observed: wording.Count(partitions, "partition") + " in the partition table",
 		Expected: "a partition for every log",
 		Why:      "A log without a partition is never trimmed, so the nodes in its nodesets cannot be removed.",
 		Pos:      pass.Snapshot.Logs.Get(orphans[0]).Pos(),
@@ -116,6 +133,6 @@ func reportOrphanedLogs(pass *diagnosis.Pass) {
 
 // hasLoggedStartFailure reports whether a server log has an unresolved error that explains why the
 // partition's processor fails.
-func hasLoggedStartFailure(p *diagnosis.Pass, partition *snapshots.Partition) bool {
-	return p.Capture.ProcessorError(partition.ID, 0) != nil
+func hasLoggedStartFailure(pass *diagnosis.Pass, partition *snapshots.Partition) bool {
+	return pass.Capture.ProcessorError(partition.ID, 0) != nil
 }

@@ -17,7 +17,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// leaderPinPart is the part of the subject that tells a finding about a pin from one about a freeze.
+// leaderPinPart is the part of the subject that tells a finding about a pin from one about a
+// freeze.
 const leaderPinPart = "affinity"
 
 // PolicyFrozen reports that a partition's leader election or placement is frozen, or its leader is
@@ -33,9 +34,9 @@ var PolicyFrozen = &lint.Rule{
 		lint.Explain(lint.FixedByRepair, "partition-not-working"),
 		lint.Explain(lint.SamePosition, "replication-drift"),
 	},
-	SimulateRepair: func(f *lint.Finding, repair *lint.Repair) {
-		if f.Subject.Partition != nil && f.Subject.Part != leaderPinPart { // a pin stops no partition
-			repair.Unfrozen = append(repair.Unfrozen, *f.Subject.Partition)
+	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
+		if finding.Subject.Partition != nil && finding.Subject.Part != leaderPinPart { // a pin stops no partition
+			repair.Unfrozen = append(repair.Unfrozen, *finding.Subject.Partition)
 		}
 	},
 	WithModel: diagnosis.Checks{Run: checkPolicyFrozen},
@@ -43,56 +44,84 @@ var PolicyFrozen = &lint.Rule{
 
 func checkPolicyFrozen(pass *diagnosis.Pass) {
 	for _, epoch := range pass.Snapshot.Epochs {
-		id, is, are := epoch.Partition, "may be unavailable", "may be unavailable"
-		if isPartitionDown(pass, id) {
-			is, are = "is unavailable", "are unavailable"
+		if epoch.PlacementFreeze != nil {
+			reportPlacementFreeze(pass, epoch)
 		}
-		var says lint.Predicate
-		if freeze := epoch.PlacementFreeze; freeze != nil {
-			f := freezeFinding(id, freeze, "placement-freeze", actions.UnfreezePlacement)
-			says.One = "is pinned to its current nodes, because its placement is frozen"
-			says.Many = "are pinned to their current nodes, because their placement is frozen"
-			f.Why = "Lost replicas are not replaced."
-			if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
-				says.One, says.Many = "was stopped on purpose", "were stopped on purpose"
-				f.Why = "The placement is frozen with an empty replica set."
-			} else if epoch.Current != nil && lists.All(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
-				on := epoch.Current.ReplicaSet
-				f.Severity = lint.Warning
-				one, several := pass.Health.DownPhrases(on...)
-				where := phrases.NodeIDs(on) + ", and " + wording.Plural(len(on), phrases.NodeIDs(on)+" "+one, "they "+several)
-				says.One = is + ": its placement is frozen on " + where
-				says.Many = are + ": their placement is frozen on " + where
-				f.Why = "The freeze keeps other nodes from taking over."
-			}
-			pass.ReportAs(says, f)
+		if epoch.LeadershipFreeze != nil {
+			reportLeadershipFreeze(pass, epoch)
 		}
-		if freeze := epoch.LeadershipFreeze; freeze != nil {
-			f := freezeFinding(id, freeze, "leadership-freeze", actions.UnfreezeLeadership)
-			says.One, says.Many = "has a frozen leader election", "have a frozen leader election"
-			f.Why = "If the leader fails, no other node can take over."
-			if why := leaderLossReason(pass, epoch); why != "" {
-				f.Severity = lint.Warning
-				says.One, says.Many = is+": leader election is frozen, and "+why, are+": leader election is frozen, and "+why
-				f.Why = "The freeze keeps other nodes from taking over."
-			}
-			pass.ReportAs(says, f)
-		}
-		var replicas []cluster.NodeID
-		for _, configuration := range partitionConfigurations(epoch) {
-			replicas = append(replicas, configuration.ReplicaSet...)
-		}
-		if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
-			pass.ReportAs(lint.Predicate{One: fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin)}, lint.Finding{
-				Subject:  lint.Subject{Partition: &id, Part: leaderPinPart},
-				Observed: "replicas on " + phrases.NodeIDs(replicas),
-				Expected: "a pin that matches a replica",
-				Why:      "The pin has no effect: any replica can become the leader.",
-				Pos:      pin.Pos,
-				Actions:  actions.List{actions.UnpinLeader.For(message.Partitions(id))},
-			})
+		if epoch.Affinity != nil {
+			checkLeaderPin(pass, epoch)
 		}
 	}
+}
+
+func reportPlacementFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
+	finding := freezeFinding(epoch.Partition, epoch.PlacementFreeze, "placement-freeze", actions.UnfreezePlacement)
+	var says lint.Predicate
+	says.One = "is pinned to its current nodes, because its placement is frozen"
+	says.Many = "are pinned to their current nodes, because their placement is frozen"
+	finding.Why = "Lost replicas are not replaced."
+	if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
+		says = lint.Predicate{One: "was stopped on purpose", Many: "were stopped on purpose"}
+		finding.Why = "The placement is frozen with an empty replica set."
+	} else if epoch.Current != nil && lists.All(epoch.Current.ReplicaSet, pass.Health.IsUnresponsive) {
+		replicas := epoch.Current.ReplicaSet
+		names := phrases.NodeIDs(replicas)
+		isDown, areDown := pass.Health.DownPhrases(replicas...)
+		where := names + ", and " + wording.Plural(len(replicas), names+" "+isDown, "they "+areDown)
+		says = unavailability(pass, epoch.Partition)
+		says.One += ": its placement is frozen on " + where
+		says.Many += ": their placement is frozen on " + where
+		finding.Severity = lint.Warning
+		finding.Why = "The freeze keeps other nodes from taking over."
+	}
+	pass.ReportAs(says, finding)
+}
+
+func reportLeadershipFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
+	finding := freezeFinding(epoch.Partition, epoch.LeadershipFreeze, "leadership-freeze", actions.UnfreezeLeadership)
+	says := lint.Predicate{One: "has a frozen leader election", Many: "have a frozen leader election"}
+	finding.Why = "If the leader fails, no other node can take over."
+	if why := leaderLossReason(pass, epoch); why != "" {
+		says = unavailability(pass, epoch.Partition)
+		says.One += ": leader election is frozen, and " + why
+		says.Many += ": leader election is frozen, and " + why
+		finding.Severity = lint.Warning
+		finding.Why = "The freeze keeps other nodes from taking over."
+	}
+	pass.ReportAs(says, finding)
+}
+
+// unavailability returns "is unavailable" if the health status confirms that for the partition, and
+// otherwise "may be unavailable".
+func unavailability(pass *diagnosis.Pass, id cluster.PartitionID) lint.Predicate {
+	if isPartitionDown(pass, id) {
+		return lint.Predicate{One: "is unavailable", Many: "are unavailable"}
+	}
+	return lint.Predicate{One: "may be unavailable", Many: "may be unavailable"}
+}
+
+// checkLeaderPin reports a pin that matches none of the current or pending replicas.
+func checkLeaderPin(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
+	var replicas []cluster.NodeID
+	for _, configuration := range partitionConfigurations(epoch) {
+		replicas = append(replicas, configuration.ReplicaSet...)
+	}
+	pin := epoch.Affinity
+	if len(replicas) == 0 || canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
+		return
+	}
+	id := epoch.Partition
+	says := lint.Predicate{One: fmt.Sprintf("has its leader pinned to %v, where it has no replica", pin)}
+	pass.ReportAs(says, lint.Finding{
+		Subject:  lint.Subject{Partition: &id, Part: leaderPinPart},
+		Observed: "replicas on " + phrases.NodeIDs(replicas),
+		Expected: "a pin that matches a replica",
+		Why:      "The pin has no effect: any replica can become the leader.",
+		Pos:      pin.Pos,
+		Actions:  actions.List{actions.UnpinLeader.For(message.Partitions(id))},
+	})
 }
 
 // freezeFinding returns the fields that findings about placement and leadership freezes share.
@@ -116,8 +145,10 @@ func canSatisfyAffinity(nodes *snapshots.NodesConfiguration, pin *snapshots.Affi
 	wanted, err := cluster.ParseLocation(string(pin.Location))
 	return err == nil && slices.ContainsFunc(replicas, func(id cluster.NodeID) bool {
 		node := nodes.Get(id)
-		return node != nil && !node.Removed && node.Location.Region == wanted.Region &&
-			(wanted.Zone == "" || node.Location.Zone == wanted.Zone)
+		if node == nil || node.Removed || node.Location.Region != wanted.Region {
+			return false
+		}
+		return wanted.Zone == "" || node.Location.Zone == wanted.Zone
 	})
 }
 
@@ -133,6 +164,7 @@ func leaderLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
 	}
 	leader := epoch.Leader.Node
 	node := pass.Snapshot.Nodes.Get(leader.ID)
+	isLeader := func(p evidence.ProcessorStatus) bool { return p.EffectiveMode == cluster.Leader }
 	switch {
 	case node == nil || node.Removed:
 		return leader.ID.String() + " is no longer in the cluster"
@@ -141,9 +173,7 @@ func leaderLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
 	case pass.Health.IsUnresponsive(leader.ID):
 		down, _ := pass.Health.DownPhrases(leader.ID)
 		return leader.ID.String() + " " + down
-	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p evidence.ProcessorStatus) bool {
-		return p.EffectiveMode == cluster.Leader
-	}):
+	case len(processors) > 0 && !slices.ContainsFunc(processors, isLeader):
 		return "there is no leader"
 	}
 	return ""

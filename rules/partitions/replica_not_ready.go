@@ -19,7 +19,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/text"
 )
 
 // ReplicaNotReady reports that a partition replica is not becoming ready.
@@ -30,8 +29,11 @@ var ReplicaNotReady = &lint.Rule{
 	Since:    cluster.ReplicaSets.Since(),
 	Requires: []documents.Kind{documents.EpochMetadata},
 	Options: []lint.Option{{
-		Name: "max-minutes", Default: 10, Min: 1, Max: 60 * 24 * 365,
-		Doc: "How many minutes new replicas may take to catch up.",
+		Name:    "max-minutes",
+		Default: 10,
+		Min:     1,
+		Max:     60 * 24 * 365,
+		Doc:     "How many minutes new replicas may take to catch up.",
 	}},
 	Urgency: lint.Urgency{Topic: lint.TopicRedundancy},
 	WithModel: diagnosis.Checks{
@@ -45,34 +47,73 @@ func checkReplicaNotReady(pass *diagnosis.Pass) {
 		pass.RequireDocuments(documents.LiveProcessors)
 	}
 	pass.RequireUnderstood(documents.LiveProcessors)
-	s := pass.Capture
-	maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
-	hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
-	recordsReplicaSets := s.Release().Has(cluster.ReplicaSets) || slices.ContainsFunc(s.Epochs, hasReplicaSet)
-	for _, epoch := range s.Epochs {
+	capture := pass.Capture
+	maxWait := time.Duration(pass.Option("max-minutes")) * time.Minute
+	now := captureTime(capture)
+	recordsReplicaSets := capture.Release().Has(cluster.ReplicaSets) ||
+		slices.ContainsFunc(capture.Epochs, hasReplicaSet)
+	for _, epoch := range capture.Epochs {
 		id := epoch.Partition
-		if recordsReplicaSets && (!hasReplicaSet(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
-			reportUnready(pass, id, 0, "has no replica set in the metadata", "have no replica set in the metadata", "no replica set",
-				"The cluster controller must choose new replicas. A node with Restate 1.3 or older may have dropped the replica set.",
-				lint.DocumentPos(epoch.Document))
+		if recordsReplicaSets {
+			checkReplicaSetExists(pass, epoch)
 		}
 		if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > maxWait {
-			waited := fmt.Sprintf(" waited %s for new replicas", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
-			reportUnready(pass, id, 0, "has"+waited, "have"+waited, "pending: "+phrases.NodeIDs(next.ReplicaSet),
-				"The new replicas are not becoming ready. They may have no snapshot to start from, or may not be running.", next.Pos)
+			reportPendingReplicas(pass, epoch, now.Sub(next.ModifiedAt))
 		}
-		for _, configuration := range partitionConfigurations(epoch) {
-			for _, member := range configuration.ReplicaSet {
-				if node := s.Nodes.Get(member); node != nil && !node.Removed && !node.Unreadable && !inspect.IsWorker(node) {
-					reportUnready(pass, id, member, fmt.Sprintf("is assigned to %v, which lacks the worker role", node),
-						fmt.Sprintf("are assigned to %v, which lacks the worker role", node), fmt.Sprintf("roles %v", node.Roles),
-						"The partition has one replica fewer than its replica set shows.", configuration.Pos)
-				}
-			}
-		}
+		checkWorkerRoles(pass, epoch)
 		// A replica that the partition can do without is no fault of the cluster.
-		if _, isFault := slices.BinarySearch(pass.Health.Find(health.ReplicasUnready).Partitions, id); !isFault && !isPartitionDown(pass, id) {
+		_, isFault := slices.BinarySearch(pass.Health.Find(health.ReplicasUnready).Partitions, id)
+		if !isFault && !isPartitionDown(pass, id) {
 			checkProcessors(pass, id)
+		}
+	}
+}
+
+func hasReplicaSet(epoch *snapshots.Epoch) bool {
+	return epoch.Current != nil && epoch.Current.Version > 0
+}
+
+// checkReplicaSetExists reports a replica set that is absent, or empty without a placement freeze.
+func checkReplicaSetExists(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
+	hasReplicas := hasReplicaSet(epoch) && len(epoch.Current.ReplicaSet) > 0
+	isFrozen := hasReplicaSet(epoch) && epoch.PlacementFreeze != nil
+	if hasReplicas || isFrozen {
+		return
+	}
+	says := lint.Predicate{One: "has no replica set in the metadata", Many: "have no replica set in the metadata"}
+	reportUnready(pass, epoch.Partition, 0, says, lint.Finding{
+		Observed: "no replica set",
+		Why: "The cluster controller must choose new replicas. " +
+			"A node with Restate 1.3 or older may have dropped the replica set.",
+		Pos: lint.DocumentPos(epoch.Document),
+	})
+}
+
+func reportPendingReplicas(pass *diagnosis.Pass, epoch *snapshots.Epoch, wait time.Duration) {
+	waited := fmt.Sprintf(" waited %s for new replicas", wording.Count(int(wait.Minutes()), "minute"))
+	reportUnready(pass, epoch.Partition, 0, lint.Predicate{One: "has" + waited, Many: "have" + waited}, lint.Finding{
+		Observed: "pending: " + phrases.NodeIDs(epoch.Next.ReplicaSet),
+		Why: "The new replicas are not becoming ready. " +
+			"They may have no snapshot to start from, or may not be running.",
+		Pos: epoch.Next.Pos,
+	})
+}
+
+// checkWorkerRoles reports the current and pending replicas on nodes without the worker role.
+func checkWorkerRoles(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
+	for _, configuration := range partitionConfigurations(epoch) {
+		for _, member := range configuration.ReplicaSet {
+			node := pass.Capture.Nodes.Get(member)
+			if node == nil || node.Removed || node.Unreadable || inspect.IsWorker(node) {
+				continue
+			}
+			assigned := fmt.Sprintf(" assigned to %v, which lacks the worker role", node)
+			says := lint.Predicate{One: "is" + assigned, Many: "are" + assigned}
+			reportUnready(pass, epoch.Partition, member, says, lint.Finding{
+				Observed: fmt.Sprintf("roles %v", node.Roles),
+				Why:      "The partition has one replica fewer than its replica set shows.",
+				Pos:      configuration.Pos,
+			})
 		}
 	}
 }
@@ -85,69 +126,90 @@ func reportReplicasUnready(pass *diagnosis.Pass, fault *health.Condition) {
 
 // checkProcessors reports the replicas of a partition that run, and do not become ready.
 func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
-	s, partition := pass.Capture, pass.Health.Evidence().PartitionState(id)
-	for _, p := range s.Live.ProcessorsOf(id) {
-		if stranded := partition.StrandedOn(p.Node.ID); stranded != nil {
-			f := lint.Finding{Subject: lint.Subject{Partition: &id, Node: &p.Node.ID}, Expected: "replicas that can read their log"}
-			stop := explainStranded(stranded, &f)
+	capture := pass.Capture
+	partition := pass.Health.Evidence().PartitionState(id)
+	for _, processor := range capture.Live.ProcessorsOf(id) {
+		if stranded := partition.StrandedOn(processor.Node.ID); stranded != nil {
+			finding := lint.Finding{
+				Subject:  lint.Subject{Partition: &id, Node: &processor.Node.ID},
+				Expected: "replicas that can read their log",
+			}
+			stop := explainStranded(stranded, &finding)
 			pass.ReportAs(lint.Predicate{
-				One:  fmt.Sprintf("has a replica on %v that cannot catch up: it %s", p.Node.ID, stop),
-				Many: fmt.Sprintf("have replicas on %v that cannot catch up", p.Node.ID),
-			}, f)
+				One:  fmt.Sprintf("has a replica on %v that cannot catch up: it %s", processor.Node.ID, stop),
+				Many: fmt.Sprintf("have replicas on %v that cannot catch up", processor.Node.ID),
+			}, finding)
 			continue
 		}
-		state := string(p.ReplayStatus)
-		if p.BrokenReason != "" {
-			state = "parked: " + p.BrokenReason
-		} else if pass.Health.Evidence().IsHeadingForGap(&p) {
+		state := string(processor.ReplayStatus)
+		switch {
+		case processor.BrokenReason != "":
+			state = "parked: " + processor.BrokenReason
+		case pass.Health.Evidence().IsHeadingForGap(&processor):
 			state += ", but cannot read the records that it needs"
-		} else if late, known := sim.IsReplicaStartOverdue(s, id, p.Node.ID); !sim.IsReplicaWaiting(&p) || known && !late {
+		case !sim.IsReplicaWaiting(&processor):
 			continue
+		default:
+			if late, known := sim.IsReplicaStartOverdue(capture, id, processor.Node.ID); known && !late {
+				continue
+			}
 		}
-		reportUnready(pass, id, p.Node.ID, fmt.Sprintf("has a replica on %v that is not ready", p.Node.ID),
-			fmt.Sprintf("have replicas on %v that are not ready", p.Node.ID), state,
-			"The partition has one ready replica fewer.", p.Pos())
+		says := lint.Predicate{
+			One:  fmt.Sprintf("has a replica on %v that is not ready", processor.Node.ID),
+			Many: fmt.Sprintf("have replicas on %v that are not ready", processor.Node.ID),
+		}
+		reportUnready(pass, id, processor.Node.ID, says, lint.Finding{
+			Observed: state,
+			Why:      "The partition has one ready replica fewer.",
+			Pos:      processor.Pos(),
+		})
 	}
 }
 
-// explainStranded fills in f for a stranded replica, and returns a verb phrase for what stops it.
-func explainStranded(replica *sim.StrandedReplica, f *lint.Finding) string {
-	p := replica.Processor
-	f.Pos, f.Observed = p.Pos(), fmt.Sprintf("%v waits in segment %v, after LSN %d", p.Node.ID, replica.Segment.Loglet, p.LastAppliedLSN)
-	f.Why, f.Actions = "The replica waits for its next record. Neither waiting nor a restart helps.", actions.List{advice.ListPartitions}
+// explainStranded fills in finding for a stranded replica, and returns a verb phrase for what stops
+// it.
+func explainStranded(replica *sim.StrandedReplica, finding *lint.Finding) string {
+	processor := replica.Processor
+	finding.Pos = processor.Pos()
+	finding.Observed = fmt.Sprintf("%v waits in segment %v, after LSN %d",
+		processor.Node.ID, replica.Segment.Loglet, processor.LastAppliedLSN)
+	finding.Why = "The replica waits for its next record. Neither waiting nor a restart helps."
+	finding.Actions = actions.List{advice.ListPartitions}
 	if len(replica.Absent) == 0 {
 		return fmt.Sprintf("cannot read segment %v", replica.Segment.Loglet)
 	}
 	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, wording.JoinAnd(replica.Absent))
 }
 
-// reportUnready reports a replica of a partition on node, or on any node if that is 0.
-func reportUnready(pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
-	f := lint.Finding{
-		Subject: lint.Subject{Partition: &id}, Observed: observed,
-		Expected: "replicas that are ready on all assigned nodes", Why: why, Pos: at,
-		Actions: actions.List{advice.ListPartitions},
-	}
+// reportUnready completes and reports finding for a replica of a partition on node, or on any node
+// if that is 0.
+func reportUnready(
+	pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID, says lint.Predicate, finding lint.Finding,
+) {
+	finding.Subject = lint.Subject{Partition: &id}
+	finding.Expected = "replicas that are ready on all assigned nodes"
+	finding.Actions = actions.List{advice.ListPartitions}
 	if node != 0 {
-		f.Subject.Node = new(node)
-		f.Actions = append(f.Actions, inspect.ReadLog(node, message.New("Look for the reason why the replica does not start.")))
-		inspect.AddLogEvidence(pass, &f, node, &id)
+		finding.Subject.Node = new(node)
+		finding.Actions = append(finding.Actions,
+			inspect.ReadLog(node, message.New("Look for the reason why the replica does not start.")))
+		inspect.AddLogEvidence(pass, &finding, node, &id)
 	}
-	pass.ReportAs(lint.Predicate{One: phrase, Many: pluralPhrase}, f)
+	pass.ReportAs(says, finding)
 }
 
 // captureTime returns the latest timestamp in the capture, which is a lower bound for the time when
 // it was taken. It returns the zero time if the capture has no timestamps.
-func captureTime(s *evidence.Capture) time.Time {
+func captureTime(capture *evidence.Capture) time.Time {
 	times := []time.Time{{}}
-	if s.Live != nil {
-		times = append(times, s.Live.Time)
+	if capture.Live != nil {
+		times = append(times, capture.Live.Time)
 	}
-	if s.Nodes != nil {
-		at, _ := s.Nodes.ModifiedAt.Time()
+	if capture.Nodes != nil {
+		at, _ := capture.Nodes.ModifiedAt.Time()
 		times = append(times, at)
 	}
-	for _, epoch := range s.Epochs {
+	for _, epoch := range capture.Epochs {
 		for _, configuration := range partitionConfigurations(epoch) {
 			times = append(times, configuration.ModifiedAt)
 		}

@@ -29,27 +29,30 @@ var SnapshotAheadOfLog = &lint.Rule{
 
 func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
 	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
-	s := pass.Capture
 	for _, p := range pass.Health.Evidence().Durability.Partitions() {
-		if archived := s.Live.LatestArchived(p.ID); !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
+		archived := pass.Capture.Live.LatestArchived(p.ID)
+		if !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {
 			// only a later status tells a new snapshot from one that predates a restore
-			pass.Require(archived.SampledLSN > 0 || archived.ReplayStatus != cluster.ReplayActive, documents.ProgressSample)
+			isConclusive := archived.SampledLSN > 0 || archived.ReplayStatus != cluster.ReplayActive
+			pass.Require(isConclusive, documents.ProgressSample)
 		}
 	}
 }
 
-func reportSnapshotAhead(pass *diagnosis.Pass, p *durability.Partition) {
-	s := pass.Capture
+func reportSnapshotAhead(pass *diagnosis.Pass, partition *durability.Partition) {
+	capture := pass.Capture
 	says := lint.Predicate{
 		One:  "has a snapshot that is newer than its log",
 		Many: "have snapshots that are newer than their logs",
 	}
 	pass.ReportAs(says, lint.Finding{
-		Subject:  lint.Subject{Partition: &p.ID},
-		Observed: fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d", p.SnapshotLSN, p.Log.ID, p.Tail),
-		Expected: fmt.Sprintf("a snapshot up to LSN %d or less", p.Tail),
-		Why: "The cluster was restored from an older backup. Restate discards new snapshots, and a replica that starts " +
+		Subject: lint.Subject{Partition: &partition.ID},
+		Observed: fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d",
+			partition.SnapshotLSN, partition.Log.ID, partition.Tail),
+		Expected: fmt.Sprintf("a snapshot up to LSN %d or less", partition.Tail),
+		Why: "The cluster was restored from an older backup. " +
+			"Restate discards new snapshots, and a replica that starts " +
 			"from this snapshot mixes two histories and loses acknowledged writes.",
-		Pos: snapshotPos(s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)),
+		Pos: snapshotPos(capture.Repository.Get(partition.ID), capture.Live.LatestArchived(partition.ID)),
 	})
 }

@@ -35,99 +35,115 @@ var SnapshotUnusable = &lint.Rule{
 }
 
 func checkSnapshotUnusable(pass *diagnosis.Pass) {
-	s := pass.Capture
+	capture := pass.Capture
 	reportRepositoryErrors(pass)
 	for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
-		pass.Require(s.Document(kind) != nil, kind)
+		pass.Require(capture.Document(kind) != nil, kind)
 	}
 	foreign := make(map[cluster.PartitionID]bool)
-	checkOrigin := func(o *repository.Origin, more func() (lint.Predicate, lint.Finding)) {
-		says, f := foreignSnapshotFinding(pass, o)
+	checkOrigin := func(origin *repository.Origin, checkContents func() (lint.Predicate, lint.Finding)) {
+		says, finding := foreignSnapshotFinding(pass, origin)
 		if says.One == "" {
-			says, f = more()
+			says, finding = checkContents()
 		}
-		if id := o.Partition; says.One != "" && !foreign[id] {
-			foreign[id] = true
-			if o.HasPathPartition {
-				id = o.PathPartition
-			}
-			f.Subject = lint.Subject{Partition: &id}
-			f.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
-			f.Actions = actions.List{
-				{Kind: actions.Inspect, Do: message.New("Check worker.snapshots.destination: each cluster needs its own prefix.")},
-				advice.CreateSnapshot(id),
-			}
-			if name, fingerprint := integrity.OriginMismatch(s, o); name || fingerprint {
-				f.Actions[0] = actions.Action{Kind: actions.ChangeSnapshotDestination}
-			}
-			pass.ReportAs(says, f)
+		if says.One != "" && !foreign[origin.Partition] {
+			foreign[origin.Partition] = true
+			reportForeignSnapshot(pass, origin, says, finding)
 		}
 	}
-	for _, latest := range s.Repository.Latest {
-		checkOrigin(&latest.Origin, func() (lint.Predicate, lint.Finding) { return snapshotAheadOfLogFinding(pass, latest) })
+	for _, latest := range capture.Repository.Latest {
+		checkOrigin(&latest.Origin, func() (lint.Predicate, lint.Finding) {
+			return snapshotAheadOfLogFinding(pass, latest)
+		})
 		reportMissingSnapshots(pass, latest)
 		reportRetainedOrder(pass, latest)
 	}
-	for _, stored := range s.Repository.Stored {
-		checkOrigin(&stored.Origin, func() (lint.Predicate, lint.Finding) { return keyRangeMismatchFinding(pass, stored) })
+	for _, stored := range capture.Repository.Stored {
+		checkOrigin(&stored.Origin, func() (lint.Predicate, lint.Finding) {
+			return keyRangeMismatchFinding(pass, stored)
+		})
 	}
+}
+
+// reportForeignSnapshot completes and reports finding for the partition in whose directory the
+// snapshot lies.
+func reportForeignSnapshot(pass *diagnosis.Pass, origin *repository.Origin, says lint.Predicate, finding lint.Finding) {
+	id := origin.Partition
+	if origin.HasPathPartition {
+		id = origin.PathPartition
+	}
+	finding.Subject = lint.Subject{Partition: &id}
+	finding.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
+	finding.Actions = actions.List{
+		actions.Inspect.Described("Check worker.snapshots.destination: each cluster needs its own prefix."),
+		advice.CreateSnapshot(id),
+	}
+	if name, fingerprint := integrity.OriginMismatch(pass.Capture, origin); name || fingerprint {
+		finding.Actions[0] = actions.Action{Kind: actions.ChangeSnapshotDestination}
+	}
+	pass.ReportAs(says, finding)
 }
 
 // foreignSnapshotFinding returns a finding if a file in the snapshot repository belongs to another
 // cluster, partition or log. Otherwise it returns the zero Finding.
-func foreignSnapshotFinding(pass *diagnosis.Pass, o *repository.Origin) (says lint.Predicate, f lint.Finding) {
-	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
-	switch name, fingerprint := integrity.OriginMismatch(pass.Capture, o); {
+func foreignSnapshotFinding(
+	pass *diagnosis.Pass, origin *repository.Origin,
+) (says lint.Predicate, finding lint.Finding) {
+	nodes := pass.Snapshot.Nodes
+	partition := pass.Snapshot.Partitions.Get(origin.Partition)
+	switch name, fingerprint := integrity.OriginMismatch(pass.Capture, origin); {
 	case name:
 		says = lint.Predicate{
-			One:  fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
-			Many: fmt.Sprintf("have snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
+			One:  fmt.Sprintf("has snapshots of cluster %s, not %s", origin.ClusterName, nodes.ClusterName),
+			Many: fmt.Sprintf("have snapshots of cluster %s, not %s", origin.ClusterName, nodes.ClusterName),
 		}
 		return says, lint.Finding{
-			Observed: fmt.Sprintf("cluster name %q", o.ClusterName),
+			Observed: fmt.Sprintf("cluster name %q", origin.ClusterName),
 			Expected: fmt.Sprintf("cluster name %q", nodes.ClusterName),
-			Pos:      o.ClusterNamePos,
+			Pos:      origin.ClusterNamePos,
 		}
 	case fingerprint:
 		says = lint.Predicate{One: "has snapshots of another cluster", Many: "have snapshots of another cluster"}
 		return says, lint.Finding{
-			Observed: fmt.Sprintf("fingerprint %v", o.Fingerprint),
+			Observed: fmt.Sprintf("fingerprint %v", origin.Fingerprint),
 			Expected: fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
-			Pos:      o.FingerprintPos,
+			Pos:      origin.FingerprintPos,
 			Evidence: lint.EvidenceAt(nodes.FingerprintPos, "the cluster has the fingerprint %v", nodes.Fingerprint),
 		}
-	case o.HasPathPartition && o.PathPartition != o.Partition:
-		says.One = fmt.Sprintf("has a snapshot of partition %d", o.Partition)
+	case origin.HasPathPartition && origin.PathPartition != origin.Partition:
+		says.One = fmt.Sprintf("has a snapshot of partition %d", origin.Partition)
 		return says, lint.Finding{
-			Observed: fmt.Sprintf("partition %d", o.Partition),
-			Expected: fmt.Sprintf("partition %d", o.PathPartition),
-			Pos:      lint.DocumentPos(o.Document),
+			Observed: fmt.Sprintf("partition %d", origin.Partition),
+			Expected: fmt.Sprintf("partition %d", origin.PathPartition),
+			Pos:      lint.DocumentPos(origin.Document),
 		}
-	case partition != nil && o.HasLog && partition.Log != o.Log:
-		says.One = fmt.Sprintf("has a snapshot that belongs to log %d instead of log %d", o.Log, partition.Log)
+	case partition != nil && origin.HasLog && partition.Log != origin.Log:
+		says.One = fmt.Sprintf("has a snapshot that belongs to log %d instead of log %d", origin.Log, partition.Log)
 		return says, lint.Finding{
-			Observed: fmt.Sprintf("log %d", o.Log),
+			Observed: fmt.Sprintf("log %d", origin.Log),
 			Expected: fmt.Sprintf("log %d", partition.Log),
-			Pos:      o.LogPos,
+			Pos:      origin.LogPos,
 			Evidence: lint.EvidenceAt(partition.Pos, "the entry in the partition table"),
 		}
 	}
-	return says, f
+	return says, finding
 }
 
 // keyRangeMismatchFinding returns a finding if the snapshot's key range differs from that of its
 // partition. Otherwise it returns the zero Finding.
-func keyRangeMismatchFinding(pass *diagnosis.Pass, stored *repository.StoredSnapshot) (says lint.Predicate, f lint.Finding) {
+func keyRangeMismatchFinding(
+	pass *diagnosis.Pass, stored *repository.StoredSnapshot,
+) (says lint.Predicate, finding lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange {
-		return says, f
+		return says, finding
 	}
 	if partition.Start == stored.Start && partition.End == stored.End {
-		return says, f
+		return says, finding
 	}
 	if s := pass.Snapshot; s.HasInexactNumbers(stored.Document) || s.HasInexactNumbers(s.Partitions.Document) {
 		pass.MarkUndecided("key ranges were rounded")
-		return says, f
+		return says, finding
 	}
 	says.One = "has a snapshot with a different key range"
 	return says, lint.Finding{
@@ -140,18 +156,21 @@ func keyRangeMismatchFinding(pass *diagnosis.Pass, stored *repository.StoredSnap
 
 // snapshotAheadOfLogFinding returns a finding if the snapshot includes records beyond the end of
 // its sealed log. Otherwise it returns the zero Finding.
-func snapshotAheadOfLogFinding(pass *diagnosis.Pass, latest *repository.LatestSnapshot) (says lint.Predicate, f lint.Finding) {
+func snapshotAheadOfLogFinding(
+	pass *diagnosis.Pass, latest *repository.LatestSnapshot,
+) (says lint.Predicate, finding lint.Finding) {
 	id := cluster.LogID(latest.Partition) // by default, log and partition have the same id
 	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
 		id = partition.Log
 	}
 	log := pass.Snapshot.Logs.Get(id)
-	if log == nil || log.Tail() == nil || log.Tail().Kind != snapshots.SealMarker || latest.MinAppliedLSN < log.Tail().BaseLSN {
-		return says, f
+	isSealed := log != nil && log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
+	if !isSealed || latest.MinAppliedLSN < log.Tail().BaseLSN {
+		return says, finding
 	}
 	if pass.Capture.ChangedDuringCapture(documents.BifrostConfig) {
 		pass.MarkUndecided("the log metadata changed during the capture")
-		return says, f // the log may have got a new segment before the repository was read
+		return says, finding // the log may have got a new segment before the repository was read
 	}
 	end := log.Tail().BaseLSN
 	says.One = "has a snapshot that is ahead of its log"
@@ -167,65 +186,70 @@ func snapshotAheadOfLogFinding(pass *diagnosis.Pass, latest *repository.LatestSn
 // are absent or truncated in the repository.
 func reportMissingSnapshots(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {
 	repo := pass.Capture.Repository
-	missing := func(s *repository.PartitionSnapshot) bool {
-		folder, known := repo.Folder(latest, s.Path)
-		return s.Path != "" && pass.Require(known, documents.SnapshotRepository) && !folder.HasMetadata &&
+	missing := func(snapshot *repository.PartitionSnapshot) bool {
+		folder, known := repo.Folder(latest, snapshot.Path)
+		return snapshot.Path != "" && pass.Require(known, documents.SnapshotRepository) && !folder.HasMetadata &&
 			pass.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
 	}
-	finding := func(which, phrase, pluralPhrase string, s *repository.PartitionSnapshot) (lint.Predicate, lint.Finding) {
-		says := lint.Predicate{One: phrase, Many: pluralPhrase}
-		f := lint.Finding{
+	newFinding := func(which string, snapshot *repository.PartitionSnapshot) lint.Finding {
+		finding := lint.Finding{
 			Subject:  lint.Subject{Partition: &latest.Partition, Part: which},
-			Observed: fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
+			Observed: fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, snapshot.Path),
 			Expected: "the snapshot's directory with its metadata.json",
 			Why:      "A new replica of the partition cannot start from this snapshot.",
-			Pos:      s.Pos,
+			Pos:      snapshot.Pos,
 			Actions:  actions.List{advice.CreateSnapshot(latest.Partition)},
 		}
 		if repo.IsCopy {
-			f.Actions = slices.Insert(f.Actions, 0, actions.Action{
+			finding.Actions = slices.Insert(finding.Actions, 0, actions.Action{
 				Kind: actions.Recapture,
 				Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
 					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
 			})
 		}
-		return says, f
+		return finding
 	}
 	if missing(&latest.PartitionSnapshot) {
-		pass.ReportAs(finding("latest", "is missing its latest snapshot", "are missing their latest snapshots", &latest.PartitionSnapshot))
-	} else if of, file, size := repo.FindDamagedFile(latest.Partition, latest.Path); of != nil {
-		says, f := finding("latest", "has a damaged latest snapshot", "have damaged latest snapshots", &latest.PartitionSnapshot)
-		f.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
-		f.Expected = fmt.Sprintf("%d bytes, according to metadata.json", file.Size)
+		says := lint.Predicate{One: "is missing its latest snapshot", Many: "are missing their latest snapshots"}
+		pass.ReportAs(says, newFinding("latest", &latest.PartitionSnapshot))
+	} else if stored, file, size := repo.FindDamagedFile(latest.Partition, latest.Path); stored != nil {
+		says := lint.Predicate{One: "has a damaged latest snapshot", Many: "have damaged latest snapshots"}
+		finding := newFinding("latest", &latest.PartitionSnapshot)
+		finding.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
+		finding.Expected = fmt.Sprintf("%d bytes, according to metadata.json", file.Size)
 		if size == 0 {
-			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
+			finding.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}
-		f.AddEvidence(of.FilesPos, "the files of the snapshot")
-		pass.ReportAs(says, f)
+		finding.AddEvidence(stored.FilesPos, "the files of the snapshot")
+		pass.ReportAs(says, finding)
 	}
 	for i := range latest.Retained {
 		if s := &latest.Retained[i]; s.Path != latest.Path && missing(s) {
-			says, f := finding("retained", "is missing an older snapshot", "are missing older snapshots", s)
-			f.Severity = lint.Warning
-			f.Why = "The log is not trimmed beyond this snapshot, although the snapshot cannot be restored."
-			pass.ReportAs(says, f)
+			says := lint.Predicate{One: "is missing an older snapshot", Many: "are missing older snapshots"}
+			finding := newFinding("retained", s)
+			finding.Severity = lint.Warning
+			finding.Why = "The log is not trimmed beyond this snapshot, although the snapshot cannot be restored."
+			pass.ReportAs(says, finding)
 			return
 		}
 	}
 }
 
 func reportRetainedOrder(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {
-	for i, s := range latest.Retained {
-		if i == 0 && s.ID == latest.ID || i > 0 && s.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN {
+	for i, snapshot := range latest.Retained {
+		startsWithLatest := i == 0 && snapshot.ID == latest.ID
+		followsNewer := i > 0 && snapshot.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN
+		if startsWithLatest || followsNewer {
 			continue
 		}
 		pass.ReportAs(lint.Predicate{One: "has its snapshots listed in the wrong order"}, lint.Finding{
 			Severity: lint.Warning,
 			Subject:  lint.Subject{Partition: &latest.Partition, Part: "order"},
-			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, at position %d", s.ID, s.MinAppliedLSN, i+1),
+			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, at position %d",
+				snapshot.ID, snapshot.MinAppliedLSN, i+1),
 			Expected: "snapshots in order from latest to oldest",
 			Why:      "latest.json was edited, or two clusters write to it.",
-			Pos:      s.Pos,
+			Pos:      snapshot.Pos,
 			Actions:  actions.List{advice.CreateSnapshot(latest.Partition)},
 		})
 		return
@@ -237,25 +261,30 @@ func reportRetainedOrder(pass *diagnosis.Pass, latest *repository.LatestSnapshot
 func reportRepositoryErrors(pass *diagnosis.Pass) {
 	reported := make(map[cluster.NodeID]bool)
 	for i := range pass.Capture.UnresolvedErrors {
-		m := &pass.Capture.UnresolvedErrors[i]
-		node := pass.Snapshot.EffectiveMetadata().Nodes.Get(pass.Capture.WriterOf(m))
-		if !m.IsRepositoryError() || node == nil || reported[node.ID] || pass.Health.IsUnresponsive(node.ID) {
+		failure := &pass.Capture.UnresolvedErrors[i]
+		node := pass.Snapshot.EffectiveMetadata().Nodes.Get(pass.Capture.WriterOf(failure))
+		if !failure.IsRepositoryError() || node == nil || reported[node.ID] || pass.Health.IsUnresponsive(node.ID) {
 			continue
 		}
 		reported[node.ID] = true
 		phrase := "cannot read the snapshot repository"
-		if m.Kind == serverlog.SnapshotFailed {
+		if failure.Kind == serverlog.SnapshotFailed {
 			phrase = "cannot write to the snapshot repository"
 		}
 		pass.ReportAs(lint.Predicate{One: phrase, Many: phrase}, lint.Finding{
 			Severity: lint.Warning,
 			Subject:  lint.NodeSubject(node),
-			Observed: fmt.Sprintf("%d failures since %s UTC: %v", m.Count, m.Time.UTC().Format(time.DateTime), m.Reason),
+			Observed: fmt.Sprintf("%d failures since %s UTC: %v",
+				failure.Count, failure.Time.UTC().Format(time.DateTime), failure.Reason),
 			Expected: "a snapshot repository that all workers can read and write",
-			Why:      "While the repository fails, no snapshot is created, and a new replica of a trimmed log cannot start.",
-			Pos:      m.Source.Pos(m.Offset, ""),
-			Actions: append(advice.New(actions.Inspect, "Check the credentials, permissions and network access for worker.snapshots.destination."),
-				advice.CreateSnapshot(cluster.PartitionID(m.ID))),
+			Why: "While the repository fails, no snapshot is created, " +
+				"and a new replica of a trimmed log cannot start.",
+			Pos: failure.Source.Pos(failure.Offset, ""),
+			Actions: actions.List{
+				actions.Inspect.Described(
+					"Check the credentials, permissions and network access for worker.snapshots.destination."),
+				advice.CreateSnapshot(cluster.PartitionID(failure.ID)),
+			},
 		})
 	}
 }

@@ -45,61 +45,67 @@ func checkTrimGap(pass *diagnosis.Pass) {
 	}
 }
 
-func reportTrimGap(pass *diagnosis.Pass, p *durability.Partition) {
-	pass.ReportAs(trimGapFinding(pass, p))
+func reportTrimGap(pass *diagnosis.Pass, partition *durability.Partition) {
+	pass.ReportAs(trimGapFinding(pass, partition))
 }
 
 // trimGapFinding returns the finding for a partition whose trimmed records no usable snapshot
 // covers.
-func trimGapFinding(pass *diagnosis.Pass, p *durability.Partition) (lint.Predicate, lint.Finding) {
-	s, model, gap := pass.Capture, pass.Health.Evidence().Durability, p.Trimmed
-	trimmed := trimPointEvidence(p.Log)
+func trimGapFinding(pass *diagnosis.Pass, partition *durability.Partition) (lint.Predicate, lint.Finding) {
+	capture := pass.Capture
+	model := pass.Health.Evidence().Durability
+	gap := partition.Trimmed
+	trimmed := trimPointEvidence(partition.Log)
 	says := lint.Predicate{One: "cannot be rebuilt on another node", Many: "cannot be rebuilt on another node"}
-	f := lint.Finding{
-		Subject:  lint.Subject{Partition: &p.ID},
+	finding := lint.Finding{
+		Subject:  lint.Subject{Partition: &partition.ID},
 		Expected: fmt.Sprintf("a snapshot up to LSN %d or more", gap.Last),
-		Evidence: []lint.Evidence{trimmed},
+		Pos:      trimmed.Pos,
 	}
-	latest, archived := s.Repository.Get(p.ID), s.Live.LatestArchived(p.ID)
+	latest := capture.Repository.Get(partition.ID)
+	archived := capture.Live.LatestArchived(partition.ID)
 	switch {
 	case model.Destinations == durability.NoDestination:
-		f.Observed, f.Why = "no snapshot repository", "No worker has a snapshot destination, and the start of the log has been trimmed."
-		f.Pos, f.Evidence = trimmed.Pos, nil
+		finding.Observed = "no snapshot repository"
+		finding.Why = "No worker has a snapshot destination, and the start of the log has been trimmed."
 	case model.Destinations == durability.DifferentDestinations:
-		f.Observed = "different snapshot destinations"
-		f.Why = "A snapshot serves only the workers that have the destination of the node that created it."
-		f.Pos, f.Evidence = trimmed.Pos, nil
-	case latest != nil && integrity.FindSnapshotDefect(s, latest) != "":
-		f.Observed, f.Pos = fmt.Sprint("the latest snapshot ", integrity.FindSnapshotDefect(s, latest)), latest.Pos
-		f.Why = fmt.Sprintf("The latest snapshot %s, and the start of the log has been trimmed.", integrity.FindSnapshotDefect(s, latest))
+		finding.Observed = "different snapshot destinations"
+		finding.Why = "A snapshot serves only the workers that have the destination of the node that created it."
+	case latest != nil && integrity.FindSnapshotDefect(capture, latest) != "":
+		defect := integrity.FindSnapshotDefect(capture, latest)
+		finding.Observed = fmt.Sprint("the latest snapshot ", defect)
+		finding.Pos = latest.Pos
+		finding.Evidence = []lint.Evidence{trimmed}
+		finding.Why = fmt.Sprintf("The latest snapshot %s, and the start of the log has been trimmed.", defect)
 	case model.Destinations == durability.DifferentEndpoints:
-		f.Observed = "different values of " + evidence.SettingSnapshotEndpoint
-		f.Why = "A snapshot serves only the workers whose endpoint leads to the object store that has it."
-		f.Pos, f.Evidence = trimmed.Pos, nil
-	case p.SnapshotAheadOfLog:
-		f.Observed, f.Why = "the latest snapshot is newer than the log", "The latest snapshot must not be used."
-		f.Pos, f.Evidence = trimmed.Pos, nil
-	case p.SnapshotLSN > 0:
-		f.Observed, f.Pos = fmt.Sprintf("snapshot up to LSN %d", p.SnapshotLSN), snapshotPos(latest, archived)
-		f.Why = wording.CountWithVerb(int(min(gap.Last-p.SnapshotLSN, 1<<40)), "record", "is", "are") +
+		finding.Observed = "different values of " + evidence.SettingSnapshotEndpoint
+		finding.Why = "A snapshot serves only the workers whose endpoint leads to the object store that has it."
+	case partition.SnapshotAheadOfLog:
+		finding.Observed = "the latest snapshot is newer than the log"
+		finding.Why = "The latest snapshot must not be used."
+	case partition.SnapshotLSN > 0:
+		finding.Observed = fmt.Sprintf("snapshot up to LSN %d", partition.SnapshotLSN)
+		finding.Pos = snapshotPos(latest, archived)
+		finding.Evidence = []lint.Evidence{trimmed}
+		finding.Why = wording.CountWithVerb(int(min(gap.Last-partition.SnapshotLSN, 1<<40)), "record", "is", "are") +
 			" neither in the log nor in the latest snapshot."
 	default:
-		f.Observed = fmt.Sprintf("no snapshot of partition %d", p.ID)
-		f.Why = "The partition has no snapshot, and the start of its log has been trimmed."
-		f.Pos, f.Evidence = trimmed.Pos, nil
+		finding.Observed = fmt.Sprintf("no snapshot of partition %d", partition.ID)
+		finding.Why = "The partition has no snapshot, and the start of its log has been trimmed."
 	}
-	f.Observed += fmt.Sprintf(", log %d trimmed up to LSN %d", p.Log.ID, gap.Last)
-	f.Why += " " + describeHolders(gap)
+	finding.Observed += fmt.Sprintf(", log %d trimmed up to LSN %d", partition.Log.ID, gap.Last)
+	finding.Why += " " + describeHolders(gap)
 	switch {
 	case len(gap.Holders) > 0:
-		f.Title = fmt.Sprintf("%s of partition %d",
-			wording.ListWithVerb(gap.Holders, "has the only usable replica", "have the only usable replicas"), p.ID)
-		f.Observed += ", usable only on " + wording.JoinAnd(gap.Holders)
-	case len(s.Live.ProcessorsOf(p.ID)) > 0:
-		f.Title = fmt.Sprintf("No node has a usable replica of partition %d", p.ID)
+		finding.Title = fmt.Sprintf("%s of partition %d",
+			wording.ListWithVerb(gap.Holders, "has the only usable replica", "have the only usable replicas"),
+			partition.ID)
+		finding.Observed += ", usable only on " + wording.JoinAnd(gap.Holders)
+	case len(capture.Live.ProcessorsOf(partition.ID)) > 0:
+		finding.Title = fmt.Sprintf("No node has a usable replica of partition %d", partition.ID)
 		says.Many = "have no usable replica on any node"
 	}
-	return says, f
+	return says, finding
 }
 
 // trimPointEvidence returns the position that shows how far a trimmed log was trimmed.
@@ -108,5 +114,8 @@ func trimPointEvidence(log *snapshots.Log) lint.Evidence {
 	if point := log.TrimPoint; point.LSN >= max(head, cluster.OldestLSN) {
 		return references.RelatedTrimPoint(log, point, "")
 	}
-	return lint.Evidence{Message: fmt.Sprintf("the chain of log %d starts at LSN %d", log.ID, head), Pos: log.SegmentPos(0)}
+	return lint.Evidence{
+		Message: fmt.Sprintf("the chain of log %d starts at LSN %d", log.ID, head),
+		Pos:     log.SegmentPos(0),
+	}
 }

@@ -26,22 +26,28 @@ var TrimmedWithoutSnapshot = &lint.Rule{
 
 func checkTrimmedWithoutSnapshot(pass *diagnosis.Pass) {
 	model := pass.Health.Evidence().Durability
-	for _, p := range model.Partitions() {
-		if !p.TrimmedByDesign || p.Trimmed.Covered == sim.Yes ||
-			!pass.Require(p.Trimmed.Covered == sim.No, documents.SnapshotRepository) {
+	for _, partition := range model.Partitions() {
+		if !partition.TrimmedByDesign || partition.Trimmed.Covered == sim.Yes ||
+			!pass.Require(partition.Trimmed.Covered == sim.No, documents.SnapshotRepository) {
 			continue
 		}
-		says, f := trimGapFinding(pass, p)
-		f.Title, f.Actions = "", remediation.ProtectDataActions(pass.Health.Evidence(), p.ID)
+		says, finding := trimGapFinding(pass, partition)
+		finding.Title = ""
+		finding.Actions = remediation.ProtectDataActions(pass.Health.Evidence(), partition.ID)
 		says.One = "cannot be recovered if the data directories are lost"
 		says.Many = says.One
-		f.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, regardless of snapshots."
+		finding.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, " +
+			"regardless of snapshots."
 		switch {
 		case model.Destinations != durability.NoDestination:
-			f.Actions = slices.Concat(advice.New(actions.EditConfiguration, "Set worker.durability-mode to balanced, so that the logs are trimmed only after a snapshot covers them."), f.Actions)
+			changeMode := advice.New(actions.EditConfiguration, "Set worker.durability-mode to balanced, "+
+				"so that the logs are trimmed only after a snapshot covers them.")
+			finding.Actions = slices.Concat(changeMode, finding.Actions)
 		case len(model.Workers) == 1:
-			f.Severity, f.Actions = lint.Note, advice.New(actions.EditConfiguration, "Back up the data directory regularly. Create snapshots before you add a worker.")
+			finding.Severity = lint.Note
+			finding.Actions = advice.New(actions.EditConfiguration,
+				"Back up the data directory regularly. Create snapshots before you add a worker.")
 		}
-		pass.ReportAs(says, f)
+		pass.ReportAs(says, finding)
 	}
 }
