@@ -51,14 +51,18 @@ func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
 		Why:      "Whether a request succeeds depends on which node leads its partition.",
 		Pos:      local[0].EndpointPos,
 		Actions: actions.List{{
-			Kind:    actions.ManageServices,
-			Do:      message.New("Register the services of {} again, at an address that all nodes can reach.", wording.JoinAnd(ids)),
+			Kind: actions.ManageServices,
+			Do: message.New("Register the services of {} again, at an address that all nodes can reach.",
+				wording.JoinAnd(ids)),
 			Command: message.New("restate deployments register URI"),
 		}},
 	})
 }
 
 func hasHostLocalEndpoint(d schema.Deployment) bool {
-	e, ok := cluster.ParseEndpoint(d.Endpoint)
-	return ok && (e.IsHostLocal() || strings.HasSuffix(e.Host, ".docker.internal"))
+	endpoint, ok := cluster.ParseEndpoint(d.Endpoint)
+	if !ok {
+		return false
+	}
+	return endpoint.IsHostLocal() || strings.HasSuffix(endpoint.Host, ".docker.internal")
 }

@@ -51,34 +51,22 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 	latest := registry.ServicesByDeployment()
 	for i := range registry.Deployments {
 		deployment := &registry.Deployments[i]
-		services, id := latest[deployment.ID], "ID"
-		if shellSafeIDPattern.MatchString(string(deployment.ID)) {
-			id = string(deployment.ID)
-		}
-		f := lint.Finding{
-			Subject:       lint.Subject{Deployment: deployment.ID.String()},
-			ShowObserved:  true,
-			Observed:      fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
+		finding := lint.Finding{
+			Subject:      lint.Subject{Deployment: deployment.ID.String()},
+			ShowObserved: true,
+			Observed: fmt.Sprintf("protocol %s, %s",
+				formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 			Pos:           deployment.ProtocolPos,
 			IsRestartSafe: true,
-			Actions: actions.List{{
-				Kind:    actions.ManageServices,
-				Do:      message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.", deployment.ID),
-				Command: message.New("restate deployments register URI"),
-			}, {
-				Kind:    actions.ManageServices,
-				Do:      message.New("Remove the old deployment after it has drained."),
-				Command: message.New("restate deployments remove {}", id),
-			}},
 		}
 		switch {
 		case !pass.Require(deployment.MaxProtocol > 0, documents.SchemaRegistry):
 			continue
 		case highest > 0 && deployment.MinProtocol > highest:
-			f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
-			f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
-			f.Why = "All requests to the deployment fail."
-			f.Actions = actions.List{{
+			finding.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
+			finding.Expected = fmt.Sprintf("protocol V%d or lower", highest)
+			finding.Why = "All requests to the deployment fail."
+			finding.Actions = actions.List{{
 				Kind: actions.ManageServices,
 				Do: message.New("Rebuild the services of deployment {} with an older SDK, and register them again.",
 					deployment.ID),
@@ -89,26 +77,50 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 			pass.RequireKnown(isSupported, "the service protocols of the release are unknown")
 			continue
 		default:
-			f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
-			f.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
-			public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
-			switch {
-			case !release.Has(cluster.RejectsOldProtocols):
-				f.Severity = lint.Warning
-				f.Title = fmt.Sprintf("The SDK of deployment %s is too old for Restate 1.6", deployment.ID)
-				f.Why = "The deployment still works, but cannot be registered again."
-			case !public:
-				f.Severity = lint.Warning
-				f.Why = "The deployment receives no new external requests, and completes its running invocations."
-			default:
-				f.Why = "New requests to " +
-					wording.JoinAnd(lists.Map(services, func(s *schema.ServiceRevision) text.Untrusted {
-						return s.Name
-					})) + " fail with RT0020."
-			}
+			finding.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
+			finding.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
+			finding.Actions = upgradeSDKActions(deployment)
+			explainOldSDK(release, deployment, latest[deployment.ID], &finding)
 		}
-		pass.Report(f)
+		pass.Report(finding)
 	}
+}
+
+// explainOldSDK fills in finding with the effect of a protocol that is too old for release.
+// services are those whose latest revision the deployment serves.
+func explainOldSDK(
+	release cluster.Release, deployment *schema.Deployment, services []*schema.ServiceRevision, finding *lint.Finding,
+) {
+	public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
+	switch {
+	case !release.Has(cluster.RejectsOldProtocols):
+		finding.Severity = lint.Warning
+		finding.Title = fmt.Sprintf("The SDK of deployment %s is too old for Restate 1.6", deployment.ID)
+		finding.Why = "The deployment still works, but cannot be registered again."
+	case !public:
+		finding.Severity = lint.Warning
+		finding.Why = "The deployment receives no new external requests, and completes its running invocations."
+	default:
+		names := lists.Map(services, func(s *schema.ServiceRevision) text.Untrusted { return s.Name })
+		finding.Why = "New requests to " + wording.JoinAnd(names) + " fail with RT0020."
+	}
+}
+
+func upgradeSDKActions(deployment *schema.Deployment) actions.List {
+	id := "ID"
+	if shellSafeIDPattern.MatchString(string(deployment.ID)) {
+		id = string(deployment.ID)
+	}
+	return actions.List{{
+		Kind: actions.ManageServices,
+		Do: message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.",
+			deployment.ID),
+		Command: message.New("restate deployments register URI"),
+	}, {
+		Kind:    actions.ManageServices,
+		Do:      message.New("Remove the old deployment after it has drained."),
+		Command: message.New("restate deployments remove {}", id),
+	}}
 }
 
 // highestKnownProtocol returns the highest service protocol version that release is known to

@@ -29,35 +29,46 @@ var SchemaUnreadable = &lint.Rule{
 }
 
 func checkSchemaUnreadable(pass *diagnosis.Pass) {
-	s, release := pass.Capture, inspect.EffectiveRelease(pass)
-	f := lint.Finding{Subject: lint.DocumentSubject(documents.SchemaRegistry, ""), Pos: lint.DocumentPos(s.Nodes.Document)}
-	if s.Schema != nil {
-		f.Pos = lint.DocumentPos(s.Schema)
+	capture := pass.Capture
+	release := inspect.EffectiveRelease(pass)
+	finding := lint.Finding{
+		Subject: lint.DocumentSubject(documents.SchemaRegistry, ""),
+		Pos:     lint.DocumentPos(capture.Nodes.Document),
 	}
-	incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.CanReadSchema(s.ReleaseOf(node)) })
+	if capture.Schema != nil {
+		finding.Pos = lint.DocumentPos(capture.Schema)
+	}
+	incompatible := capture.Nodes.Registered(func(node *snapshots.Node) bool {
+		return !capture.CanReadSchema(capture.ReleaseOf(node))
+	})
+	runsOrWillRun := !pass.Target().IsZero() || len(incompatible) > 0
 	switch {
-	case s.CompactSchema && !s.CanReadSchema(release) && (!pass.Target().IsZero() || len(incompatible) > 0):
-		f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)
-		f.Actions = actions.List{{Kind: actions.StartNewerRelease}}
+	case capture.CompactSchema && !capture.CanReadSchema(release) && runsOrWillRun:
+		finding.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the schema registry", release)
+		finding.Actions = actions.List{{Kind: actions.StartNewerRelease}}
 		if pass.Target().IsZero() && len(incompatible) < len(inspect.RegisteredNodes(pass)) {
-			f.Severity = lint.Warning
-			f.Actions = advice.NewRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", incompatible)
-			f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",
+			finding.Severity = lint.Warning
+			finding.Actions = advice.NewRestart(incompatible, "Restart {} with Restate 1.8.1 or newer.", incompatible)
+			finding.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the schema registry",
 				wording.JoinAnd(incompatible), release)
 		}
-		f.Observed, f.Expected = "the compact encoding of Restate 1.8", "an encoding that all nodes can read"
-		f.Why = "Restate 1.8 wrote the schema registry in a new encoding."
-	case s.Registry != nil && s.Registry.Legacy && release.Has(cluster.ConvertsLegacySchema):
-		f.Title = "Restate 1.8 cannot read the schema registry, which is in the format of Restate 1.4"
-		f.Observed, f.Expected = "services and deployments", "deployments_v2"
-		f.Why = "The schema registry has not been rewritten since Restate 1.4."
-		f.Actions = advice.New(actions.ChooseRelease, "Start a node with Restate 1.7 once, which converts the schema registry.")
+		finding.Observed = "the compact encoding of Restate 1.8"
+		finding.Expected = "an encoding that all nodes can read"
+		finding.Why = "Restate 1.8 wrote the schema registry in a new encoding."
+	case capture.Registry != nil && capture.Registry.Legacy && release.Has(cluster.ConvertsLegacySchema):
+		finding.Title = "Restate 1.8 cannot read the schema registry, which is in the format of Restate 1.4"
+		finding.Observed = "services and deployments"
+		finding.Expected = "deployments_v2"
+		finding.Why = "The schema registry has not been rewritten since Restate 1.4."
+		finding.Actions = advice.New(actions.ChooseRelease,
+			"Start a node with Restate 1.7 once, which converts the schema registry.")
 		if !release.Has(cluster.RejectsLegacySchema) {
-			f.Severity = lint.Warning
+			finding.Severity = lint.Warning
 		}
 	default:
-		pass.Require(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), documents.SchemaRegistry)
+		isFormatKnown := capture.Registry != nil || capture.CompactSchema || capture.HasNoSchema()
+		pass.Require(isFormatKnown, documents.SchemaRegistry)
 		return
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }

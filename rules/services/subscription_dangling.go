@@ -41,7 +41,8 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 		if isUnlisted && pass.RequireKnown(isComplete, "the capture does not show all Kafka clusters") {
 			reportMissingKafkaCluster(pass, subscription)
 		}
-		service, missing := services[subscription.Service], "service "+subscription.Service.String()
+		service := services[subscription.Service]
+		missing := "service " + subscription.Service.String()
 		switch {
 		case !pass.Require(subscription.Service != "", documents.SchemaRegistry):
 			continue
@@ -52,8 +53,9 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 			continue
 		}
 		pass.Report(lint.Finding{
-			Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
-			Title:    fmt.Sprintf("Kafka subscription %s delivers to %s, which does not exist", subscription.ID, missing),
+			Subject: lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()),
+			Title: fmt.Sprintf("Kafka subscription %s delivers to %s, which does not exist",
+				subscription.ID, missing),
 			Observed: "no " + missing,
 			Expected: "a registered service and handler",
 			Why:      "The topic's records are not delivered.",
@@ -67,14 +69,17 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 func reportMissingKafkaCluster(pass *diagnosis.Pass, subscription *schema.Subscription) {
 	name := subscription.KafkaCluster
 	pass.Report(lint.Finding{
-		Subject:  lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()+"/source"),
-		Title:    fmt.Sprintf("Kafka subscription %s reads from Kafka cluster %s, which does not exist", subscription.ID, name),
+		Subject: lint.DocumentSubject(documents.SchemaRegistry, subscription.ID.String()+"/source"),
+		Title: fmt.Sprintf("Kafka subscription %s reads from Kafka cluster %s, which does not exist",
+			subscription.ID, name),
 		Observed: "no Kafka cluster " + name.String(),
 		Expected: "a Kafka cluster in the schema registry or in restate.toml",
-		Why:      "The topic's records are not delivered. A rollback to Restate 1.6 erases Kafka clusters that the admin API created.",
-		Pos:      subscription.Pos,
-		Actions: advice.New(actions.ManageServices, "Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
-			"If the subscription is obsolete, delete it instead.", name),
+		Why: "The topic's records are not delivered. " +
+			"A rollback to Restate 1.6 erases Kafka clusters that the admin API created.",
+		Pos: subscription.Pos,
+		Actions: advice.New(actions.ManageServices,
+			"Create Kafka cluster {} again, through the admin API or in [[ingress.kafka-clusters]] of restate.toml. "+
+				"If the subscription is obsolete, delete it instead.", name),
 	})
 }
 
@@ -82,12 +87,14 @@ func reportMissingKafkaCluster(pass *diagnosis.Pass, subscription *schema.Subscr
 // server configurations. isComplete is false if a node may have further ones.
 func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, isComplete bool) {
 	const setting = "ingress.kafka-clusters"
-	s, names := pass.Capture, make(map[text.Untrusted]bool)
-	for _, kafka := range s.Registry.KafkaClusters {
+	capture := pass.Capture
+	names = make(map[text.Untrusted]bool)
+	for _, kafka := range capture.Registry.KafkaClusters {
 		names[kafka.Name] = true
 	}
-	nodes, running := inspect.RegisteredNodes(pass), s.Live.SettingsOf(setting)
-	if len(nodes) == 0 || !s.Registry.Document.Complete {
+	nodes := inspect.RegisteredNodes(pass)
+	running := capture.Live.SettingsOf(setting)
+	if len(nodes) == 0 || !capture.Registry.Document.Complete {
 		return names, false
 	}
 	// Running nodes report either an empty list or a redacted one.
@@ -95,17 +102,19 @@ func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, is
 	if len(running) >= len(nodes) && !runsWithClusters {
 		return names, true
 	}
-	isComplete = len(s.Configs) >= len(nodes) && !slices.Contains(s.EnvOverrides, setting)
+	isComplete = len(capture.Configs) >= len(nodes) && !slices.Contains(capture.EnvOverrides, setting)
 	listed := 0
-	for _, config := range s.Configs {
+	for _, config := range capture.Configs {
 		tables, _ := config.Get(setting).([]any)
 		for _, table := range tables {
 			fields, _ := table.(map[string]any)
 			name, _ := fields["name"].(string)
-			names[text.Untrusted(name)], listed = true, listed+1
+			names[text.Untrusted(name)] = true
+			listed++
 			// redacted, or a placeholder
 			isComplete = isComplete && name != "" && !strings.ContainsAny(name, "<$")
 		}
 	}
-	return names, isComplete && (listed > 0 || !runsWithClusters)
+	hasOtherSource := runsWithClusters && listed == 0
+	return names, isComplete && !hasOtherSource
 }
