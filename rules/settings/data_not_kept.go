@@ -38,9 +38,11 @@ func checkDataNotKept(pass *diagnosis.Pass) {
 				Subject:  serverSubject(config, "default-replication"),
 				Title:    fmt.Sprintf("default-replication stores each record on only one of %d nodes", nodes),
 				Expected: "two copies of each record",
-				Why:      "If a node loses its disk, its records are lost. While a node is down, its partitions are unavailable.",
-				Pos:      config.Pos("default-replication"),
-				Actions:  advice.New(actions.EditConfiguration, "Set {} to 2 on all nodes.", config.Spelling("default-replication")),
+				Why: "If a node loses its disk, its records are lost. " +
+					"While a node is down, its partitions are unavailable.",
+				Pos: config.Pos("default-replication"),
+				Actions: advice.New(actions.EditConfiguration,
+					"Set {} to 2 on all nodes.", config.Spelling("default-replication")),
 			})
 		}
 	}
@@ -49,32 +51,41 @@ func checkDataNotKept(pass *diagnosis.Pass) {
 // checkDataVolume reports a container whose data directory is not on a persistent volume, or whose
 // node name changes when the container is recreated.
 func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
-	c := config.Container
-	f := lint.Finding{Subject: serverSubject(config, "base-dir"), Expected: "a persistent volume at the data directory"}
+	container := config.Container
+	finding := lint.Finding{
+		Subject:  serverSubject(config, "base-dir"),
+		Expected: "a persistent volume at the data directory",
+	}
 	switch {
-	case c == nil:
+	case container == nil:
 		return
-	case c.EphemeralStorage != "":
-		f.Title, f.Why = serverName(config)+" keeps its data in "+c.EphemeralStorage, "The data is deleted with the container."
-		f.Pos = config.Pos("base-dir")
-		directory, _ := config.Get("base-dir").(string)
-		f.Actions = advice.New(actions.EditConfiguration, "Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
-	case c.DataVolume != "" && c.UnstableHostname && !c.HasExternalSettings && !config.Has("node-name"):
-		f.Title = serverName(config) + " will not find its data after the container is recreated"
-		f.Why = "The node name defaults to the hostname, which changes with each container. " +
+	case container.EphemeralStorage != "":
+		finding.Title = serverName(config) + " keeps its data in " + container.EphemeralStorage
+		finding.Why = "The data is deleted with the container."
+		finding.Pos = config.Pos("base-dir")
+		baseDir, _ := config.Get("base-dir").(string)
+		directory := text.Untrusted(path.Join("/", cmp.Or(baseDir, "restate-data")))
+		finding.Actions = advice.New(actions.EditConfiguration, "Mount a volume at the data directory, {}.", directory)
+	case container.DataVolume != "" && container.UnstableHostname && !container.HasExternalSettings &&
+		!config.Has("node-name"):
+		finding.Title = serverName(config) + " will not find its data after the container is recreated"
+		finding.Why = "The node name defaults to the hostname, which changes with each container. " +
 			"The new node starts an empty cluster next to the old data."
-		f.Expected, f.Pos = "a stable node name", config.Pos("node-name")
-		f.Actions = advice.New(actions.EditConfiguration, "Set {}. If the volume already has data, use the name of the node's directory on the volume.",
+		finding.Expected = "a stable node name"
+		finding.Pos = config.Pos("node-name")
+		finding.Actions = advice.New(actions.EditConfiguration,
+			"Set {}. If the volume already has data, use the name of the node's directory on the volume.",
 			config.Spelling("node-name"))
-		if c.Replicas > 1 {
-			f.Actions = advice.New(actions.EditConfiguration, "Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
+		if container.Replicas > 1 {
+			finding.Actions = advice.New(actions.EditConfiguration,
+				"Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
 		}
 	default:
-		mayHideName := c.UnstableHostname && !config.Has("node-name") && c.HasExternalSettings
+		mayHideName := container.UnstableHostname && !config.Has("node-name") && container.HasExternalSettings
 		pass.RequireKnown(!config.Hides("base-dir") && !mayHideName, reasonHiddenSettings)
 		return
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 // provisionsSingleCopy reports whether a cluster provisioned from config would store only one copy

@@ -22,49 +22,59 @@ var MemoryAboveLimit = &lint.Rule{
 
 func checkMemoryAboveLimit(pass *diagnosis.Pass) {
 	for _, config := range pass.Capture.Configs {
-		if config.Container == nil || config.Container.MemoryLimit == 0 {
-			continue
+		if config.Container != nil && config.Container.MemoryLimit != 0 {
+			checkMemoryBudgets(pass, config)
 		}
-		limit := config.Container.MemoryLimit
-		rocksdb, given := serverconfig.ParseSize(config.FormatValue(rocksdbMemorySetting))
-		if !given && (config.Container.HasExternalSettings || config.Has(rocksdbMemorySetting)) {
+	}
+}
+
+// checkMemoryBudgets compares the memory budgets of a server with the limit of its container.
+func checkMemoryBudgets(pass *diagnosis.Pass, config *serverconfig.Server) {
+	const defaultRocksDBMemory = 2 << 30
+	limit := config.Container.MemoryLimit
+	rocksdb, given := serverconfig.ParseSize(config.FormatValue(rocksdbMemorySetting))
+	if !given {
+		if config.Container.HasExternalSettings || config.Has(rocksdbMemorySetting) {
 			requireSettings(pass, config, rocksdbMemorySetting)
 			pass.MarkUndecided(rocksdbMemorySetting + " is not understood")
-			continue
-		} else if !given {
-			rocksdb = 2 << 30
+			return
 		}
-		sum, parts := rocksdb, []string{serverconfig.FormatSize(rocksdb) + " for RocksDB"}
-		names := []string{config.Spelling(rocksdbMemorySetting)}
-		for _, setting := range otherMemorySettings {
-			if bytes, given := serverconfig.ParseSize(config.FormatValue(setting)); given {
-				sum += min(bytes, 1<<50)
-				parts = append(parts, serverconfig.FormatSize(bytes)+" for "+setting)
-				names = append(names, config.Spelling(setting))
-			}
-		}
-		if rocksdb <= limit/10*9 && sum <= limit {
-			pass.RequireKnown(!slices.ContainsFunc(otherMemorySettings, config.Hides), reasonHiddenSettings)
-			continue
-		}
-		f := lint.Finding{
-			Subject: serverSubject(config, rocksdbMemorySetting),
-			Title: fmt.Sprintf("%s may use %s of memory, but its container is limited to %s", serverName(config),
-				serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
-			Observed: wording.JoinAnd(parts),
-			Expected: "at most three quarters of the limit for RocksDB",
-			Why:      "The server is killed when it reaches the limit.",
-			Pos:      config.Pos(rocksdbMemorySetting),
-			Actions:  advice.New(actions.EditConfiguration, "Lower {}, or raise the container's memory limit.", wording.JoinAnd(names)),
-		}
-		// round down to whole MiB
-		rocksdbBudget := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20
-		if rocksdb > limit/10*9 && rocksdbBudget > limit/4 {
-			f.Actions = advice.New(actions.EditConfiguration, "Set {} to {} or less, or raise the container's memory limit.", names[0],
-				serverconfig.FormatSize(rocksdbBudget))
-		}
-		pass.Report(f)
+		rocksdb = defaultRocksDBMemory
 	}
+	sum := rocksdb
+	parts := []string{serverconfig.FormatSize(rocksdb) + " for RocksDB"}
+	names := []string{config.Spelling(rocksdbMemorySetting)}
+	for _, setting := range otherMemorySettings {
+		if bytes, given := serverconfig.ParseSize(config.FormatValue(setting)); given {
+			sum += min(bytes, 1<<50)
+			parts = append(parts, serverconfig.FormatSize(bytes)+" for "+setting)
+			names = append(names, config.Spelling(setting))
+		}
+	}
+	rocksdbFits := rocksdb <= limit/10*9
+	if rocksdbFits && sum <= limit {
+		pass.RequireKnown(!slices.ContainsFunc(otherMemorySettings, config.Hides), reasonHiddenSettings)
+		return
+	}
+	finding := lint.Finding{
+		Subject: serverSubject(config, rocksdbMemorySetting),
+		Title: fmt.Sprintf("%s may use %s of memory, but its container is limited to %s", serverName(config),
+			serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
+		Observed: wording.JoinAnd(parts),
+		Expected: "at most three quarters of the limit for RocksDB",
+		Why:      "The server is killed when it reaches the limit.",
+		Pos:      config.Pos(rocksdbMemorySetting),
+		Actions: advice.New(actions.EditConfiguration,
+			"Lower {}, or raise the container's memory limit.", wording.JoinAnd(names)),
+	}
+	leftByOthers := limit - min(sum-rocksdb, limit)
+	rocksdbBudget := min(limit/4*3, leftByOthers) >> 20 << 20 // rounded down to whole MiB
+	if !rocksdbFits && rocksdbBudget > limit/4 {
+		finding.Actions = advice.New(actions.EditConfiguration,
+			"Set {} to {} or less, or raise the container's memory limit.",
+			names[0], serverconfig.FormatSize(rocksdbBudget))
+	}
+	pass.Report(finding)
 }
 
 const rocksdbMemorySetting = "rocksdb-total-memory-size"

@@ -34,7 +34,8 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	}
 	isLikeFirst := func(s *evidence.Setting) bool { return s.Hash == reported[0].Hash }
 	allAgree := len(reported) > 0 && lists.All(reported, isLikeFirst)
-	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }) {
+	isClient := func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }
+	for _, node := range nodes.Registered(isClient) {
 		setting := liveSetting(pass, node.ID, evidence.SettingMetadataAddresses)
 		if !pass.Require(setting != nil || allAgree, documents.LiveConfig) {
 			continue
@@ -44,7 +45,9 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 		if len(addresses) != 1 {
 			continue
 		}
-		only := lists.FindFirst(members, func(n *snapshots.Node) bool { return isSameEndpoint(n.Address, text.Untrusted(addresses[0])) })
+		only := lists.FindFirst(members, func(n *snapshots.Node) bool {
+			return isSameEndpoint(n.Address, text.Untrusted(addresses[0]))
+		})
 		if only == nil {
 			continue // the address may resolve to several servers
 		}
@@ -53,7 +56,7 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 			One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
 			Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
 		}
-		f := lint.Finding{
+		finding := lint.Finding{
 			Subject:  lint.NodeSubject(node),
 			Observed: "metadata-client.addresses lists only one metadata server",
 			Expected: "the addresses of all metadata servers",
@@ -64,9 +67,10 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 					others, node), node)},
 		}
 		if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
-			f.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " + only.ID.String() + "."
+			finding.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
+				only.ID.String() + "."
 		}
-		pass.ReportAs(says, f)
+		pass.ReportAs(says, finding)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 // NoSnapshotInterval reports that a snapshot destination has no interval, so no snapshots are
@@ -26,43 +27,51 @@ var NoSnapshotInterval = &lint.Rule{
 }
 
 func checkNoSnapshotInterval(pass *diagnosis.Pass) {
-	s := pass.Capture
-	if s.Release().Has(cluster.DefaultSnapshotInterval) {
+	capture := pass.Capture
+	if capture.Release().Has(cluster.DefaultSnapshotInterval) {
 		return
 	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Title:    "No snapshots are created automatically, because no snapshot-interval is set",
 		Expected: "snapshot-interval or snapshot-interval-num-records",
-		Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() + ", a destination alone creates no snapshots. " +
+		Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() +
+			", a destination alone creates no snapshots. " +
 			"Logs that are trimmed only up to a snapshot grow until the disks are full.",
-		Actions: advice.New(actions.EditConfiguration, "Set {} or {} on all workers.", evidence.SettingSnapshotIntervalTime,
-			evidence.SettingSnapshotIntervalRecords),
+		Actions: advice.New(actions.EditConfiguration, "Set {} or {} on all workers.",
+			evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords),
 	}
-	if s.HasOnlySettings() {
-		for _, config := range s.Configs {
-			hasInterval := config.Has(evidence.SettingSnapshotIntervalTime) ||
-				config.Has(evidence.SettingSnapshotIntervalRecords)
-			if hasInterval || config.Release().Has(cluster.DefaultSnapshotInterval) {
-				continue
-			}
-			requireSettings(pass, config, evidence.SettingSnapshotDestination, evidence.SettingSnapshotIntervalTime)
-			if !config.Mounted && settingMatches(config, evidence.SettingSnapshotDestination, bucketURLPattern) &&
-				settingMatches(config, evidence.SettingSnapshotIntervalTime, unsetPattern) &&
-				settingMatches(config, evidence.SettingSnapshotIntervalRecords, unsetPattern) {
-				reportSetting(pass, config, evidence.SettingSnapshotDestination, f)
+	if capture.HasOnlySettings() {
+		for _, config := range capture.Configs {
+			if configLacksInterval(pass, config) {
+				reportSetting(pass, config, evidence.SettingSnapshotDestination, finding)
 			}
 		}
 		return
 	}
-	if s.Release().MayHave(cluster.NodeTables) { // no capture of an older release has the table
+	if capture.Release().MayHave(cluster.NodeTables) { // no capture of an older release has the table
 		pass.RequireDocuments(documents.LiveConfig)
 	}
 	if destinations := destinationsWithoutInterval(pass); len(destinations) > 0 {
 		nodes := lists.Map(destinations, func(s *evidence.Setting) cluster.NodeID { return s.Node })
-		f.Subject, f.Pos = lint.DocumentSubject(documents.NodesConfig, "snapshots"), destinations[0].Pos()
-		f.Observed = "a destination without an interval on " + phrases.NodeIDs(nodes)
-		pass.Report(f)
+		finding.Subject = lint.DocumentSubject(documents.NodesConfig, "snapshots")
+		finding.Pos = destinations[0].Pos()
+		finding.Observed = "a destination without an interval on " + phrases.NodeIDs(nodes)
+		pass.Report(finding)
 	}
+}
+
+// configLacksInterval reports whether config is known to have a snapshot destination and no
+// interval. If the input does not show that, it marks the rule as undecided.
+func configLacksInterval(pass *diagnosis.Pass, config *serverconfig.Server) bool {
+	hasInterval := config.Has(evidence.SettingSnapshotIntervalTime) ||
+		config.Has(evidence.SettingSnapshotIntervalRecords)
+	if hasInterval || config.Release().Has(cluster.DefaultSnapshotInterval) {
+		return false
+	}
+	requireSettings(pass, config, evidence.SettingSnapshotDestination, evidence.SettingSnapshotIntervalTime)
+	return !config.Mounted && settingMatches(config, evidence.SettingSnapshotDestination, bucketURLPattern) &&
+		settingMatches(config, evidence.SettingSnapshotIntervalTime, unsetPattern) &&
+		settingMatches(config, evidence.SettingSnapshotIntervalRecords, unsetPattern)
 }
 
 // destinationsWithoutInterval returns the snapshot destinations of the running workers that have
@@ -70,13 +79,15 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 // has a row for an unset record interval.
 func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 	workers := pass.Health.Evidence().Durability.Workers
-	return lists.Filter(pass.Capture.Live.EnabledSettings(evidence.SettingSnapshotDestination), func(destination *evidence.Setting) bool {
+	destinations := pass.Capture.Live.EnabledSettings(evidence.SettingSnapshotDestination)
+	return lists.Filter(destinations, func(destination *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
 		records := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalRecords)
 		time := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalTime)
 		if !isWorker || !pass.Require(records != nil, documents.LiveConfig) || !records.IsDisabled() {
 			return false
-		} else if time == nil {
+		}
+		if time == nil {
 			return pass.Require(!pass.Capture.LacksRows(documents.LiveConfig, destination.Node), documents.LiveConfig)
 		}
 		return time.IsDisabled()

@@ -44,13 +44,14 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 		}
 	}
 	byDestination := lists.GroupBy(with, (*evidence.Setting).URLKey)
-	if len(workers) < 2 || len(without) == 0 && len(byDestination) < 2 {
+	shareDestination := len(without) == 0 && len(byDestination) < 2
+	if len(workers) < 2 || shareDestination {
 		return
 	}
 	formatNodes := func(settings []*evidence.Setting) string {
 		return phrases.NodeIDs(lists.Map(settings, func(s *evidence.Setting) cluster.NodeID { return s.Node }))
 	}
-	f := lint.Finding{
+	finding := lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "snapshots"),
 		Expected: "the same snapshot destination on all workers",
@@ -62,29 +63,30 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 	}
 	switch {
 	case len(without) > 0 && len(with) > 0:
-		f.Title = "No snapshot repository is configured on " + formatNodes(without)
-		f.Observed = fmt.Sprintf("a destination on %s, none on %s", formatNodes(with), formatNodes(without))
-		f.Why = "A worker without a repository can neither create a snapshot nor start from one."
+		finding.Title = "No snapshot repository is configured on " + formatNodes(without)
+		finding.Observed = fmt.Sprintf("a destination on %s, none on %s", formatNodes(with), formatNodes(without))
+		finding.Why = "A worker without a repository can neither create a snapshot nor start from one."
 	case len(without) > 0 && len(without) < len(workers):
-		f.Severity = lint.Note
-		f.Title = "No snapshot repository is configured on " + formatNodes(without)
-		f.Observed = "no destination on " + formatNodes(without) + "; the settings of the other workers are unknown"
-		f.Why = "A worker without a repository can neither create a snapshot nor start from one."
+		finding.Severity = lint.Note
+		finding.Title = "No snapshot repository is configured on " + formatNodes(without)
+		finding.Observed = "no destination on " + formatNodes(without) +
+			"; the settings of the other workers are unknown"
+		finding.Why = "A worker without a repository can neither create a snapshot nor start from one."
 	case len(without) > 0:
-		f.Severity = lint.Note
-		f.Title = "No snapshot repository is configured"
-		f.Observed = "no destination on " + formatNodes(without)
-		f.Why = "Logs are never trimmed, and grow until the disks are full."
+		finding.Severity = lint.Note
+		finding.Title = "No snapshot repository is configured"
+		finding.Observed = "no destination on " + formatNodes(without)
+		finding.Why = "Logs are never trimmed, and grow until the disks are full."
 	default:
-		f.Title = "The workers use different snapshot repositories"
-		f.Observed = strings.Join(lists.Map(byDestination, func(same []*evidence.Setting) string {
+		finding.Title = "The workers use different snapshot repositories"
+		finding.Observed = strings.Join(lists.Map(byDestination, func(same []*evidence.Setting) string {
 			if same[0].Value == "" {
 				return "a hidden value on " + formatNodes(same)
 			}
 			return text.Untrusted(same[0].Value).String() + " on " + formatNodes(same)
 		}), "; ")
-		f.ShowObserved = true
-		f.Why = "A worker cannot find the snapshots that another worker created."
+		finding.ShowObserved = true
+		finding.Why = "A worker cannot find the snapshots that another worker created."
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }

@@ -35,47 +35,56 @@ func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
 			}
 		}
 		for i, config := range configs {
-			name, shared := describeServers(config)
+			_, shared := describeServers(config)
 			hasPeers := len(configs) > 1 || shared || configuredCopies(config) > 1
 			if hasPeers && i != first && !usesExternalMetadataStore(config) {
 				requireSettings(pass, config, evidence.SettingMetadataAddresses)
 			}
 			onlyItself := i != first && hasPeers && listsOnlyOwnAddress(config, shared, owners)
 			noSource := lacksMetadataSource(config)
-			if !onlyItself && !noSource || usesExternalMetadataStore(config) {
-				continue
+			findsNoPeer := onlyItself || noSource
+			if findsNoPeer && !usesExternalMetadataStore(config) {
+				reportNoPeerAddress(pass, config, noSource)
 			}
-			written := config.Spelling(evidence.SettingMetadataAddresses)
-			f := lint.Finding{
-				Subject:  serverSubject(config, evidence.SettingMetadataAddresses),
-				Title:    name + " would not find the other nodes",
-				Observed: evidence.SettingMetadataAddresses + " lists no other node",
-				Expected: "the addresses of all metadata servers",
-				Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
-				Pos:      config.Pos(evidence.SettingMetadataAddresses),
-				Actions:  advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
-			}
-			if noSource {
-				f.Why = "Without the metadata-server role, the node has no source of metadata and crashes on startup."
-			}
-			if config.Container != nil {
-				// the container definition is the complete configuration
-				f.Severity = lint.Error
-			}
-			if shared {
-				f.Title = name + " would not find each other"
-				f.Actions = advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers, or to a DNS name that resolves to all of them.",
-					written)
-			}
-			pass.Report(f)
 		}
 	}
+}
+
+// reportNoPeerAddress reports a server that has the address of no other metadata server. noSource
+// is true if the server does not run one itself either.
+func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server, noSource bool) {
+	name, shared := describeServers(config)
+	written := config.Spelling(evidence.SettingMetadataAddresses)
+	finding := lint.Finding{
+		Subject:  serverSubject(config, evidence.SettingMetadataAddresses),
+		Title:    name + " would not find the other nodes",
+		Observed: evidence.SettingMetadataAddresses + " lists no other node",
+		Expected: "the addresses of all metadata servers",
+		Why:      "The node looks for the cluster only at its own address, and waits indefinitely.",
+		Pos:      config.Pos(evidence.SettingMetadataAddresses),
+		Actions:  advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
+	}
+	if noSource {
+		finding.Why = "Without the metadata-server role, the node has no source of metadata and crashes on startup."
+	}
+	if config.Container != nil {
+		// the container definition is the complete configuration
+		finding.Severity = lint.Error
+	}
+	if shared {
+		finding.Title = name + " would not find each other"
+		finding.Actions = advice.New(actions.EditConfiguration,
+			"Set {} to the addresses of all metadata servers, or to a DNS name that resolves to all of them.",
+			written)
+	}
+	pass.Report(finding)
 }
 
 // lacksMetadataSource reports whether a containerized node has neither the metadata-server role nor
 // the address of a metadata server.
 func lacksMetadataSource(config *serverconfig.Server) bool {
-	return config.Container != nil && settingMatches(config, "roles", "!none|metadata-") && !config.Has("metadata-client.address") &&
+	return config.Container != nil && settingMatches(config, "roles", "!none|metadata-") &&
+		!config.Has("metadata-client.address") &&
 		settingMatches(config, evidence.SettingMetadataAddresses, "^none$")
 }
 
@@ -84,7 +93,9 @@ func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cl
 		return config.UsesDefault(evidence.SettingMetadataAddresses)
 	}
 	addresses := config.Strings(evidence.SettingMetadataAddresses)
-	return len(addresses) > 0 && lists.All(addresses, func(address string) bool { return isOwnAddress(config, address, shared, owners) })
+	return len(addresses) > 0 && lists.All(addresses, func(address string) bool {
+		return isOwnAddress(config, address, shared, owners)
+	})
 }
 
 // isOwnAddress reports whether address refers to the server that config describes. shared is true
@@ -101,5 +112,9 @@ func isOwnAddress(config *serverconfig.Server, address string, shared bool, owne
 			}
 		}
 	}
-	return ok && at.Port == port && (at.IsLoopback() || !shared && config.Container != nil && at.Host == string(config.Container.Name))
+	if !ok || at.Port != port {
+		return false
+	}
+	isOwnContainer := !shared && config.Container != nil && at.Host == string(config.Container.Name)
+	return at.IsLoopback() || isOwnContainer
 }

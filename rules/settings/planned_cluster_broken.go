@@ -28,27 +28,58 @@ var PlannedClusterBroken = &lint.Rule{
 }
 
 func checkPlannedClusterBroken(pass *diagnosis.Pass) {
+	hasVolume := func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.DataVolume != "" }
 	var withVolume []*serverconfig.Server
 	for _, configs := range plannedClusters(pass) {
 		for _, all := range lists.GroupBy(configs, deploymentUnitOf) {
 			checkPlannedCluster(pass, all)
 		}
-		withVolume = append(withVolume,
-			lists.Filter(configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.DataVolume != "" })...)
+		withVolume = append(withVolume, lists.Filter(configs, hasVolume)...)
 	}
 	volumeOf := func(c *serverconfig.Server) [3]string {
 		return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.DataVolume}
 	}
 	for _, all := range lists.GroupBy(withVolume, volumeOf) {
-		reportDuplicateSetting(pass, all, "node-name", "The servers share a volume, and would use the same data directory.")
+		reportDuplicateSetting(pass, all, "node-name",
+			"The servers share a volume, and would use the same data directory.")
 	}
 }
 
 // checkPlannedCluster checks the servers of one deployment unit that are meant to form a cluster.
 func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 	nodes := countContainerNodes(all)
-	hosts := make(map[string]bool)
-	ports := map[string]bool{"5122": true}
+	hosts, ports := nodeHostsAndPorts(all)
+	definesAllNodes := len(hosts) <= nodes
+	checkNeededRoles(pass, all, nodes > 0 && definesAllNodes)
+	reportDuplicateSetting(pass, all, "node-name",
+		"A node looks up its entry by name, so only one of these nodes can run.")
+	reportDuplicateSetting(pass, all, "advertised-address", "Peers can reach only one node at this address.")
+	reportDuplicateSetting(pass, all, "force-node-id", "Only one node can join with this id.")
+	for _, config := range all {
+		requireAllSources(pass, config)
+		requireSettings(pass, config, "roles", "default-replication")
+		if len(hosts) > 1 {
+			checkHostLocalAddress(pass, config)
+		}
+		checkMetadataPorts(pass, config, ports)
+		_, isShared := describeServers(config)
+		hasReplicas := isShared && nodes > 1
+		hasPeers := len(all) > 1 || hasReplicas
+		if hasPeers && definesAllNodes {
+			checkEnoughNodes(pass, config, nodes)
+		}
+		if config.Container != nil {
+			checkAdvertisedHost(pass, config)
+			checkOperatorProvisioning(pass, config)
+		}
+	}
+}
+
+// nodeHostsAndPorts returns the non-local hosts that the servers name, and the ports on which they
+// may listen for other nodes.
+func nodeHostsAndPorts(all []*serverconfig.Server) (hosts, ports map[string]bool) {
+	hosts = make(map[string]bool)
+	ports = map[string]bool{"5122": true}
 	for _, config := range all {
 		own := append(settingEndpoints(config, "advertised-address"), settingEndpoints(config, "bind-address")...)
 		for _, at := range own {
@@ -60,83 +91,110 @@ func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 		}
 	}
 	maps.DeleteFunc(hosts, func(_ string, known bool) bool { return !known })
+	return hosts, ports
+}
 
-	releases := lists.Map(all, func(config *serverconfig.Server) cluster.Release { return releaseForConfig(pass, config) })
+// checkNeededRoles reports the roles that none of the servers has, if they are the whole cluster.
+func checkNeededRoles(pass *diagnosis.Pass, all []*serverconfig.Server, isWholeCluster bool) {
+	releases := lists.Map(all, func(config *serverconfig.Server) cluster.Release {
+		return releaseForConfig(pass, config)
+	})
 	oldest := cluster.Exactly(slices.MinFunc(releases, cluster.Release.Compare))
 	for _, role := range cluster.NeededRoles(oldest, lists.All(all, hasReplicatedLogs)) {
 		without := func(config *serverconfig.Server) bool {
 			return settingMatches(config, "roles", "!none|"+string(role))
 		}
-		if nodes > 0 && len(hosts) <= nodes && lists.All(all, without) {
+		if isWholeCluster && lists.All(all, without) {
 			written := all[0].Spelling("roles")
 			reportSetting(pass, all[0], "roles", lint.Finding{
 				Title:    "No node has the " + string(role) + " role",
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      inspect.EffectOfMissingRole(role),
-				Actions:  advice.New(actions.EditConfiguration, "Add {} to {}, or remove the setting: nodes have all roles by default.", role, written),
+				Actions: advice.New(actions.EditConfiguration,
+					"Add {} to {}, or remove the setting: nodes have all roles by default.", role, written),
 			})
 		}
 	}
-	reportDuplicateSetting(pass, all, "node-name", "A node looks up its entry by name, so only one of these nodes can run.")
-	reportDuplicateSetting(pass, all, "advertised-address", "Peers can reach only one node at this address.")
-	reportDuplicateSetting(pass, all, "force-node-id", "Only one node can join with this id.")
-	for _, config := range all {
-		requireAllSources(pass, config)
-		requireSettings(pass, config, "roles", "default-replication")
-		name, several := describeServers(config)
-		for _, at := range settingEndpoints(config, "advertised-address") {
-			if at.IsHostLocal() && len(hosts) > 1 {
-				reportSetting(pass, config, "advertised-address", lint.Finding{
-					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.Host).String(),
-					Expected: "an address that the other nodes can reach",
-					Why:      "With this address, each peer connects to itself and considers the node dead.",
-					Actions:  advice.New(actions.EditConfiguration, "Set {} to an address that the other nodes can reach.", config.Spelling("advertised-address")),
-				})
-			}
-		}
-		for _, at := range metadataServerEndpoints(config) {
-			if (at.Port == "8080" || at.Port == "9070") && !ports[at.Port] {
-				written := config.Spelling(evidence.SettingMetadataAddresses)
-				reportSetting(pass, config, evidence.SettingMetadataAddresses, lint.Finding{
-					Title:    written + " uses port " + at.Port + ", which is not the node-to-node port",
-					Expected: "the advertised addresses of the metadata servers",
-					Why:      "The node cannot find the cluster at this port, and waits indefinitely.",
-					Actions:  advice.New(actions.EditConfiguration, "In {}, use the port of advertised-address, which is 5122 by default.", written),
-				})
-			}
-		}
-		if copies := configuredCopies(config); copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
-			written := config.Spelling("default-replication")
-			reportSetting(pass, config, "default-replication", lint.Finding{
-				Title:    fmt.Sprintf("%s needs %d nodes, but only %d are defined", written, copies, nodes),
-				Expected: "no more copies than nodes",
-				Why:      "No log is writable without enough nodes.",
-				Actions:  advice.New(actions.EditConfiguration, "Lower {}, or add nodes.", written),
-			})
-		}
-		if c := config.Container; c != nil && c.UnresolvableHost != "" {
-			setting := "advertised-address"
-			if !config.Has(setting) {
-				setting = "advertised-host"
-			}
-			reportSetting(pass, config, setting, lint.Finding{
-				Title:    "The advertised host of " + name + ", " + c.UnresolvableHost.String() + ", matches no service",
-				Expected: "the name of a service",
-				Why:      "No peer can reach the node at this address.",
-				Actions:  advice.New(actions.EditConfiguration, "Use the name of the node's service in {}.", config.Spelling(setting)),
-			})
-		}
-		if c := config.Container; c != nil && c.OperatorProvisions && config.SyntaxErrorPos.Source == nil &&
-			(!config.IsDisabled(autoProvisionSetting) || !config.IsSetInFile(autoProvisionSetting)) {
-			reportSetting(pass, config, autoProvisionSetting, lint.Finding{
-				Title:    "The Kubernetes operator rejects " + name + ": its config needs auto-provision = false",
-				Expected: "auto-provision = false in spec.config",
-				Why: "With autoProvision, the Kubernetes operator provisions the cluster. " +
-					"A node that also provisions itself creates a second cluster.",
-				Actions: advice.New(actions.EditConfiguration, "Set auto-provision = false in spec.config."),
+}
+
+func checkHostLocalAddress(pass *diagnosis.Pass, config *serverconfig.Server) {
+	for _, at := range settingEndpoints(config, "advertised-address") {
+		if at.IsHostLocal() {
+			name := serverName(config)
+			reportSetting(pass, config, "advertised-address", lint.Finding{
+				Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.Host).String(),
+				Expected: "an address that the other nodes can reach",
+				Why:      "With this address, each peer connects to itself and considers the node dead.",
+				Actions: advice.New(actions.EditConfiguration,
+					"Set {} to an address that the other nodes can reach.", config.Spelling("advertised-address")),
 			})
 		}
 	}
+}
+
+// checkMetadataPorts reports metadata server addresses with the default port of the ingress or the
+// admin API, unless that port is among nodePorts.
+func checkMetadataPorts(pass *diagnosis.Pass, config *serverconfig.Server, nodePorts map[string]bool) {
+	for _, at := range metadataServerEndpoints(config) {
+		isClientPort := at.Port == "8080" || at.Port == "9070"
+		if isClientPort && !nodePorts[at.Port] {
+			written := config.Spelling(evidence.SettingMetadataAddresses)
+			reportSetting(pass, config, evidence.SettingMetadataAddresses, lint.Finding{
+				Title:    written + " uses port " + at.Port + ", which is not the node-to-node port",
+				Expected: "the advertised addresses of the metadata servers",
+				Why:      "The node cannot find the cluster at this port, and waits indefinitely.",
+				Actions: advice.New(actions.EditConfiguration,
+					"In {}, use the port of advertised-address, which is 5122 by default.", written),
+			})
+		}
+	}
+}
+
+func checkEnoughNodes(pass *diagnosis.Pass, config *serverconfig.Server, nodes int) {
+	if copies := configuredCopies(config); copies > nodes {
+		written := config.Spelling("default-replication")
+		reportSetting(pass, config, "default-replication", lint.Finding{
+			Title:    fmt.Sprintf("%s needs %d nodes, but only %d are defined", written, copies, nodes),
+			Expected: "no more copies than nodes",
+			Why:      "No log is writable without enough nodes.",
+			Actions:  advice.New(actions.EditConfiguration, "Lower {}, or add nodes.", written),
+		})
+	}
+}
+
+func checkAdvertisedHost(pass *diagnosis.Pass, config *serverconfig.Server) {
+	host := config.Container.UnresolvableHost
+	if host == "" {
+		return
+	}
+	setting := "advertised-address"
+	if !config.Has(setting) {
+		setting = "advertised-host"
+	}
+	reportSetting(pass, config, setting, lint.Finding{
+		Title:    "The advertised host of " + serverName(config) + ", " + host.String() + ", matches no service",
+		Expected: "the name of a service",
+		Why:      "No peer can reach the node at this address.",
+		Actions: advice.New(actions.EditConfiguration,
+			"Use the name of the node's service in {}.", config.Spelling(setting)),
+	})
+}
+
+func checkOperatorProvisioning(pass *diagnosis.Pass, config *serverconfig.Server) {
+	if !config.Container.OperatorProvisions || config.SyntaxErrorPos.Source != nil {
+		return
+	}
+	if config.IsDisabled(autoProvisionSetting) && config.IsSetInFile(autoProvisionSetting) {
+		return
+	}
+	name := serverName(config)
+	reportSetting(pass, config, autoProvisionSetting, lint.Finding{
+		Title:    "The Kubernetes operator rejects " + name + ": its config needs auto-provision = false",
+		Expected: "auto-provision = false in spec.config",
+		Why: "With autoProvision, the Kubernetes operator provisions the cluster. " +
+			"A node that also provisions itself creates a second cluster.",
+		Actions: advice.New(actions.EditConfiguration, "Set auto-provision = false in spec.config."),
+	})
 }
 
 // hasReplicatedLogs reports whether a cluster provisioned from config would need log servers.
@@ -153,15 +211,19 @@ func hasReplicatedLogs(config *serverconfig.Server) bool {
 func reportDuplicateSetting(pass *diagnosis.Pass, all []*serverconfig.Server, setting, why string) {
 	set := lists.Filter(all, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
 	for _, same := range lists.GroupBy(set, func(c *serverconfig.Server) string { return c.FormatValue(setting) }) {
-		last, value := same[len(same)-1], same[0].FormatValue(setting)
+		last := same[len(same)-1]
+		value := same[0].FormatValue(setting)
 		written := last.Spelling(setting)
 		// a Kubernetes operator may override a file
-		copied := last.Container != nil && last.Container.Replicas > 1 && !last.Container.HasExternalSettings && written != setting
-		if len(same) == 1 && !copied || serverconfig.PlaceholderPattern.MatchString(value) {
+		copied := last.Container != nil && last.Container.Replicas > 1 &&
+			!last.Container.HasExternalSettings && written != setting
+		isUnique := len(same) == 1 && !copied
+		if isUnique || serverconfig.PlaceholderPattern.MatchString(value) {
 			continue
 		}
 		reportSetting(pass, last, setting, lint.Finding{
-			Title:    wording.JoinAnd(lists.Map(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
+			Title: wording.JoinAnd(lists.Map(same, serverName)) + " have the same " + written + ", " +
+				text.Untrusted(value).String(),
 			Expected: "a unique value for each node",
 			Why:      why,
 			Actions:  advice.New(actions.EditConfiguration, "Give each node a unique {}.", written),

@@ -39,7 +39,8 @@ func checkPodIPAdvertised(pass *diagnosis.Pass) {
 			if config.Container == nil || !config.Container.AdvertisesPodIP {
 				continue
 			}
-			setting, observed := "advertised-address", "an address from status.podIP"
+			setting := "advertised-address"
+			observed := "an address from status.podIP"
 			if !config.Has(setting) && config.Has("advertised-host") {
 				setting = "advertised-host"
 			} else if !config.Has(setting) {
@@ -53,9 +54,10 @@ func checkPodIPAdvertised(pass *diagnosis.Pass) {
 				Why: "Metadata servers look for each other at the addresses that they last advertised. " +
 					"If most pods restart together and get new IP addresses, the cluster never regains its quorum.",
 				Pos: config.Pos(setting),
-				Actions: advice.New(actions.EditConfiguration, "Set RESTATE_ADVERTISED_ADDRESS to http://$(POD_NAME).SERVICE:5122, "+
-					"with POD_NAME from metadata.name and the StatefulSet's headless service. "+
-					"Roll the change out to one pod at a time."),
+				Actions: advice.New(actions.EditConfiguration,
+					"Set RESTATE_ADVERTISED_ADDRESS to http://$(POD_NAME).SERVICE:5122, "+
+						"with POD_NAME from metadata.name and the StatefulSet's headless service. "+
+						"Roll the change out to one pod at a time."),
 			})
 		}
 	}

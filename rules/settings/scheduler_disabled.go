@@ -30,29 +30,32 @@ var SchedulerDisabled = &lint.Rule{
 
 func checkSchedulerDisabled(pass *diagnosis.Pass) {
 	const setting = evidence.SettingDisableScheduler
-	s := pass.Capture
+	capture := pass.Capture
 	if pass.Health.Has(health.SchedulerDisabled) {
 		return
 	}
-	pass.Require(s.Document(documents.LiveConfig) != nil || len(s.Configs) > 0, documents.LiveConfig)
+	pass.Require(capture.Document(documents.LiveConfig) != nil || len(capture.Configs) > 0, documents.LiveConfig)
 	if pass.Health.Basis == health.Observed {
 		pass.RequireEvidence(health.ClaimAvailable)
 	}
-	for _, config := range s.Configs {
-		pass.RequireKnown(!s.HasOnlySettings() || !config.Hides(setting), reasonHiddenSettings)
+	for _, config := range capture.Configs {
+		pass.RequireKnown(!capture.HasOnlySettings() || !config.Hides(setting), reasonHiddenSettings)
 		if config.Get(setting) == true {
-			f := disabledSchedulerFinding()
-			f.Severity, f.Title = lint.Warning, config.Spelling(setting)+" is a maintenance option that stops all invocations"
-			f.Actions = advice.New(actions.EditConfiguration, "Remove {} before you start a node with this configuration.", config.Spelling(setting))
-			reportSetting(pass, config, setting, f)
+			finding := disabledSchedulerFinding()
+			finding.Severity = lint.Warning
+			finding.Title = config.Spelling(setting) + " is a maintenance option that stops all invocations"
+			finding.Actions = advice.New(actions.EditConfiguration,
+				"Remove {} before you start a node with this configuration.", config.Spelling(setting))
+			reportSetting(pass, config, setting, finding)
 		}
 	}
 }
 
 func reportSchedulerDisabled(pass *diagnosis.Pass, fault *health.Condition) {
-	f := disabledSchedulerFinding()
-	f.Title, f.Pos = inspect.TitleOf(pass, fault), liveSetting(pass, fault.Nodes[0], evidence.SettingDisableScheduler).Pos()
-	pass.Report(f)
+	finding := disabledSchedulerFinding()
+	finding.Title = inspect.TitleOf(pass, fault)
+	finding.Pos = liveSetting(pass, fault.Nodes[0], evidence.SettingDisableScheduler).Pos()
+	pass.Report(finding)
 }
 
 func disabledSchedulerFinding() lint.Finding {

@@ -20,16 +20,16 @@ import (
 // describeServers returns a display name for the servers that use the configuration, and whether
 // there are several. A file without a node name counts as shared if it asks for more than one copy
 // of each record.
-func describeServers(c *serverconfig.Server) (name string, several bool) {
+func describeServers(config *serverconfig.Server) (name string, several bool) {
 	switch {
-	case c.Container != nil && c.Container.Replicas > 1:
-		return fmt.Sprintf("%s (%d nodes)", c.Container.Name, c.Container.Replicas), true
-	case c.Container != nil && c.Container.Name != "":
-		return c.Container.Name.String(), false
-	case c.NodeName != "":
-		return c.NodeName.String(), false
+	case config.Container != nil && config.Container.Replicas > 1:
+		return fmt.Sprintf("%s (%d nodes)", config.Container.Name, config.Container.Replicas), true
+	case config.Container != nil && config.Container.Name != "":
+		return config.Container.Name.String(), false
+	case config.NodeName != "":
+		return config.NodeName.String(), false
 	}
-	return "All nodes with this file", configuredCopies(c) > 1
+	return "All nodes with this file", configuredCopies(config) > 1
 }
 
 func serverName(c *serverconfig.Server) string {
@@ -48,28 +48,28 @@ func countContainerNodes(all []*serverconfig.Server) (nodes int) {
 	return nodes
 }
 
-// serverSubject returns the subject for the server that c configures. If the server has no name,
-// the subject is named after setting.
-func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
-	name := c.NodeName
-	if c.Container != nil {
-		name = cmp.Or(c.Container.Name, name)
+// serverSubject returns the subject for the server that config configures. If the server has no
+// name, the subject is named after setting.
+func serverSubject(config *serverconfig.Server, setting string) lint.Subject {
+	name := config.NodeName
+	if config.Container != nil {
+		name = cmp.Or(config.Container.Name, name)
 	}
 	return lint.SettingSubject(phrases.SubjectPart(cmp.Or(string(name), setting)))
 }
 
-// reportSetting reports the finding f about a setting of a server. Servers can share files and
+// reportSetting reports finding about a setting of a server. Servers can share files and
 // variables, so each position is reported only once. It sets the subject, and fills in defaults for
 // an empty position, explanation or list of actions.
-func reportSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
-	f.Pos = cmp.Or(f.Pos, config.Pos(setting))
+func reportSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, finding lint.Finding) {
+	finding.Pos = cmp.Or(finding.Pos, config.Pos(setting))
 	written := config.Spelling(setting)
-	f.Subject = lint.SettingSubject(phrases.SubjectPart(setting))
-	f.Why = cmp.Or(f.Why, "The server does not start with this configuration.")
-	if f.Actions == nil {
-		f.Actions = advice.New(actions.EditConfiguration, "Set {} to {}.", written, f.Expected)
+	finding.Subject = lint.SettingSubject(phrases.SubjectPart(setting))
+	finding.Why = cmp.Or(finding.Why, "The server does not start with this configuration.")
+	if finding.Actions == nil {
+		finding.Actions = advice.New(actions.EditConfiguration, "Set {} to {}.", written, finding.Expected)
 	}
-	pass.ReportOnce(f)
+	pass.ReportOnce(finding)
 }
 
 // configuredCopies returns the number of copies that default-replication asks for, or 0 if that
@@ -90,7 +90,8 @@ func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
 	related := make(map[any]int)
 	for _, config := range pass.Capture.Configs {
 		pass.RequireKnown(config.Container == nil || !config.Container.IsAutoscaled, reasonAutoscaler)
-		if config.Mounted || config.Container != nil && config.Container.Replicas == 0 {
+		isScaledToZero := config.Container != nil && config.Container.Replicas == 0
+		if config.Mounted || isScaledToZero {
 			continue
 		}
 		var keys []any
@@ -144,7 +145,8 @@ type discoveryAddress struct {
 // usesExternalMetadataStore reports whether the configuration selects a metadata store other than
 // the built-in one.
 func usesExternalMetadataStore(c *serverconfig.Server) bool {
-	return c.Has(evidence.SettingMetadataClientType) && !isBuiltinMetadataStore(c.FormatValue(evidence.SettingMetadataClientType))
+	return c.Has(evidence.SettingMetadataClientType) &&
+		!isBuiltinMetadataStore(c.FormatValue(evidence.SettingMetadataClientType))
 }
 
 // isBuiltinMetadataStore reports whether kind selects Restate's built-in metadata store, which is

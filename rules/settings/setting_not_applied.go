@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -29,64 +30,76 @@ var SettingNotApplied = &lint.Rule{
 }
 
 func checkSettingNotApplied(pass *diagnosis.Pass) {
-	live := pass.Capture.Live
 	for _, config := range pass.Capture.Configs {
 		if config.Container != nil {
 			continue // the container definition may not be deployed yet
 		}
-		differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
-		appliesTo := configScope(live, config)
-		isReported := slices.ContainsFunc(live.Settings, func(s evidence.Setting) bool { return appliesTo(s.Node) })
-		pass.Require(isReported, documents.LiveConfig)
-		for setting, value := range config.All() {
-			if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Capture, setting) {
-				continue
-			}
-			for _, running := range live.SettingsOf(setting) {
-				if !appliesTo(running.Node) {
-					continue
-				}
-				if follows, known := matchesConfiguredValue(running, value); follows {
-					equal[setting] = true
-				} else if known {
-					differing[running.Node] = append(differing[running.Node], setting)
-				}
-			}
-		}
-		for _, id := range slices.Sorted(maps.Keys(differing)) {
-			settings := differing[id]
+		differing, equal := compareWithRunningNodes(pass, config)
+		for id, settings := range lists.SortedEntries(differing) {
 			// if any node has the value, the file may apply to only some nodes
 			if config.NodeName == "" {
 				settings = slices.DeleteFunc(settings, func(setting string) bool { return equal[setting] })
 			}
-			if len(settings) == 0 {
-				continue
+			if len(settings) > 0 {
+				reportNotApplied(pass, config, id, settings)
 			}
-			sentence := message.New("Restart {} to apply the file. "+
-				"If the value does not change, the node reads another file (see --config-file and RESTATE_CONFIG), "+
-				"or an environment variable or flag overrides the value.",
-				id)
-			if file := loggedConfigFile(pass.Capture, id); file != "" {
-				sentence = message.New("{} reads {}. If that is the checked file, restart the node. "+
-					"Otherwise, make the change in the file that the node reads. "+
-					"If the value still does not change, an environment variable or flag overrides it.",
-					id, file)
-			}
-			says := lint.Predicate{
-				One:  "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
-				Many: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
-			}
-			pass.ReportAs(says, lint.Finding{
-				Subject:  lint.Subject{Node: &id, NodeName: config.NodeName},
-				Observed: id.String() + " runs with a different value of " + wording.JoinAnd(settings),
-				Expected: "the values in " + config.Source.Name.String(),
-				Why:      "The server has not reloaded the file, or reads a different file.",
-				Pos:      config.Pos(settings[0]),
-				Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
-				Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
-			})
 		}
 	}
+}
+
+// compareWithRunningNodes returns, by node, the settings whose running value differs from config,
+// and the settings for which at least one node runs with the configured value.
+func compareWithRunningNodes(
+	pass *diagnosis.Pass, config *serverconfig.Server,
+) (differing map[cluster.NodeID][]string, equal map[string]bool) {
+	differing = make(map[cluster.NodeID][]string)
+	equal = make(map[string]bool)
+	live := pass.Capture.Live
+	appliesTo := configScope(live, config)
+	isReported := slices.ContainsFunc(live.Settings, func(s evidence.Setting) bool { return appliesTo(s.Node) })
+	pass.Require(isReported, documents.LiveConfig)
+	for setting, value := range config.All() {
+		if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Capture, setting) {
+			continue
+		}
+		for _, running := range live.SettingsOf(setting) {
+			if !appliesTo(running.Node) {
+				continue
+			}
+			if follows, known := matchesConfiguredValue(running, value); follows {
+				equal[setting] = true
+			} else if known {
+				differing[running.Node] = append(differing[running.Node], setting)
+			}
+		}
+	}
+	return differing, equal
+}
+
+func reportNotApplied(pass *diagnosis.Pass, config *serverconfig.Server, id cluster.NodeID, settings []string) {
+	sentence := message.New("Restart {} to apply the file. "+
+		"If the value does not change, the node reads another file (see --config-file and RESTATE_CONFIG), "+
+		"or an environment variable or flag overrides the value.",
+		id)
+	if file := loggedConfigFile(pass.Capture, id); file != "" {
+		sentence = message.New("{} reads {}. If that is the checked file, restart the node. "+
+			"Otherwise, make the change in the file that the node reads. "+
+			"If the value still does not change, an environment variable or flag overrides it.",
+			id, file)
+	}
+	says := lint.Predicate{
+		One:  "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
+		Many: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
+	}
+	pass.ReportAs(says, lint.Finding{
+		Subject:  lint.Subject{Node: &id, NodeName: config.NodeName},
+		Observed: id.String() + " runs with a different value of " + wording.JoinAnd(settings),
+		Expected: "the values in " + config.Source.Name.String(),
+		Why:      "The server has not reloaded the file, or reads a different file.",
+		Pos:      config.Pos(settings[0]),
+		Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
+		Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
+	})
 }
 
 // matchesConfiguredValue reports whether a running node's setting equals the value from a
@@ -100,8 +113,10 @@ func matchesConfiguredValue(running *evidence.Setting, value any) (same, known b
 	case bool:
 		return running.HasValue(strconv.FormatBool(value)), true
 	case int64:
-		return running.HasValue(strconv.FormatInt(value, 10)) ||
-			value >= 0 && running.HasValue(serverconfig.FormatSize(uint64(value))), true
+		if running.HasValue(strconv.FormatInt(value, 10)) {
+			return true, true
+		}
+		return value >= 0 && running.HasValue(serverconfig.FormatSize(uint64(value))), true
 	case []any:
 		known = running.Key == evidence.SettingMetadataAddresses
 		return known && maps.Equal(endpointSet(value), endpointSet(running.StringList())), known
@@ -125,8 +140,12 @@ func matchesConfiguredValue(running *evidence.Setting, value any) (same, known b
 }
 
 // comparableStringSettings are the string settings whose values have only one spelling.
-var comparableStringSettings = []string{evidence.SettingSnapshotDestination, evidence.SettingMetadataClientType, "metadata-client.path",
-	"bifrost.default-provider"}
+var comparableStringSettings = []string{
+	evidence.SettingSnapshotDestination,
+	evidence.SettingMetadataClientType,
+	"metadata-client.path",
+	"bifrost.default-provider",
+}
 
 func endpointSet[T any](addresses []T) map[cluster.Endpoint]bool {
 	set := make(map[cluster.Endpoint]bool)
@@ -139,8 +158,8 @@ func endpointSet[T any](addresses []T) map[cluster.Endpoint]bool {
 
 // loggedConfigFile returns the configuration file that the node loaded at its last start according
 // to its server log, or "" if unknown.
-func loggedConfigFile(s *evidence.Capture, id cluster.NodeID) (file string) {
-	for _, log := range s.ServerLogs {
+func loggedConfigFile(capture *evidence.Capture, id cluster.NodeID) (file string) {
+	for _, log := range capture.ServerLogs {
 		for _, process := range log.Processes {
 			if process.Node.ID == id && process.ConfigPath != "" {
 				file = process.ConfigPath
@@ -168,7 +187,7 @@ func configScope(live *evidence.LiveState, config *serverconfig.Server) func(clu
 
 // isOverridden reports whether an environment variable, a compose file or a Kubernetes manifest in
 // the capture overrides the setting.
-func isOverridden(s *evidence.Capture, setting string) bool {
-	return slices.Contains(s.EnvOverrides, setting) ||
-		slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) })
+func isOverridden(capture *evidence.Capture, setting string) bool {
+	setsInContainer := func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) }
+	return slices.Contains(capture.EnvOverrides, setting) || slices.ContainsFunc(capture.Configs, setsInContainer)
 }

@@ -2,7 +2,6 @@ package settings
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,7 +40,8 @@ func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 			Title:    "The configuration is not valid TOML",
 			Expected: "TOML",
 			Pos:      config.SyntaxErrorPos,
-			Actions:  advice.New(actions.EditConfiguration, "Correct this line. Strings need quotes, and each key may appear only once."),
+			Actions: advice.New(actions.EditConfiguration,
+				"Correct this line. Strings need quotes, and each key may appear only once."),
 		})
 	}
 	for setting, value := range config.All() {
@@ -54,23 +54,28 @@ func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 				continue
 			}
 			expected := cmp.Or(known.SuggestValue(value, !config.IsSetInFile(setting)), known.ExpectedValues())
-			reportSetting(pass, config, setting,
-				addStoreFallbackWarning(config, setting, lint.Finding{Title: config.Spelling(setting) + " must be " + expected, Expected: expected}))
+			finding := lint.Finding{Title: config.Spelling(setting) + " must be " + expected, Expected: expected}
+			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, finding))
 		}
 	}
+	checkRequiredSettings(pass, config, release)
+}
+
+// checkRequiredSettings reports the settings that are unusable without others that config lacks.
+func checkRequiredSettings(pass *diagnosis.Pass, config *serverconfig.Server, release cluster.Release) {
 	if !requireAllSources(pass, config) || !pass.RequireKnown(!release.IsNewerThanKnown(), reasonUnknownSettings) {
 		return
 	}
-	missing := config.MissingRequired()
-	for _, setting := range slices.Sorted(maps.Keys(missing)) {
+	for setting, missing := range lists.SortedEntries(config.MissingRequired()) {
 		if serverconfig.IgnoredPrefix(setting, release) == "" {
-			names := wording.JoinAnd(lists.Map(missing[setting], func(name string) string { return config.SpellingLike(name, setting) }))
-			f := lint.Finding{
+			spell := func(name string) string { return config.SpellingLike(name, setting) }
+			names := wording.JoinAnd(lists.Map(missing, spell))
+			finding := lint.Finding{
 				Title:    config.Spelling(setting) + " needs " + names,
 				Expected: names + " as well",
 				Actions:  advice.New(actions.EditConfiguration, "Set {} as well.", names),
 			}
-			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, f))
+			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, finding))
 		}
 	}
 }
@@ -89,18 +94,20 @@ func notUnderstoodFinding(written string, known *serverconfig.Setting) lint.Find
 
 // externalStoreSettingPattern matches the settings of a metadata store in an object store or in
 // DynamoDB.
-var externalStoreSettingPattern = regexp.MustCompile(`^metadata-client\.(?:type|path|table|key-prefix|aws-|object-store-retry-policy)`)
+var externalStoreSettingPattern = regexp.MustCompile(
+	`^metadata-client\.(?:type|path|table|key-prefix|aws-|object-store-retry-policy)`)
 
-// addStoreFallbackWarning extends the finding f if the invalid setting configures an external
+// addStoreFallbackWarning extends finding if the invalid setting configures an external
 // metadata store other than etcd. After such an error, the server silently falls back to its
 // built-in store.
-func addStoreFallbackWarning(config *serverconfig.Server, setting string, f lint.Finding) lint.Finding {
+func addStoreFallbackWarning(config *serverconfig.Server, setting string, finding lint.Finding) lint.Finding {
 	if externalStoreSettingPattern.MatchString(setting) && usesExternalMetadataStore(config) &&
 		config.Get(evidence.SettingMetadataClientType) != "etcd" {
-		f.Title += ", or the server stores metadata on its own disk"
-		f.Why = "The server silently ignores " + evidence.SettingMetadataClientType + " if a related setting is invalid."
+		finding.Title += ", or the server stores metadata on its own disk"
+		finding.Why = "The server silently ignores " + evidence.SettingMetadataClientType +
+			" if a related setting is invalid."
 	}
-	return f
+	return finding
 }
 
 const placeholderImpact = "The server does not start with this value, or is unreachable."
@@ -110,17 +117,20 @@ const placeholderImpact = "The server does not start with this value, or is unre
 func reportPlaceholder(pass *diagnosis.Pass, config *serverconfig.Server, setting string) bool {
 	for _, text := range config.Strings(setting) {
 		if found := serverconfig.PlaceholderPattern.FindString(text); found != "" {
-			f := lint.Finding{
-				Title:    config.Spelling(setting) + " contains an unexpanded placeholder: " + serverconfig.FormatPlaceholder(found),
+			finding := lint.Finding{
+				Title: config.Spelling(setting) + " contains an unexpanded placeholder: " +
+					serverconfig.FormatPlaceholder(found),
 				Expected: "the real value",
 				Why:      placeholderImpact,
 			}
-			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.IsSetInFile(setting) &&
+			variable, isKubernetesSyntax := strings.CutPrefix(found, "$(")
+			if isKubernetesSyntax && !config.IsSetInFile(setting) &&
 				serverconfig.ShellSafePlaceholderPattern.MatchString(found) {
-				f.Actions = advice.New(actions.EditConfiguration, "In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
+				finding.Actions = advice.New(actions.EditConfiguration,
+					"In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
 					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
 			}
-			reportSetting(pass, config, setting, f)
+			reportSetting(pass, config, setting, finding)
 			return true
 		}
 		// Contains is a fast pre-check

@@ -45,22 +45,25 @@ func checkContradictions(pass *diagnosis.Pass, config *serverconfig.Server) {
 	requireAllSources(pass, config)
 	pass.RequireKnown(config.HasKnownDefaults() && !config.Release().IsNewerThanKnown(), reasonUnknownSettings)
 	special := []contradiction{{
-		setting: findPortConflict(config), phrase: "uses a port that the server already listens on", expected: "three different ports",
-		fix: message.New("Choose a different port. By default, 5122 is for nodes, 9070 for the admin API, and 8080 for the ingress."),
+		setting:  findPortConflict(config),
+		phrase:   "uses a port that the server already listens on",
+		expected: "three different ports",
+		fix: message.New("Choose a different port. " +
+			"By default, 5122 is for nodes, 9070 for the admin API, and 8080 for the ingress."),
 	}, {
 		setting:  findRaftTickConflict(config),
 		phrase:   "is invalid: raft-heartbeat-tick must be less than raft-election-tick",
 		expected: "fewer heartbeat ticks than election ticks, such as 2 and 10",
 		fix:      message.New("Raise raft-election-tick, or lower raft-heartbeat-tick."),
 	}}
-	for _, c := range slices.Concat(special, contradictions) {
-		if c.setting != "" && config.Has(c.setting) && c.appliesTo(config) {
-			reportSetting(pass, config, c.setting, lint.Finding{
-				Severity: c.severity,
-				Title:    config.Spelling(c.setting) + " " + c.phrase,
-				Expected: c.expected,
-				Why:      cmp.Or(c.why, exitsOnStartup),
-				Actions:  actions.List{{Kind: actions.EditConfiguration, Do: c.fix}},
+	for _, candidate := range slices.Concat(special, contradictions) {
+		if candidate.setting != "" && config.Has(candidate.setting) && candidate.appliesTo(config) {
+			reportSetting(pass, config, candidate.setting, lint.Finding{
+				Severity: candidate.severity,
+				Title:    config.Spelling(candidate.setting) + " " + candidate.phrase,
+				Expected: candidate.expected,
+				Why:      cmp.Or(candidate.why, exitsOnStartup),
+				Actions:  actions.List{{Kind: actions.EditConfiguration, Do: candidate.fix}},
 			})
 		}
 	}
@@ -93,7 +96,8 @@ func (c contradiction) appliesTo(config *serverconfig.Server) bool {
 // settingMatches reports whether the value of a setting is known and matches the regular expression
 // pattern. A leading "!" negates the pattern, and an unset value is matched as "none".
 func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
-	value, wanted := "none", true
+	value := "none"
+	hasExternalSettings := config.Container != nil && config.Container.HasExternalSettings
 	switch {
 	case config.HasInvalidValue(setting):
 		return false // an invalid value allows no conclusion
@@ -101,17 +105,18 @@ func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
 		value = config.FormatValue(setting)
 	case strings.HasSuffix(setting, "aws-allow-http") && config.HasVariable("AWS_ALLOW_HTTP"):
 		value = "true"
-	case config.Has(setting) || config.HasVariable(setting) || config.Container != nil && config.Container.HasExternalSettings:
+	case config.Has(setting) || config.HasVariable(setting) || hasExternalSettings:
 		return false // the value comes from a source that was not captured
 	case !config.HasKnownDefaults():
 		return false
 	case config.Container == nil && serverconfig.LookupSetting(setting) == nil:
 		return false // a TOML file does not show environment variables
 	}
-	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
-		pattern, wanted = rest, false
+	if serverconfig.PlaceholderPattern.MatchString(value) {
+		return false
 	}
-	return !serverconfig.PlaceholderPattern.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
+	expression, isNegated := strings.CutPrefix(pattern, "!")
+	return regexp.MustCompile(expression).MatchString(value) != isNegated
 }
 
 const (
@@ -123,8 +128,10 @@ const (
 	unsetPattern         = "^none$"
 	s3URLPattern         = "^(?i:s3a?)://"
 	exitsOnStartup       = "The server exits on startup."
-	bucketURLPattern     = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
-	logFilterPattern     = `\[|^(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)(?:,(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*))*$`
+	bucketURLPattern     = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|` +
+		`^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
+	logDirectivePattern = `(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)`
+	logFilterPattern    = `\[|^` + logDirectivePattern + `(?:,` + logDirectivePattern + `)*$`
 )
 
 // s3Contradictions returns the contradictions among the S3 settings with the prefix table. They
@@ -135,16 +142,21 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 		return more
 	}
 	return []contradiction{{
-		setting: table + "aws-endpoint-url", valuePattern: "^(?i:http):", conditions: withS3(settingPatterns{table +
-			"aws-allow-http": "^(none|false)$"}),
-		phrase: "begins with http://, which requires aws-allow-http", expected: table + "aws-allow-http = true",
-		fix: message.New("Set {}aws-allow-http to true.", table),
+		setting:      table + "aws-endpoint-url",
+		valuePattern: "^(?i:http):",
+		conditions:   withS3(settingPatterns{table + "aws-allow-http": "^(none|false)$"}),
+		phrase:       "begins with http://, which requires aws-allow-http",
+		expected:     table + "aws-allow-http = true",
+		fix:          message.New("Set {}aws-allow-http to true.", table),
 	}, {
-		setting: table + "aws-access-key-id", conditions: withS3(settingPatterns{table + "aws-secret-access-key": unsetPattern}),
-		phrase: "is set without aws-secret-access-key", expected: "both settings, or neither",
-		fix: message.New("Set {}aws-secret-access-key as well.", table),
+		setting:    table + "aws-access-key-id",
+		conditions: withS3(settingPatterns{table + "aws-secret-access-key": unsetPattern}),
+		phrase:     "is set without aws-secret-access-key",
+		expected:   "both settings, or neither",
+		fix:        message.New("Set {}aws-secret-access-key as well.", table),
 	}, {
-		setting: table + "aws-endpoint-url", severity: lint.Warning,
+		setting:  table + "aws-endpoint-url",
+		severity: lint.Warning,
 		conditions: withS3(settingPatterns{
 			table + "aws-region":  unsetPattern,
 			table + "aws-profile": unsetPattern,
@@ -152,8 +164,10 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 			"AWS_DEFAULT_REGION":  unsetPattern,
 			"AWS_PROFILE":         unsetPattern,
 		}),
-		phrase: "is set without aws-region", expected: "a region",
-		why: "The server exits on startup, unless it runs in AWS.", fix: message.New("Set {}aws-region as well.", table),
+		phrase:   "is set without aws-region",
+		expected: "a region",
+		why:      "The server exits on startup, unless it runs in AWS.",
+		fix:      message.New("Set {}aws-region as well.", table),
 	}}
 }
 
@@ -161,9 +175,11 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 // interval is the name of the setting within worker.snapshots.
 func needsDestination(interval string) contradiction {
 	return contradiction{
-		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{evidence.SettingSnapshotDestination: unsetPattern},
-		phrase: "is set without a snapshot destination", expected: "worker.snapshots.destination as well",
-		fix: message.New("Set worker.snapshots.destination, or remove the snapshot interval."),
+		setting:    snapshotSettingsPrefix + interval,
+		conditions: settingPatterns{evidence.SettingSnapshotDestination: unsetPattern},
+		phrase:     "is set without a snapshot destination",
+		expected:   "worker.snapshots.destination as well",
+		fix:        message.New("Set worker.snapshots.destination, or remove the snapshot interval."),
 	}
 }
 
@@ -174,74 +190,108 @@ var contradictions = slices.Concat(
 		metadataClientPrefix + "path":      s3URLPattern,
 	}),
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
-		setting: evidence.SettingSnapshotDestination, valuePattern: "!" + bucketURLPattern,
-		phrase: "is not a bucket URL", expected: "a URL that begins with s3://, gs:// or az://",
-		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
+		setting:      evidence.SettingSnapshotDestination,
+		valuePattern: "!" + bucketURLPattern,
+		phrase:       "is not a bucket URL",
+		expected:     "a URL that begins with s3://, gs:// or az://",
+		fix:          message.New("Use the URL of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: evidence.SettingSnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
-		conditions: settingPatterns{azureAccountVariable: unsetPattern},
-		phrase:     "needs " + azureAccountVariable,
-		expected:   "the name of the storage account in " + azureAccountVariable,
-		fix:        message.New("Set {} in the environment of the container.", azureAccountVariable),
+		setting:      evidence.SettingSnapshotDestination,
+		valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
+		conditions:   settingPatterns{azureAccountVariable: unsetPattern},
+		phrase:       "needs " + azureAccountVariable,
+		expected:     "the name of the storage account in " + azureAccountVariable,
+		fix:          message.New("Set {} in the environment of the container.", azureAccountVariable),
 	}, {
-		setting: metadataClientPrefix + "path", valuePattern: "!^(s3|gs)://.",
-		conditions: settingPatterns{evidence.SettingMetadataClientType: "^object-store$"},
-		phrase:     "is not a bucket URL", expected: "a URL that begins with s3:// or gs://",
-		fix: message.New("Use the URL of a bucket, such as s3://bucket/path."),
+		setting:      metadataClientPrefix + "path",
+		valuePattern: "!^(s3|gs)://.",
+		conditions:   settingPatterns{evidence.SettingMetadataClientType: "^object-store$"},
+		phrase:       "is not a bucket URL",
+		expected:     "a URL that begins with s3:// or gs://",
+		fix:          message.New("Use the URL of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: metadataClientPrefix + "path", conditions: settingPatterns{evidence.SettingMetadataClientType: unsetPattern},
-		phrase:   "is ignored without metadata-client.type: the server stores metadata on its own disk",
-		expected: `metadata-client.type = "object-store"`,
-		why:      "Without a type, the server silently uses its built-in metadata store.",
-		fix:      message.New(`Set metadata-client.type to "object-store", or remove metadata-client.path.`),
+		setting:    metadataClientPrefix + "path",
+		conditions: settingPatterns{evidence.SettingMetadataClientType: unsetPattern},
+		phrase:     "is ignored without metadata-client.type: the server stores metadata on its own disk",
+		expected:   `metadata-client.type = "object-store"`,
+		why:        "Without a type, the server silently uses its built-in metadata store.",
+		fix:        message.New(`Set metadata-client.type to "object-store", or remove metadata-client.path.`),
 	}, {
-		setting: evidence.SettingMetadataClientType, valuePattern: "^(object-store|etcd|dynamo-db)$",
-		conditions: settingPatterns{"roles": "none|metadata-server"},
-		phrase:     "conflicts with the metadata-server role, which nodes have by default", expected: "roles without metadata-server",
-		fix: message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
+		setting:      evidence.SettingMetadataClientType,
+		valuePattern: "^(object-store|etcd|dynamo-db)$",
+		conditions:   settingPatterns{"roles": "none|metadata-server"},
+		phrase:       "conflicts with the metadata-server role, which nodes have by default",
+		expected:     "roles without metadata-server",
+		fix:          message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
 	}, {
-		setting: metadataClientPrefix + "address", conditions: settingPatterns{evidence.SettingMetadataAddresses: "!" + unsetPattern},
-		phrase: "conflicts with metadata-client.addresses", expected: "only one of the two settings",
-		fix: message.New("Remove metadata-client.address."),
+		setting:    metadataClientPrefix + "address",
+		conditions: settingPatterns{evidence.SettingMetadataAddresses: "!" + unsetPattern},
+		phrase:     "conflicts with metadata-client.addresses",
+		expected:   "only one of the two settings",
+		fix:        message.New("Remove metadata-client.address."),
 	}, {
-		setting: "tls.require-client-auth", valuePattern: "true", conditions: settingPatterns{"tls.allowed-subject-names": unsetPattern},
-		phrase: "needs tls.allowed-subject-names", expected: "the names of the clients", fix: message.New("Set tls.allowed-subject-names."),
+		setting:      "tls.require-client-auth",
+		valuePattern: "true",
+		conditions:   settingPatterns{"tls.allowed-subject-names": unsetPattern},
+		phrase:       "needs tls.allowed-subject-names",
+		expected:     "the names of the clients",
+		fix:          message.New("Set tls.allowed-subject-names."),
 	}, {
-		setting: "advertised-address", valuePattern: `^:?\d+$`,
-		phrase: "has a port but no host", expected: "an address such as http://host:5122",
-		why: "No peer can reach the node at this address.",
-		fix: message.New("Set advertised-address to a full address, such as http://host:5122."),
+		setting:      "advertised-address",
+		valuePattern: `^:?\d+$`,
+		phrase:       "has a port but no host",
+		expected:     "an address such as http://host:5122",
+		why:          "No peer can reach the node at this address.",
+		fix:          message.New("Set advertised-address to a full address, such as http://host:5122."),
 	}, {
-		setting: "advertised-address", valuePattern: "^(?i:http):", conditions: settingPatterns{"tls.mode": "^require$"},
-		phrase: "begins with http://, but tls.mode is require", expected: "an address that begins with https://",
-		fix: message.New("Use https:// in advertised-address."),
+		setting:      "advertised-address",
+		valuePattern: "^(?i:http):",
+		conditions:   settingPatterns{"tls.mode": "^require$"},
+		phrase:       "begins with http://, but tls.mode is require",
+		expected:     "an address that begins with https://",
+		fix:          message.New("Use https:// in advertised-address."),
 	}, {
-		setting: "advertised-address", valuePattern: "^(?i:https):", conditions: settingPatterns{"tls.mode": "^(off|none)$"},
-		phrase:   "begins with https://, but TLS is off",
-		expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files",
-		why:      "The server runs, but does not respond on any port.",
+		setting:      "advertised-address",
+		valuePattern: "^(?i:https):",
+		conditions:   settingPatterns{"tls.mode": "^(off|none)$"},
+		phrase:       "begins with https://, but TLS is off",
+		expected:     "http://, or [tls] with a mode, cert-file, key-file and ca-files",
+		why:          "The server runs, but does not respond on any port.",
 		fix: message.New("Use http:// in advertised-address, " +
 			"or set tls.mode to require and configure the certificate files in [tls]."),
 	}, {
-		setting: "tls.ca-files", valuePattern: `^\[\]$`, conditions: settingPatterns{"tls.mode": "!^(off|none)$"},
-		phrase: "is empty", expected: "the certificate of the CA that signed the node certificates",
-		fix: message.New("Add the file with the CA certificate to tls.ca-files."),
+		setting:      "tls.ca-files",
+		valuePattern: `^\[\]$`,
+		conditions:   settingPatterns{"tls.mode": "!^(off|none)$"},
+		phrase:       "is empty",
+		expected:     "the certificate of the CA that signed the node certificates",
+		fix:          message.New("Add the file with the CA certificate to tls.ca-files."),
 	}, {
-		setting: "bifrost.default-provider", valuePattern: "in-memory",
-		phrase: "is in-memory, which does not persist records", expected: "replicated", why: "No partition can start.",
-		fix: message.New("Set bifrost.default-provider to replicated."),
+		setting:      "bifrost.default-provider",
+		valuePattern: "in-memory",
+		phrase:       "is in-memory, which does not persist records",
+		expected:     "replicated",
+		why:          "No partition can start.",
+		fix:          message.New("Set bifrost.default-provider to replicated."),
 	}, {
-		setting: "log-filter", valuePattern: "!" + logFilterPattern,
-		phrase: "contains an invalid log level", expected: "error, warn, info, debug, trace or off",
-		fix: message.New("Use valid levels in log-filter, as in warn,restate=info."),
+		setting:      "log-filter",
+		valuePattern: "!" + logFilterPattern,
+		phrase:       "contains an invalid log level",
+		expected:     "error, warn, info, debug, trace or off",
+		fix:          message.New("Use valid levels in log-filter, as in warn,restate=info."),
 	}, {
-		setting: "tracing-endpoint", valuePattern: `!^[\w+.-]+://`,
-		phrase: "is not a URL", expected: "an address such as http://host:4317",
-		fix: message.New("Begin tracing-endpoint with http:// or https://."),
+		setting:      "tracing-endpoint",
+		valuePattern: `!^[\w+.-]+://`,
+		phrase:       "is not a URL",
+		expected:     "an address such as http://host:4317",
+		fix:          message.New("Begin tracing-endpoint with http:// or https://."),
 	}, {
-		setting: "default-thread-stack-size", valuePattern: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
-		phrase: "is too small", expected: "a stack size such as 2MB", why: "The server crashes on startup.",
-		fix: message.New("Set default-thread-stack-size to 2MB, or remove the setting."),
+		setting:      "default-thread-stack-size",
+		valuePattern: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
+		phrase:       "is too small",
+		expected:     "a stack size such as 2MB",
+		why:          "The server crashes on startup.",
+		fix:          message.New("Set default-thread-stack-size to 2MB, or remove the setting."),
 	}},
 )
 
@@ -254,8 +304,11 @@ type listener struct {
 	healthPath string
 }
 
-var listeners = []listener{{"", "5122", "", "/health"}, {"admin.", "9070", "admin", "/health"},
-	{"ingress.", "8080", "http-ingress", "/restate/health"}}
+var listeners = []listener{
+	{defaultPort: "5122", healthPath: "/health"},
+	{settingPrefix: "admin.", defaultPort: "9070", role: "admin", healthPath: "/health"},
+	{settingPrefix: "ingress.", defaultPort: "8080", role: "http-ingress", healthPath: "/restate/health"},
+}
 
 // bindAddress returns the host and the port that the listener binds to, and the setting that
 // specifies them. setting is empty for the default, and host is empty for all interfaces.
@@ -289,8 +342,9 @@ func findPortConflict(config *serverconfig.Server) string {
 		other, taken := used[port]
 		switch {
 		case settingMatches(config, "roles", "!none|"+l.role):
-		// listeners on different addresses can share a port
-		case host != "" || port == "0" || setting != "" && config.Get(setting) == nil:
+			// listeners on different addresses can share a port
+		case host != "" || port == "0":
+		case setting != "" && config.Get(setting) == nil: // the value is hidden
 		case taken:
 			return cmp.Or(setting, other)
 		default:
@@ -309,8 +363,12 @@ var healthPathPattern = regexp.MustCompile(`^/(?:restate/)?(?:[\w-]*(?:health|re
 // like a health check is assumed to work.
 func (l listener) servesProbePath(path string, release cluster.Release) bool {
 	path, _, _ = strings.Cut(path, "?")
-	more := l.settingPrefix == "admin." && (path == "/" || path == "/cluster-health" && !release.Has(cluster.NoClusterHealthPath))
-	return path == l.healthPath || more || !healthPathPattern.MatchString(path)
+	isClusterHealth := path == "/cluster-health" && !release.Has(cluster.NoClusterHealthPath)
+	isAdminPath := path == "/" || isClusterHealth
+	if isAdminPath && l.settingPrefix == "admin." {
+		return true
+	}
+	return path == l.healthPath || !healthPathPattern.MatchString(path)
 }
 
 // checkProbes reports container health probes for paths that the server does not serve.
@@ -320,8 +378,9 @@ func checkProbes(pass *diagnosis.Pass, config *serverconfig.Server) {
 	}
 	release := releaseForConfig(pass, config)
 	for _, probe := range config.Container.Probes {
-		for _, l := range listeners {
-			if _, _, port := l.bindAddress(config); port != probe.Port || l.servesProbePath(probe.Path, release) {
+		for _, endpoint := range listeners {
+			_, _, port := endpoint.bindAddress(config)
+			if port != probe.Port || endpoint.servesProbePath(probe.Path, release) {
 				continue
 			}
 			pass.Report(lint.Finding{
@@ -329,10 +388,11 @@ func checkProbes(pass *diagnosis.Pass, config *serverconfig.Server) {
 				Title: fmt.Sprintf("%s does not serve the health probe path %s on port %s", serverName(config),
 					text.Untrusted(probe.Path), probe.Port),
 				Observed: fmt.Sprintf("Restate %v has no such path on this port", release),
-				Expected: l.healthPath + " on port " + probe.Port,
+				Expected: endpoint.healthPath + " on port " + probe.Port,
 				Why:      "The container never becomes healthy, so it is restarted repeatedly or receives no traffic.",
 				Pos:      config.Source.Pos(probe.Offset, ""),
-				Actions:  advice.New(actions.EditConfiguration, "Point the health probe at {} on port {}.", l.healthPath, probe.Port),
+				Actions: advice.New(actions.EditConfiguration,
+					"Point the health probe at {} on port {}.", endpoint.healthPath, probe.Port),
 			})
 		}
 	}
@@ -346,7 +406,8 @@ func findRaftTickConflict(config *serverconfig.Server) string {
 	setting := ""
 	for name := range ticks {
 		if given, ok := config.Get(name).(int64); ok {
-			ticks[name], setting = given, max(setting, name)
+			ticks[name] = given
+			setting = max(setting, name)
 		}
 	}
 	if ticks[election] > ticks[heartbeat] {

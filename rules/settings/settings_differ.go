@@ -50,7 +50,8 @@ func checkSettingsDiffer(pass *diagnosis.Pass) {
 		return
 	}
 	nodes := collectNodeSettings(pass)
-	pass.Require(len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial }), documents.LiveConfig)
+	isAnyPartial := slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial })
+	pass.Require(len(nodes) > 0 && !isAnyPartial, documents.LiveConfig)
 	compareSettings(pass, nodes)
 }
 
@@ -59,17 +60,20 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 	for _, node := range nodes {
 		keys = slices.AppendSeq(keys, maps.Keys(node.values))
 	}
-	minors := lists.GroupBy(inspect.RegisteredNodes(pass), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
+	minors := lists.GroupBy(inspect.RegisteredNodes(pass), func(n *snapshots.Node) [2]int {
+		return [2]int{n.Release.Major, n.Release.Minor}
+	})
 	for _, key := range lists.SortedUnion(keys) {
 		groups := groupBySettingValue(nodes, key)
 		if key == autoProvisionSetting {
 			checkAutoProvision(pass, nodes)
 		} else if len(groups) > 1 && pass.RequireKnown(len(minors) < 2, "the nodes run different releases") {
+			values := lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) })
 			pass.Report(lint.Finding{
 				Subject:      lint.SettingSubject(key),
 				Title:        "The nodes have different values for " + key,
 				ShowObserved: true,
-				Observed:     strings.Join(lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) }), "; "),
+				Observed:     strings.Join(values, "; "),
 				Expected:     "the same value on all nodes",
 				Why:          "Nodes behave differently where they must agree.",
 				// the last group has a non-empty value
@@ -87,19 +91,21 @@ const hiddenValuePrefix = "\x00"
 // describeValue returns the value of the setting key that a group of nodes shares, without any
 // secret: "true on N1 and N2".
 func describeValue(group []nodeSettings, key string) string {
-	switch value := group[0].values[key]; {
+	value := group[0].values[key]
+	// an experimental setting may be anything
+	mayBeSecret := !slices.Contains(clusterWideSettings, key) && value != "true" && value != "false"
+	switch {
 	case value == "":
 		return "not set on " + nodeNames(group)
-		// an experimental setting may be anything
-	case strings.HasPrefix(value, hiddenValuePrefix), !slices.Contains(clusterWideSettings, key) && value != "true" && value != "false":
+	case strings.HasPrefix(value, hiddenValuePrefix), mayBeSecret:
 		return "a hidden value on " + nodeNames(group)
 	default:
 		return text.Untrusted(evidence.StripURLCredentials(value)).String() + " on " + nodeNames(group)
 	}
 }
 
-// groupBySettingValue groups the nodes that use the setting key by its value, sorted by value. Nodes
-// that lack the setting form the first group, unless their settings are partial.
+// groupBySettingValue groups the nodes that use the setting key by its value, sorted by value.
+// Nodes that lack the setting form the first group, unless their settings are partial.
 func groupBySettingValue(nodes []nodeSettings, key string) [][]nodeSettings {
 	if strings.HasPrefix(key, "worker.") {
 		nodes = lists.Filter(nodes, func(n nodeSettings) bool { return !n.lacksWorkerRole })
@@ -113,15 +119,17 @@ func groupBySettingValue(nodes []nodeSettings, key string) [][]nodeSettings {
 // checkAutoProvision reports if more than one node may provision a new cluster automatically.
 func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
 	provisioners := lists.Filter(nodes, func(n nodeSettings) bool { return n.values[autoProvisionSetting] == "true" })
-	if len(provisioners) == 0 || len(provisioners) == 1 && !provisioners[0].shared {
+	isSingleNode := len(provisioners) == 1 && !provisioners[0].shared
+	if len(provisioners) == 0 || isSingleNode {
 		return
 	}
-	if len(groupBySettingValue(nodes, "metadata-client.path")) < 2 &&
-		(pass.Capture.MetadataStore.Type != "" || !isBuiltinMetadataStore(provisioners[0].values[evidence.SettingMetadataClientType])) {
+	hasExternalStore := pass.Capture.MetadataStore.Type != "" ||
+		!isBuiltinMetadataStore(provisioners[0].values[evidence.SettingMetadataClientType])
+	if hasExternalStore && len(groupBySettingValue(nodes, "metadata-client.path")) < 2 {
 		return // nodes that share an etcd or a bucket form one cluster in any start order
 	}
 	written := cmp.Or(provisioners[0].autoProvisionName, autoProvisionSetting)
-	f := lint.Finding{
+	finding := lint.Finding{
 		Subject:  lint.SettingSubject(autoProvisionSetting),
 		Title:    nodeNames(provisioners) + " may each provision a separate cluster",
 		Observed: "auto-provision = true on each node",
@@ -132,21 +140,25 @@ func checkAutoProvision(pass *diagnosis.Pass, nodes []nodeSettings) {
 	}
 	// provisioning would damage such a store further
 	if provisioners[0].shared && len(pass.Health.StoreDefects) == 0 {
-		f.Actions = actions.List{{Kind: actions.EditConfiguration, Do: message.New("Set {} = false.", written)},
-			{
-				Kind: actions.EditConfiguration, Do: message.New("When all nodes are running, provision the cluster, unless it exists."),
-				Command: message.New("restatectl provision"),
-			}}
+		finding.Actions = actions.List{{
+			Kind: actions.EditConfiguration,
+			Do:   message.New("Set {} = false.", written),
+		}, {
+			Kind:    actions.EditConfiguration,
+			Do:      message.New("When all nodes are running, provision the cluster, unless it exists."),
+			Command: message.New("restatectl provision"),
+		}}
 	}
 	if pass.Capture.HasOnlySettings() && len(pass.Capture.DeploymentFiles) > 0 {
-		f.Severity = lint.Error
+		finding.Severity = lint.Error
 	}
-	pass.Report(f)
+	pass.Report(finding)
 }
 
 // clusterWideSettings must be equal on all nodes, as must the experimental settings.
 var clusterWideSettings = []string{
-	"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit", evidence.SettingSnapshotEndpoint,
+	"cluster-name", "metadata-client.path", "metadata-client.type", "networking.message-size-limit",
+	evidence.SettingSnapshotEndpoint,
 }
 
 const autoProvisionSetting = "auto-provision"
@@ -173,32 +185,38 @@ func nodeNames(nodes []nodeSettings) string {
 
 // isComparedSetting reports whether the rule compares the setting key across nodes.
 func isComparedSetting(key string) bool {
-	return key == autoProvisionSetting || strings.HasPrefix(key, "experimental-") || slices.Contains(clusterWideSettings, key)
+	return key == autoProvisionSetting || strings.HasPrefix(key, "experimental-") ||
+		slices.Contains(clusterWideSettings, key)
 }
 
 // collectNodeSettings returns the settings that the running nodes reported. If those were not
 // captured, it falls back to the configuration files that name a node.
 func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
-	s := pass.Capture
-	if !s.IsFullyCaptured(documents.LiveConfig) {
-		return collectConfigSettings(lists.Filter(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
+	capture := pass.Capture
+	if !capture.IsFullyCaptured(documents.LiveConfig) {
+		named := lists.Filter(capture.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" })
+		return collectConfigSettings(named)
 	}
 	indexByNode := make(map[cluster.NodeID]int)
-	for i := range s.Live.Settings {
-		setting := &s.Live.Settings[i]
+	for i := range capture.Live.Settings {
+		setting := &capture.Live.Settings[i]
 		place, known := indexByNode[setting.Node]
 		if !known {
 			place = len(nodes)
 			indexByNode[setting.Node] = place
 			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).Pos() }
 			nodes = append(nodes, nodeSettings{
-				name: setting.Node.String(), values: make(map[string]string), position: at,
-				isPartial:       s.LacksRows(documents.LiveConfig, setting.Node),
-				lacksWorkerRole: s.Nodes.Class(setting.Node) == cluster.Registered && !inspect.IsWorker(s.Nodes.Get(setting.Node)),
+				name:      setting.Node.String(),
+				values:    make(map[string]string),
+				position:  at,
+				isPartial: capture.LacksRows(documents.LiveConfig, setting.Node),
+				lacksWorkerRole: capture.Nodes.Class(setting.Node) == cluster.Registered &&
+					!inspect.IsWorker(capture.Nodes.Get(setting.Node)),
 			})
 		}
 		if isComparedSetting(setting.Key) {
-			nodes[place].values[setting.Key] = cmp.Or(setting.Value, hiddenValuePrefix+strconv.FormatUint(setting.Hash, 16))
+			nodes[place].values[setting.Key] = cmp.Or(setting.Value, hiddenValuePrefix+
+				strconv.FormatUint(setting.Hash, 16))
 		}
 	}
 	return nodes
@@ -209,7 +227,10 @@ func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings
 	for _, config := range configs {
 		name, several := describeServers(config)
 		node := nodeSettings{
-			name: name, values: make(map[string]string), position: config.Pos, shared: several,
+			name:              name,
+			values:            make(map[string]string),
+			position:          config.Pos,
+			shared:            several,
 			lacksWorkerRole:   settingMatches(config, "roles", "!none|"+string(cluster.RoleWorker)),
 			autoProvisionName: config.Spelling(autoProvisionSetting),
 		}
@@ -218,7 +239,8 @@ func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings
 				node.values[key] = config.FormatValue(key)
 			}
 		}
-		if config.AutoProvisions() && (config.Container == nil || !config.Container.OperatorProvisions) {
+		operatorProvisions := config.Container != nil && config.Container.OperatorProvisions
+		if config.AutoProvisions() && !operatorProvisions {
 			node.values[autoProvisionSetting] = "true"
 		}
 		nodes = append(nodes, node)
