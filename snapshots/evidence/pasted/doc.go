@@ -12,5 +12,9 @@
 //   - `replicated-loglet info` shows the whole nodeset of one loglet. It reports a removed
 //     sequencer. It panics on an unknown member, and in Restate 1.2 also on a removed one.
 //
+// Read table.go first, which recognizes a table by its columns. lines.go splits a line into words
+// with their terminal columns, table_reader.go assembles the words into cells and rows, and
+// pasted.go collects the facts in the rows.
+//
 // The formats are those of restatectl 1.5 to 1.7.
 package pasted

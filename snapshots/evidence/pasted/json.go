@@ -26,10 +26,12 @@ func JSONValues(content []byte, from int) iter.Seq[Span] {
 			case char == ' ' || char == '\t' || char == '\r':
 			case startsValue(content[at:], startsLine):
 				span := measureValue(content, at)
-				if (span.Broken || !startsWithAny(content[span.End:], ",:]}")) && !yield(span) {
+				isInsideLargerValue := !span.Broken && startsWithAny(content[span.End:], ",:]}")
+				if !isInsideLargerValue && !yield(span) {
 					return
 				}
-				at, startsLine = span.End-1, false
+				at = span.End - 1
+				startsLine = false
 			default:
 				startsLine = char == '\n'
 			}
@@ -49,13 +51,15 @@ func startsWithAny(rest []byte, chars string) bool {
 func startsValue(rest []byte, startsLine bool) bool {
 	isWholeLine := func(value string) bool {
 		after, ok := bytes.CutPrefix(rest, []byte(value))
-		return ok && startsLine && (len(after) == 0 || after[0] == '\r' || after[0] == '\n')
+		endsLine := len(after) == 0 || after[0] == '\r' || after[0] == '\n'
+		return ok && startsLine && endsLine
 	}
 	switch rest[0] {
 	case '{':
 		return startsWithAny(rest[1:], `"`)
 	case '[':
-		return startsWithAny(rest[1:], "{") && startsValue(bytes.TrimLeft(rest[1:], jsonSpace), false) || isWholeLine("[]")
+		holdsObjects := startsWithAny(rest[1:], "{") && startsValue(bytes.TrimLeft(rest[1:], jsonSpace), false)
+		return holdsObjects || isWholeLine("[]")
 	case '"':
 		return startsLine
 	}
@@ -72,11 +76,12 @@ func measureValue(content []byte, start int) Span {
 	decoder := json.NewDecoder(bytes.NewReader(content[start:]))
 	err := decoder.Decode(new(ignoredValue))
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return Span{start, start + max(int(syntax.Offset)-1, 1), true}
-	} else if err != nil {
-		return Span{start, len(content), true}
+		return Span{Start: start, End: start + max(int(syntax.Offset)-1, 1), Broken: true}
 	}
-	return Span{start, start + int(decoder.InputOffset()), false}
+	if err != nil {
+		return Span{Start: start, End: len(content), Broken: true}
+	}
+	return Span{Start: start, End: start + int(decoder.InputOffset())}
 }
 
 // JSONStrings iterates over the strings in value, which must be valid JSON. It yields the byte

@@ -44,7 +44,11 @@ func mayHaveMargin(line []byte) bool {
 // HasPrompt reports whether a line of content starts with a shell prompt.
 func HasPrompt(content []byte) bool {
 	for line := range bytes.Lines(content) {
-		if len(line) <= maxLineLength && promptPattern().Match(bytes.TrimLeft(text.StripColors(line[marginLength(line):]), " ")) {
+		if len(line) > maxLineLength {
+			continue
+		}
+		plain := text.StripColors(line[marginLength(line):])
+		if promptPattern().Match(bytes.TrimLeft(plain, " ")) {
 			return true
 		}
 	}
@@ -82,8 +86,8 @@ func Mask(content []byte) (masked []byte) {
 const QuerySummary = " rows. Query took "
 
 // findQuerySummary reports whether line holds the rows of `restatectl sql --json` up to the index
-// start, and then the summary. On a terminal, restatectl 1.7.12 prints the summary before it flushes
-// the last rows. following is the text after line, and rest its part up to the next row.
+// start, and then the summary. On a terminal, restatectl 1.7.12 prints the summary before it
+// flushes the last rows. following is the text after line, and rest its part up to the next row.
 func findQuerySummary(line, following []byte) (start int, rest []byte, ok bool) {
 	const rowStart = `{"`
 	rows, _, found := bytes.Cut(line, []byte(QuerySummary))
@@ -97,7 +101,8 @@ func findQuerySummary(line, following []byte) (start int, rest []byte, ok bool) 
 	// The summary may follow a number, so only the count of the rows shows where it starts.
 	count := strconv.Itoa(bytes.Count(rows, []byte(rowStart)) + bytes.Count(next, []byte(rowStart)))
 	rest, _, _ = bytes.Cut(next, []byte(rowStart))
-	return len(rows) - len(count), rest, bytes.HasSuffix(rows, []byte(count)) && bytes.HasSuffix(bytes.TrimSpace(next), []byte("]"))
+	ok = bytes.HasSuffix(rows, []byte(count)) && bytes.HasSuffix(bytes.TrimSpace(next), []byte("]"))
+	return len(rows) - len(count), rest, ok
 }
 
 // A word is a run of visible characters in a line, or several such runs and the spaces between.
@@ -128,13 +133,16 @@ func splitWords(buffer []word, line []byte, offset int) (words []word, width int
 	letters := make([]byte, 0, 64) // on the stack, and enough for most words
 	endWord := func() {
 		if len(letters) > 0 {
-			current.text, current.end = string(letters), width
-			words, letters = append(words, current), letters[:0]
+			current.text = string(letters)
+			current.end = width
+			words = append(words, current)
+			letters = letters[:0]
 		}
 	}
 	for i := 0; i < len(line); {
 		if len(colors) > 0 && i >= colors[0][0] {
-			i, colors = colors[0][1], colors[1:]
+			i = colors[0][1]
+			colors = colors[1:]
 			continue
 		}
 		char, size := utf8.DecodeRune(line[i:])
@@ -173,7 +181,8 @@ func splitWords(buffer []word, line []byte, offset int) (words []word, width int
 func joinWords(words []word) word {
 	if len(words) == 0 {
 		return word{}
-	} else if len(words) == 1 {
+	}
+	if len(words) == 1 {
 		return words[0]
 	}
 	var joined strings.Builder
@@ -192,7 +201,8 @@ func groupWords(words []word, belongs func(group []word, next word) bool) (group
 	start := 0
 	for i := 1; i <= len(words); i++ {
 		if i == len(words) || !belongs(words[start:i], words[i]) {
-			groups, start = append(groups, joinWords(words[start:i])), i
+			groups = append(groups, joinWords(words[start:i]))
+			start = i
 		}
 	}
 	return groups
@@ -201,9 +211,8 @@ func groupWords(words []word, belongs func(group []word, next word) bool) (group
 // trimMarkers returns words without the leading ones that have no letter and no digit, such as the
 // marker of a log's tail segment.
 func trimMarkers(words []word) []word {
-	first := slices.IndexFunc(words, func(w word) bool {
-		return strings.ContainsFunc(w.text, func(char rune) bool { return unicode.IsLetter(char) || unicode.IsDigit(char) })
-	})
+	isAlphanumeric := func(char rune) bool { return unicode.IsLetter(char) || unicode.IsDigit(char) }
+	first := slices.IndexFunc(words, func(w word) bool { return strings.ContainsFunc(w.text, isAlphanumeric) })
 	if first < 0 {
 		return nil
 	}

@@ -31,7 +31,8 @@ type Node struct {
 type Output struct {
 	// Truncated is set if the tables have more loglets or nodes than are kept.
 	Truncated bool
-	// LacksNodesets is set if a table of loglets was shortened, or has a nodeset that is unreadable.
+	// LacksNodesets is set if a table of loglets was shortened, or has a nodeset that is
+	// unreadable.
 	LacksNodesets bool
 	// HasEffectiveNodesets is set if a table of LogsDescribe was ignored.
 	HasEffectiveNodesets bool
@@ -52,7 +53,8 @@ type Output struct {
 
 // Loglets returns the loglets, sorted by id.
 func (o *Output) Loglets() []*snapshots.Loglet {
-	loglets := slices.SortedFunc(maps.Values(o.loglets), func(a, b *snapshots.Loglet) int { return cmp.Compare(a.ID, b.ID) })
+	byID := func(a, b *snapshots.Loglet) int { return cmp.Compare(a.ID, b.ID) }
+	loglets := slices.SortedFunc(maps.Values(o.loglets), byID)
 	for i := 1; i < len(loglets); i++ {
 		if previous := loglets[i-1]; previous.ID.Log() == loglets[i].ID.Log() {
 			previous.Sealed = true
@@ -96,20 +98,24 @@ func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
 	return snapshots.Unverified
 }
 
-// Add adds the facts in t.
-func (o *Output) Add(t *Table) {
+// Add adds the facts in table.
+func (o *Output) Add(table *Table) {
 	if o.loglets == nil {
-		o.loglets, o.absent, o.nodes = map[cluster.LogletID]*snapshots.Loglet{}, map[cluster.NodeID]snapshots.Presence{}, map[cluster.NodeID]Node{}
+		o.loglets = map[cluster.LogletID]*snapshots.Loglet{}
+		o.absent = map[cluster.NodeID]snapshots.Presence{}
+		o.nodes = map[cluster.NodeID]Node{}
 		o.ineffective = make(map[cluster.NodeID]bool)
 		o.hasChain = make(map[cluster.LogID]bool)
 	}
-	switch t.Command {
+	switch table.Command {
 	case Status, NodesList, SQLNodes, LogServers:
-		o.addNodes(t)
+		o.addNodes(table)
 	case LogsList, LogsDescribeExtra, SQLLogs, LogletInfo:
-		o.LacksNodesets = o.LacksNodesets || t.Partial && t.Command != LogletInfo
-		for _, row := range t.Rows {
-			o.addLogletRow(t, row)
+		if table.Partial && table.Command != LogletInfo {
+			o.LacksNodesets = true
+		}
+		for _, row := range table.Rows {
+			o.addLogletRow(table, row)
 		}
 	case LogsDescribe:
 		o.HasEffectiveNodesets = true
@@ -117,7 +123,8 @@ func (o *Output) Add(t *Table) {
 }
 
 // OmitsOlderSegments reports whether the tables show a later segment of some log, but not the chain
-// of that log. `logs list` has only the last segments, while a removed node is usually in sealed ones.
+// of that log. `logs list` has only the last segments, while a removed node is usually in sealed
+// ones.
 func (o *Output) OmitsOlderSegments() bool {
 	for id := range o.loglets {
 		if id.Index() > 0 && !o.hasChain[id.Log()] {
@@ -128,35 +135,40 @@ func (o *Output) OmitsOlderSegments() bool {
 }
 
 // addNodes adds a table of registered nodes, unless one of a newer nodes configuration was added.
-func (o *Output) addNodes(t *Table) {
-	if len(t.Rows) == 0 {
+func (o *Output) addNodes(table *Table) {
+	if len(table.Rows) == 0 {
 		return
 	}
-	version, err := strconv.ParseUint(t.Rows[0].Cell("NODES_CONFIGURATION_VERSION"), 10, 32)
+	version, err := strconv.ParseUint(table.Rows[0].Cell("NODES_CONFIGURATION_VERSION"), 10, 32)
 	if err != nil {
-		version = cmp.Or(t.NodesVersion, o.nodesVersion)
+		version = cmp.Or(table.NodesVersion, o.nodesVersion)
 	}
 	if version < o.nodesVersion {
 		return
-	} else if version > o.nodesVersion {
-		o.nodes, o.nodesVersion, o.hasAllNodes = map[cluster.NodeID]Node{}, version, false
+	}
+	if version > o.nodesVersion {
+		o.nodes = map[cluster.NodeID]Node{}
+		o.nodesVersion = version
+		o.hasAllNodes = false
 	}
 	// Tables without names list only the log servers, or what a query or redaction left.
-	hasAll := !t.Partial && slices.Contains(t.Columns, "NAME")
-	for _, row := range t.Rows {
+	hasAll := !table.Partial && slices.Contains(table.Columns, "NAME")
+	for _, row := range table.Rows {
 		name, _, _ := strings.Cut(row.Cell("NODE", "NODE-ID", "PLAIN_NODE_ID"), ":")
 		id, err := cluster.ParseNodeID(name)
 		if full := len(o.nodes) == maxEntries; err != nil || full {
-			hasAll, o.Truncated = false, o.Truncated || full
+			hasAll = false
+			o.Truncated = o.Truncated || full
 			continue
 		}
 		node := o.nodes[id]
 		node.ID = id
 		columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
 		isStateColumn := func(name string) bool { return slices.Contains(columns, name) }
-		node.hasStateColumn = node.hasStateColumn || slices.ContainsFunc(t.Columns, isStateColumn)
+		node.hasStateColumn = node.hasStateColumn || slices.ContainsFunc(table.Columns, isStateColumn)
 		if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
-			node.StorageState, node.StorageStatePos = state, t.Source.Pos(row.Offset(columns...), "")
+			node.StorageState = state
+			node.StorageStatePos = table.Source.Pos(row.Offset(columns...), "")
 		}
 		o.nodes[id] = node
 		if o.absent[id] == snapshots.RemovedOrUnknown {
@@ -181,7 +193,7 @@ func (o *Output) addAbsent(name string, presence snapshots.Presence) {
 var deletedNodePattern = text.LazyRegexp(`node(N\d{1,9})hasbeenpermanentlydeleted`)
 
 // addLogletRow adds a row that describes a loglet or a segment.
-func (o *Output) addLogletRow(t *Table, row Row) {
+func (o *Output) addLogletRow(table *Table, row Row) {
 	if missing := row.Cell(missingNodeColumn); missing != "" {
 		o.addAbsent(missing, snapshots.RemovedOrUnknown)
 		return
@@ -201,17 +213,18 @@ func (o *Output) addLogletRow(t *Table, row Row) {
 	if strings.HasPrefix(nodeset, "{") {
 		nodeset = strings.ReplaceAll(gjson.Get(nodeset, "nodeset").Raw, `"`, "")
 	}
-	name, _, _ := strings.Cut(cmp.Or(cell("LOGLET-ID", "LOGLET_ID", logletIDField), cell("LOG_ID")+"_"+cell("SEGMENT_INDEX")), "(")
+	idFromIndex := cell("LOG_ID") + "_" + cell("SEGMENT_INDEX")
+	name, _, _ := strings.Cut(cmp.Or(cell("LOGLET-ID", "LOGLET_ID", logletIDField), idFromIndex), "(")
 	id, err := cluster.ParseLogletID(name)
 	loglet := &snapshots.Loglet{
 		ID: id, Sealed: strings.Contains(cell("Used in"), "SEALED"),
-		Nodeset: parseNodeset(nodeset), Pos: t.Source.Pos(row.Offset(nodesetColumns...), ""),
+		Nodeset: parseNodeset(nodeset), Pos: table.Source.Pos(row.Offset(nodesetColumns...), ""),
 	}
 	// both stay zero if they are malformed
 	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
 	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
 	o.addIneffective(loglet.Nodeset, parseNodeset(cell("EFF-NODESET")))
-	showsChain := t.Command == LogsDescribeExtra || t.Command == SQLLogs
+	showsChain := table.Command == LogsDescribeExtra || table.Command == SQLLogs
 	if showsChain && err == nil && len(o.hasChain) < maxEntries {
 		o.hasChain[id.Log()] = true
 	}
@@ -227,8 +240,8 @@ func (o *Output) addLogletRow(t *Table, row Row) {
 	}
 }
 
-// addIneffective records the members of nodeset that effective lacks, which are removed or disabled.
-// effective is nil if the row does not show it.
+// addIneffective records the members of nodeset that effective lacks, which are removed or
+// disabled. effective is nil if the row does not show it.
 func (o *Output) addIneffective(nodeset, effective []cluster.NodeID) {
 	for _, id := range nodeset {
 		if effective != nil && !slices.Contains(effective, id) && len(o.ineffective) < maxEntries {

@@ -3,6 +3,7 @@ package pasted
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
 )
 
@@ -67,7 +68,7 @@ const (
 // recognize returns the command that prints a table with the given columns, or "".
 func recognize(columns []string) Command {
 	for _, signature := range signatures {
-		if !slices.ContainsFunc(signature.columns, func(name string) bool { return !slices.Contains(columns, name) }) {
+		if lists.All(signature.columns, func(name string) bool { return slices.Contains(columns, name) }) {
 			return signature.command
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
 )
 
@@ -24,28 +25,30 @@ func ReadTables(source *text.Source, content []byte, from int) (tables []*Table,
 	if !mayHaveTable(content[from:]) {
 		return nil, true
 	}
-	r := &tableReader{source: source, isCounted: make(map[*Table]bool)}
+	reader := &tableReader{source: source, isCounted: make(map[*Table]bool)}
 	offset := from
 	for line := range bytes.Lines(content[from:]) {
-		if r.cellLines > maxCellLines {
-			r.markPartial()
+		if reader.cellLines > maxCellLines {
+			reader.markPartial()
 			break
 		}
-		r.readLine(line, offset)
+		reader.readLine(line, offset)
 		offset += len(line)
 	}
+	endsInRow := reader.grid != nil && !reader.grid.detached && !reader.grid.isFields &&
+		!bytes.HasSuffix(content, []byte("\n"))
 	// A JSON string, unlike a file, shows where it ends.
-	if g := r.grid; g != nil && !g.detached && !g.isFields && !bytes.HasSuffix(content, []byte("\n")) && source == source.Original() {
-		g.partial = true
+	if endsInRow && source == source.Original() {
+		reader.markPartial()
 	}
-	r.endTable()
-	for _, t := range r.tables {
+	reader.endTable()
+	for _, t := range reader.tables {
 		// Only the last line of `logs describe` tells whether it has shown all segments.
-		if t.Command == LogsDescribeExtra && !r.isCounted[t] {
+		if t.Command == LogsDescribeExtra && !reader.isCounted[t] {
 			t.Partial = true
 		}
 	}
-	return r.tables, offset == len(content)
+	return reader.tables, offset == len(content)
 }
 
 // mayHaveTable reports whether content has a line in capitals, as every header is, or the words of
@@ -95,8 +98,8 @@ type grid struct {
 	// blankLines counts the blank lines since the last line of the table, and spacing those after
 	// the header, which some programs insert after every line.
 	blankLines, spacing int
-	// detached is set if other text follows the last line of the table, and interrupted if that text
-	// has a command.
+	// detached is set if other text follows the last line of the table, and interrupted if that
+	// text has a command.
 	detached, interrupted bool
 }
 
@@ -121,7 +124,8 @@ var (
 	losslessPipePattern = text.LazyRegexp(`\| *(?:tee|cat|pbcopy|xclip)\b`)
 )
 
-// sqlFilter is a regular expression for the words with which a query returns only a part of a table.
+// sqlFilter is a regular expression for the words with which a query returns only a part of a
+// table.
 const sqlFilter = `(?i)\b(?:where|limit|offset|join|having|except|logs_tail_segments)\b`
 
 // FollowsFilteredQuery reports whether the last command in before, the text since the previous
@@ -160,53 +164,62 @@ func (r *tableReader) readLine(line []byte, offset int) {
 // readOtherLine reads a line that is not part of a table, but may describe the table before or
 // after it.
 func (r *tableReader) readOtherLine(line word) {
-	g := r.grid
+	current := r.grid
 	if title := nodesTitlePattern().FindStringSubmatch(line.text); title != nil {
 		r.endTable()
 		r.nodesVersion, _ = strconv.ParseUint(title[1], 10, 64) // ten digits always fit
 	} else if strings.Contains(line.text, "seem to exist") {
 		r.readPanic(line)
 	} else if strings.Contains(line.text, "responded directly") {
-		// Without the nodes configuration, restatectl lists the nodes at the addresses it was given.
+		// Without the nodes configuration, restatectl lists the nodes at the addresses it was
+		// given.
 		r.filtered = true
 	} else if strings.Contains(line.text, "restatectl ") || promptPattern().MatchString(line.text) {
 		r.filtered = filterPattern().MatchString(losslessPipePattern().ReplaceAllString(line.text, ""))
 		r.ended = nil
-		if g != nil {
-			g.interrupted = true
+		if current != nil {
+			current.interrupted = true
 		}
-	} else if g != nil && g.interrupted {
+	} else if current != nil && current.interrupted {
 		return
 	} else if count := rowCountPattern().FindStringSubmatch(line.text); count != nil {
 		r.readRowCount(count[1], func(rows, total int) bool { return rows == total })
 	} else if shown := shownCountPattern().FindStringSubmatch(line.text); shown != nil {
 		r.readRowCount(shown[2], func(rows, total int) bool { return shown[1] == shown[2] && rows >= total })
-	} else if g == nil {
-		return
-	} else if first, _, _ := strings.Cut(line.text, " "); elisionPattern().MatchString(first) ||
-		!g.detached && idPattern().MatchString(first) { // omitted rows, or a row that cannot be split
-		g.partial = true
+	} else if current != nil && current.missesRowsAt(line) {
+		current.partial = true
 	}
-	if g != nil {
-		g.detached = true
+	if current != nil {
+		current.detached = true
 	}
 }
 
-// readRowCount ends the current table, unless its bottom border has done so, and marks it as partial
-// if isComplete rejects its number of rows. digits is the total that restatectl printed below it.
+// missesRowsAt reports whether line stands for omitted rows, or is a row that cannot be split.
+func (g *grid) missesRowsAt(line word) bool {
+	first, _, _ := strings.Cut(line.text, " ")
+	if elisionPattern().MatchString(first) {
+		return true
+	}
+	return !g.detached && idPattern().MatchString(first)
+}
+
+// readRowCount ends the current table, unless its bottom border has done so, and marks it as
+// partial if isComplete rejects its number of rows. digits is the total that restatectl printed
+// below it.
 func (r *tableReader) readRowCount(digits string, isComplete func(rows, total int) bool) {
 	r.endTable()
-	t := r.ended
-	if t == nil {
+	table := r.ended
+	if table == nil {
 		return
 	}
 	total, _ := strconv.Atoi(digits) // nine digits always fit
-	t.Partial = t.Partial || !isComplete(len(t.Rows), total)
-	r.isCounted[t] = true
+	table.Partial = table.Partial || !isComplete(len(table.Rows), total)
+	r.isCounted[table] = true
 	r.ended = nil
 }
 
-// readPanic adds a table for the message with which `replicated-loglet info` panics, if line has it.
+// readPanic adds a table for the message with which `replicated-loglet info` panics, if line has
+// it.
 func (r *tableReader) readPanic(line word) {
 	if match := missingNodePattern().FindStringSubmatch(line.text); match != nil {
 		r.startTable(&grid{isFields: true}, 2)
@@ -225,59 +238,75 @@ func (r *tableReader) markPartial() {
 func (r *tableReader) startTable(g *grid, columns int) {
 	r.endTable()
 	r.ended = nil
-	g.partial, g.widths, r.grid = r.filtered, make([]int, columns), g
+	g.partial = r.filtered
+	g.widths = make([]int, columns)
+	r.grid = g
 }
 
 // addCells adds one line of each cell to the last row of the current table, or to a new row.
 func (r *tableReader) addCells(cells []word, isNewRow bool) {
-	g := r.grid
+	current := r.grid
 	if isNewRow {
-		g.rows = append(g.rows, make([]wrappedCell, len(cells)))
+		current.rows = append(current.rows, make([]wrappedCell, len(cells)))
 	}
-	row := g.rows[len(g.rows)-1]
+	row := current.rows[len(current.rows)-1]
 	for i, cell := range cells {
 		if cell.text != "" {
-			row[i], g.widths[i] = append(row[i], cell), max(g.widths[i], cell.end-cell.start)
+			row[i] = append(row[i], cell)
+			current.widths[i] = max(current.widths[i], cell.end-cell.start)
 		}
 	}
 	r.cellLines += len(cells)
-	g.partial = g.partial || g.interrupted // the line that looked like a command was a remark
-	g.blankLines, g.detached, g.interrupted = 0, false, false
+	current.partial = current.partial || current.interrupted // the line that looked like a command was a remark
+	current.blankLines = 0
+	current.detached = false
+	current.interrupted = false
 }
 
 // endTable joins the wrapped cells of the current table, and keeps the table if it is restatectl's.
 func (r *tableReader) endTable() {
-	g := r.grid
+	current := r.grid
 	r.grid = nil
-	if g == nil || len(g.rows) == 0 {
+	if current == nil || len(current.rows) == 0 {
 		return
 	}
 	// A table with borders that is still current lacks its bottom border.
-	t := &Table{Source: r.source, Partial: g.partial || g.bordered, NodesVersion: r.nodesVersion}
-	if g.isFields {
-		var values []word
-		for _, field := range g.rows[:min(len(g.rows), maxColumns)] {
-			t.Columns = append(t.Columns, strings.TrimSuffix(field[0].join(g.widths[0]).text, ":"))
-			values = append(values, field[1].join(g.widths[1]))
-		}
-		t.Rows = []Row{{t.Columns, values}}
+	table := &Table{Source: r.source, Partial: current.partial || current.bordered, NodesVersion: r.nodesVersion}
+	if current.isFields {
+		table.Columns, table.Rows = current.joinFields()
 	} else {
-		for _, name := range g.rows[0] {
-			t.Columns = append(t.Columns, name.join(0).text)
-		}
-		for _, row := range g.rows[1:] {
-			cells := make([]word, len(row))
-			for i := range row {
-				cells[i] = row[i].join(g.widths[i])
-			}
-			t.Rows = append(t.Rows, Row{t.Columns, cells})
-		}
+		table.Columns, table.Rows = current.joinRows()
 	}
-	t.Command = recognize(t.Columns)
-	if t.Command != "" {
-		r.tables = append(r.tables, t)
-		r.ended = t
+	table.Command = recognize(table.Columns)
+	if table.Command != "" {
+		r.tables = append(r.tables, table)
+		r.ended = table
 	}
+}
+
+// joinFields returns a list of fields as a table with one row.
+func (g *grid) joinFields() (columns []string, rows []Row) {
+	var values []word
+	for _, field := range g.rows[:min(len(g.rows), maxColumns)] {
+		columns = append(columns, strings.TrimSuffix(field[0].join(g.widths[0]).text, ":"))
+		values = append(values, field[1].join(g.widths[1]))
+	}
+	return columns, []Row{{columns, values}}
+}
+
+// joinRows returns the names in the header, and the rows below it.
+func (g *grid) joinRows() (columns []string, rows []Row) {
+	for _, name := range g.rows[0] {
+		columns = append(columns, name.join(0).text)
+	}
+	for _, row := range g.rows[1:] {
+		cells := make([]word, len(row))
+		for i := range row {
+			cells[i] = row[i].join(g.widths[i])
+		}
+		rows = append(rows, Row{columns, cells})
+	}
+	return columns, rows
 }
 
 // join returns the text of the cell. A line that is narrower than width was wrapped at a space.
@@ -297,17 +326,19 @@ func (c wrappedCell) join(width int) word {
 
 // readBorderedLine reads a line of a table in the style "borders", and reports whether it is one.
 func (r *tableReader) readBorderedLine(words []word) bool {
-	g, first := r.grid, words[0].text
-	inTable := g != nil && g.bordered
+	current := r.grid
+	first := words[0].text
+	inTable := current != nil && current.bordered
 	switch {
 	case strings.HasPrefix(first, "╭─"):
 		r.endTable()
 	case inTable && strings.HasPrefix(first, "╞═"):
-		g.isFields, g.rowEnded = false, true
+		current.isFields = false
+		current.rowEnded = true
 	case inTable && strings.HasPrefix(first, "├╌"):
-		g.rowEnded = true
+		current.rowEnded = true
 	case inTable && strings.HasPrefix(first, "╰─"):
-		g.bordered = false
+		current.bordered = false
 		r.endTable()
 	case first == outerBorder && slices.ContainsFunc(words, func(w word) bool { return w.text == innerBorder }):
 		r.readBorderedCells(words)
@@ -325,7 +356,8 @@ func (r *tableReader) readBorderedCells(words []word) {
 	for i := 1; i < len(words); i++ {
 		if words[i].text == innerBorder || words[i].text == outerBorder {
 			const padding = 2
-			cells, widths = append(cells, joinWords(words[left+1:i])), append(widths, words[i].start-words[left].end-padding)
+			cells = append(cells, joinWords(words[left+1:i]))
+			widths = append(widths, words[i].start-words[left].end-padding)
 			left = i
 		}
 	}
@@ -351,8 +383,8 @@ func (r *tableReader) readField(words []word) bool {
 	if words[0].text == "Loglet" && strings.HasPrefix(joinWords(words).text, logletIDField+": ") {
 		r.startTable(&grid{isFields: true}, 2)
 	}
-	g := r.grid
-	if g == nil || !g.isFields || g.bordered {
+	current := r.grid
+	if current == nil || !current.isFields || current.bordered {
 		return false
 	}
 	if name := fieldPattern().FindStringSubmatch(joinWords(words).text); name != nil {
@@ -360,7 +392,8 @@ func (r *tableReader) readField(words []word) bool {
 		r.addCells([]word{joinWords(words[:nameLength]), joinWords(words[nameLength:])}, true)
 		return true
 	}
-	if value := g.rows[len(g.rows)-1][1]; !g.detached && len(value) > 0 && words[0].start == value[0].start {
+	value := current.rows[len(current.rows)-1][1]
+	if !current.detached && len(value) > 0 && words[0].start == value[0].start {
 		r.addCells([]word{{}, joinWords(words)}, false)
 		return true
 	}
@@ -373,24 +406,24 @@ func (r *tableReader) readPlainLine(words []word, width int) bool {
 	if elisionPattern().MatchString(words[0].text) {
 		return false
 	}
-	g, all := r.grid, words
+	current := r.grid
+	all := words
 	words = trimMarkers(all)
-	isHeader := len(words) > 0 && !slices.ContainsFunc(words, func(w word) bool { return strings.Trim(w.text, columnNameChars) != "" })
-	if g != nil && !g.bordered && !g.isFields {
+	isHeader := len(words) > 0 && lists.All(words, mayBeColumnName)
+	if current != nil && !current.bordered && !current.isFields {
 		// Inside a column, punctuation is the end of a wrapped cell.
-		if len(g.starts) > 0 && all[0].start < g.starts[0]+g.widths[0] {
+		if len(current.starts) > 0 && all[0].start < current.starts[0]+current.widths[0] {
 			all = words
 		}
-		cells := g.splitByPosition(all, true)
-		if cells != nil && !g.detached && g.continuesRow(cells, isHeader) {
+		cells := current.splitByPosition(all, true)
+		if cells != nil && !current.detached && current.continuesRow(cells, isHeader) {
 			r.addCells(cells, false)
 			return true
 		}
 		if cells == nil {
-			cells = g.splitUnaligned(words)
+			cells = current.splitUnaligned(words)
 		}
-		hasSeveralCells := cells != nil && (slices.ContainsFunc(cells[1:], hasText) || g.starts == nil && len(words) > 1)
-		if hasSeveralCells && hasText(cells[0]) && !isHeader {
+		if cells != nil && !isHeader && current.startsRow(cells, len(words)) {
 			r.addCells(cells, true)
 			return true
 		}
@@ -404,7 +437,15 @@ func (r *tableReader) readPlainLine(words []word, width int) bool {
 	return true
 }
 
-const columnNameChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZ_-"
+// startsRow reports whether cells, those of a line with wordCount words, are a new row: the first
+// cell and at least one more are filled.
+func (g *grid) startsRow(cells []word, wordCount int) bool {
+	hasCollapsedCells := g.starts == nil && wordCount > 1
+	hasSeveralCells := hasCollapsedCells || slices.ContainsFunc(cells[1:], hasText)
+	return hasSeveralCells && hasText(cells[0])
+}
+
+func mayBeColumnName(w word) bool { return strings.Trim(w.text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_-") == "" }
 
 func hasText(w word) bool { return w.text != "" }
 
@@ -423,7 +464,8 @@ func (g *grid) setColumns(names []word, width int) {
 			g.starts = nil
 			return
 		}
-		g.starts, g.widths[i] = append(g.starts, name.start), next-name.start-columnGap
+		g.starts = append(g.starts, name.start)
+		g.widths[i] = next - name.start - columnGap
 	}
 }
 
@@ -446,17 +488,20 @@ func (g *grid) splitByPosition(words []word, strict bool) []word {
 	for column := 0; len(words) > 0; column++ {
 		count := len(words)
 		if column+1 < len(g.starts) {
-			count, _ = slices.BinarySearchFunc(words, g.starts[column+1]-1, func(w word, start int) int { return w.start - start })
+			nextColumn := g.starts[column+1] - 1
+			count, _ = slices.BinarySearchFunc(words, nextColumn, func(w word, at int) int { return w.start - at })
 		}
 		if count == 0 {
 			continue
 		}
 		offBy := words[0].start - g.starts[column]
 		overflows := count < len(words) && words[count].start-words[count-1].end < columnGap
-		if strict && (offBy < -1 || offBy > 1 || overflows) {
+		isMisaligned := offBy < -1 || offBy > 1 || overflows
+		if strict && isMisaligned {
 			return nil
 		}
-		cells[column], words = joinWords(words[:count]), words[count:]
+		cells[column] = joinWords(words[:count])
+		words = words[count:]
 	}
 	return cells
 }
@@ -464,7 +509,8 @@ func (g *grid) splitByPosition(words []word, strict bool) []word {
 // splitUnaligned returns one cell for each column of a row whose spaces were changed, or nil if
 // words are not such a row. If the cells cannot be told apart, only the first is filled.
 func (g *grid) splitUnaligned(words []word) []word {
-	if len(words) == 0 || !idPattern().MatchString(words[0].text) || g.starts == nil && g.detached && !g.interrupted {
+	followsCollapsedTable := g.starts == nil && g.detached && !g.interrupted
+	if followsCollapsedTable || len(words) == 0 || !idPattern().MatchString(words[0].text) {
 		return nil
 	}
 	cells := groupWords(words, func(group []word, next word) bool {
@@ -474,11 +520,12 @@ func (g *grid) splitUnaligned(words []word) []word {
 		}
 		return strings.ContainsAny(group[0].text[:1], "[{") && !strings.ContainsAny(last.text[len(last.text)-1:], "]}")
 	})
-	if len(cells) == len(g.widths) {
+	switch {
+	case len(cells) == len(g.widths):
 		return cells
-	} else if g.starts == nil {
+	case g.starts == nil:
 		return append(cells[:1], make([]word, len(g.widths)-1)...)
-	} else if g.detached || cells[0] != words[0] { // a remark, or a sentence that starts with an id
+	case g.detached || cells[0] != words[0]: // a remark, or a sentence that starts with an id
 		return nil
 	}
 	return g.splitByPosition(words, false)
@@ -487,7 +534,8 @@ func (g *grid) splitUnaligned(words []word) []word {
 // continuesRow reports whether cells, those of the line after the last row, are the rest of that
 // row's wrapped cells. isHeader is set if all words of the line could be column names.
 func (g *grid) continuesRow(cells []word, isHeader bool) bool {
-	key, next := g.rows[len(g.rows)-1][0], cells[0].text
+	key := g.rows[len(g.rows)-1][0]
+	next := cells[0].text
 	switch last := key[len(key)-1]; {
 	case next == "":
 		return true
