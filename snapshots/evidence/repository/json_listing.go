@@ -15,7 +15,8 @@ import (
 )
 
 // jsonListingPattern matches JSON in which an object's key is a path in a snapshot repository.
-var jsonListingPattern = text.LazyRegexp(`(?s)\A\s*(?:\[\s*)?\{.*?"(?:[Kk]ey|Path)"\s*:\s*"[^"]*\d\\?/(?:latest\.json"|lsn_\d+-snap_)`)
+var jsonListingPattern = text.LazyRegexp(`(?s)\A\s*(?:\[\s*)?\{.*?"(?:[Kk]ey|Path)"\s*:\s*` +
+	`"[^"]*\d\\?/(?:latest\.json"|lsn_\d+-snap_)`)
 
 // IsJSONListing reports whether head, the start of a file, belongs to a listing that
 // ReadJSONListing reads.
@@ -80,7 +81,7 @@ var (
 // size is nil if the listing shows none. All tools print one object for each file: in sequence, in
 // an array, or in an array in the field Contents.
 func scanJSONListing(scanner *text.Scanner, visit func(name string, size *uint64)) error {
-	l := &jsonListing{scanner: scanner, visit: visit}
+	listing := &jsonListing{scanner: scanner, visit: visit}
 	for {
 		c, ok := scanner.Peek()
 		var err error
@@ -88,9 +89,9 @@ func scanJSONListing(scanner *text.Scanner, visit func(name string, size *uint64
 		case !ok:
 			return scanner.Err()
 		case c == '[':
-			err = l.readArray()
+			err = listing.readArray()
 		default:
-			err = l.readObject(true)
+			err = listing.readObject(true)
 		}
 		if err != nil {
 			return err

@@ -51,22 +51,24 @@ const maxListingLines = 1 << 23
 // The source counts as a listing if at least half of its first lines name repository files, which
 // excludes server logs. Lines with keys of the metadata store are not counted. Otherwise ok is
 // false, nothing is consumed, and repository is not called.
-func ReadListing(scanner *text.Scanner, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
+func ReadListing(
+	scanner *text.Scanner, source *text.Source, repository func() *Repository,
+) (document *documents.Document, ok bool) {
 	if !isTextListing(ListingHead(scanner.Lookahead)) {
 		return nil, false
 	}
-	d = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
+	document = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
 	into := repository()
 	for lines := 0; ; lines++ {
 		line := scanner.ReadLine()
 		if len(line) == 0 {
-			return d, true
+			return document, true
 		}
 		if lines == maxListingLines {
-			d.Complete = false
-			return d, true
+			document.Complete = false
+			return document, true
 		}
-		d.Complete = d.Complete && utf8.Valid(line) && bytes.IndexByte(line, 0) < 0
+		document.Complete = document.Complete && utf8.Valid(line) && bytes.IndexByte(line, 0) < 0
 		if file, size, ok := parseListingLine(line); ok {
 			into.addListedFile(file, size)
 		}
@@ -135,7 +137,8 @@ func parseListingLine(line []byte) (file documents.RepositoryPath, size *uint64,
 		if file, ok := documents.ParseRepositoryPath(field); ok && !strings.ContainsAny(field, columnSeparators) {
 			return file, size, true
 		}
-		if column > 0 || len(field) >= len("-rw-r--r--") && field[0] == '-' {
+		isFileMode := len(field) >= len("-rw-r--r--") && field[0] == '-'
+		if column > 0 || isFileMode {
 			column++
 		}
 		if n, err := strconv.ParseUint(strings.TrimSuffix(field, "B"), 10, 64); err == nil && column <= 5 {
@@ -156,81 +159,102 @@ func trimScheme(name string) string {
 }
 
 // Add decodes a latest.json or metadata.json and adds it to the repository. A file without a
-// partition id is recorded as a gap of d.
-func (r *Repository) Add(d *documents.RawDocument) {
-	origin, ok := decodeOrigin(d)
+// partition id is recorded as a gap of document.
+func (r *Repository) Add(document *documents.RawDocument) {
+	origin, ok := decodeOrigin(document)
 	if !ok {
-		d.AddGap("the partition id is missing")
+		document.AddGap("the partition id is missing")
 		return
 	}
 	r.partitions[origin.Partition] = true
-	snapshot := decodeSnapshot(d.Fields, d.Fields.Get("min_applied_lsn", "LSN of the snapshot").Pos())
-	if d.HasAnyField("path", "retained_snapshots") {
-		format := d.Fields.Get("version", "format of latest.json")
-		latest := &LatestSnapshot{Origin: origin, PartitionSnapshot: snapshot, Format: format.Text().String(), FormatPos: format.Pos()}
-		for entry := range d.Fields.Optional("retained_snapshots", "retained snapshots", nil).Elements(text.MaxElements) {
-			if fields := entry.Object(); fields.Found {
-				latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.Pos()))
-			}
-		}
-		r.Latest = append(r.Latest, latest)
-		return
+	snapshot := decodeSnapshot(document.Fields, document.Fields.Get("min_applied_lsn", "LSN of the snapshot").Pos())
+	if document.HasAnyField("path", "retained_snapshots") {
+		r.addLatest(document, origin, snapshot)
+	} else {
+		r.addStored(document, origin, snapshot)
 	}
-	keys := d.Fields.Optional("key_range", "key range of the snapshot", nil).Object()
-	files := d.Fields.Optional("files", "files of the snapshot", nil)
+}
+
+// addLatest decodes the remaining fields of a latest.json.
+func (r *Repository) addLatest(document *documents.RawDocument, origin Origin, snapshot PartitionSnapshot) {
+	format := document.Fields.Get("version", "format of latest.json")
+	latest := &LatestSnapshot{
+		Origin:            origin,
+		PartitionSnapshot: snapshot,
+		Format:            format.Text().String(),
+		FormatPos:         format.Pos(),
+	}
+	retained := document.Fields.Optional("retained_snapshots", "retained snapshots", nil)
+	for entry := range retained.Elements(text.MaxElements) {
+		if fields := entry.Object(); fields.Found {
+			latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.Pos()))
+		}
+	}
+	r.Latest = append(r.Latest, latest)
+}
+
+// addStored decodes the remaining fields of a metadata.json.
+func (r *Repository) addStored(document *documents.RawDocument, origin Origin, snapshot PartitionSnapshot) {
+	keys := document.Fields.Optional("key_range", "key range of the snapshot", nil).Object()
+	files := document.Fields.Optional("files", "files of the snapshot", nil)
 	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: snapshot, RangePos: keys.Pos(), FilesPos: files.Pos()}
-	start, end := keys.Get("start", "first key of the snapshot"), keys.Get("end", "last key of the snapshot")
-	stored.Start, stored.End = text.Uint[uint64](start), text.Uint[uint64](end)
+	start := keys.Get("start", "first key of the snapshot")
+	end := keys.Get("end", "last key of the snapshot")
+	stored.Start = text.Uint[uint64](start)
+	stored.End = text.Uint[uint64](end)
 	_, exactStart := text.ExactUint(start.Result, math.MaxUint64)
 	_, exactEnd := text.ExactUint(end.Result, math.MaxUint64)
 	stored.HasRange = exactStart && exactEnd
 	// with file_keys (Restate 1.8.2), the files may be stored elsewhere
-	if d.Fields.Get("file_keys", "locations of the files").IsNull() {
+	if document.Fields.Get("file_keys", "locations of the files").IsNull() {
 		for entry := range files.Elements(maxSnapshotFiles) {
 			if fields := entry.Object(); fields.Found {
 				name := strings.TrimPrefix(string(fields.Get("name", "name of a file").Text()), "/")
-				stored.Files = append(stored.Files, SnapshotFile{name, text.Uint[uint64](fields.Get("size", "size of a file"))})
+				size := text.Uint[uint64](fields.Get("size", "size of a file"))
+				stored.Files = append(stored.Files, SnapshotFile{name, size})
 			}
 		}
 	}
-	if file, ok := documents.ParseRepositoryPath(string(d.Source.Name)); ok && file.Folder != "" {
+	if file, ok := documents.ParseRepositoryPath(string(document.Source.Name)); ok && file.Folder != "" {
 		stored.Path = file.Folder
 		r.captured[folderKey{file.Partition, file.Folder}] = true
 	}
 	r.Stored = append(r.Stored, stored)
 }
 
-func decodeOrigin(d *documents.RawDocument) (o Origin, ok bool) {
-	o.Document = d.Document
-	if file, under := documents.ParseRepositoryPath(string(d.Source.Name)); under {
-		o.PathPartition = file.Partition
-		o.HasPathPartition = true
-		o.root = file.Root
+func decodeOrigin(document *documents.RawDocument) (origin Origin, ok bool) {
+	origin.Document = document.Document
+	if file, under := documents.ParseRepositoryPath(string(document.Source.Name)); under {
+		origin.PathPartition = file.Partition
+		origin.HasPathPartition = true
+		origin.root = file.Root
 	}
-	id, ok := d.Fields.Optional("partition_id", "partition of the snapshot", nil).UintUpTo(math.MaxUint16)
+	id, ok := document.Fields.Optional("partition_id", "partition of the snapshot", nil).UintUpTo(math.MaxUint16)
 	if !ok {
-		return o, false
+		return origin, false
 	}
-	o.Partition = cluster.PartitionID(id)
-	name := d.Fields.Get("cluster_name", "cluster name of the snapshot")
-	o.ClusterName, o.ClusterNamePos = name.Text(), name.Pos()
-	fingerprint := d.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot")
-	log := d.Fields.Optional("log_id", "log of the snapshot", nil)
-	o.FingerprintPos, o.LogPos = fingerprint.Pos(), log.Pos()
+	origin.Partition = cluster.PartitionID(id)
+	name := document.Fields.Get("cluster_name", "cluster name of the snapshot")
+	origin.ClusterName = name.Text()
+	origin.ClusterNamePos = name.Pos()
+	fingerprint := document.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot")
+	log := document.Fields.Optional("log_id", "log of the snapshot", nil)
+	origin.FingerprintPos = fingerprint.Pos()
+	origin.LogPos = log.Pos()
 	if n, ok := text.ExactUint(fingerprint.Result, math.MaxUint64); ok {
-		o.Fingerprint = cluster.Fingerprint(n)
+		origin.Fingerprint = cluster.Fingerprint(n)
 	}
-	id, o.HasLog = log.UintUpTo(math.MaxUint32)
-	o.Log = cluster.LogID(id)
-	return o, true
+	id, origin.HasLog = log.UintUpTo(math.MaxUint32)
+	origin.Log = cluster.LogID(id)
+	return origin, true
 }
 
 // decodeSnapshot decodes the fields that latest.json, its retained snapshots and metadata.json have
 // in common.
 func decodeSnapshot(fields *text.Object, pos text.Position) PartitionSnapshot {
 	get := func(name string) string { return string(fields.Optional(name, name, nil).Text()) }
-	s := PartitionSnapshot{ID: get("snapshot_id"), Path: strings.Trim(get("path"), "/"), Pos: pos}
-	s.MinAppliedLSN = text.Uint[cluster.LSN](fields.Get("min_applied_lsn", "LSN of the snapshot"))
-	s.CreatedAt, _ = time.Parse(time.RFC3339Nano, get("created_at"))
-	return s
+	snapshot := PartitionSnapshot{ID: get("snapshot_id"), Path: strings.Trim(get("path"), "/"), Pos: pos}
+	snapshot.MinAppliedLSN = text.Uint[cluster.LSN](fields.Get("min_applied_lsn", "LSN of the snapshot"))
+	snapshot.CreatedAt, _ = time.Parse(time.RFC3339Nano, get("created_at"))
+	return snapshot
 }

@@ -46,7 +46,9 @@ type Repository struct {
 // New returns an empty Repository.
 func New() *Repository {
 	return &Repository{
-		roots: make(map[string]*listedRoot), captured: make(map[folderKey]bool), partitions: make(map[cluster.PartitionID]bool),
+		roots:      make(map[string]*listedRoot),
+		captured:   make(map[folderKey]bool),
+		partitions: make(map[cluster.PartitionID]bool),
 	}
 }
 
@@ -224,7 +226,8 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 			return *cmp.Or(found, &SnapshotFolder{}), true
 		}
 		if found != nil && !folder.HasMetadata {
-			folder, listed = *found, true
+			folder = *found
+			listed = true
 		}
 	}
 	switch {
@@ -236,7 +239,9 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 		folder.HasMetadata = true
 		return folder, len(r.roots) == 0 || r.IsCopy
 	}
-	return folder, listed || latest.HasPathPartition && (r.HasListing || len(r.Stored) > 0)
+	showsFolders := r.HasListing || len(r.Stored) > 0
+	wouldShowFolder := latest.HasPathPartition && showsFolders
+	return folder, listed || wouldShowFolder
 }
 
 // Finalize sorts the snapshots and, if one repository belongs to clusterName, drops those of the

@@ -1,10 +1,9 @@
 package repository
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -38,7 +37,8 @@ func (r *Repository) addListedFile(file documents.RepositoryPath, size *uint64) 
 	r.partitions[file.Partition] = true
 	r.HasListing = r.HasListing || file.Folder != ""
 	root := r.roots[file.Root]
-	if r.folderCount >= maxListedFolders || root == nil && len(r.roots) == maxListedRoots {
+	exceedsRoots := root == nil && len(r.roots) == maxListedRoots
+	if exceedsRoots || r.folderCount >= maxListedFolders {
 		r.overflowed = true
 		return
 	}
@@ -62,9 +62,12 @@ func (r *Repository) addListedFile(file documents.RepositoryPath, size *uint64) 
 	switch file.Name {
 	case "":
 	case "metadata.json":
-		root.listsFiles, root.hasSnapshot[file.Partition], folder.HasMetadata = true, true, true
+		root.listsFiles = true
+		root.hasSnapshot[file.Partition] = true
+		folder.HasMetadata = true
 	default:
-		root.listsFiles, root.listsDataFiles = true, true
+		root.listsFiles = true
+		root.listsDataFiles = true
 		folder.FileCount++
 		if folder.FileCount <= maxSnapshotFiles {
 			if folder.Sizes == nil {
@@ -89,8 +92,7 @@ func (r *Repository) selectOwnRoots() {
 		}
 	}
 	r.ownRoots = nil
-	for _, prefix := range slices.Sorted(maps.Keys(r.roots)) {
-		root := r.roots[prefix]
+	for _, root := range lists.SortedEntries(r.roots) {
 		for key := range root.folders {
 			if referenced[key] || len(r.roots) == 1 {
 				r.ownRoots = append(r.ownRoots, root)
