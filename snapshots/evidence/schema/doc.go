@@ -1,3 +1,3 @@
 // Package schema decodes the schema registry of a Restate cluster: its deployments, services and
-// subscriptions. Package snapshots adds the result to a Snapshot.
+// subscriptions. Package evidence adds the result to a Capture.
 package schema

@@ -31,7 +31,7 @@ type Registry struct {
 	// Secrets lists the suspected secrets in subscriptions and Kafka clusters.
 	Secrets []Secret
 
-	// latestDeployments deployment id by service name, in the legacy format
+	// latestDeployments maps service names to deployment ids. Only the legacy format has them.
 	latestDeployments map[text.Untrusted]text.Untrusted
 }
 
@@ -165,32 +165,33 @@ func (r *Registry) ServicesByDeployment() map[text.Untrusted][]*ServiceRevision 
 }
 
 // Decode decodes a schema_registry document. Because values may be secrets, it marks the source as
-// having secrets and removes invalid and unknown values from the anomalies of d.
-func Decode(d *documents.RawDocument) *Registry {
-	d.Source.HasSecrets = true
-	r := &Registry{Document: d.Document, latestDeployments: make(map[text.Untrusted]text.Untrusted)}
-	r.Legacy = !d.HasAnyField("deployments_v2") && d.HasAnyField("services", "deployments")
-	d.DecodeList("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
-	d.DecodeList("deployments", func(v text.Value) bool {
+// having secrets and removes invalid and unknown values from the anomalies of document.
+func Decode(document *documents.RawDocument) *Registry {
+	document.Source.HasSecrets = true
+	registry := &Registry{Document: document.Document, latestDeployments: make(map[text.Untrusted]text.Untrusted)}
+	registry.Legacy = !document.HasAnyField("deployments_v2") && document.HasAnyField("services", "deployments")
+	document.DecodeList("deployments_v2", func(v text.Value) bool { return registry.addDeployment("", v) })
+	document.DecodeList("deployments", func(v text.Value) bool {
 		id, body, ok := v.Pair()
-		return ok && r.addDeployment(text.CloneUntrusted(id.Str), body)
+		return ok && registry.addDeployment(text.CloneUntrusted(id.Str), body)
 	})
-	d.DecodeList("subscriptions", r.addSubscription)
-	d.DecodeList("kafka_clusters", r.addKafkaCluster)
-	d.Fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
-		r.latestDeployments[text.CloneUntrusted(name.Str)] = text.CloneUntrusted(service.Get("location.latest_deployment").String())
-		return len(r.latestDeployments) < text.MaxElements
+	document.DecodeList("subscriptions", registry.addSubscription)
+	document.DecodeList("kafka_clusters", registry.addKafkaCluster)
+	document.Fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
+		latest := service.Get("location.latest_deployment").String()
+		registry.latestDeployments[text.CloneUntrusted(name.Str)] = text.CloneUntrusted(latest)
+		return len(registry.latestDeployments) < text.MaxElements
 	})
-	slices.SortStableFunc(r.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
-	slices.SortStableFunc(r.Subscriptions, func(a, b Subscription) int { return cmp.Compare(a.ID, b.ID) })
-	slices.SortStableFunc(r.KafkaClusters, func(a, b KafkaCluster) int { return cmp.Compare(a.Name, b.Name) })
-	sortSecrets(r.Secrets)
-	for i := range d.Anomalies {
-		if o := &d.Anomalies[i]; o.Kind == text.InvalidValue || o.Kind == text.UnknownValue {
+	slices.SortStableFunc(registry.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(registry.Subscriptions, func(a, b Subscription) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(registry.KafkaClusters, func(a, b KafkaCluster) int { return cmp.Compare(a.Name, b.Name) })
+	sortSecrets(registry.Secrets)
+	for i := range document.Anomalies {
+		if o := &document.Anomalies[i]; o.Kind == text.InvalidValue || o.Kind == text.UnknownValue {
 			o.Value = "a value that is not shown"
 		}
 	}
-	return r
+	return registry
 }
 
 func sortSecrets(secrets []Secret) {
@@ -199,15 +200,15 @@ func sortSecrets(secrets []Secret) {
 	})
 }
 
-// findSecretFields returns a Secret for each field of the object v whose name suggests one. kind is
+// findSecretFields returns a Secret for each of fields whose name suggests one. kind is
 // the noun for such a field, such as "header".
-func findSecretFields(v text.Value, kind, owner string) (secrets []Secret) {
-	v.ForEach(func(name, _ gjson.Result) bool {
-		if v.IsObject() && documents.IsSecretName(name.Str) && len(secrets) < documents.MaxGaps {
+func findSecretFields(fields text.Value, kind, owner string) (secrets []Secret) {
+	fields.ForEach(func(name, _ gjson.Result) bool {
+		if fields.IsObject() && documents.IsSecretName(name.Str) && len(secrets) < documents.MaxGaps {
 			secrets = append(secrets, Secret{
 				Description: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(),
 				Owner:       owner,
-				Pos:         v.Pos(),
+				Pos:         fields.Pos(),
 			})
 		}
 		return true
@@ -217,76 +218,84 @@ func findSecretFields(v text.Value, kind, owner string) (secrets []Secret) {
 
 // addDeployment decodes a deployment in either format, and reports whether it succeeded. In the
 // legacy format the caller passes the id, and most fields are nested in "metadata".
-func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
-	details := v
-	if metadata := v.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
+func (r *Registry) addDeployment(id text.Untrusted, entry text.Value) bool {
+	details := entry
+	if metadata := entry.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
 		details = metadata
 	}
-	d := Deployment{
-		ID:          cmp.Or(id, text.CloneUntrusted(v.Get("id").Str)),
-		ProtocolPos: v.Pos(),
+	deployment := Deployment{
+		ID:          cmp.Or(id, text.CloneUntrusted(entry.Get("id").Str)),
+		ProtocolPos: entry.Pos(),
 		SDK:         text.CloneUntrusted(details.Get("sdk_version").Str),
 	}
-	if !v.IsObject() || d.ID == "" {
+	if !entry.IsObject() || deployment.ID == "" {
 		return false
 	}
-	d.decodeEndpoint(details.Find("ty"))
+	deployment.decodeEndpoint(details.Find("ty"))
 	if protocols := details.Find("supported_protocol_versions"); !protocols.IsNull() {
-		d.ProtocolPos = protocols.Pos()
+		deployment.ProtocolPos = protocols.Pos()
 		protocol := func(end, what string) uint64 {
-			n, _ := protocols.Find(end).WithName(what + " protocol of deployment " + d.ID.String()).UintUpTo(math.MaxInt32)
+			bound := protocols.Find(end).WithName(what + " protocol of deployment " + deployment.ID.String())
+			n, _ := bound.UintUpTo(math.MaxInt32)
 			return n
 		}
-		d.MinProtocol, d.MaxProtocol = protocol("start", "lowest"), protocol("end", "highest")
+		deployment.MinProtocol = protocol("start", "lowest")
+		deployment.MaxProtocol = protocol("end", "highest")
 	}
-	d.Secrets = append(d.Secrets, findSecretFields(details.Find("delivery_options.additional_headers"), "header", "")...)
-	sortSecrets(d.Secrets)
+	headers := details.Find("delivery_options.additional_headers")
+	deployment.Secrets = append(deployment.Secrets, findSecretFields(headers, "header", "")...)
+	sortSecrets(deployment.Secrets)
 	// The field services is an object keyed by name, an array of services, or an array of pairs.
-	v.Get("services").ForEach(func(name, service gjson.Result) bool {
+	entry.Get("services").ForEach(func(name, service gjson.Result) bool {
 		if service.IsArray() {
 			name, service = service.Get("0"), service.Get("1")
 		}
 		if service.IsObject() {
-			d.Services = append(d.Services, decodeServiceRevision(name.Str, service))
+			deployment.Services = append(deployment.Services, decodeServiceRevision(name.Str, service))
 		}
-		return len(d.Services) < text.MaxElements
+		return len(deployment.Services) < text.MaxElements
 	})
-	slices.SortStableFunc(d.Services, func(a, b ServiceRevision) int { return cmp.Compare(a.Name, b.Name) })
-	r.Deployments = append(r.Deployments, d)
+	slices.SortStableFunc(deployment.Services, func(a, b ServiceRevision) int { return cmp.Compare(a.Name, b.Name) })
+	r.Deployments = append(r.Deployments, deployment)
 	return true
 }
 
-func decodeServiceRevision(name string, v gjson.Result) ServiceRevision {
-	s := ServiceRevision{Name: text.CloneUntrusted(cmp.Or(v.Get("name").Str, name)), Public: v.Get("public").Type != gjson.False}
-	s.Revision, _, _ = text.ParseUint(v.Get("revision"))
-	s.LazyState = v.Get("enable_lazy_state").Bool()
-	v.Get("handlers").ForEach(func(key, handler gjson.Result) bool {
-		s.LazyState = s.LazyState || handler.Get("enable_lazy_state").Bool() || handler.Get("1.enable_lazy_state").Bool()
-		if name := cmp.Or(handler.Get("name").Str, handler.Get("1.name").Str, key.Str); name != "" {
-			s.Handlers = append(s.Handlers, text.CloneUntrusted(name))
+func decodeServiceRevision(name string, entry gjson.Result) ServiceRevision {
+	service := ServiceRevision{
+		Name:   text.CloneUntrusted(cmp.Or(entry.Get("name").Str, name)),
+		Public: entry.Get("public").Type != gjson.False,
+	}
+	service.Revision, _, _ = text.ParseUint(entry.Get("revision"))
+	service.LazyState = entry.Get("enable_lazy_state").Bool()
+	entry.Get("handlers").ForEach(func(key, handler gjson.Result) bool {
+		if !service.LazyState {
+			service.LazyState = handler.Get("enable_lazy_state").Bool() || handler.Get("1.enable_lazy_state").Bool()
 		}
-		return len(s.Handlers) < text.MaxElements
+		if name := cmp.Or(handler.Get("name").Str, handler.Get("1.name").Str, key.Str); name != "" {
+			service.Handlers = append(service.Handlers, text.CloneUntrusted(name))
+		}
+		return len(service.Handlers) < text.MaxElements
 	})
-	return s
+	return service
 }
 
-// decodeEndpoint sets Endpoint from the deployment's type v, and records any secrets in its HTTP
+// decodeEndpoint sets Endpoint from the deployment's type, and records any secrets in its HTTP
 // address.
-func (d *Deployment) decodeEndpoint(v text.Value) {
-	d.EndpointPos = v.Pos()
-	parsed, err := url.Parse(v.Get("Http.address").Str)
+func (d *Deployment) decodeEndpoint(endpoint text.Value) {
+	d.EndpointPos = endpoint.Pos()
+	parsed, err := url.Parse(endpoint.Get("Http.address").Str)
 	if err != nil || parsed.Host == "" {
 		return
 	}
 	d.Endpoint = text.CloneUntrusted(parsed.Scheme + "://" + parsed.Host)
 	if _, has := parsed.User.Password(); has {
-		d.Secrets = append(d.Secrets, Secret{Description: "password in the address", Pos: v.Pos()})
+		d.Secrets = append(d.Secrets, Secret{Description: "password in the address", Pos: endpoint.Pos()})
 	}
 	for key := range parsed.Query() {
 		if documents.IsSecretParameter(key) {
 			d.Secrets = append(d.Secrets, Secret{
 				Description: "parameter " + text.Untrusted(strings.ToLower(key)).String() + " of the address",
-				Pos:         v.Pos(),
+				Pos:         endpoint.Pos(),
 			})
 		}
 	}
@@ -307,34 +316,35 @@ func (r *Registry) addSubscription(v text.Value) bool {
 	if !body.IsObject() {
 		return false
 	}
-	s := Subscription{ID: cmp.Or(id, text.CloneUntrusted(body.Get("id").Str)), Pos: body.Pos()}
-	s.Service, s.Handler = decodeSink(body.Get("sink"), 0)
-	s.KafkaCluster = text.CloneUntrusted(body.Get("source.Kafka.cluster").Str)
-	r.Secrets = append(r.Secrets, findSecretFields(body.Find("metadata"), "property", "subscription "+s.ID.String())...)
-	r.Subscriptions = append(r.Subscriptions, s)
+	subscription := Subscription{ID: cmp.Or(id, text.CloneUntrusted(body.Get("id").Str)), Pos: body.Pos()}
+	subscription.Service, subscription.Handler = decodeSink(body.Get("sink"), 0)
+	subscription.KafkaCluster = text.CloneUntrusted(body.Get("source.Kafka.cluster").Str)
+	owner := "subscription " + subscription.ID.String()
+	r.Secrets = append(r.Secrets, findSecretFields(body.Find("metadata"), "property", owner)...)
+	r.Subscriptions = append(r.Subscriptions, subscription)
 	return true
 }
 
 // decodeSink extracts the target service and handler from a subscription's sink. Depending on the
 // release, they are nested in objects of varying names, or written as service://Greeter/greet.
-func decodeSink(v gjson.Result, depth int) (service, handler text.Untrusted) {
+func decodeSink(sink gjson.Result, depth int) (service, handler text.Untrusted) {
 	switch {
-	case v.Type == gjson.String:
-		if rest, ok := strings.CutPrefix(v.Str, "service://"); ok {
+	case sink.Type == gjson.String:
+		if rest, ok := strings.CutPrefix(sink.Str, "service://"); ok {
 			name, method, _ := strings.Cut(rest, "/")
 			return text.CloneUntrusted(name), text.CloneUntrusted(method)
 		}
 		return "", ""
-	case !v.IsObject() || depth > 6:
+	case !sink.IsObject() || depth > 6:
 		return "", ""
 	}
-	service = text.CloneUntrusted(cmp.Or(v.Get("name").Str, v.Get("service").Str, v.Get("service_name").Str))
-	handler = text.CloneUntrusted(cmp.Or(v.Get("handler").Str, v.Get("handler_name").Str))
+	service = text.CloneUntrusted(cmp.Or(sink.Get("name").Str, sink.Get("service").Str, sink.Get("service_name").Str))
+	handler = text.CloneUntrusted(cmp.Or(sink.Get("handler").Str, sink.Get("handler_name").Str))
 	if service != "" && handler != "" {
 		return service, handler
 	}
 	service, handler = "", ""
-	v.ForEach(func(_, inner gjson.Result) bool {
+	sink.ForEach(func(_, inner gjson.Result) bool {
 		service, handler = decodeSink(inner, depth+1)
 		return service == ""
 	})
@@ -348,6 +358,7 @@ func (r *Registry) addKafkaCluster(v text.Value) bool {
 		return false
 	}
 	r.KafkaClusters = append(r.KafkaClusters, KafkaCluster{name, body.Pos()})
-	r.Secrets = append(r.Secrets, findSecretFields(body.Find("properties"), "property", "Kafka cluster "+name.String())...)
+	owner := "Kafka cluster " + name.String()
+	r.Secrets = append(r.Secrets, findSecretFields(body.Find("properties"), "property", owner)...)
 	return true
 }
