@@ -50,8 +50,9 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 	if !slices.ContainsFunc(dataDirEntries, func(entry string) bool { return bytes.Contains(content, []byte(entry)) }) {
 		return nil // spares most files the parsing
 	}
-	l := &Listing{Source: source, entryOffsets: make(map[string]int64)}
-	folder, offset := "", int64(0)
+	listing := &Listing{Source: source, entryOffsets: make(map[string]int64)}
+	folder := ""
+	offset := int64(0)
 	for line := range bytes.Lines(content) {
 		start := offset
 		offset += int64(len(line))
@@ -68,21 +69,23 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 			entry = path.Join(folder, entry)
 		}
 		elements := strings.Split(entry, "/")
-		if i := slices.IndexFunc(elements, func(step string) bool {
-			return slices.Contains(dataDirEntries, step)
-		}); i >= 0 && !l.Has(elements[i]) {
-			l.entryOffsets[elements[i]] = start
+		i := slices.IndexFunc(elements, func(name string) bool { return slices.Contains(dataDirEntries, name) })
+		if i >= 0 && !listing.Has(elements[i]) {
+			listing.entryOffsets[elements[i]] = start
 		}
 	}
-	if len(l.entryOffsets) == 0 {
+	if len(listing.entryOffsets) == 0 {
 		return nil
 	}
-	return l
+	return listing
 }
 
 // Has reports whether any listed data directory contains entry, such as "log-store". Only names
 // that are characteristic of Restate are tracked.
-func (l *Listing) Has(entry string) bool { _, ok := l.entryOffsets[entry]; return ok }
+func (l *Listing) Has(entry string) bool {
+	_, ok := l.entryOffsets[entry]
+	return ok
+}
 
 // Pos returns the position of the first line that names entry.
 func (l *Listing) Pos(entry string) text.Position { return l.Source.Pos(l.entryOffsets[entry], "") }
@@ -108,20 +111,22 @@ type Marker struct {
 	ClusterNamePos, FingerprintPos, MultiDBPos text.Position
 }
 
-// DecodeMarker decodes a cluster marker document. Invalid fields are recorded as anomalies of d.
-func DecodeMarker(d *documents.RawDocument) *Marker {
-	pos := d.Fields.Pos()
-	m := &Marker{Document: d.Document, ClusterNamePos: pos, FingerprintPos: pos, MultiDBPos: pos}
-	m.ClusterName = d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNamePos).Text()
-	if n := text.Uint[uint64](d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintPos)); !text.LooksRounded(n) {
-		m.Fingerprint = cluster.Fingerprint(n)
+// DecodeMarker decodes a cluster marker document. Invalid fields are recorded as anomalies of
+// document.
+func DecodeMarker(document *documents.RawDocument) *Marker {
+	pos := document.Fields.Pos()
+	marker := &Marker{Document: document.Document, ClusterNamePos: pos, FingerprintPos: pos, MultiDBPos: pos}
+	marker.ClusterName = document.Fields.Optional("cluster_name", "cluster name", &marker.ClusterNamePos).Text()
+	fingerprint := document.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &marker.FingerprintPos)
+	if n := text.Uint[uint64](fingerprint); !text.LooksRounded(n) {
+		marker.Fingerprint = cluster.Fingerprint(n)
 	}
 	release := func(name string) cluster.Release {
-		return documents.DecodeRelease(d.Fields.Optional(name, "release "+name, nil))
+		return documents.DecodeRelease(document.Fields.Optional(name, "release "+name, nil))
 	}
-	m.MaxRelease = release("max_version")
-	m.CurrentRelease = release("current_version")
-	m.MinCompatibleRelease = release("min_forward_compatible_version")
-	m.MultiDB = d.Fields.Optional("use_multi_db_layout", "data layout", &m.MultiDBPos).CheckedBool()
-	return m
+	marker.MaxRelease = release("max_version")
+	marker.CurrentRelease = release("current_version")
+	marker.MinCompatibleRelease = release("min_forward_compatible_version")
+	marker.MultiDB = document.Fields.Optional("use_multi_db_layout", "data layout", &marker.MultiDBPos).CheckedBool()
+	return marker
 }
