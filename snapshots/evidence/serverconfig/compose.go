@@ -16,7 +16,17 @@ func parseCompose(root *yamlValue) (found []workload) {
 		return nil
 	}
 	root.expandDefaults()
-	var hosts []string
+	hosts := composeHosts(services)
+	for _, service := range services {
+		if candidate := parseComposeService(root, service, hosts); candidate.isServer() {
+			found = append(found, candidate)
+		}
+	}
+	return found
+}
+
+// composeHosts returns the host names that services define on their networks.
+func composeHosts(services []yamlField) (hosts []string) {
 	for _, service := range services {
 		hosts = append(hosts, service.name, service.str("container_name"), service.str("hostname"))
 		for _, network := range service.mapping("networks") {
@@ -29,57 +39,69 @@ func parseCompose(root *yamlValue) (found []workload) {
 			hosts = append(hosts, name)
 		}
 	}
-	for _, service := range services {
-		w := workload{offset: service.keyOffset, image: service.str("image"), hosts: hosts}
-		w.Name = text.Untrusted(service.name)
-		w.UnstableHostname = service.str("hostname") == ""
-		if service.str("network_mode") != "" || service.str("uts") != "" {
-			w.UnstableHostname, w.hosts = false, nil
-		}
-		w.addComposeEnvironment(service.get("environment"))
-		w.HasExternalSettings = service.get("extends") != nil
-		for _, file := range append(service.list("env_file"), service.get("env_file")) {
-			w.addMountedFile(file.str() + file.str("path"))
-		}
-		w.addCommandLine(service.get("entrypoint"), true)
-		w.addCommandLine(service.get("command"), true)
-		for _, volume := range service.list("volumes") {
-			from, to, _ := strings.Cut(volume.str(), ":")
-			to, _, _ = strings.Cut(to, ":")
-			from, to = from+volume.str("source"), to+volume.str("target")
-			w.addVolume(to, from)
-			if path.Ext(from) == ".toml" {
-				w.addMountedFile(from)
-			}
-		}
-		w.addProbes(append(service.list("healthcheck", "test"), service.get("healthcheck", "test")))
-		for _, profile := range service.list("profiles") {
-			w.Scope += profile.str() + " "
-		}
-		for _, config := range service.list("configs") {
-			declared := root.get("configs", config.str()+config.str("source"))
-			if content := declared.get("content"); content != nil {
-				w.inlineFiles = append(w.inlineFiles, yamlField{
-					name:      path.Base(cmp.Or(config.str("target"), config.str("source"), config.str())),
-					yamlValue: content,
-				})
-			} else {
-				w.addMountedFile(declared.str("file"))
-				w.HasExternalSettings = w.HasExternalSettings || declared.str("file") == ""
-			}
-		}
-		w.setReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale"), "1"))
-		w.hostname, w.isOptional = service.str("hostname"), w.Scope != ""
-		for _, limit := range []string{service.str("mem_limit"), service.str("deploy", "resources", "limits", "memory")} {
-			if bytes, ok := parseSizeWithBase(limit, 1024); ok {
-				w.MemoryLimit = bytes
-			}
-		}
-		if w.isServer() {
-			found = append(found, w)
+	return hosts
+}
+
+// parseComposeService parses one service of the compose file root, whatever program it runs.
+func parseComposeService(root *yamlValue, service yamlField, hosts []string) workload {
+	server := workload{offset: service.keyOffset, image: service.str("image"), hosts: hosts}
+	server.Name = text.Untrusted(service.name)
+	server.UnstableHostname = service.str("hostname") == ""
+	if service.str("network_mode") != "" || service.str("uts") != "" {
+		server.UnstableHostname = false
+		server.hosts = nil
+	}
+	server.addComposeEnvironment(service.get("environment"))
+	server.HasExternalSettings = service.get("extends") != nil
+	for _, file := range append(service.list("env_file"), service.get("env_file")) {
+		server.addMountedFile(file.str() + file.str("path"))
+	}
+	server.addCommandLine(service.get("entrypoint"), true)
+	server.addCommandLine(service.get("command"), true)
+	for _, volume := range service.list("volumes") {
+		server.addComposeVolume(volume)
+	}
+	server.addProbes(append(service.list("healthcheck", "test"), service.get("healthcheck", "test")))
+	for _, profile := range service.list("profiles") {
+		server.Scope += profile.str() + " "
+	}
+	for _, config := range service.list("configs") {
+		server.addComposeConfig(root, config)
+	}
+	server.setReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale"), "1"))
+	server.hostname = service.str("hostname")
+	server.isOptional = server.Scope != ""
+	limits := []string{service.str("mem_limit"), service.str("deploy", "resources", "limits", "memory")}
+	for _, limit := range limits {
+		if bytes, ok := parseSizeWithBase(limit, 1024); ok {
+			server.MemoryLimit = bytes
 		}
 	}
-	return found
+	return server
+}
+
+// addComposeVolume adds an entry of a service's volumes, in the short or the long syntax.
+func (w *workload) addComposeVolume(volume *yamlValue) {
+	from, to, _ := strings.Cut(volume.str(), ":")
+	to, _, _ = strings.Cut(to, ":")
+	from += volume.str("source")
+	to += volume.str("target")
+	w.addVolume(to, from)
+	if path.Ext(from) == ".toml" {
+		w.addMountedFile(from)
+	}
+}
+
+// addComposeConfig adds an entry of a service's configs, which the compose file root declares.
+func (w *workload) addComposeConfig(root, config *yamlValue) {
+	declared := root.get("configs", config.str()+config.str("source"))
+	if content := declared.get("content"); content != nil {
+		name := path.Base(cmp.Or(config.str("target"), config.str("source"), config.str()))
+		w.inlineFiles = append(w.inlineFiles, yamlField{name: name, yamlValue: content})
+		return
+	}
+	w.addMountedFile(declared.str("file"))
+	w.HasExternalSettings = w.HasExternalSettings || declared.str("file") == ""
 }
 
 // shellDefaultPattern matches ${NAME:-default} and ${NAME-default}, and captures the default.
@@ -105,16 +127,16 @@ func (v *yamlValue) expandDefaults() {
 // addComposeEnvironment adds the variables of a service's environment, which is a mapping or a list
 // of NAME=VALUE. A value is unknown if it is omitted (it then comes from the shell), or contains a
 // Compose variable or a Swarm template.
-func (w *workload) addComposeEnvironment(v *yamlValue) {
+func (w *workload) addComposeEnvironment(environment *yamlValue) {
 	add := func(name, value string, given bool, offset int64) {
 		value = strings.ReplaceAll(value, "$$", "")
-		w.variables = append(w.variables, variable{name, value,
-			!given || strings.Contains(value, "$") || strings.Contains(value, "{{"), offset})
+		isUnknown := !given || strings.Contains(value, "$") || strings.Contains(value, "{{")
+		w.variables = append(w.variables, variable{name, value, isUnknown, offset})
 	}
-	for _, variable := range v.mapping() {
+	for _, variable := range environment.mapping() {
 		add(variable.name, variable.str(), variable.yamlValue != nil && !variable.null, variable.keyOffset)
 	}
-	for _, variable := range v.list() {
+	for _, variable := range environment.list() {
 		name, value, given := strings.Cut(variable.str(), "=")
 		add(name, value, given, variable.offset())
 	}

@@ -8,8 +8,9 @@ import (
 
 // computedDefaultPattern matches the settings whose defaults a server computes from its number of
 // processors, its memory or its limit for messages.
-var computedDefaultPattern = text.LazyRegexp(`rocksdb-(max-background-\w+|max-sub-compactions|memory-budget|.*-threads)$|` +
-	`(request-size|eager-state-size|per-invocation-memory)-limit$`)
+var computedDefaultPattern = text.LazyRegexp(
+	`rocksdb-(max-background-\w+|max-sub-compactions|memory-budget|.*-threads)$|` +
+		`(request-size|eager-state-size|per-invocation-memory)-limit$`)
 
 // IsCustomized reports whether a value in the table config shows that the operator has configured
 // the setting. release is that of the reporting node, and hasValue compares the reported value. The
@@ -18,7 +19,10 @@ var computedDefaultPattern = text.LazyRegexp(`rocksdb-(max-background-\w+|max-su
 func IsCustomized(name string, release cluster.Release, hasValue func(string) bool) bool {
 	var nearest cluster.Release
 	for _, tested := range loadCatalog().releases {
-		if tested.Major == release.Major && tested.Minor == release.Minor && (nearest.IsZero() || tested.Compare(release) <= 0) {
+		if tested.Major != release.Major || tested.Minor != release.Minor {
+			continue
+		}
+		if nearest.IsZero() || tested.Compare(release) <= 0 {
 			nearest = tested
 		}
 	}
@@ -27,5 +31,11 @@ func IsCustomized(name string, release cluster.Release, hasValue func(string) bo
 	}
 	// the table omits some settings unless they are configured
 	value, hasDefault := defaults.Lookup(name, nearest.String())
-	return !hasDefault || !hasValue(value) && (value == "null" || !hasValue(Redacted))
+	if !hasDefault {
+		return true
+	}
+	if hasValue(value) {
+		return false
+	}
+	return value == "null" || !hasValue(Redacted)
 }

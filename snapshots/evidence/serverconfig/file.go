@@ -31,7 +31,10 @@ func ParseFile(source *text.Source, content []byte) *Server {
 		return nil
 	}
 	table, err := decodeTOML(content)
-	if err != nil || !isServerConfig(table) && path.Base(string(source.Name)) != defaultFileName {
+	if err != nil {
+		return nil
+	}
+	if !isServerConfig(table) && path.Base(string(source.Name)) != defaultFileName {
 		return nil
 	}
 	return newServerFromFile(source, content, table)
@@ -43,7 +46,8 @@ func ParseFile(source *text.Source, content []byte) *Server {
 func looksLikeTOML(content []byte) bool {
 	for line := range bytes.Lines(bytes.TrimPrefix(content, []byte("\ufeff"))) {
 		if line := bytes.TrimSpace(line); len(line) > 0 && line[0] != '#' {
-			return line[0] == '[' && bytes.IndexByte(line, ']') <= maxTableNameLength || bytes.IndexByte(line, '=') > 0
+			isTableHeader := line[0] == '[' && bytes.IndexByte(line, ']') <= maxTableNameLength
+			return isTableHeader || bytes.IndexByte(line, '=') > 0
 		}
 	}
 	return bytes.ContainsAny(content, "[=")
@@ -114,7 +118,8 @@ func (s *Server) addTOML(content []byte, table map[string]any, posOf func(offset
 	if table == nil {
 		table, err = decodeTOML(content)
 	}
-	s.hasFile, s.fileInvalid = true, s.fileInvalid || err != nil
+	s.hasFile = true
+	s.fileInvalid = s.fileInvalid || err != nil
 	// a template with placeholders need not be valid TOML yet
 	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !PlaceholderPattern.Match(content) {
 		line, _ := problem.Position()
@@ -155,7 +160,8 @@ var (
 // keyed by full name. Multi-line strings can mislead it, which affects only reported positions.
 func tomlKeyOffsets(content []byte) map[string]int64 {
 	offsets := make(map[string]int64)
-	table, offset := "", int64(0)
+	table := ""
+	offset := int64(0)
 	for line := range bytes.Lines(content) {
 		setting := ""
 		if match := tomlTablePattern().FindSubmatch(line); match != nil {

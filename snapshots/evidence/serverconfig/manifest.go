@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
 )
 
 var (
-	manifestKeyPattern = text.LazyRegexp(`^(apiVersion|kind|services|include|volumes|networks|configs|image|replicaCount)"?:`)
+	manifestKeyPattern = text.LazyRegexp(
+		`^(apiVersion|kind|services|include|volumes|networks|configs|image|replicaCount)"?:`)
 	// nodeVariablePattern matches the variables that only a server reads.
 	nodeVariablePattern = text.LazyRegexp(`\bRESTATE_(?:NODE_NAME|ADVERTISED_ADDRESS)\b`)
 	documentSeparator   = []byte("\n---")
@@ -24,10 +26,10 @@ var (
 // ErrNotManifest means that a file does not describe a deployment, or is larger than 1 MiB.
 var ErrNotManifest = errors.New("no manifest")
 
-// ParseManifest returns the Restate servers that a compose file or Kubernetes manifests start, which
-// may be none. It returns ErrNotManifest for other files, including other YAML, an error that wraps
-// ErrNotRendered for the input of Restate's Helm chart, and another error for a template and for
-// YAML that is invalid or too large.
+// ParseManifest returns the Restate servers that a compose file or Kubernetes manifests start,
+// which may be none. It returns ErrNotManifest for other files, including other YAML, an error that
+// wraps ErrNotRendered for the input of Restate's Helm chart, and another error for a template and
+// for YAML that is invalid or too large.
 func ParseManifest(source *text.Source, file []byte) (servers []*Server, err error) {
 	if err := rejectChartInput(source, file); err != nil {
 		return nil, err
@@ -35,34 +37,9 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	if len(file) > maxFileSize || !hasManifestKey(file) {
 		return nil, ErrNotManifest
 	}
-	whole := file
-	var objects []*yamlValue
-	var keys, weight int
-	offset := int64(0)
-	for len(file) > 0 {
-		end := cmp.Or(bytes.Index(file, documentSeparator)+1, len(file))
-		document := file[:end]
-		lower := bytes.ToLower(document)
-		if (bytes.Contains(lower, []byte("restate")) || bytes.Contains(lower, []byte("configmap")) ||
-			bytes.Contains(lower, []byte("kind: service"))) && !emptyDocumentPattern().Match(document) {
-			keys += bytes.Count(document, []byte(":"))
-			root := parseYAML(document, offset)
-			weight += root.weight()
-			switch {
-			case bytes.Contains(document, []byte("{{")) && root == nil:
-				return nil, errors.New("a template: render it first, for example with helm template, and check the result")
-			case root == nil && !bytes.Contains(document, []byte("image")) && !hasManifestStructure(whole):
-				return nil, ErrNotManifest
-			case root == nil || keys > 2*maxKeys || weight > maxWeight:
-				return nil, errors.New("invalid or oversized YAML: check only the part that defines the Restate servers")
-			case root.get("items") != nil:
-				objects = append(objects, root.list("items")...)
-			default:
-				objects = append(objects, root)
-			}
-		}
-		offset += int64(end)
-		file = file[end:]
+	objects, err := parseObjects(file)
+	if err != nil {
+		return nil, err
 	}
 	var found []workload
 	for _, object := range objects {
@@ -71,14 +48,52 @@ func ParseManifest(source *text.Source, file []byte) (servers []*Server, err err
 	for _, w := range append(found, parseKubernetes(objects)...) {
 		servers = append(servers, w.buildServer(source))
 	}
-	if len(servers) == 0 && !hasManifestStructure(whole) {
+	if len(servers) == 0 && !hasManifestStructure(file) {
 		return nil, ErrNotManifest
 	}
-	if len(servers) == 0 && nodeVariablePattern().Match(whole) && bytes.Contains(whole, []byte("image:")) {
+	if len(servers) == 0 && nodeVariablePattern().Match(file) && bytes.Contains(file, []byte("image:")) {
 		return nil, errors.New("sets the variables of a Restate node, but no container was recognized as a server: " +
 			"check a copy in which the image is restatedev/restate")
 	}
 	return servers, nil
+}
+
+// parseObjects parses the YAML documents in file that may affect a server, and replaces each
+// Kubernetes list by its items.
+func parseObjects(file []byte) (objects []*yamlValue, err error) {
+	var keys, weight int
+	for rest := file; len(rest) > 0; {
+		offset := int64(len(file) - len(rest))
+		end := cmp.Or(bytes.Index(rest, documentSeparator)+1, len(rest))
+		document := rest[:end]
+		rest = rest[end:]
+		if !mayAffectServer(document) || emptyDocumentPattern().Match(document) {
+			continue
+		}
+		keys += bytes.Count(document, []byte(":"))
+		root := parseYAML(document, offset)
+		weight += root.weight()
+		switch {
+		case root == nil && bytes.Contains(document, []byte("{{")):
+			return nil, errors.New("a template: render it first, for example with helm template, and check the result")
+		case root == nil && !bytes.Contains(document, []byte("image")) && !hasManifestStructure(file):
+			return nil, ErrNotManifest
+		case root == nil || keys > 2*maxKeys || weight > maxWeight:
+			return nil, errors.New("invalid or oversized YAML: check only the part that defines the Restate servers")
+		case root.get("items") != nil:
+			objects = append(objects, root.list("items")...)
+		default:
+			objects = append(objects, root)
+		}
+	}
+	return objects, nil
+}
+
+// mayAffectServer reports whether a YAML document mentions Restate, a ConfigMap or a Service.
+func mayAffectServer(document []byte) bool {
+	lower := bytes.ToLower(document)
+	return bytes.Contains(lower, []byte("restate")) || bytes.Contains(lower, []byte("configmap")) ||
+		bytes.Contains(lower, []byte("kind: service"))
 }
 
 // manifestStructures holds the patterns for each sort of manifest that its top-level keys identify.
@@ -102,16 +117,20 @@ var manifestStructures = [][]func() *regexp.Regexp{
 
 // hasManifestStructure reports whether file is a manifest even if it starts no Restate server.
 func hasManifestStructure(file []byte) bool {
-	return slices.ContainsFunc(manifestStructures, func(patterns []func() *regexp.Regexp) bool {
-		return !slices.ContainsFunc(patterns, func(pattern func() *regexp.Regexp) bool { return !pattern().Match(file) })
-	}) || hasComposeService(file)
+	for _, patterns := range manifestStructures {
+		if lists.All(patterns, func(pattern func() *regexp.Regexp) bool { return pattern().Match(file) }) {
+			return true
+		}
+	}
+	return hasComposeService(file)
 }
 
 var (
 	composeServicesPattern = text.LazyRegexp(`(?m)^services:`)
 	composeServiceKeys     = []string{
 		"image", "build", "extends", "command", "entrypoint", "environment", "env_file", "ports", "volumes", "networks",
-		"depends_on", "deploy", "profiles", "restart", "container_name", "healthcheck", "labels", "platform", "mem_limit",
+		"depends_on", "deploy", "profiles", "restart", "container_name", "healthcheck", "labels", "platform",
+		"mem_limit",
 	}
 )
 
@@ -126,8 +145,9 @@ func hasComposeService(file []byte) bool {
 	if root == nil {
 		return bytes.Contains(file, []byte(" image: "))
 	}
+	isServiceKey := func(field yamlField) bool { return slices.Contains(composeServiceKeys, field.name) }
 	return slices.ContainsFunc(root.mapping("services"), func(service yamlField) bool {
-		return slices.ContainsFunc(service.mapping(), func(f yamlField) bool { return slices.Contains(composeServiceKeys, f.name) })
+		return slices.ContainsFunc(service.mapping(), isServiceKey)
 	})
 }
 
@@ -175,7 +195,8 @@ var assignmentPattern = text.LazyRegexp(`'` + envNameGroup + `=([^'\n]*)'|"` + e
 // assignmentStatementPattern matches an assignment to a RESTATE_ variable where a program would
 // evaluate it, and not in a sentence: at the start of a line, or after a keyword or flag.
 var assignmentStatementPattern = text.LazyRegexp(
-	`(?m)(?:^\x{feff}?[ \t]*(?:- +)?|\b(?:export|env|ENV|set) +|Environment=|(?:-e|--env)[ =]+)(?:\S+=\S* +)*["']?RESTATE_\w+=`)
+	`(?m)(?:^\x{feff}?[ \t]*(?:- +)?|\b(?:export|env|ENV|set) +|Environment=|(?:-e|--env)[ =]+)` +
+		`(?:\S+=\S* +)*["']?RESTATE_\w+=`)
 
 // imageReferencePattern matches a tagged Restate image in a script or a Dockerfile.
 var imageReferencePattern = text.LazyRegexp(`restatedev/restate:v?\d[\w.-]*`)
@@ -190,14 +211,15 @@ func ParseEnvironment(source *text.Source, content []byte, mounted bool) []*Serv
 	if mounted && path.Ext(string(source.Name)) == ".toml" {
 		return []*Server{newServerFromFile(source, content, nil)}
 	}
-	w := workload{Container: Container{Replicas: 1, HasExternalSettings: true}}
+	server := workload{Container: Container{Replicas: 1, HasExternalSettings: true}}
 	content = content[:min(len(content), maxFileSize)]
-	if !mounted && !(bytes.Contains(content, []byte(envPrefix)) && assignmentStatementPattern().Match(content)) {
+	if !mounted && !assignsRestateVariable(content) {
 		return nil
 	}
 	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
 		groups := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })
-		name, value := string(content[groups[0]:groups[1]]), string(content[groups[2]:groups[3]])
+		name := string(content[groups[0]:groups[1]])
+		value := string(content[groups[2]:groups[3]])
 		for _, quote := range []string{`"`, `'`} {
 			inner, quoted := strings.CutPrefix(value, quote)
 			if quoted && strings.HasSuffix(inner, quote) {
@@ -206,11 +228,16 @@ func ParseEnvironment(source *text.Source, content []byte, mounted bool) []*Serv
 			}
 		}
 		value = strings.ReplaceAll(value, `\"`, `"`)
-		w.variables = append(w.variables, variable{name, value, strings.Contains(value, "$"), int64(groups[0])})
+		isUnknown := strings.Contains(value, "$")
+		server.variables = append(server.variables, variable{name, value, isUnknown, int64(groups[0])})
 	}
-	if !mounted && !w.isServer() {
+	if !mounted && !server.isServer() {
 		return nil
 	}
-	w.image = string(imageReferencePattern().Find(content))
-	return []*Server{w.buildServer(source)}
+	server.image = string(imageReferencePattern().Find(content))
+	return []*Server{server.buildServer(source)}
+}
+
+func assignsRestateVariable(content []byte) bool {
+	return bytes.Contains(content, []byte(envPrefix)) && assignmentStatementPattern().Match(content)
 }

@@ -23,24 +23,26 @@ type NodeNames struct {
 // else from the host name, which is Restate's default. The error is a phrase, to follow the name of
 // the workload, that says why the names or their number cannot be derived.
 func (s *Server) NodeNames() (NodeNames, error) {
-	c := s.Container
+	container := s.Container
 	switch {
-	case c == nil:
+	case container == nil:
 		return NodeNames{}, errors.New("is not a workload")
-	case c.IsAutoscaled:
+	case container.IsAutoscaled:
 		return NodeNames{}, errors.New("has an autoscaler, which overrides its number of replicas")
-	case !c.hasReplicaCount:
+	case !container.hasReplicaCount:
 		return NodeNames{}, errors.New("has no valid number of replicas")
-	case c.isOptional:
+	case container.isOptional:
 		return NodeNames{}, errors.New("starts only with a profile")
 	}
-	name := c.hostname
+	name := container.hostname
 	if s.Has("node-name") {
-		name = cmp.Or(string(s.NodeName), c.nodeName)
+		name = cmp.Or(string(s.NodeName), container.nodeName)
 	}
-	names := NodeNames{first: c.firstOrdinal, count: c.Replicas}
+	names := NodeNames{first: container.firstOrdinal, count: container.Replicas}
 	names.prefix, names.suffix, names.IsNumbered = strings.Cut(name, ordinalPlaceholder)
-	if name == "" || strings.ContainsAny(names.prefix+names.suffix, "${") || !names.IsNumbered && c.Replicas > 1 {
+	hasPlaceholder := strings.ContainsAny(names.prefix+names.suffix, "${")
+	isSharedByReplicas := !names.IsNumbered && container.Replicas > 1
+	if name == "" || hasPlaceholder || isSharedByReplicas {
 		return NodeNames{}, errors.New("does not show the names of its nodes")
 	}
 	return names, nil

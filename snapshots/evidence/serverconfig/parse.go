@@ -22,7 +22,7 @@ type valueParser struct{ rest string }
 // maxValueDepth bounds the nesting of lists and tables in a variable. No setting nests that deeply.
 const maxValueDepth = 10
 
-// consume skips white space and token, and reports whether token was present.
+// consume skips white space and symbol, and reports whether symbol was present.
 func (p *valueParser) consume(symbol string) (found bool) {
 	p.rest, found = strings.CutPrefix(strings.TrimSpace(p.rest), symbol)
 	return found

@@ -15,7 +15,8 @@ var (
 		`\b(?:(?:YOUR|UNIQUE|ADVERTISED)_[A-Z_]+|(?:NODE|CLUSTER)_NAME)\b`)}
 	// ShellSafePlaceholderPattern matches the placeholders that are harmless if pasted into a
 	// shell: variables, and $(NAME) with a name that no command has.
-	ShellSafePlaceholderPattern = regexp.MustCompile(`^\$(?:\w{1,50}|\{\w{1,50}\}|\([A-Z]{1,20}(?:_[A-Z]{1,20}){1,3}\))$`)
+	ShellSafePlaceholderPattern = regexp.MustCompile(
+		`^\$(?:\w{1,50}|\{\w{1,50}\}|\([A-Z]{1,20}(?:_[A-Z]{1,20}){1,3}\))$`)
 )
 
 type placeholderMatcher struct{ *regexp.Regexp }
@@ -23,8 +24,8 @@ type placeholderMatcher struct{ *regexp.Regexp }
 // FindString returns the first placeholder in text, or "". It first checks for a substring that
 // every match needs, because the regexp is slow and few texts match.
 func (p placeholderMatcher) FindString(text string) string {
-	if lower := strings.ToLower(text); !strings.ContainsAny(text, "<{$_") && !strings.Contains(lower, "place") &&
-		!strings.Contains(lower, "change") {
+	lower := strings.ToLower(text)
+	if !strings.ContainsAny(text, "<{$_") && !strings.Contains(lower, "place") && !strings.Contains(lower, "change") {
 		return ""
 	}
 	return p.Regexp.FindString(text)

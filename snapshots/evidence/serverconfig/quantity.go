@@ -9,7 +9,8 @@ import (
 
 // quantityPattern matches a Kubernetes quantity, and captures its number with any exponent, and its
 // suffix.
-var quantityPattern = text.LazyRegexp(`^\+?((?:\d{1,30}(?:\.\d{0,30})?|\.\d{1,30})(?:[eE][+-]?\d{1,2})?)([numkMGTPE]|[KMGTPE]i)?$`)
+var quantityPattern = text.LazyRegexp(`^\+?((?:\d{1,30}(?:\.\d{0,30})?|\.\d{1,30})(?:[eE][+-]?\d{1,2})?)` +
+	`([numkMGTPE]|[KMGTPE]i)?$`)
 
 // quantityFactors maps the suffixes of Kubernetes quantities to their factors.
 var quantityFactors = map[string]float64{

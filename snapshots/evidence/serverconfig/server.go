@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -67,8 +67,8 @@ type Container struct {
 	// OperatorProvisions is true if the Kubernetes operator provisions the cluster, rather than a
 	// node.
 	OperatorProvisions bool
-	// AdvertisesPodIP is true for a StatefulSet whose servers advertise the IP address of their pod,
-	// explicitly or by default.
+	// AdvertisesPodIP is true for a StatefulSet whose servers advertise the IP address of their
+	// pod, explicitly or by default.
 	AdvertisesPodIP bool
 
 	// IsAutoscaled is true if an autoscaler in the manifest overrides Replicas.
@@ -78,8 +78,8 @@ type Container struct {
 	runsScript bool
 	// hasReplicaCount is false if Replicas is only a guess.
 	hasReplicaCount bool
-	// hostname is the default node name, and nodeName the value of RESTATE_NODE_NAME in a pod. Either
-	// may be empty, or contain ordinalPlaceholder. firstOrdinal is that of the first pod.
+	// hostname is the default node name, and nodeName the value of RESTATE_NODE_NAME in a pod.
+	// Either may be empty, or contain ordinalPlaceholder. firstOrdinal is that of the first pod.
 	hostname, nodeName string
 	firstOrdinal       int
 	// isOptional is true for a compose service that starts only with a profile.
@@ -110,7 +110,8 @@ func newServer(source *text.Source, start int64) *Server {
 func (s *Server) updateNames() {
 	node, _ := s.Get("node-name").(string)
 	cluster, _ := s.Get("cluster-name").(string)
-	s.NodeName, s.ClusterName = text.Untrusted(node), text.Untrusted(cluster)
+	s.NodeName = text.Untrusted(node)
+	s.ClusterName = text.Untrusted(cluster)
 }
 
 // Get returns the value of a setting by its full name, such as "worker.snapshots.destination". The
@@ -129,7 +130,8 @@ func (s *Server) findEntry(setting string) *settingEntry {
 	}
 	first := ""
 	for name := range s.entries {
-		if strings.HasPrefix(name, setting+".") && (first == "" || name < first) {
+		isFirst := first == "" || name < first
+		if isFirst && strings.HasPrefix(name, setting+".") {
 			first = name
 		}
 	}
@@ -142,8 +144,8 @@ func (s *Server) findEntry(setting string) *settingEntry {
 // All yields the full name and value of every setting that is set, in name order.
 func (s *Server) All() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
-		for _, name := range slices.Sorted(maps.Keys(s.entries)) {
-			if !yield(name, s.entries[name].value) {
+		for name, entry := range lists.SortedEntries(s.entries) {
+			if !yield(name, entry.value) {
 				return
 			}
 		}
@@ -175,12 +177,18 @@ func (s *Server) Strings(setting string) (texts []string) {
 // ok is false if the setting is invalid, or may come from a source that was not read.
 func (s *Server) Roles() (roles []cluster.Role, ok bool) {
 	if !s.Has("roles") {
-		return slices.Clone(cluster.Roles), s.Container != nil && !s.Container.HasExternalSettings
+		return slices.Clone(cluster.Roles), s.showsAllSettings()
 	}
 	for _, name := range s.Strings("roles") {
 		roles = append(roles, cluster.Role(name).Canonical())
 	}
-	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles") && (s.Container == nil || !s.Container.runsScript)
+	runsScript := s.Container != nil && s.Container.runsScript
+	return roles, s.Get("roles") != nil && !s.HasInvalidValue("roles") && !runsScript
+}
+
+// showsAllSettings reports whether every source of the server's settings was read.
+func (s *Server) showsAllSettings() bool {
+	return s.Container != nil && !s.Container.HasExternalSettings
 }
 
 // IsDisabled reports whether setting is explicitly set to false.
@@ -189,7 +197,10 @@ func (s *Server) IsDisabled(setting string) bool { return s.Get(setting) == fals
 // AutoProvisions reports whether the server may provision a new cluster by itself: auto-provision
 // is true, or it is known to be unset and so defaults to true.
 func (s *Server) AutoProvisions() bool {
-	return s.Get("auto-provision") == true || !s.Has("auto-provision") && s.Container != nil && !s.Container.HasExternalSettings
+	if !s.Has("auto-provision") {
+		return s.showsAllSettings()
+	}
+	return s.Get("auto-provision") == true
 }
 
 // HasVariable reports whether the container's environment has the variable, whether or not it is a
@@ -214,8 +225,10 @@ func (s *Server) Pos(setting string) text.Position {
 // IsSetInFile reports whether setting is set in a TOML file rather than by a variable or a flag.
 // For an unset setting, it reports whether the server has a TOML file.
 func (s *Server) IsSetInFile(setting string) bool {
-	e := s.findEntry(setting)
-	return e != nil && e.spelling == "" || e == nil && s.hasFile
+	if entry := s.findEntry(setting); entry != nil {
+		return entry.spelling == ""
+	}
+	return s.hasFile
 }
 
 // Spelling returns the name under which the user set, or would set, the setting: its TOML key, its
@@ -231,8 +244,9 @@ func (s *Server) Spelling(setting string) string {
 // SpellingLike returns the name of setting in the form in which the setting neighbor is given: as
 // an environment variable, or else as a TOML key.
 func (s *Server) SpellingLike(setting, neighbor string) string {
-	e := s.findEntry(neighbor)
-	if s.IsSetInFile(neighbor) || e != nil && !strings.HasPrefix(e.spelling, envPrefix) {
+	entry := s.findEntry(neighbor)
+	hasOtherForm := entry != nil && !strings.HasPrefix(entry.spelling, envPrefix)
+	if hasOtherForm || s.IsSetInFile(neighbor) {
 		return setting
 	}
 	return VariableForSetting(setting)
@@ -251,7 +265,8 @@ func (s *Server) MissingRequired() map[string][]string {
 		}
 	}
 	for name, value := range s.All() {
-		known, table := LookupSetting(name), ""
+		known := LookupSetting(name)
+		table := ""
 		for part := range strings.SplitAfterSeq(name, ".") {
 			table += part
 			if outer := LookupSetting(strings.TrimSuffix(table, ".")); outer != nil {
@@ -270,28 +285,36 @@ func (s *Server) MissingRequired() map[string][]string {
 // among servers. The container's own settings take precedence. It modifies servers, and returns
 // them without the env files that were merged.
 func MergeMountedFiles(servers []*Server) []*Server {
-	for _, s := range servers {
-		for _, name := range s.MountedFiles() {
-			i := slices.IndexFunc(servers, func(file *Server) bool { return file != s && string(file.Source.Name) == name })
+	for _, server := range servers {
+		for _, name := range server.MountedFiles() {
+			i := slices.IndexFunc(servers, func(file *Server) bool {
+				return file != server && string(file.Source.Name) == name
+			})
 			if i < 0 {
-				s.Container.HasExternalSettings = true
+				server.Container.HasExternalSettings = true
 				continue
 			}
-			file := servers[i]
-			file.Mounted, s.hasFile = true, s.hasFile || file.hasFile
-			s.SyntaxErrorPos, s.Container.HasExternalSettings = cmp.Or(s.SyntaxErrorPos, file.SyntaxErrorPos), s.Container.HasExternalSettings || file.fileInvalid
-			if file.Container != nil { // an env file
-				s.Container.variableNames = append(s.Container.variableNames, file.Container.variableNames...)
-			}
-			for setting, e := range file.entries {
-				if _, set := s.entries[setting]; !set {
-					s.entries[setting] = e
-				}
-			}
+			server.mergeFile(servers[i])
 		}
-		s.updateNames()
+		server.updateNames()
 	}
-	return slices.DeleteFunc(servers, func(s *Server) bool { return s.Mounted && s.Container != nil })
+	return slices.DeleteFunc(servers, func(server *Server) bool { return server.Mounted && server.Container != nil })
+}
+
+// mergeFile adds the settings of a mounted file that the container does not set itself.
+func (s *Server) mergeFile(file *Server) {
+	file.Mounted = true
+	s.hasFile = s.hasFile || file.hasFile
+	s.SyntaxErrorPos = cmp.Or(s.SyntaxErrorPos, file.SyntaxErrorPos)
+	s.Container.HasExternalSettings = s.Container.HasExternalSettings || file.fileInvalid
+	if file.Container != nil { // an env file
+		s.Container.variableNames = append(s.Container.variableNames, file.Container.variableNames...)
+	}
+	for setting, entry := range file.entries {
+		if _, isSet := s.entries[setting]; !isSet {
+			s.entries[setting] = entry
+		}
+	}
 }
 
 // MountedFiles returns the paths of the files that the server's container uses, in the same file
@@ -326,7 +349,7 @@ func (s *Server) HasKnownDefaults() bool {
 // UsesDefault reports whether the server is known to run with the catalog's default for setting.
 // Only the definition of a container can show that, because a file does not show the environment.
 func (s *Server) UsesDefault(setting string) bool {
-	return !s.Has(setting) && s.Container != nil && !s.Container.HasExternalSettings && s.HasKnownDefaults()
+	return !s.Has(setting) && s.showsAllSettings() && s.HasKnownDefaults()
 }
 
 // Hides reports whether the server may take the value of setting from a source that the manifest

@@ -47,15 +47,17 @@ type catalog struct {
 	releases []cluster.Release
 }
 
-var loadCatalog = sync.OnceValue(func() catalog {
-	t := catalog{settings: make(map[string]*Setting)}
+var loadCatalog = sync.OnceValue(parseCatalog)
+
+func parseCatalog() catalog {
+	parsed := catalog{settings: make(map[string]*Setting)}
 	head, rows, _ := strings.Cut(catalogTSV, "\n")
 	for name := range strings.FieldsSeq(head[strings.LastIndexByte(head, '\t'):]) {
-		t.releases = append(t.releases, releaseOrZero(name))
+		parsed.releases = append(parsed.releases, releaseOrZero(name))
 	}
 	for row := range strings.Lines(rows) {
 		fields := append(strings.Split(strings.TrimSuffix(row, "\n"), "\t"), "", "", "")
-		s := &Setting{
+		setting := &Setting{
 			Name:       fields[0],
 			Since:      releaseOrZero(fields[2]),
 			Until:      releaseOrZero(fields[3]),
@@ -64,14 +66,14 @@ var loadCatalog = sync.OnceValue(func() catalog {
 			Requires:   make(map[string][]string),
 		}
 		for _, match := range requirementPattern().FindAllStringSubmatch(fields[1], -1) {
-			s.Requires[match[1]] = strings.Fields(match[2])
+			setting.Requires[match[1]] = strings.Fields(match[2])
 		}
-		s.bareName = separatorRemover.Replace(s.Name)
-		s.Type = requirementPattern().ReplaceAllString(fields[1], "$1")
-		t.settings[s.Name] = s
+		setting.bareName = separatorRemover.Replace(setting.Name)
+		setting.Type = requirementPattern().ReplaceAllString(fields[1], "$1")
+		parsed.settings[setting.Name] = setting
 	}
-	return t
-})
+	return parsed
+}
 
 var requirementPattern = text.LazyRegexp(`([\w-]+)\(([^)]*)\)`)
 
@@ -119,11 +121,13 @@ func TestedRange() (oldest, newest cluster.Release) {
 func (s *Setting) IsReadBy(release cluster.Release) bool {
 	tested := loadCatalog().releases
 	i, found := slices.BinarySearchFunc(tested, release.Base(), cluster.Release.Compare)
-	before, after := tested[max(i-1, 0)], tested[min(i, len(tested)-1)]
+	before := tested[max(i-1, 0)]
+	after := tested[min(i, len(tested)-1)]
 	if found {
 		before = after
 	}
-	return s.Since.Compare(after) <= 0 && (s.Until.IsZero() || s.Until.Compare(before) >= 0)
+	isRemoved := !s.Until.IsZero() && s.Until.Compare(before) < 0
+	return s.Since.Compare(after) <= 0 && !isRemoved
 }
 
 // HasNoEffectIn reports whether release accepts the setting but ignores it. This fact comes from
@@ -155,30 +159,32 @@ func IgnoredPrefix(name string, release cluster.Release) string {
 // the same name with other separators or with one typo, or the same key in a nested table. It
 // returns "" unless the match is unambiguous.
 func SuggestName(name string, release cluster.Release) string {
-	if s := LookupSetting(name); s != nil {
-		if now := LookupSetting(s.ReplacedBy); now != nil && now.IsReadBy(release) {
-			return s.ReplacedBy
+	if setting := LookupSetting(name); setting != nil {
+		if now := LookupSetting(setting.ReplacedBy); now != nil && now.IsReadBy(release) {
+			return setting.ReplacedBy
 		}
 		return formerName(name, release)
 	}
 	parent, key := splitName(name)
 	letters := separatorRemover.Replace(name)
 	var sameLetters, typos, sameKey []string
-	for other, s := range loadCatalog().settings {
+	for other, setting := range loadCatalog().settings {
 		table, last := splitName(other)
 		switch {
 		case last == key:
 			sameKey = append(sameKey, other)
-		case !s.IsReadBy(release):
-		case s.bareName == letters:
+		case !setting.IsReadBy(release):
+		case setting.bareName == letters:
 			sameLetters = append(sameLetters, other)
 		case table == parent && isTypoOf(key, last):
 			typos = append(typos, other)
 		}
 	}
-	if len(sameKey) == 1 && !(strings.HasPrefix(sameKey[0], parent) && LookupSetting(sameKey[0]).IsReadBy(release) &&
-		LookupSetting(sameKey[0]).hasDistinctiveKey()) {
-		sameKey = nil
+	if len(sameKey) == 1 {
+		nested := LookupSetting(sameKey[0])
+		if !strings.HasPrefix(nested.Name, parent) || !nested.IsReadBy(release) || !nested.hasDistinctiveKey() {
+			sameKey = nil
+		}
 	}
 	for _, found := range [][]string{sameLetters, typos, sameKey} {
 		if len(found) == 1 {
@@ -219,9 +225,14 @@ func isTypoOf(written, name string) bool {
 		return false
 	}
 	edits := smetrics.WagnerFischer(written, name, 1, 1, 1)
-	swapped := edits == 2 && slices.Equal(slices.Sorted(slices.Values([]byte(written))), slices.Sorted(slices.Values([]byte(name))))
-	return (edits == 1 || swapped) && nonDigitPattern().ReplaceAllString(written, "") == nonDigitPattern().ReplaceAllString(name, "")
+	swapped := edits == 2 && slices.Equal(sortedBytes(written), sortedBytes(name))
+	if edits != 1 && !swapped {
+		return false
+	}
+	return nonDigitPattern().ReplaceAllString(written, "") == nonDigitPattern().ReplaceAllString(name, "")
 }
+
+func sortedBytes(word string) []byte { return slices.Sorted(slices.Values([]byte(word))) }
 
 var separatorRemover = strings.NewReplacer("_", "", "-", "", ".", "")
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -23,34 +24,26 @@ type valueType struct {
 // valueTypes maps the type names in table.tsv to their definitions. Integer ranges and choices are
 // not listed, because Setting.Type spells them out.
 var valueTypes = map[string]valueType{
-	"bool":           {"true or false", hasType[bool]},
-	"text":           {"a string", hasType[string]},
-	"number":         {"a number", func(value any) bool { return hasType[int64](value) || hasType[float64](value) }},
-	"headers":        {`a table, such as { x-name = "value" }`, hasType[map[string]any]},
-	"table":          {"a table", hasType[map[string]any]},
-	"list":           {`a list, such as ["name"]`, listMatching(anyString)},
-	"list of tables": {"tables with a name and a list of brokers", isKafkaClusterList},
-	"text or list": {"a string or a list of strings",
-		func(value any) bool { return hasType[string](value) || listMatching(anyString)(value) }},
-	"duration": {`a duration, such as "10s"`,
-		stringMatching(func(written string) bool { _, ok := ParseDuration(written); return ok })},
-	"duration above 0": {`a duration, such as "10s"`,
-		stringMatching(func(written string) bool { duration, ok := ParseDuration(written); return ok && duration > 0 })},
+	"bool":               {"true or false", hasType[bool]},
+	"text":               {"a string", hasType[string]},
+	"number":             {"a number", isNumeric},
+	"headers":            {`a table, such as { x-name = "value" }`, hasType[map[string]any]},
+	"table":              {"a table", hasType[map[string]any]},
+	"list":               {`a list, such as ["name"]`, listMatching(anyString)},
+	"list of tables":     {"tables with a name and a list of brokers", isKafkaClusterList},
+	"text or list":       {"a string or a list of strings", isTextOrList},
+	"duration":           {`a duration, such as "10s"`, stringMatching(isDuration)},
+	"duration above 0":   {`a duration, such as "10s"`, stringMatching(isPositiveDuration)},
 	"duration..duration": {`two durations, such as "250ms..1m"`, stringMatching(isDurationRange)},
-	"bytes":              {`a size, such as "100MB"`, func(value any) bool { _, ok := valueAsSize(value); return ok }},
-	"bytes above 0": {`a size above 0, such as "100MB"`,
-		func(value any) bool { size, ok := valueAsSize(value); return ok && size > 0 }},
-	"address":           {`an address, such as "http://host:5122"`, stringMatching(isAddress)},
-	"list of addresses": {`a list of addresses, such as ["http://host:5122"]`, listMatching(isAddress)},
-	"ip": {`an IP address, such as "0.0.0.0"`,
-		stringMatching(func(written string) bool { _, err := netip.ParseAddr(written); return err == nil })},
-	"ip:port": {`an IP address with a port, such as "0.0.0.0:5122"`, stringMatching(isSocketAddress)},
-	"rate": {`a rate, such as "5/s"`,
-		stringMatching(func(written string) bool { return ratePattern().MatchString(written) })},
-	"region.zone": {`a region, or "region.zone"`, stringMatching(func(written string) bool {
-		return strings.Count(written, ".") < 2 && !strings.ContainsAny(written, " :")
-	})},
-	"replication": {`a number of copies, or "{zone: 2, node: 3}"`, isReplication},
+	"bytes":              {`a size, such as "100MB"`, isSize},
+	"bytes above 0":      {`a size above 0, such as "100MB"`, isPositiveSize},
+	"address":            {`an address, such as "http://host:5122"`, stringMatching(isAddress)},
+	"list of addresses":  {`a list of addresses, such as ["http://host:5122"]`, listMatching(isAddress)},
+	"ip":                 {`an IP address, such as "0.0.0.0"`, stringMatching(isIP)},
+	"ip:port":            {`an IP address with a port, such as "0.0.0.0:5122"`, stringMatching(isSocketAddress)},
+	"rate":               {`a rate, such as "5/s"`, stringMatching(isRate)},
+	"region.zone":        {`a region, or "region.zone"`, stringMatching(isLocation)},
+	"replication":        {`a number of copies, or "{zone: 2, node: 3}"`, isReplication},
 }
 
 func hasType[T any](value any) bool {
@@ -74,7 +67,7 @@ func anyString(string) bool { return true }
 func listMatching(accepts func(string) bool) func(any) bool {
 	return func(value any) bool {
 		list, ok := value.([]any)
-		return ok && !slices.ContainsFunc(list, func(entry any) bool { return !stringMatching(accepts)(entry) })
+		return ok && lists.All(list, stringMatching(accepts))
 	}
 }
 
@@ -82,10 +75,40 @@ func listMatching(accepts func(string) bool) func(any) bool {
 // table needs a name and brokers, and may have any other keys.
 func isKafkaClusterList(value any) bool {
 	list, ok := value.([]any)
-	return ok && !slices.ContainsFunc(list, func(entry any) bool {
+	return ok && lists.All(list, func(entry any) bool {
 		cluster, ok := entry.(map[string]any)
-		return !ok || !hasType[string](cluster["name"]) || !hasType[[]any](cluster["brokers"])
+		return ok && hasType[string](cluster["name"]) && hasType[[]any](cluster["brokers"])
 	})
+}
+
+func isNumeric(value any) bool { return hasType[int64](value) || hasType[float64](value) }
+
+func isTextOrList(value any) bool { return hasType[string](value) || listMatching(anyString)(value) }
+
+func isSize(value any) bool {
+	_, ok := valueAsSize(value)
+	return ok
+}
+
+func isPositiveSize(value any) bool {
+	size, ok := valueAsSize(value)
+	return ok && size > 0
+}
+
+func isRate(written string) bool { return ratePattern().MatchString(written) }
+
+func isLocation(written string) bool {
+	return strings.Count(written, ".") < 2 && !strings.ContainsAny(written, " :")
+}
+
+func isDuration(written string) bool {
+	_, ok := ParseDuration(written)
+	return ok
+}
+
+func isPositiveDuration(written string) bool {
+	duration, ok := ParseDuration(written)
+	return ok && duration > 0
 }
 
 func isDurationRange(written string) bool {
@@ -98,18 +121,24 @@ func isDurationRange(written string) bool {
 // isAddress reports whether written could be a network address. It is lenient, because servers
 // accept many addresses that they cannot connect to.
 func isAddress(written string) bool {
-	if strings.ContainsFunc(written, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("<>{}\"\\^`|#%", r) }) {
+	isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("<>{}\"\\^`|#%", r) }
+	if strings.ContainsFunc(written, isForbidden) {
 		return false
 	}
-	pathWithoutScheme := strings.Index(written, "/") > 0 && !strings.Contains(written, "://") && !strings.HasPrefix(written, "unix:")
+	hasScheme := strings.Contains(written, "://") || strings.HasPrefix(written, "unix:")
+	pathWithoutScheme := strings.Index(written, "/") > 0 && !hasScheme
 	return written != "" && written[0] != '\'' && !strings.HasPrefix(written, "::") &&
 		!strings.HasSuffix(written, "://") && !pathWithoutScheme
 }
 
 func isSocketAddress(written string) bool {
 	_, err := netip.ParseAddrPort(written)
-	_, withoutPort := netip.ParseAddr(written)
-	return err == nil || withoutPort == nil
+	return err == nil || isIP(written)
+}
+
+func isIP(written string) bool {
+	_, err := netip.ParseAddr(written)
+	return err == nil
 }
 
 func isReplication(value any) bool {
@@ -144,8 +173,11 @@ func (s *Setting) ExpectedValues() string {
 // decide.
 func (s *Setting) Rejects(value any) bool {
 	lowest, highest, isNumber := s.intRange()
-	if number, ok := value.(int64); isNumber {
-		return !(ok && lowest <= number && number <= highest) && !(value == "unlimited" && strings.Contains(s.Type, "unlimited"))
+	if isNumber {
+		number, ok := value.(int64)
+		isInRange := ok && lowest <= number && number <= highest
+		isUnlimited := value == "unlimited" && strings.Contains(s.Type, "unlimited")
+		return !isInRange && !isUnlimited
 	}
 	known := s.choices()
 	if len(known) == 0 {
@@ -199,6 +231,7 @@ func (s *Setting) SuggestValue(value any, inVariable bool) string {
 	case s.Type == "ip:port" && port != nil:
 		return `"127.0.0.1:` + port[2] + `"`
 	case isText:
+		return s.suggestForString(written)
 	case hasType[[]any](value) || hasType[map[string]any](value) || s.Rejects(fmt.Sprint(value)):
 		return ""
 	case inVariable:
@@ -206,6 +239,10 @@ func (s *Setting) SuggestValue(value any, inVariable bool) string {
 	default:
 		return "a quoted string"
 	}
+}
+
+// suggestForString is SuggestValue for a string that was meant as a choice, a number or a list.
+func (s *Setting) suggestForString(written string) string {
 	for _, word := range s.choices() {
 		if !s.isChoiceList() && separatorRemover.Replace(word) == separatorRemover.Replace(strings.ToLower(written)) {
 			return strconv.Quote(word)
@@ -233,7 +270,10 @@ func ParseSize(written string) (bytes uint64, ok bool) { return parseSizeWithBas
 
 func parseSizeWithBase(written string, base float64) (bytes uint64, ok bool) {
 	parts := sizePattern().FindStringSubmatch(written)
-	if parts == nil || strings.Contains(parts[1], ".") && parts[2] == "" {
+	if parts == nil {
+		return 0, false
+	}
+	if isFractionOfByte := strings.Contains(parts[1], ".") && parts[2] == ""; isFractionOfByte {
 		return 0, false
 	}
 	n, err := strconv.ParseFloat(parts[1], 64)
@@ -261,7 +301,8 @@ func FormatSize(bytes uint64) string {
 	if bytes < 1024 {
 		return fmt.Sprint(bytes, " B")
 	}
-	size, unit := float64(bytes)/1024, 0
+	size := float64(bytes) / 1024
+	unit := 0
 	for ; size >= 1024 && unit < 4; unit++ {
 		size /= 1024
 	}

@@ -67,8 +67,12 @@ func (v variable) parseFor(setting string) any {
 	if v.unknown {
 		return nil
 	}
-	value, known := parseEnvValue(v.value), LookupSetting(setting)
-	likeFlag := known != nil && (strings.HasPrefix(v.name, "--") || strings.Contains(known.Flag, "variable"))
+	value := parseEnvValue(v.value)
+	known := LookupSetting(setting)
+	if known == nil {
+		return value
+	}
+	likeFlag := strings.HasPrefix(v.name, "--") || strings.Contains(known.Flag, "variable")
 	if !likeFlag || !known.Rejects(value) {
 		return value
 	}

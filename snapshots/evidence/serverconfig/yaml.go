@@ -36,7 +36,7 @@ type yamlValue struct {
 	items       []*yamlValue
 }
 
-// A yamlField is an entry of a YAML mapping. offset is the byte offset of its key in the file.
+// A yamlField is an entry of a YAML mapping. keyOffset is the byte offset of its key in the file.
 type yamlField struct {
 	name      string
 	keyOffset int64
@@ -103,7 +103,8 @@ func (v *yamlValue) appendJSON(out []byte) []byte {
 	case len(v.fields) > 0:
 		out = append(out, '{')
 		for _, f := range v.fields {
-			out = append(f.appendJSON(append(gjson.AppendJSONString(out, f.name), ':')), ',')
+			out = append(gjson.AppendJSONString(out, f.name), ':')
+			out = append(f.appendJSON(out), ',')
 		}
 		return append(out[:len(out)-1], '}')
 	case len(v.items) > 0:
@@ -135,13 +136,13 @@ func parseYAML(document []byte, offset int64) (root *yamlValue) {
 	if err != nil || len(file.Docs) == 0 {
 		return nil
 	}
-	b := &yamlBuilder{anchors: make(map[string]*yamlValue)}
+	builder := &yamlBuilder{anchors: make(map[string]*yamlValue)}
 	for line := range bytes.Lines(document) {
-		b.lineOffsets = append(b.lineOffsets, offset)
-		b.indents = append(b.indents, int64(len(line)-len(bytes.TrimLeft(line, " "))))
+		builder.lineOffsets = append(builder.lineOffsets, offset)
+		builder.indents = append(builder.indents, int64(len(line)-len(bytes.TrimLeft(line, " "))))
 		offset += int64(len(line))
 	}
-	root = b.buildValue(file.Docs[0].Body)
+	root = builder.buildValue(file.Docs[0].Body)
 	if root.weight() > maxWeight {
 		return nil
 	}
@@ -215,7 +216,8 @@ func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 		v := &yamlValue{}
 		for _, item := range node.Values {
 			inner := b.buildValue(item)
-			v.items, v.childWeight = append(v.items, inner), min(v.childWeight+inner.weight(), maxWeight)
+			v.items = append(v.items, inner)
+			v.childWeight = min(v.childWeight+inner.weight(), maxWeight)
 		}
 		return v
 	case *ast.LiteralNode:
@@ -227,7 +229,8 @@ func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 	}
 	token := node.GetToken()
 	_, null := node.(*ast.NullNode)
-	v := &yamlValue{text: token.Value, null: null, lineOffsets: []int64{b.offsetOf(token.Position.Line, token.Position.Column)}}
+	offset := b.offsetOf(token.Position.Line, token.Position.Column)
+	v := &yamlValue{text: token.Value, null: null, lineOffsets: []int64{offset}}
 	if null {
 		v.text = ""
 	}
@@ -235,12 +238,14 @@ func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 }
 
 func (b *yamlBuilder) buildMapping(entries []*ast.MappingValueNode) *yamlValue {
-	v, merged := &yamlValue{}, []*yamlValue(nil)
+	mapping := &yamlValue{}
+	var merged []*yamlValue
 	for _, entry := range entries {
 		inner := b.buildValue(entry.Value)
 		if _, merges := entry.Key.(*ast.MergeKeyNode); !merges {
 			key := entry.Key.GetToken()
-			v.addField(yamlField{strings.Clone(key.Value), b.offsetOf(key.Position.Line, key.Position.Column), inner})
+			offset := b.offsetOf(key.Position.Line, key.Position.Column)
+			mapping.addField(yamlField{strings.Clone(key.Value), offset, inner})
 		} else if inner != nil {
 			merged = append(append(merged, inner), inner.items...)
 		}
@@ -249,12 +254,12 @@ func (b *yamlBuilder) buildMapping(entries []*ast.MappingValueNode) *yamlValue {
 		for _, f := range other.fields {
 			b.mergedFields++
 			if b.mergedFields > maxMergedFields {
-				return v
+				return mapping
 			}
-			if !slices.ContainsFunc(v.fields, func(nearer yamlField) bool { return nearer.name == f.name }) {
-				v.addField(f)
+			if !slices.ContainsFunc(mapping.fields, func(nearer yamlField) bool { return nearer.name == f.name }) {
+				mapping.addField(f)
 			}
 		}
 	}
-	return v
+	return mapping
 }
