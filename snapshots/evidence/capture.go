@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -28,8 +29,8 @@ import (
 type Capture struct {
 	*snapshots.Snapshot
 
-	// MetadataStore is the store that the cluster uses. It is meaningful only if Nodes is set, or its
-	// Type is known.
+	// MetadataStore is the store that the cluster uses. It is meaningful only if Nodes is set, or
+	// its Type is known.
 	MetadataStore MetadataStore
 	// CompactSchema is set if the schema registry is stored in the compact encoding of Restate 1.8,
 	// which older releases cannot read.
@@ -55,8 +56,8 @@ type Capture struct {
 	Live *LiveState
 	// Progress holds the progress samples and the ingress reads, or is nil if there are none.
 	Progress *Progress
-	// IngressReadsFailed is true if the capture tried ingress reads, and none of them got a response
-	// from a leader or timed out.
+	// IngressReadsFailed is true if the capture tried ingress reads, and none of them got a
+	// response from a leader or timed out.
 	IngressReadsFailed bool
 	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
@@ -89,23 +90,29 @@ func (s *Capture) ensureRepository() *repository.Repository {
 // IsUndecodable reports whether the stored document of the given kind is one that Restate cannot
 // decode, so that the nodes keep using an older cached copy.
 func (s *Capture) IsUndecodable(kind documents.Kind) bool {
-	d, view := s.Document(kind), s.Live.ReportedVersion(kind)
-	if d == nil || view != nil && view.Version >= d.Version {
+	document := s.Document(kind)
+	if document == nil {
 		return false
 	}
-	isRejectedByKnownRelease := view != nil && !s.Release().Oldest().IsNewerThanKnown()
+	inUse := s.Live.ReportedVersion(kind)
+	if inUse != nil && inUse.Version >= document.Version {
+		return false
+	}
+	isRejectedByKnownRelease := inUse != nil && !s.Release().Oldest().IsNewerThanKnown()
 	if !s.NewerRelease().IsZero() && !isRejectedByKnownRelease {
 		return false // a newer release may decode what restate-lint cannot
 	}
 	// a newer release may write unfamiliar values, so they count only if the nodes did not adopt
 	// the document
-	isRejected := func(o snapshots.Anomaly) bool {
-		return view != nil && o.Document == d && (o.Kind == text.InvalidValue || o.Kind == text.UnknownValue)
+	isRejected := func(anomaly snapshots.Anomaly) bool {
+		isUnfamiliar := anomaly.Kind == text.InvalidValue || anomaly.Kind == text.UnknownValue
+		return inUse != nil && anomaly.Document == document && isUnfamiliar
 	}
 	found := slices.ContainsFunc(s.Anomalies, isRejected)
 	switch kind {
 	case documents.PartitionTable:
-		partitions := slices.SortedFunc(s.Partitions.All(), func(a, b *snapshots.Partition) int { return cmp.Compare(a.Start, b.Start) })
+		byStart := func(a, b *snapshots.Partition) int { return cmp.Compare(a.Start, b.Start) }
+		partitions := slices.SortedFunc(s.Partitions.All(), byStart)
 		for i := 1; i < len(partitions); i++ {
 			found = found || partitions[i].Start <= partitions[i-1].End
 		}
@@ -115,20 +122,21 @@ func (s *Capture) IsUndecodable(kind documents.Kind) bool {
 		}
 	}
 	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.
-	return found && !slices.ContainsFunc(s.Anomalies, func(o snapshots.Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
+	isRounded := func(a snapshots.Anomaly) bool { return a.Document == document && a.Kind == text.RoundedNumber }
+	return found && !slices.ContainsFunc(s.Anomalies, isRounded)
 }
 
 // reasonsBySpecificity orders the reasons for which no node responded, most informative first.
-var reasonsBySpecificity = []FailureReason{Unprovisioned, Joining, NotReady, TLSMismatch, WrongPort, TimedOut,
-	ConnectionClosed, ConnectionRefused,
-	ShutDown, Unreachable, ConnectFailed, UnknownHost, CaptureTimedOut, UnknownReason}
+var reasonsBySpecificity = []FailureReason{
+	Unprovisioned, Joining, NotReady, TLSMismatch, WrongPort, TimedOut, ConnectionClosed, ConnectionRefused,
+	ShutDown, Unreachable, ConnectFailed, UnknownHost, CaptureTimedOut, UnknownReason,
+}
 
 // NoResponseReason returns why the capture got no metadata and no table from any node. It returns
 // "" if the capture got some, or if no node was queried.
 func (s *Capture) NoResponseReason() FailureReason {
-	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
-		return d.Kind.IsStored() || d.Kind.IsLive()
-	}) {
+	isFromNode := func(d *documents.Document) bool { return d.Kind.IsStored() || d.Kind.IsLive() }
+	if s.Nodes != nil || slices.ContainsFunc(s.Documents, isFromNode) {
 		return ""
 	}
 	seen := make(map[FailureReason]bool)
@@ -147,7 +155,7 @@ func (s *Capture) NoResponseReason() FailureReason {
 			return reason
 		}
 	}
-	if s.Record.MetadataStoreUnresponsive() && !slices.ContainsFunc(s.Record.Requests, func(r Request) bool { return !r.Failed }) {
+	if s.Record.MetadataStoreUnresponsive() && lists.All(s.Record.Requests, func(r Request) bool { return r.Failed }) {
 		return NoControlPlane
 	}
 	return ""
@@ -156,15 +164,16 @@ func (s *Capture) NoResponseReason() FailureReason {
 // HasOnlySettings reports whether the capture consists solely of server configurations and
 // deployment files, which can be checked before a cluster exists.
 func (s *Capture) HasOnlySettings() bool {
-	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0 &&
-		!s.HasPastedEvidence()
+	hasSettings := len(s.Configs)+len(s.DeploymentFiles) > 0
+	hasOtherInput := len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) > 0
+	return hasSettings && !hasOtherInput && !s.HasPastedEvidence()
 }
 
 // HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
 // repository.
 func (s *Capture) HasOnlyRepository() bool {
-	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
-		return d.Kind != documents.SnapshotRepository
+	return s.Repository != nil && lists.All(s.Documents, func(d *documents.Document) bool {
+		return d.Kind == documents.SnapshotRepository
 	})
 }
 
@@ -204,9 +213,10 @@ func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 	for _, gap := range s.Gaps {
 		needsHint = needsHint && !hasConfigExtension(string(gap.Source))
 		key := string(gap.Source) + gap.Reason
+		concernsWholeFile := oneFile || gap.Key == ""
 		switch {
 		case gap.Source == "" || seen[key]:
-		case string(gap.Source) == path.Base(string(s.Name)) && (oneFile || gap.Key == ""):
+		case concernsWholeFile && string(gap.Source) == path.Base(string(s.Name)):
 			reasons = append(reasons, gap.Reason)
 		default:
 			reasons = append(reasons, gap.String())
@@ -216,7 +226,8 @@ func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 	if s.Pasted != nil && s.Pasted.HasEffectiveNodesets {
 		reasons = append(reasons, reasonEffectiveNodesets)
 	}
-	if len(s.Observations) > 0 || s.Pasted != nil && !s.Pasted.HasEffectiveNodesets {
+	hasOtherTables := s.Pasted != nil && !s.Pasted.HasEffectiveNodesets
+	if len(s.Observations) > 0 || hasOtherTables {
 		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
@@ -248,7 +259,8 @@ func (s *Capture) storeValueName(store *stores.Store, key string) string {
 // StoreOf returns the store that source was read from, or nil if source is an ordinary file.
 func (s *Capture) StoreOf(source *text.Source) *stores.Store {
 	for _, store := range s.Stores {
-		if s.storeBySource[source] == store || store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name {
+		isObjectOfStore := store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name
+		if isObjectOfStore || s.storeBySource[source] == store {
 			return store
 		}
 	}

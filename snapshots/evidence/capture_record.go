@@ -158,96 +158,123 @@ const LegacyErrorLength = 250
 
 // parseCaptureRecord parses capture.json, and returns the liveness observations that its command
 // results imply. It returns nil if the text is not a capture record.
-func parseCaptureRecord(source *text.Source, record []byte) (m *CaptureRecord, observations []Observation) {
-	if !gjson.ValidBytes(record) || !gjson.GetBytes(record, "captured_at").Exists() {
+func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRecord, observations []Observation) {
+	if !gjson.ValidBytes(content) || !gjson.GetBytes(content, "captured_at").Exists() {
 		return nil, nil
 	}
-	m = &CaptureRecord{Source: source, nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
-	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(record, "address").String(), 300), ",") {
-		if address != "" {
-			m.Addresses = append(m.Addresses, text.Untrusted(address))
-		}
-	}
-	statusDocument := &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
-	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(record, "node").String()) // 0 if missing
-	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(record, "captured_at").String())
-	m.restatectl = parseRestatectlVersion(gjson.GetBytes(record, "restatectl_version").String())
-	m.finalVersions, m.failedRereads = parseFinalVersions(gjson.GetBytes(record, "final_versions"))
+	record = parseRecordHeader(source, content)
+	statusDocument := newStatusDocument(source)
 	var storeRequestTimes []time.Time
-	for _, object := range gjson.GetBytes(record, "asked").ForEach {
+	for _, object := range gjson.GetBytes(content, "asked").ForEach {
 		entry := new(recordEntry)
 		entry.parse(object)
-		command, problem := entry.command.String(), entry.error.String()
-		latency := time.Duration(min(entry.seconds.Uint(), 3600)) * time.Second
-		request := Request{
-			Failed:    entry.exit.Int() != 0,
-			NotFound:  notFoundPattern().MatchString(problem),
-			ErrorText: text.Truncate(problem, 80),
+		request := newRequest(entry)
+		if reason := record.recordOutcome(&request, entry); reason == TLSMismatch {
+			continue // the request never reached a node
 		}
-		request.recordTimes(entry, latency)
-		if request.LatestEnd.After(m.FinishedAt) {
-			m.FinishedAt = request.LatestEnd
-		}
-		request.readsNodeTable = problem != "" && nodeTablePattern().MatchString(command)
-		request.TooLarge = request.Failed && storeReadTooLargePattern().MatchString(problem)
-		if request.Failed {
-			_, reason := classifyError(problem)
-			m.failureReasons[reason] = true
-			if reason == TLSMismatch {
-				continue // the request never reached a node
-			}
-		} else {
-			// other commands only read files
-			m.anySucceeded = m.anySucceeded || problem == "" && strings.HasPrefix(command, "restatectl ")
-		}
-		m.recordFailure(request, entry)
-		m.recordEtcdConnectFailures(source, entry)
+		record.recordFailure(request, entry)
+		record.recordEtcdConnectFailures(source, entry)
 		if entry.isSample {
 			continue // its warnings repeat those of the observer's link probe
 		}
 		if len(observations) < text.MaxElements {
-			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
+			observations = append(observations, record.extractObservations(&request, entry, statusDocument)...)
 		}
-		if key := entry.keyMatch; key != nil {
-			if request.Failed && m.lostEncoding == "" && lostEncodingPattern().MatchString(problem) {
-				m.lostEncoding = documents.KindOf(key[1])
-			}
-			if by, err := cluster.ParseNodeID(entry.through.String()); err == nil && len(m.StoreResponses) < text.MaxElements {
-				m.StoreResponses = append(m.StoreResponses, StoreResponse{Node: by, Succeeded: !request.Failed, Latency: latency})
-				if !request.Failed && strings.Contains(command, " --single-address ") {
-					m.relayingNodes = append(m.relayingNodes, by)
-				}
-				continue
-			}
-			request.Key, request.Kind = key[1], documents.KindOf(key[1])
-		} else if query, ok := strings.CutPrefix(command, selectAllPrefix); ok {
-			table, _, _ := strings.Cut(query, " ")
-			request.Key, request.Kind = documents.LivePrefix+table, documents.Kind(documents.LivePrefix+table)
-		}
-		// aws exits with 1 and no message if there are no files. Real errors have a message or
-		// another exit code.
-		if strings.HasPrefix(command, "aws s3 ls ") && entry.exit.Int() == 1 && problem == "" ||
-			strings.HasPrefix(command, "find ") && !request.Failed && entry.empty.Bool() {
-			m.NoSnapshots = true
-		}
-		m.hasEmptyOutput = m.hasEmptyOutput || entry.empty.Bool()
+		record.addRequest(&request, entry)
 		if at, err := time.Parse(time.RFC3339, entry.at.String()); err == nil && request.Kind.IsStored() {
-			m.storeSlow = m.storeSlow || latency >= slowStoreLatency
+			record.storeSlow = record.storeSlow || entry.latency() >= slowStoreLatency
 			if !entry.seconds.Exists() {
 				storeRequestTimes = append(storeRequestTimes, at)
 			}
 		}
-		if request.Kind != "" {
-			m.Requests = append(m.Requests, request)
+	}
+	record.discardUndeliveredStoreRequests(observations)
+	record.storeSlow = record.storeSlow || hasSlowRequest(storeRequestTimes)
+	return record, observations
+}
+
+// parseRecordHeader parses the fields of capture.json other than its list of requests.
+func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
+	record := &CaptureRecord{
+		Source:         source,
+		nodeFailures:   make(map[cluster.NodeID]FailureReason),
+		failureReasons: make(map[FailureReason]bool),
+	}
+	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(content, "address").String(), 300), ",") {
+		if address != "" {
+			record.Addresses = append(record.Addresses, text.Untrusted(address))
 		}
 	}
-	m.discardUndeliveredStoreRequests(observations)
-	slices.SortFunc(storeRequestTimes, time.Time.Compare)
-	// older captures record only the start times of sequential requests
-	for i := range storeRequestTimes[min(len(storeRequestTimes), 1):] {
-		m.storeSlow = m.storeSlow || storeRequestTimes[i+1].Sub(storeRequestTimes[i]) >= slowStoreLatency
+	record.Node, _ = cluster.ParseNodeID(gjson.GetBytes(content, "node").String()) // 0 if missing
+	record.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(content, "captured_at").String())
+	record.restatectl = parseRestatectlVersion(gjson.GetBytes(content, "restatectl_version").String())
+	record.finalVersions, record.failedRereads = parseFinalVersions(gjson.GetBytes(content, "final_versions"))
+	return record
+}
+
+// recordOutcome records when and how request ended. It returns the reason of a failure, or "".
+func (m *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) FailureReason {
+	if request.LatestEnd.After(m.FinishedAt) {
+		m.FinishedAt = request.LatestEnd
 	}
-	return m, observations
+	problem := entry.error.String()
+	if request.Failed {
+		_, reason := classifyError(problem)
+		m.failureReasons[reason] = true
+		return reason
+	}
+	// other commands only read files
+	if problem == "" && strings.HasPrefix(entry.command.String(), "restatectl ") {
+		m.anySucceeded = true
+	}
+	return ""
+}
+
+// addRequest sets the Key and Kind of a request for a document or table, and adds it to Requests.
+// A read from the metadata store through one node goes to StoreResponses instead.
+func (m *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
+	if entry.keyMatch != nil {
+		key := entry.keyMatch[1]
+		if request.Failed && m.lostEncoding == "" && lostEncodingPattern().MatchString(entry.error.String()) {
+			m.lostEncoding = documents.KindOf(key)
+		}
+		through, err := cluster.ParseNodeID(entry.through.String())
+		if err == nil && len(m.StoreResponses) < text.MaxElements {
+			m.addStoreResponse(through, entry)
+			return
+		}
+		request.Key = key
+		request.Kind = documents.KindOf(key)
+	} else if query, ok := strings.CutPrefix(entry.command.String(), selectAllPrefix); ok {
+		table, _, _ := strings.Cut(query, " ")
+		request.Key = documents.LivePrefix + table
+		request.Kind = documents.Kind(request.Key)
+	}
+	m.NoSnapshots = m.NoSnapshots || entry.isEmptyListing()
+	m.hasEmptyOutput = m.hasEmptyOutput || entry.empty.Bool()
+	if request.Kind != "" {
+		m.Requests = append(m.Requests, *request)
+	}
+}
+
+func (m *CaptureRecord) addStoreResponse(through cluster.NodeID, entry *recordEntry) {
+	response := StoreResponse{Node: through, Succeeded: !entry.failed(), Latency: entry.latency()}
+	m.StoreResponses = append(m.StoreResponses, response)
+	if response.Succeeded && strings.Contains(entry.command.String(), " --single-address ") {
+		m.relayingNodes = append(m.relayingNodes, through)
+	}
+}
+
+// hasSlowRequest reports whether one of some sequential requests to the metadata store was slow.
+// Older captures record only their start times. It sorts starts.
+func hasSlowRequest(starts []time.Time) bool {
+	slices.SortFunc(starts, time.Time.Compare)
+	for i := 1; i < len(starts); i++ {
+		if starts[i].Sub(starts[i-1]) >= slowStoreLatency {
+			return true
+		}
+	}
+	return false
 }
 
 // discardUndeliveredStoreRequests clears StoreResponses if restatectl could connect to none of the
@@ -262,24 +289,37 @@ func (m *CaptureRecord) discardUndeliveredStoreRequests(observations []Observati
 	}
 	wasDelivered := func(r StoreResponse) bool { return r.Succeeded || !unconnected[r.Node] }
 	if len(m.StoreResponses) > 0 && !slices.ContainsFunc(m.StoreResponses, wasDelivered) {
-		m.StoreResponses, m.storeNotReached = nil, true
+		m.StoreResponses = nil
+		m.storeNotReached = true
 	}
 }
 
-// recordTimes sets the bounds of the time in which the request ran, from its entry in the capture
-// record. The start time and the latency are each truncated to whole seconds.
-func (r *Request) recordTimes(entry *recordEntry, latency time.Duration) {
-	r.Start, _ = time.Parse(time.RFC3339, entry.at.String())
-	if !r.Start.IsZero() && entry.seconds.Exists() {
-		r.LatestEnd = r.Start.Add(latency + 2*time.Second)
+// newRequest returns the outcome of the command in entry, without its Key and Kind.
+func newRequest(entry *recordEntry) Request {
+	problem := entry.error.String()
+	request := Request{
+		Failed:         entry.failed(),
+		NotFound:       notFoundPattern().MatchString(problem),
+		ErrorText:      text.Truncate(problem, 80),
+		TooLarge:       entry.failed() && storeReadTooLargePattern().MatchString(problem),
+		readsNodeTable: problem != "" && nodeTablePattern().MatchString(entry.command.String()),
 	}
+	request.Start, _ = time.Parse(time.RFC3339, entry.at.String())
+	if !request.Start.IsZero() && entry.seconds.Exists() {
+		// The start time and the latency are each truncated to whole seconds.
+		request.LatestEnd = request.Start.Add(entry.latency() + 2*time.Second)
+	}
+	return request
 }
 
 // parseFinalVersions parses the versions that the store returned at the end of the capture, by
 // metadata key. failed lists the keys whose value is null or otherwise not a version.
 func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Version, failed []string) {
 	versions = make(map[string]cluster.Version)
-	for _, kind := range []documents.Kind{documents.SchemaRegistry, documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
+	rereadKinds := []documents.Kind{
+		documents.SchemaRegistry, documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
+	}
+	for _, kind := range rereadKinds {
 		value := object.Get(string(kind))
 		if version, err := strconv.ParseUint(value.Raw, 10, 32); err == nil {
 			versions[string(kind)] = cluster.Version(version)
@@ -293,7 +333,9 @@ func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Versio
 // extractObservations returns the liveness observations implied by one command result, and adds the
 // unresponsive nodes to request. Throttled is not recorded as a node's failure reason: for a few
 // seconds after a failed connection attempt, Restate reports only that it will not retry yet.
-func (m *CaptureRecord) extractObservations(request *Request, entry *recordEntry, statusDocument *documents.Document) []Observation {
+func (m *CaptureRecord) extractObservations(
+	request *Request, entry *recordEntry, statusDocument *documents.Document,
+) []Observation {
 	problem := entry.error.String()
 	at := rowRef{document: statusDocument, offset: int64(entry.error.Index)}
 	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
@@ -307,27 +349,27 @@ func (m *CaptureRecord) extractObservations(request *Request, entry *recordEntry
 			request.failingNodes = append(request.failingNodes, observation.Target.ID)
 		}
 	}
-	node := entry.probeMatch
-	if node == nil {
+	if entry.probeMatch == nil {
 		return observations
 	}
-	id, _ := cluster.ParseNodeID(node[1])
+	id, _ := cluster.ParseNodeID(entry.probeMatch[1])
+	isLivenessProbe := entry.probeMatch[2] == seenByColumn
 	for i := range observations {
-		observations[i].document, observations[i].Observer = statusDocument, id
+		observations[i].document = statusDocument
+		observations[i].Observer = id
 	}
-	if request.Failed && node[2] == seenByColumn && id > 0 {
+	if request.Failed && isLivenessProbe && id > 0 {
 		observations = append(observations, failedRequestObservation(at, id, problem))
-	} else if !request.Failed && node[2] != seenByColumn {
-		// a truncated error may have named more nodes
-		complete := len(problem) < LegacyErrorLength || entry.seconds.Exists()
-		// and so may an error in an unknown format
-		complete = complete && (problem == "" || len(observations) > 0)
+	} else if !request.Failed && !isLivenessProbe {
+		// An error that is truncated or has an unknown format may have named more nodes.
+		mayBeTruncated := len(problem) >= LegacyErrorLength && !entry.seconds.Exists()
+		hasUnknownFormat := problem != "" && len(observations) == 0
 		observations = append(observations, Observation{
 			rowRef:   at,
 			Observer: id,
 			Target:   cluster.GenerationalNodeID{ID: id},
 			State:    Alive,
-			Direct:   complete,
+			Direct:   !mayBeTruncated && !hasUnknownFormat,
 		})
 	}
 	return observations
@@ -413,41 +455,63 @@ func (a StoreResponse) isPrompt() bool { return a.Succeeded && a.Latency < slowS
 // MetadataStoreUnresponsive reports whether the capture queried the metadata store and every
 // request failed. The receiver may be nil.
 func (m *CaptureRecord) MetadataStoreUnresponsive() bool {
-	return m != nil && !m.MetadataStoreResponded() &&
-		(len(m.StoreResponses) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() }))
+	if m == nil || m.MetadataStoreResponded() {
+		return false
+	}
+	readsStore := func(r Request) bool { return r.Kind.IsStored() }
+	return len(m.StoreResponses) > 0 || slices.ContainsFunc(m.Requests, readsStore)
 }
 
 // MetadataStoreResponded reports whether the metadata store returned a document or reported a
 // missing key. Either proves that it had a quorum at that time. The receiver may be nil.
 func (m *CaptureRecord) MetadataStoreResponded() bool {
-	return m != nil && (slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Succeeded }) ||
-		slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.IsStored() && (!r.Failed || r.NotFound) }))
+	if m == nil {
+		return false
+	}
+	if slices.ContainsFunc(m.StoreResponses, func(r StoreResponse) bool { return r.Succeeded }) {
+		return true
+	}
+	return slices.ContainsFunc(m.Requests, func(request Request) bool {
+		gotResponse := !request.Failed || request.NotFound
+		return gotResponse && request.Kind.IsStored()
+	})
+}
+
+// hasRequest reports whether Requests has one of the given kind. The receiver may be nil.
+func (m *CaptureRecord) hasRequest(kind documents.Kind) bool {
+	return m != nil && slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind })
 }
 
 // gaps returns a gap for each requested document that is missing or partial. Reasons omit details
 // that vary between captures, such as addresses.
 func (m *CaptureRecord) gaps(source text.Untrusted) (gaps []documents.Gap) {
-	unresponsive, storeReason := m.MetadataStoreUnresponsive(), reasonStoreUnresponsive
+	unresponsive := m.MetadataStoreUnresponsive()
+	storeReason := reasonStoreUnresponsive
 	if m.lostEncoding != "" {
 		storeReason = "the nodes cannot decode the objects in the metadata store"
 	}
 	for _, request := range m.Requests {
 		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
+		mayLackRows := request.ErrorText != "" && !request.Kind.IsStored()
 		switch {
-		case !request.Failed && (request.ErrorText == "" || request.Kind.IsStored()):
+		case !request.Failed && !mayLackRows:
 			continue
 		case request.NotFound && request.Kind.IsLive(): // older releases have fewer tables
 			continue
 		case request.NotFound:
-			gap.Reason, gap.KeyNotFound = documents.ReasonKeyNotFound, true
+			gap.Reason = documents.ReasonKeyNotFound
+			gap.KeyNotFound = true
 		case !request.Failed:
 			gap.Reason = m.describePartialResult(&request)
 		case request.Kind.IsStored() && unresponsive:
-			gap.Reason, gap.Cause = storeReason, documents.StoreUnresponsive
+			gap.Reason = storeReason
+			gap.Cause = documents.StoreUnresponsive
 		case strings.Contains(request.ErrorText, compactEncodingError):
-			gap.Reason, gap.CompactEncoding = reasonCompactEncoding, true
+			gap.Reason = reasonCompactEncoding
+			gap.CompactEncoding = true
 		default:
-			gap.Reason, gap.Cause = "restatectl failed: "+request.ErrorText, documents.FailedRequest
+			gap.Reason = "restatectl failed: " + request.ErrorText
+			gap.Cause = documents.FailedRequest
 		}
 		gaps = append(gaps, gap)
 	}
@@ -464,12 +528,14 @@ func (m *CaptureRecord) gaps(source text.Untrusted) (gaps []documents.Gap) {
 	for _, kind := range documents.ExpectedKinds {
 		gap := documents.Gap{Key: string(kind), Kind: kind, Source: source}
 		switch {
-		case slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }):
+		case m.hasRequest(kind):
 			continue
 		case unresponsive:
-			gap.Reason, gap.Cause = storeReason, documents.StoreUnresponsive
+			gap.Reason = storeReason
+			gap.Cause = documents.StoreUnresponsive
 		case m.storeNotReached:
-			gap.Reason, gap.Cause = reasonStoreNotReached, documents.FailedRequest
+			gap.Reason = reasonStoreNotReached
+			gap.Cause = documents.FailedRequest
 		default:
 			continue
 		}

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"strings"
+	"time"
 
 	"github.com/tidwall/gjson"
 )
@@ -29,6 +30,24 @@ func (e *recordEntry) parse(object gjson.Result) {
 	if strings.Contains(command, "metadata get") { // the pattern is slow on long SQL queries
 		e.keyMatch = metadataGetPattern().FindStringSubmatch(command)
 	}
+}
+
+func (e *recordEntry) failed() bool { return e.exit.Int() != 0 }
+
+// latency returns how long the command ran, in whole seconds and at most an hour, or 0 if unknown.
+func (e *recordEntry) latency() time.Duration {
+	return time.Duration(min(e.seconds.Uint(), 3600)) * time.Second
+}
+
+// isEmptyListing reports whether the command listed the snapshot repository and found no files.
+func (e *recordEntry) isEmptyListing() bool {
+	command := e.command.String()
+	if strings.HasPrefix(command, "aws s3 ls ") {
+		// aws exits with 1 and no message if there are no files. Real errors have a message or
+		// another exit code.
+		return e.exit.Int() == 1 && e.error.String() == ""
+	}
+	return strings.HasPrefix(command, "find ") && !e.failed() && e.empty.Bool()
 }
 
 // field returns where the JSON field name is kept, or nil for an unknown field.

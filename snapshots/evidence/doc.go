@@ -13,5 +13,6 @@
 //	disks         cluster markers and listings of data directories
 //	stores        copies of metadata stores and log stores
 //
+// Read capture.go first, for the result, and then read.go and formats.go. After the last file,
 // finish.go combines the files, and passes to the Snapshot what the metadata checks need to know.
 package evidence

@@ -40,25 +40,34 @@ func nextIsDump(scanner *text.Scanner) bool {
 // readDump parses the status dump at the position of the scanner of tables, and adds the dump's SQL
 // tables to tables. After an error, the rest of the source cannot be read.
 func readDump(tables *resultReader) (*dumpReader, error) {
-	d := &dumpReader{scanner: tables.scanner, source: tables.source, tables: tables, sampled: &resultReader{live: newLiveState()}}
-	err := d.readFields(map[string]func() error{
-		"format": d.valueHandler(func(v gjson.Result, _ int64) {
-			if v.Int() > 1 {
-				d.addGap(documents.StatusOutput, fmt.Sprintf("the dump has format %d, but restate-lint supports format 1: data may be missing", v.Int()))
-			}
-		}),
-		"nodes_config":     d.documentHandler(documents.NodesConfig),
-		"partition_table":  d.documentHandler(documents.PartitionTable),
-		"logs":             d.documentHandler(documents.BifrostConfig),
-		"idents":           func() error { return d.eachNode(d.addIdent) },
-		"metadata_servers": func() error { return d.eachNode(d.addMetadataServerError) },
-		"tables":           func() error { return d.readTables(tables) },
-		"warnings":         d.valueHandler(d.addWarnings),
-		"samples":          func() error { return d.scanner.EachElement('[', text.MaxElements, d.readSample) },
+	dump := &dumpReader{
+		scanner: tables.scanner,
+		source:  tables.source,
+		tables:  tables,
+		sampled: &resultReader{live: newLiveState()},
+	}
+	err := dump.readFields(map[string]func() error{
+		"format":           dump.valueHandler(dump.checkFormat),
+		"nodes_config":     dump.documentHandler(documents.NodesConfig),
+		"partition_table":  dump.documentHandler(documents.PartitionTable),
+		"logs":             dump.documentHandler(documents.BifrostConfig),
+		"idents":           func() error { return dump.eachNode(dump.addIdent) },
+		"metadata_servers": func() error { return dump.eachNode(dump.addMetadataServerError) },
+		"tables":           func() error { return dump.readTables(tables) },
+		"warnings":         dump.valueHandler(dump.addWarnings),
+		"samples":          func() error { return dump.scanner.EachElement('[', text.MaxElements, dump.readSample) },
 	})
-	tables.addMissingTables(d.sampled)
-	d.gaps = append(d.gaps, d.record.gaps(d.source.Name)...)
-	return d, err
+	tables.addMissingTables(dump.sampled)
+	dump.gaps = append(dump.gaps, dump.record.gaps(dump.source.Name)...)
+	return dump, err
+}
+
+// checkFormat records a gap if the dump has a newer format than is supported.
+func (d *dumpReader) checkFormat(format gjson.Result, _ int64) {
+	if format.Int() > 1 {
+		const reason = "the dump has format %d, but restate-lint supports format 1: data may be missing"
+		d.addGap(documents.StatusOutput, fmt.Sprintf(reason, format.Int()))
+	}
 }
 
 func (d *dumpReader) addGap(kind documents.Kind, reason string) {
@@ -107,31 +116,40 @@ func (d *dumpReader) documentHandler(kind documents.Kind) func() error {
 func (d *dumpReader) readTables(tables *resultReader) error {
 	return d.scanner.EachField(func(name string, _ int64) error {
 		return d.readFields(map[string]func() error{
-			"Ok": func() error { _, err := tables.readArray(); return err },
-			"Err": d.valueHandler(func(v gjson.Result, at int64) {
-				problem := v.String()
-				d.observations = append(d.observations, parsePartialResults(d.source, at, problem)...)
-				key := documents.LivePrefix + text.Untrusted(name).String()
-				request := Request{
-					Key: key, Kind: documents.Kind(key), Failed: true, NotFound: notFoundPattern().MatchString(problem),
-					ErrorText: text.Truncate(problem, 80),
-				}
-				d.record.Requests = append(d.record.Requests, request)
-				d.record.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
-			}),
+			"Ok": func() error {
+				_, err := tables.readArray()
+				return err
+			},
+			"Err": d.valueHandler(func(problem gjson.Result, at int64) { d.addQueryError(name, problem.String(), at) }),
 		})
 	})
 }
 
+// addQueryError records that the query of table failed. at is the byte offset of problem.
+func (d *dumpReader) addQueryError(table, problem string, at int64) {
+	d.observations = append(d.observations, parsePartialResults(d.source, at, problem)...)
+	key := documents.LivePrefix + text.Untrusted(table).String()
+	request := Request{
+		Key:       key,
+		Kind:      documents.Kind(key),
+		Failed:    true,
+		NotFound:  notFoundPattern().MatchString(problem),
+		ErrorText: text.Truncate(problem, 80),
+	}
+	d.record.Requests = append(d.record.Requests, request)
+	d.record.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
+}
+
 // eachNode reads an object keyed by node id and calls use for each entry with a valid id.
 func (d *dumpReader) eachNode(use func(id cluster.NodeID, v gjson.Result, at rowRef)) error {
-	document, n := &documents.Document{Kind: documents.StatusOutput, Source: d.source, Complete: true}, -1
+	document := newStatusDocument(d.source)
+	number := -1
 	return d.scanner.EachField(func(name string, _ int64) error {
-		n++
+		number++
 		id, parseErr := cluster.ParseNodeID("N" + strings.TrimPrefix(name, "N"))
 		return d.valueHandler(func(v gjson.Result, at int64) {
 			if parseErr == nil {
-				use(id, v, rowRef{document: document, offset: at, number: n})
+				use(id, v, rowRef{document: document, offset: at, number: number})
 			}
 		})()
 	})
@@ -170,7 +188,8 @@ func (d *dumpReader) addMetadataServerError(id cluster.NodeID, v gjson.Result, a
 	observation := failedRequestObservation(at, id, problem)
 	observation.State = MetadataServerUnresponsive
 	d.observations = append(d.observations, observation)
-	d.addGap(documents.StatusOutput, fmt.Sprintf("the metadata server of %v did not respond: %v", id, text.Untrusted(problem)))
+	reason := fmt.Sprintf("the metadata server of %v did not respond: %v", id, text.Untrusted(problem))
+	d.addGap(documents.StatusOutput, reason)
 }
 
 // addWarnings records restatectl's warnings about data that it could not fetch, as gaps and
@@ -227,30 +246,35 @@ func enumName[Word ~string](names map[uint64]Word, value uint64) Word {
 func (r *resultReader) addClusterState(encoded []byte, at int64) {
 	state := wire.Protobuf(encoded)
 	for _, entry := range state.Messages(4) {
-		res, nodeState := r.resultFor(tableOfKind(documents.LiveNodes), at), entry.Message(2)
-		alive, node := nodeState.Message(1), NodeStatus{
-			rowRef: rowRef{document: res.Document, offset: at},
+		result := r.resultFor(tableOfKind(documents.LiveNodes), at)
+		nodeState := entry.Message(2)
+		alive := nodeState.Message(1)
+		node := NodeStatus{
+			rowRef: rowRef{document: result.Document, offset: at},
 			ID:     cluster.NodeID(entry.Number(1)),
 		}
 		if r.live.rowCount() >= maxRows {
-			res.addError("the cluster state has too many nodes")
+			result.addError("the cluster state has too many nodes")
 			break
 		}
 		switch {
 		case nodeState.Bytes(1) != nil:
-			node.State, node.Generation = Alive, uint32(alive.Message(1).Number(2))
+			node.State = Alive
+			node.Generation = uint32(alive.Message(1).Number(2))
 		case nodeState.Bytes(2) != nil:
 			node.State = Dead
 		}
 		r.live.Nodes = append(r.live.Nodes, node)
 		for _, entry := range alive.Messages(3) {
-			res, status := r.resultFor(tableOfKind(documents.LiveProcessors), at), entry.Message(2)
+			result := r.resultFor(tableOfKind(documents.LiveProcessors), at)
+			status := entry.Message(2)
 			if r.live.rowCount() >= maxRows {
-				res.addError("the cluster state has too many partitions")
+				result.addError("the cluster state has too many partitions")
 				break
 			}
+			reported := decodeTimestamp(status.Message(1))
 			r.live.Processors = append(r.live.Processors, ProcessorStatus{
-				rowRef:         rowRef{document: res.Document, offset: at},
+				rowRef:         rowRef{document: result.Document, offset: at},
 				Partition:      cluster.PartitionID(entry.Number(1)),
 				Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
 				EffectiveMode:  enumName(runModes, status.Number(3)),
@@ -258,8 +282,8 @@ func (r *resultReader) addClusterState(encoded []byte, at int64) {
 				LeaderEpoch:    cluster.LeaderEpoch(status.Message(4).Number(1)),
 				LastAppliedLSN: cluster.LSN(status.Message(6).Number(1)),
 				ArchivedLSN:    cluster.LSN(status.Message(12).Number(1)),
-				ReportTime:     decodeTimestamp(status.Message(1)),
-				IdleDuration:   r.live.recordReport(decodeTimestamp(status.Message(1)), decodeTimestamp(status.Message(7))),
+				ReportTime:     reported,
+				IdleDuration:   r.live.recordReport(reported, decodeTimestamp(status.Message(7))),
 			})
 		}
 	}

@@ -57,8 +57,8 @@ func (r *FailedRequest) LacksRowsOf(id cluster.NodeID) bool {
 	return missing || len(r.MissingNodes) == 0
 }
 
-// FailedRequests returns the requests that the capture record lists as failed, in its order, followed
-// by those whose output is missing or damaged. The caller must not modify the result.
+// FailedRequests returns the requests that the capture record lists as failed, in its order,
+// followed by those whose output is missing or damaged. The caller must not modify the result.
 func (s *Capture) FailedRequests() []FailedRequest { return s.failedRequests }
 
 // LacksRows reports whether a query of table is among the FailedRequests, and lacks the rows of
@@ -90,27 +90,27 @@ type lostRows struct {
 // WasRequested reports whether the capture asked for the document or table of the given kind,
 // successfully or not.
 func (s *Capture) WasRequested(kind documents.Kind) bool {
-	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Record != nil &&
-		slices.ContainsFunc(s.Record.Requests, func(r Request) bool { return r.Kind == kind })
+	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Record.hasRequest(kind)
 }
 
 // HasQueryResult reports whether the input contains an undamaged result of a query of table, which
 // may have no rows.
 func (s *Capture) HasQueryResult(table documents.Kind) bool {
-	d := s.Document(table)
-	return d != nil && d.Complete || slices.Contains(s.emptyTables, table)
+	result := s.Document(table)
+	isComplete := result != nil && result.Complete
+	return isComplete || slices.Contains(s.emptyTables, table)
 }
 
 // emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.
 const emptyResultSize = 16
 
-// recordEmptyTable notes if f is the result of a query without rows. Only the file name then
+// recordEmptyTable notes if file is the result of a query without rows. Only the file name then
 // identifies the table.
-func (s *Capture) recordEmptyTable(f *inputFile) {
-	if f.Size > emptyResultSize || strings.Join(strings.Fields(string(f.Head(emptyResultSize))), "") != "[]" {
+func (s *Capture) recordEmptyTable(file *inputFile) {
+	if file.Size > emptyResultSize || strings.Join(strings.Fields(string(file.Head(emptyResultSize))), "") != "[]" {
 		return
 	}
-	if table, ok := strings.CutPrefix(path.Base(string(f.Name)), "sql-"); ok {
+	if table, ok := strings.CutPrefix(path.Base(string(file.Name)), "sql-"); ok {
 		s.emptyTables = append(s.emptyTables, documents.Kind(documents.LivePrefix+strings.TrimSuffix(table, ".json")))
 	}
 }
@@ -121,7 +121,8 @@ const unknownColumnError = "No field named"
 // recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
 // if it failed or its result is partial, and to the answered requests if it had output.
 func (m *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
-	command, problem := entry.command.String(), entry.error.String()
+	command := entry.command.String()
+	problem := entry.error.String()
 	failed := FailedRequest{}
 	through, _ := cluster.ParseNodeID(entry.through.String()) // 0 if missing
 	switch probe, key := entry.probeMatch, entry.keyMatch; {
@@ -132,11 +133,14 @@ func (m *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 		}
 		failed.Through, _ = cluster.ParseNodeID(probe[1])
 	case entry.isSample:
-		failed.Kind, failed.Through = documents.ProgressSample, through
+		failed.Kind = documents.ProgressSample
+		failed.Through = through
 	case key != nil && through != 0:
-		failed.Kind, failed.Through = StoreProbe, through
+		failed.Kind = StoreProbe
+		failed.Through = through
 	case key != nil:
-		failed.Kind, failed.Key = documents.KindOf(key[1]), key[1]
+		failed.Kind = documents.KindOf(key[1])
+		failed.Key = key[1]
 	case strings.HasPrefix(command, selectAllPrefix):
 		table, _, _ := strings.Cut(strings.TrimPrefix(command, selectAllPrefix), " ")
 		failed.Kind = documents.Kind(documents.LivePrefix + table)
@@ -160,12 +164,12 @@ func (m *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 // addFailure completes failed from the outcome of request and its error output problem, and adds it
 // to the failed requests. It does nothing if the request returned its whole result.
 func (m *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
-	answered := request.NotFound && failed.Kind != documents.SnapshotRepository ||
-		strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
+	isAbsent := request.NotFound && failed.Kind != documents.SnapshotRepository
+	isOtherRelease := strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
 	switch {
 	case failed.Kind == "" || len(m.failedRequests) >= text.MaxElements:
 		return
-	case request.Failed && !answered:
+	case request.Failed && !isAbsent && !isOtherRelease:
 		_, failed.Reason = classifyError(problem)
 	case request.Failed || !strings.Contains(problem, partialResultsPrefix):
 		return
@@ -178,7 +182,8 @@ func (m *CaptureRecord) addFailure(failed FailedRequest, request Request, proble
 		slices.Sort(failed.MissingNodes)
 		failed.MissingNodes = slices.Compact(failed.MissingNodes)
 	}
-	failed.ErrorText, failed.readsNodeTable = request.ErrorText, request.readsNodeTable
+	failed.ErrorText = request.ErrorText
+	failed.readsNodeTable = request.readsNodeTable
 	m.failedRequests = append(m.failedRequests, failed)
 }
 
@@ -190,14 +195,32 @@ var nodeTablePattern = text.LazyRegexp(`FROM (config|loglet_workers)\b`)
 // table. In a cluster with mixed releases, a newer node warns of partial results for each older
 // one. Nodes that did not respond at all are not excused.
 func (s *Capture) excuseOlderReleases() {
-	m := s.Record
-	if m == nil || m.Source == nil || s.Nodes == nil {
+	record := s.Record
+	if record == nil || record.Source == nil || s.Nodes == nil {
 		return
 	}
 	lacksTables := func(id cluster.NodeID) bool {
 		node := s.Nodes.Get(id)
-		return node != nil && !node.Release.MayHave(cluster.NodeTables) && m.nodeFailures[id] == ""
+		return node != nil && !node.Release.MayHave(cluster.NodeTables) && record.nodeFailures[id] == ""
 	}
+	record.excuseFailedRequests(lacksTables)
+	reasons := record.excusePartialResults(lacksTables)
+	gaps := s.Gaps[:0]
+	for _, gap := range s.Gaps {
+		if reason, ok := reasons[gap.Kind]; ok && gap.Source == record.Source.Name && gap.Cause == "" {
+			if reason == "" {
+				continue
+			}
+			gap.Reason = reason
+		}
+		gaps = append(gaps, gap)
+	}
+	s.Gaps = gaps
+}
+
+// excuseFailedRequests removes the nodes for which lacksTables is true from the failed queries of
+// node tables, and drops each query that then lacks no rows.
+func (m *CaptureRecord) excuseFailedRequests(lacksTables func(cluster.NodeID) bool) {
 	remaining := m.failedRequests[:0]
 	for _, failed := range m.failedRequests {
 		if failed.readsNodeTable && len(failed.MissingNodes) > 0 {
@@ -209,31 +232,26 @@ func (s *Capture) excuseOlderReleases() {
 		remaining = append(remaining, failed)
 	}
 	m.failedRequests = remaining
-	// the new reason of the gap of each table, or "" if nothing is missing after all
+}
+
+// excusePartialResults removes the errors of the nodes for which lacksTables is true from Requests.
+// It returns the new gap reason of each affected table, which is "" if nothing is missing.
+func (m *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) bool) map[documents.Kind]string {
 	reasons := make(map[documents.Kind]string)
 	for i := range m.Requests {
-		r := &m.Requests[i]
-		if r.Failed || !r.readsNodeTable || !slices.ContainsFunc(r.failingNodes, lacksTables) {
+		request := &m.Requests[i]
+		if request.Failed || !request.readsNodeTable || !slices.ContainsFunc(request.failingNodes, lacksTables) {
 			continue
 		}
-		r.failingNodes = slices.DeleteFunc(r.failingNodes, lacksTables)
-		if len(r.failingNodes)+len(r.missingNodes) > 0 {
-			reasons[r.Kind] = m.describePartialResult(r)
+		request.failingNodes = slices.DeleteFunc(request.failingNodes, lacksTables)
+		if len(request.failingNodes)+len(request.missingNodes) > 0 {
+			reasons[request.Kind] = m.describePartialResult(request)
 		} else {
-			reasons[r.Kind], r.ErrorText = "", ""
+			reasons[request.Kind] = ""
+			request.ErrorText = ""
 		}
 	}
-	gaps := s.Gaps[:0]
-	for _, gap := range s.Gaps {
-		if reason, ok := reasons[gap.Kind]; ok && gap.Source == m.Source.Name && gap.Cause == "" {
-			gap.Reason = reason
-			if reason == "" {
-				continue
-			}
-		}
-		gaps = append(gaps, gap)
-	}
-	s.Gaps = gaps
+	return reasons
 }
 
 // dropTransientFailures removes the observations that a node is offline which rest on a single
@@ -256,6 +274,15 @@ func (s *Capture) dropTransientFailures() {
 	if len(failures) == 0 {
 		return
 	}
+	reached := s.reachedNodes()
+	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
+		isOfflineWarning := o.document.Kind == kindWarnings && o.State == Offline
+		return isOfflineWarning && failures[o.Target.ID] == 1 && reached[o.Target.ID]
+	})
+}
+
+// reachedNodes returns the nodes that contributed a row to s.Live, or were observed running.
+func (s *Capture) reachedNodes() map[cluster.NodeID]bool {
 	reached := make(map[cluster.NodeID]bool)
 	for i := range s.Live.Settings {
 		reached[s.Live.Settings[i].Node] = true
@@ -269,7 +296,5 @@ func (s *Capture) dropTransientFailures() {
 	for _, o := range s.Observations {
 		reached[o.Target.ID] = reached[o.Target.ID] || o.State.IsRunning()
 	}
-	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
-		return o.document.Kind == kindWarnings && o.State == Offline && failures[o.Target.ID] == 1 && reached[o.Target.ID]
-	})
+	return reached
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -19,43 +20,50 @@ import (
 // Capture sorts and cross-references everything that was read, and returns the result. Call it
 // once, after the last read.
 func (r *Reader) Capture() *Capture {
-	s := r.capture
-	s.Progress = r.live.progress.finalize()
-	s.IngressReadsFailed = r.live.hasIngressReads && len(s.Progress.Reads()) == 0
-	s.finalizeEvidence()
+	capture := r.capture
+	capture.Progress = r.live.progress.finalize()
+	capture.IngressReadsFailed = r.live.hasIngressReads && len(capture.Progress.Reads()) == 0
+	capture.finalizeEvidence()
 
-	s.Origin.HasOnlySettings = s.HasOnlySettings()
-	s.Origin.NoNodeResponded = s.NoResponseReason() != ""
-	s.Origin.QueriedAllSegments = s.Record != nil && slices.ContainsFunc(s.Record.Requests, func(r Request) bool {
-		return r.Kind == documents.LiveLogs && !r.Failed
-	})
-	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
-	if s.Live != nil {
-		supplement.Tables = s.Live.mirroringTables()
+	capture.Origin.HasOnlySettings = capture.HasOnlySettings()
+	capture.Origin.NoNodeResponded = capture.NoResponseReason() != ""
+	if capture.Record != nil {
+		gotSegments := func(request Request) bool { return request.Kind == documents.LiveLogs && !request.Failed }
+		capture.Origin.QueriedAllSegments = slices.ContainsFunc(capture.Record.Requests, gotSegments)
 	}
-	for _, marker := range s.Markers {
+	supplement := snapshots.Supplement{
+		CompleteStore: capture.completeStoreName(),
+		NodesAtEnd:    capture.nodesAfterChange(),
+	}
+	if capture.Live != nil {
+		supplement.Tables = capture.Live.mirroringTables()
+	}
+	for _, marker := range capture.Markers {
 		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)
 	}
-	s.Origin.NewestRelease = s.findNewestRelease()
+	capture.Origin.NewestRelease = capture.findNewestRelease()
 	r.metadata.Finish(supplement)
-	s.findUnknownValues()
+	capture.findUnknownValues()
 
-	if s.Nodes != nil && s.Logs != nil {
-		s.Pasted = nil
+	if capture.Nodes != nil && capture.Logs != nil {
+		capture.Pasted = nil
 	}
-	s.setPartialMetadata()
-	s.describeOrigin()
-	s.setTrimPoints()
-	if s.Origin.ExpectsMetadata() {
-		s.setMetadataStore()
+	capture.setPartialMetadata()
+	capture.describeOrigin()
+	capture.setTrimPoints()
+	if capture.Origin.ExpectsMetadata() {
+		capture.setMetadataStore()
 	}
-	return s
+	return capture
 }
 
 // finalizeEvidence sorts and merges the evidence from all files, and decides which gaps remain.
 func (s *Capture) finalizeEvidence() {
 	slices.SortFunc(s.Markers, func(a, b *disks.Marker) int {
-		return cmp.Or(cmp.Compare(a.Document.Source.Name, b.Document.Source.Name), cmp.Compare(a.Document.Offset, b.Document.Offset))
+		return cmp.Or(
+			cmp.Compare(a.Document.Source.Name, b.Document.Source.Name),
+			cmp.Compare(a.Document.Offset, b.Document.Offset),
+		)
 	})
 	s.Configs = serverconfig.MergeMountedFiles(s.Configs)
 	s.ServerLogs = serverlog.Merge(s.ServerLogs)
@@ -133,11 +141,12 @@ func (s *Capture) findClusterName() (name text.Untrusted) {
 		return s.Repository.Latest[0].ClusterName
 	}
 	if s.Nodes == nil {
-		for i, config := range s.Configs {
-			name = config.ClusterName
-			if !s.HasOnlySettings() || i > 0 && name != s.Configs[0].ClusterName {
-				return ""
-			}
+		if len(s.Configs) == 0 || !s.HasOnlySettings() {
+			return ""
+		}
+		name = s.Configs[0].ClusterName
+		if !lists.All(s.Configs, func(config *serverconfig.Server) bool { return config.ClusterName == name }) {
+			return ""
 		}
 		return name
 	}
@@ -153,7 +162,8 @@ func (s *Capture) pruneGaps() {
 	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.CompactEncoding })
 	if s.CompactSchema { // report the encoding once, and only if no store provided the document
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
-			return gap.Kind == documents.SchemaRegistry && (gap.Empty || s.Schema != nil)
+			isRedundant := gap.Empty || s.Schema != nil
+			return gap.Kind == documents.SchemaRegistry && isRedundant
 		})
 	}
 	for _, store := range s.Stores {
@@ -180,11 +190,19 @@ func (s *Capture) excuseEmptyFiles() {
 	manual := s.Record == nil || len(s.Record.Requests) == 0
 	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
 		textKind := documents.TextFileKind(string(gap.Source))
-		return gap.Empty && textKind != "" && (manual && textKind == documents.SnapshotRepository || !manual && s.Record.hasEmptyOutput)
+		if !gap.Empty || textKind == "" {
+			return false
+		}
+		if manual {
+			return textKind == documents.SnapshotRepository
+		}
+		return s.Record.hasEmptyOutput
 	})
 	for i := range s.Gaps {
 		gap := &s.Gaps[i]
-		gap.Damaged = gap.Damaged && !(unresponsive && gap.Kind.IsStored() && gap.Empty)
+		if unresponsive && gap.Kind.IsStored() && gap.Empty {
+			gap.Damaged = false
+		}
 	}
 }
 

@@ -17,9 +17,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A detector returns the decoder for f if the file has positive evidence of the detector's format,
+// A detector returns the decoder for file if it has positive evidence of the detector's format,
 // and otherwise nil. It has no access to the snapshot, so earlier files cannot influence it.
-type detector func(f *inputFile) decoder
+type detector func(file *inputFile) decoder
 
 // A decoder adds the contents of one file to the snapshot of r.
 type decoder func(r *Reader)
@@ -40,242 +40,263 @@ var inputFormats = []detector{
 	detectEnvironment,
 }
 
-// detectFormat returns the decoder for f. JSON is the default, because it is recognized while it is
-// streamed. That decoder also reports a file in which it recognizes nothing.
-func detectFormat(f *inputFile) decoder {
-	if f.key == "" {
+// detectFormat returns the decoder for file. JSON is the default, because it is recognized while it
+// is streamed. That decoder also reports a file in which it recognizes nothing.
+func detectFormat(file *inputFile) decoder {
+	if file.key == "" {
 		for _, detect := range inputFormats {
-			if decode := detect(f); decode != nil {
+			if decode := detect(file); decode != nil {
 				return decode
 			}
 		}
 	}
 	return func(r *Reader) {
-		r.readJSON(f)
-		r.reportUnrecognized(f)
+		r.readJSON(file)
+		r.reportUnrecognized(file)
 	}
 }
 
-// rejectFile returns a decoder that records why f, whose format is known, cannot be read.
-func rejectFile(f *inputFile, reason string) decoder {
-	return func(r *Reader) { r.addFileGap(f, reason) }
+// rejectFile returns a decoder that records why file, whose format is known, cannot be read.
+func rejectFile(file *inputFile, reason string) decoder {
+	return func(r *Reader) { r.addFileGap(file, reason) }
 }
 
 // textDecoder returns a decoder for a text format that calls add, and records a truncated file.
-func textDecoder(f *inputFile, add decoder) decoder {
+func textDecoder(file *inputFile, add decoder) decoder {
 	return func(r *Reader) {
 		add(r)
-		if f.isTruncatedText() {
-			r.addFileGap(f, "truncated in its last line")
+		if file.isTruncatedText() {
+			r.addFileGap(file, "truncated in its last line")
 		}
 	}
 }
 
 // detectCaptureRecord detects the file in which the capture script records its requests.
-func detectCaptureRecord(f *inputFile) decoder {
-	if f.Size > maxAuxiliaryFileSize || !isCaptureRecord(f.scanner.Lookahead(shortSniffSize)) {
+func detectCaptureRecord(file *inputFile) decoder {
+	if file.Size > maxAuxiliaryFileSize || !isCaptureRecord(file.scanner.Lookahead(shortSniffSize)) {
 		return nil
 	}
-	whole := f.content(maxAuxiliaryFileSize)
-	m, observations := parseCaptureRecord(f.Source, whole)
-	if m == nil && path.Base(string(f.Name)) == "capture.json" && !gjson.ValidBytes(whole) {
-		return rejectFile(f, reasonNotJSON)
-	} else if m == nil {
+	whole := file.content(maxAuxiliaryFileSize)
+	record, observations := parseCaptureRecord(file.Source, whole)
+	if record == nil && path.Base(string(file.Name)) == "capture.json" && !gjson.ValidBytes(whole) {
+		return rejectFile(file, reasonNotJSON)
+	}
+	if record == nil {
 		return nil
 	}
 	return func(r *Reader) {
-		f.addContent(contentCaptureRecord)
-		r.capture.Record = m
+		file.addContent(contentCaptureRecord)
+		r.capture.Record = record
 		r.capture.Observations = append(r.capture.Observations, observations...)
-		r.capture.Gaps = append(r.capture.Gaps, m.gaps(f.Name)...)
+		r.capture.Gaps = append(r.capture.Gaps, record.gaps(file.Name)...)
 	}
 }
 
 // detectServerLog detects the log of a Restate server. restatectl logs in the same format, so the
 // file may also have its output.
-func detectServerLog(f *inputFile) decoder {
-	name := string(f.Name)
-	if f.isCapturedOutput() ||
-		!serverlog.IsLog(f.scanner.Lookahead(shortSniffSize)) && (path.Ext(name) != ".log" || !serverlog.HasLog(f.Source)) {
+func detectServerLog(file *inputFile) decoder {
+	name := string(file.Name)
+	if !file.isServerLog() {
 		return nil
 	}
 	return func(r *Reader) {
-		f.addContent(contentServerLog)
-		logs, err := serverlog.Read(f.Source)
+		file.addContent(contentServerLog)
+		logs, err := serverlog.Read(file.Source)
 		r.capture.ServerLogs = append(r.capture.ServerLogs, logs...)
 		if err != nil {
-			r.addFileGap(f, text.UnwrapPathError(err).Error())
-		} else if (f.named || documents.IsDocumentFileName(name)) && f.Size <= maxTextSize {
-			r.readTranscript(f, searchText(f, 0))
+			r.addFileGap(file, text.UnwrapPathError(err).Error())
+			return
+		}
+		mayHaveOutput := file.named || documents.IsDocumentFileName(name)
+		if mayHaveOutput && file.Size <= maxTextSize {
+			r.readTranscript(file, searchText(file, 0))
 		}
 	}
 }
 
 // detectJSONListing detects a listing of the snapshot repository in JSON.
-func detectJSONListing(f *inputFile) decoder {
-	if !repository.IsJSONListing(repository.ListingHead(f.scanner.Lookahead)) || nextIsDump(f.scanner) {
+func detectJSONListing(file *inputFile) decoder {
+	if !repository.IsJSONListing(repository.ListingHead(file.scanner.Lookahead)) || nextIsDump(file.scanner) {
 		return nil
 	}
 	return func(r *Reader) {
-		d, err := r.capture.ensureRepository().ReadJSONListing(f.scanner, f.Source)
-		f.addContent(snapshots.Content(d.Kind))
-		r.capture.Documents = append(r.capture.Documents, d)
+		document, err := r.capture.ensureRepository().ReadJSONListing(file.scanner, file.Source)
+		file.addContent(snapshots.Content(document.Kind))
+		r.capture.Documents = append(r.capture.Documents, document)
 		if err != nil {
-			r.metadata.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: err.Error()})
+			r.addDocumentGap(document, file, err.Error())
 		}
 	}
 }
 
 // detectServerConfig detects the TOML configuration of a server.
-func detectServerConfig(f *inputFile) decoder {
-	whole := f.smallText()
-	config := serverconfig.ParseFile(f.Source, whole)
+func detectServerConfig(file *inputFile) decoder {
+	whole := file.smallText()
+	config := serverconfig.ParseFile(file.Source, whole)
 	if config == nil {
 		return nil
 	}
-	return textDecoder(f, func(r *Reader) {
-		f.addContent(contentServerConfig)
+	return textDecoder(file, func(r *Reader) {
+		file.addContent(contentServerConfig)
 		// a URL may contain a password
-		f.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@"))
+		file.HasSecrets = documents.IsSecretName(string(whole)) || bytes.Contains(whole, []byte("@"))
 		r.capture.Configs = append(r.capture.Configs, config)
 	})
 }
 
 // detectTranscript detects text that has documents, query results or tables of restatectl.
-func detectTranscript(f *inputFile) decoder {
-	// A query result that came through a terminal starts like JSON, but has its summary inside.
-	if !f.mayBeText() && !(f.named && bytes.Contains(f.Head(documents.SniffSize), []byte(pasted.QuerySummary))) {
+func detectTranscript(file *inputFile) decoder {
+	if !file.mayBeText() && !file.hasQuerySummary() {
 		return nil
 	}
-	t := searchText(f, 0)
-	if !t.hasEvidence() {
+	found := searchText(file, 0)
+	if !found.hasEvidence() {
 		return nil
 	}
-	return textDecoder(f, func(r *Reader) {
-		r.readTranscript(f, t)
-		r.reportUnrecognized(f)
+	return textDecoder(file, func(r *Reader) {
+		r.readTranscript(file, found)
+		r.reportUnrecognized(file)
 	})
 }
 
 // detectCompactEncodingError detects restatectl's error message for a schema registry that it
 // cannot decode.
-func detectCompactEncodingError(f *inputFile) decoder {
-	if f.Size > shortSniffSize || !bytes.Contains(f.smallText(), []byte(compactEncodingError)) {
+func detectCompactEncodingError(file *inputFile) decoder {
+	if file.Size > shortSniffSize || !bytes.Contains(file.smallText(), []byte(compactEncodingError)) {
 		return nil
 	}
-	return textDecoder(f, func(r *Reader) {
+	return textDecoder(file, func(r *Reader) {
 		const kind = documents.SchemaRegistry
-		r.metadata.AddGap(documents.Gap{Key: string(kind), Kind: kind, Source: f.Name, Reason: reasonCompactEncoding, CompactEncoding: true})
+		r.metadata.AddGap(documents.Gap{
+			Key:             string(kind),
+			Kind:            kind,
+			Source:          file.Name,
+			Reason:          reasonCompactEncoding,
+			CompactEncoding: true,
+		})
 	})
 }
 
 // detectVariableNames detects a list of the names of a server's environment variables.
-func detectVariableNames(f *inputFile) decoder {
-	names := serverconfig.ParseVariableNames(f.smallText())
+func detectVariableNames(file *inputFile) decoder {
+	names := serverconfig.ParseVariableNames(file.smallText())
 	if names == nil {
 		return nil
 	}
-	return textDecoder(f, func(r *Reader) {
-		f.addContent(contentVariables)
+	return textDecoder(file, func(r *Reader) {
+		file.addContent(contentVariables)
 		r.capture.EnvOverrides = append(r.capture.EnvOverrides, names...)
 	})
 }
 
 // detectListing detects a text listing of data directories, of the snapshot repository, or of both.
-func detectListing(f *inputFile) decoder {
-	if !f.mayBeText() {
+func detectListing(file *inputFile) decoder {
+	if !file.mayBeText() {
 		return nil
 	}
-	listing := disks.ReadListing(f.Source, f.smallText())
-	if listing == nil && !repository.IsListing(repository.ListingHead(f.scanner.Lookahead)) {
+	listing := disks.ReadListing(file.Source, file.smallText())
+	if listing == nil && !repository.IsListing(repository.ListingHead(file.scanner.Lookahead)) {
 		return nil
 	}
-	return textDecoder(f, func(r *Reader) {
-		s := r.capture
+	return textDecoder(file, func(r *Reader) {
+		capture := r.capture
 		if listing != nil {
-			f.addContent(contentDataDirListing)
-			s.Listings = append(s.Listings, listing)
+			file.addContent(contentDataDirListing)
+			capture.Listings = append(capture.Listings, listing)
 		}
-		if d, ok := repository.ReadListing(f.scanner, f.Source, s.ensureRepository); ok {
-			f.addContent(snapshots.Content(d.Kind))
-			s.Documents, f.isRepositoryListing = append(s.Documents, d), true
-			if !d.Complete {
-				r.metadata.AddGap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
+		if document, ok := repository.ReadListing(file.scanner, file.Source, capture.ensureRepository); ok {
+			file.addContent(snapshots.Content(document.Kind))
+			capture.Documents = append(capture.Documents, document)
+			file.isRepositoryListing = true
+			if !document.Complete {
+				r.addDocumentGap(document, file, "a part of the listing cannot be read")
 			}
 		}
 	})
 }
 
 // detectDeployment detects a compose file, Kubernetes manifests, or input for the Helm chart.
-func detectDeployment(f *inputFile) decoder {
-	if f.Size > maxAuxiliaryFileSize || !f.named && !hasConfigExtension(string(f.Name)) {
+func detectDeployment(file *inputFile) decoder {
+	mayBeManifest := file.named || hasConfigExtension(string(file.Name))
+	if !mayBeManifest || file.Size > maxAuxiliaryFileSize {
 		return nil
 	}
-	whole, isJSON := f.content(maxAuxiliaryFileSize), f.isJSON()
+	whole := file.content(maxAuxiliaryFileSize)
+	isJSON := file.isJSON()
 	if isJSON && !bytes.Contains(whole, []byte("image")) && !bytes.Contains(whole, []byte("apiVersion")) {
 		return nil // spares documents the YAML parser
 	}
-	servers, err := serverconfig.ParseManifest(f.Source, whole)
-	if err != nil && f.named && !isJSON && !errors.Is(err, serverconfig.ErrNotManifest) {
-		return rejectFile(f, err.Error())
-	} else if errors.Is(err, serverconfig.ErrNotRendered) && !isJSON {
-		return func(r *Reader) { r.metadata.AddGap(documents.SkippedInput(f.Name, err.Error())) }
-	} else if err != nil || isJSON && len(servers) == 0 {
+	servers, err := serverconfig.ParseManifest(file.Source, whole)
+	switch {
+	case err != nil && file.named && !isJSON && !errors.Is(err, serverconfig.ErrNotManifest):
+		return rejectFile(file, err.Error())
+	case errors.Is(err, serverconfig.ErrNotRendered) && !isJSON:
+		return func(r *Reader) { r.metadata.AddGap(documents.SkippedInput(file.Name, err.Error())) }
+	case err != nil, isJSON && len(servers) == 0:
 		return nil
 	}
 	return func(r *Reader) {
-		f.addContent(contentDeployment)
-		r.capture.DeploymentFiles = append(r.capture.DeploymentFiles, f.Source)
+		file.addContent(contentDeployment)
+		r.capture.DeploymentFiles = append(r.capture.DeploymentFiles, file.Source)
 		r.capture.Configs = append(r.capture.Configs, servers...)
 	}
 }
 
 // detectEnvironment detects the assignments of a server's environment variables in an env file, a
 // systemd unit or a script. Assignments in a terminal session do not configure a server.
-func detectEnvironment(f *inputFile) decoder {
-	if !f.mounted && (!f.named || f.isJSON()) || f.Size > maxAuxiliaryFileSize {
+func detectEnvironment(file *inputFile) decoder {
+	isNamedText := file.named && !file.isJSON()
+	mayBeEnvironment := file.mounted || isNamedText
+	if !mayBeEnvironment || file.Size > maxAuxiliaryFileSize {
 		return nil
 	}
-	whole := f.content(maxAuxiliaryFileSize)
-	servers := serverconfig.ParseEnvironment(f.Source, whole, f.mounted)
-	if len(servers) == 0 || !f.mounted && pasted.HasPrompt(whole) {
+	whole := file.content(maxAuxiliaryFileSize)
+	servers := serverconfig.ParseEnvironment(file.Source, whole, file.mounted)
+	if len(servers) == 0 {
+		return nil
+	}
+	if !file.mounted && pasted.HasPrompt(whole) {
 		return nil
 	}
 	return func(r *Reader) {
-		f.addContent(contentVariables)
-		f.HasSecrets = true
+		file.addContent(contentVariables)
+		file.HasSecrets = true
 		r.capture.Configs = append(r.capture.Configs, servers...)
 	}
 }
 
-// reportUnrecognized records a gap if nothing was recognized in f, although something was expected.
-func (r *Reader) reportUnrecognized(f *inputFile) {
-	name := string(f.Name)
-	isDocument, hasJSON := f.key != "" || documents.IsDocumentFileName(name), f.hasOtherJSON || f.hasEmptyArray
+// reportUnrecognized records a gap if nothing was recognized in file, although something was
+// expected.
+func (r *Reader) reportUnrecognized(file *inputFile) {
+	name := string(file.Name)
+	isDocument := file.key != "" || documents.IsDocumentFileName(name)
+	hasJSON := file.hasOtherJSON || file.hasEmptyArray
+	isFoundInDirectory := !file.named && file.key == ""
+	isDamaged := file.expected && !hasJSON
 	switch {
-	case len(f.contents) > 0 || f.hasGap:
-	case f.hasNull:
-		f.addContent(contentEmptyResult)
-		gap := f.newGap(documents.ReasonKeyNotFound)
+	case len(file.contents) > 0 || file.hasGap:
+	case file.hasNull:
+		file.addContent(contentEmptyResult)
+		gap := file.newGap(documents.ReasonKeyNotFound)
 		gap.KeyNotFound = true
 		r.metadata.AddGap(gap)
-	case f.rejection != nil:
-		r.metadata.AddGap(*f.rejection)
-	case !f.named && f.key == "" && (!f.expected || hasJSON) && resemblance(f.Source) != "":
-		r.metadata.AddGap(documents.SkippedInput(f.Name, resemblance(f.Source)))
-	case !f.expected, f.Size == 0 && path.Ext(name) == ".toml":
-	case f.Size == 0:
-		gap := f.newGap("empty")
+	case file.rejection != nil:
+		r.metadata.AddGap(*file.rejection)
+	case isFoundInDirectory && !isDamaged && resemblance(file.Source) != "":
+		r.metadata.AddGap(documents.SkippedInput(file.Name, resemblance(file.Source)))
+	case !file.expected, file.Size == 0 && path.Ext(name) == ".toml":
+	case file.Size == 0:
+		gap := file.newGap("empty")
 		gap.Empty = true
 		r.metadata.AddGap(gap)
 	case !hasJSON:
-		r.addFileGap(f, explainUnrecognizedFile(f))
-	case isDocument || f.named && f.hasOtherJSON:
-		r.addFileGap(f, documents.ReasonNotDocument)
-	case f.shouldHaveRows():
-		r.addFileGap(f, "not restatectl output")
-	case !f.hasOtherJSON:
-		f.addContent(contentEmptyResult)
+		r.addFileGap(file, explainUnrecognizedFile(file))
+	case isDocument, file.named && file.hasOtherJSON:
+		r.addFileGap(file, documents.ReasonNotDocument)
+	case file.shouldHaveRows():
+		r.addFileGap(file, "not restatectl output")
+	case !file.hasOtherJSON:
+		file.addContent(contentEmptyResult)
 	}
 }
 
@@ -283,4 +304,5 @@ func (r *Reader) reportUnrecognized(f *inputFile) {
 // the compact encoding of Restate 1.8. No other document uses that encoding.
 const compactEncodingError = "unknown discriminant '8'"
 
-const reasonCompactEncoding = "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory"
+const reasonCompactEncoding = "this restatectl cannot read the encoding of Restate 1.8: " +
+	"use restatectl 1.8, or add a data directory"

@@ -41,10 +41,12 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	r.scanner.Reset(bytes.NewReader(head))
 	if nextIsDump(&r.scanner) {
 		return DumpFile, nil
-	} else if isCaptureRecord(head) && bytes.Contains(head, []byte(`"asked"`)) {
+	}
+	if isCaptureRecord(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return DocumentFile, nil
 	}
-	name, isCut := path.Base(string(source.Name)), source.Size > int64(len(head))
+	name := path.Base(string(source.Name))
+	isCut := source.Size > int64(len(head))
 	if isCut && hasConfigExtension(name) { // a part of a configuration cannot be parsed
 		head = source.Head(maxAuxiliaryFileSize)
 	} else if isCut && !named {
@@ -55,29 +57,34 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	}
 	r.reset("")
 	r.ReadFile(text.FromBytes(name, head), "", named)
-	s := r.capture
-	for _, d := range s.Documents {
+	capture := r.capture
+	for _, d := range capture.Documents {
 		if d.Kind.IsStored() {
 			keys = append(keys, d.Key())
 		} else if d.Kind.IsLive() { // different queries may return rows of the same table
 			keys = append(keys, string(d.Kind)+" as "+name)
 		}
 	}
-	isSkipped := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped })
+	isFailedExport := func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }
+	isSkipped := slices.ContainsFunc(capture.Gaps, func(gap documents.Gap) bool {
+		return gap.Cause == documents.Skipped
+	})
 	switch {
-	case slices.ContainsFunc(s.Documents, identifiesCapture):
+	case slices.ContainsFunc(capture.Documents, identifiesCapture):
 		return DocumentFile, keys
 	case isSkipped && hasConfigExtension(name):
 		return ConfigFile, nil
-	case s.Repository != nil, isSkipped:
+	case capture.Repository != nil, isSkipped:
 		return ListingFile, keys
-	case len(s.Documents)+len(s.Observations) > 0, s.Record != nil, s.Pasted != nil,
-		slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }),
-		named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence(): // a long text, or a wrapper's long string
+	case len(capture.Documents)+len(capture.Observations) > 0, capture.Record != nil, capture.Pasted != nil,
+		slices.ContainsFunc(capture.Gaps, isFailedExport):
 		return OutputFile, keys
-	case len(s.Configs) > 0 && hasConfigExtension(name), named && len(s.Configs)+len(s.DeploymentFiles) > 0:
+	case named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence():
+		return OutputFile, keys // a long text, or a wrapper's long string
+	case len(capture.Configs) > 0 && hasConfigExtension(name),
+		named && len(capture.Configs)+len(capture.DeploymentFiles) > 0:
 		return ConfigFile, nil
-	case len(s.ServerLogs) > 0:
+	case len(capture.ServerLogs) > 0:
 		return LogFile, nil
 	case documents.KindOf(documents.KeyFromFileName(name)) != "", strings.HasPrefix(name, "sql-"):
 		return OutputFile, nil // a failed export leaves an empty file, and a table may have no rows
@@ -87,7 +94,11 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 
 // identifiesCapture reports whether d is a metadata document, or a table that is derived from one.
 func identifiesCapture(d *documents.Document) bool {
-	return d.Kind.IsStored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
+	switch d.Kind {
+	case documents.LiveNodes, documents.LiveLogs, documents.LivePartitions:
+		return true
+	}
+	return d.Kind.IsStored()
 }
 
 // hasConfigExtension reports whether name has the extension of a TOML or YAML file, and so may be a

@@ -12,8 +12,10 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -23,25 +25,26 @@ import (
 const maxAuxiliaryFileSize = 4 << 20
 
 // explainUnrecognizedFile returns the gap reason for a file in which no document was found.
-func explainUnrecognizedFile(f *inputFile) string {
-	if f.key != "" {
+func explainUnrecognizedFile(file *inputFile) string {
+	if file.key != "" {
 		return reasonNotJSON
 	}
-	start := f.Head(512)
-	kind := documents.GapForFile(string(f.Name), "").Kind
-	switch base := path.Base(string(f.Name)); {
+	start := file.Head(512)
+	kind := documents.GapForFile(string(file.Name), "").Kind
+	switch base := path.Base(string(file.Name)); {
 	case isUTF16(start):
 		return reasonUTF16
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
 		return "a single file of a RocksDB database: pass the database directory instead"
 	case restatectlHeadingPattern().Match(text.StripColors(start)):
 		return reasonPartialOutput
-	case path.Ext(base) == ".toml" && f.Size <= maxAuxiliaryFileSize:
-		return serverconfig.RejectionReason(f.Source.Head(maxAuxiliaryFileSize))
+	case path.Ext(base) == ".toml" && file.Size <= maxAuxiliaryFileSize:
+		return serverconfig.RejectionReason(file.Source.Head(maxAuxiliaryFileSize))
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
-		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", start[:min(len(start), 8)])
+		firstBytes := start[:min(len(start), 8)]
+		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", firstBytes)
 	case kind == "" && path.Ext(base) != ".json":
-		return cmp.Or(resemblance(f.Source), "not Restate metadata, restatectl output or a server configuration")
+		return cmp.Or(resemblance(file.Source), "not Restate metadata, restatectl output or a server configuration")
 	}
 	return reasonNotJSON
 }
@@ -72,23 +75,28 @@ func resemblance(source *text.Source) string {
 func textResemblance(head []byte) string {
 	switch {
 	case repository.MentionsSnapshotFiles(head):
-		return "it seems to list the snapshot repository in an unsupported format. Create the list with `aws s3 ls --recursive` or `rclone lsjson -R`"
+		return "it seems to list the snapshot repository in an unsupported format. " +
+			"Create the list with `aws s3 ls --recursive` or `rclone lsjson -R`"
 	case bytes.Contains(head, []byte("_config::version")):
-		return "it seems to list the keys of etcd in an unsupported format. Export them with `etcdctl get --prefix \"\" -w json`"
+		return "it seems to list the keys of etcd in an unsupported format. " +
+			"Export them with `etcdctl get --prefix \"\" -w json`"
 	}
 	return ""
 }
 
 // missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.
-const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, or take a full capture with `restate-lint capture`"
+const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, " +
+	"or take a full capture with `restate-lint capture`"
 
 // reasonEffectiveNodesets describes output of `restatectl logs describe` that lacks PARAMS.
-const reasonEffectiveNodesets = "without --extra, `restatectl logs describe` omits removed nodes, so its nodesets cannot be checked"
+const reasonEffectiveNodesets = "without --extra, `restatectl logs describe` omits removed nodes, " +
+	"so its nodesets cannot be checked"
 
 // restatectlHeadingPattern matches the headings of restatectl's human-readable tables. It is
 // unanchored because a shell prompt or color codes may precede a heading.
 var restatectlHeadingPattern = text.LazyRegexp(
-	`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
+	`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|` +
+		`Cluster Configuration|Metadata service\n`)
 
 // reasonNotJSON is the reason of a gap for a file that does not start like a JSON document.
 const reasonNotJSON = "not JSON"
@@ -137,12 +145,9 @@ type inputFile struct {
 
 func newInputFile(source *text.Source, key string, named bool) *inputFile {
 	name := string(source.Name)
-	return &inputFile{
-		Source:   source,
-		key:      key,
-		named:    named,
-		expected: named || key != "" || documents.IsDocumentFileName(name) || path.Ext(name) == ".json" || documents.TextFileKind(name) != "",
-	}
+	nameSuggestsInput := documents.IsDocumentFileName(name) || path.Ext(name) == ".json" ||
+		documents.TextFileKind(name) != ""
+	return &inputFile{Source: source, key: key, named: named, expected: named || key != "" || nameSuggestsInput}
 }
 
 func (f *inputFile) addContent(content snapshots.Content) {
@@ -156,7 +161,25 @@ func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(sh
 
 // mayBeText reports whether the formats other than JSON are worth trying.
 func (f *inputFile) mayBeText() bool {
-	return (f.named || path.Ext(string(f.Name)) != ".json") && !f.isJSON()
+	isJSONByName := !f.named && path.Ext(string(f.Name)) == ".json"
+	return !isJSONByName && !f.isJSON()
+}
+
+// hasQuerySummary reports whether the user named a query result that came through a terminal. Such
+// a file starts like JSON, but has restatectl's summary inside.
+func (f *inputFile) hasQuerySummary() bool {
+	return f.named && bytes.Contains(f.Head(documents.SniffSize), []byte(pasted.QuerySummary))
+}
+
+// isServerLog reports whether the file starts like a server log, or is a .log file that has one.
+func (f *inputFile) isServerLog() bool {
+	if f.isCapturedOutput() {
+		return false
+	}
+	if serverlog.IsLog(f.scanner.Lookahead(shortSniffSize)) {
+		return true
+	}
+	return path.Ext(string(f.Name)) == ".log" && serverlog.HasLog(f.Source)
 }
 
 // content returns the whole file, which is read at most once. It returns nil if the file has more
@@ -164,7 +187,8 @@ func (f *inputFile) mayBeText() bool {
 func (f *inputFile) content(limit int64) []byte {
 	if f.Size > limit {
 		return nil
-	} else if f.whole == nil {
+	}
+	if f.whole == nil {
 		f.whole = f.Head(f.Size)
 	}
 	return f.whole
@@ -182,7 +206,8 @@ func (f *inputFile) smallText() []byte {
 // `restate-lint capture` stores the output of restatectl. Such a file is not a server log.
 func (f *inputFile) isCapturedOutput() bool {
 	dir := path.Base(path.Dir(string(f.Name)))
-	return !f.named && (dir == "metadata" || dir == "restatectl") && path.Ext(string(f.Name)) == ".json"
+	isInOutputDir := dir == "metadata" || dir == "restatectl"
+	return !f.named && isInOutputDir && path.Ext(string(f.Name)) == ".json"
 }
 
 // shouldHaveRows reports whether it is an error that no rows were found in the file. Most tables
@@ -190,13 +215,17 @@ func (f *inputFile) isCapturedOutput() bool {
 func (f *inputFile) shouldHaveRows() bool {
 	kind := documents.TableForFile(string(f.Name))
 	empty := string(bytes.Join(bytes.Fields(f.Head(64)), nil)) == "[]"
-	return kind == documents.LiveNodes || kind != "" && !empty || documents.TextFileKind(string(f.Name)) == documents.StatusOutput
+	listsNodes := kind == documents.LiveNodes || documents.TextFileKind(string(f.Name)) == documents.StatusOutput
+	isNonEmptyTable := kind != "" && !empty
+	return listsNodes || isNonEmptyTable
 }
 
 // isTruncatedText reports whether a listing of the snapshot repository, or a text file written by
 // the capture script, ends in the middle of a line.
 func (f *inputFile) isTruncatedText() bool {
-	if (f.named || documents.TextFileKind(string(f.Name)) == "") && !f.isRepositoryListing || f.Size == 0 {
+	isFromScript := !f.named && documents.TextFileKind(string(f.Name)) != ""
+	mustEndInNewline := isFromScript || f.isRepositoryListing
+	if !mustEndInNewline || f.Size == 0 {
 		return false
 	}
 	end, err := f.Open(f.Size - 1)
@@ -219,7 +248,8 @@ func (f *inputFile) describeGap(reason string) documents.Gap {
 	if f.key != "" {
 		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
 	}
-	if kind := documents.SnapshotRepository; f.isRepositoryListing {
+	if f.isRepositoryListing {
+		const kind = documents.SnapshotRepository
 		return documents.Gap{Key: string(kind), Kind: kind, Source: f.Name, Reason: reason}
 	}
 	return documents.GapForFile(string(f.Name), reason)

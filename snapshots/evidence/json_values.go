@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -13,8 +14,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// startsLikeJSON reports whether head is empty or starts like JSON as restatectl prints it, unlike a
-// prompt or a timestamp in brackets.
+// startsLikeJSON reports whether head is empty or starts like JSON as restatectl prints it, unlike
+// a prompt or a timestamp in brackets.
 func startsLikeJSON(head []byte) bool {
 	head = bytes.TrimLeft(bytes.TrimPrefix(head, []byte(text.ByteOrderMark)), jsonSpace)
 	if len(head) > 0 && head[0] == '[' {
@@ -27,23 +28,25 @@ const jsonSpace = " \t\r\n"
 
 // readJSON streams the documents, table rows and status dumps at the start of the file. From the
 // first content that is none of these, it treats the rest as a transcript.
-func (r *Reader) readJSON(f *inputFile) {
+func (r *Reader) readJSON(file *inputFile) {
 	scanner := &r.scanner
-	results := &resultReader{scanner: scanner, source: f.Source, live: r.live}
-	defer func() { r.addResults(f, results) }()
+	results := &resultReader{scanner: scanner, source: file.Source, live: r.live}
+	defer func() { r.addResults(file, results) }()
 	for {
 		scanner.SkipByteOrderMarks()
-		start, recognized, err := scanner.Offset(), true, error(nil)
+		start := scanner.Offset()
+		recognized := true
+		var err error
 		_, hasMore := scanner.Peek()
 		if hasMore {
-			recognized, err = r.readValue(f, results)
+			recognized, err = r.readValue(file, results)
 		}
 		switch {
 		case scanner.Err() != nil:
-			r.addFileGap(f, text.UnwrapPathError(scanner.Err()).Error())
+			r.addFileGap(file, text.UnwrapPathError(scanner.Err()).Error())
 			return
 		case !recognized:
-			r.readRemainder(f, results, start, err)
+			r.readRemainder(file, results, start, err)
 			return
 		case !hasMore || err != nil:
 			return
@@ -51,22 +54,22 @@ func (r *Reader) readJSON(f *inputFile) {
 	}
 }
 
-// readRemainder reads f from the byte offset start on, where its content stops being JSON from
+// readRemainder reads file from the byte offset start on, where its content stops being JSON from
 // Restate. err is the error in the JSON value at start, or nil.
-func (r *Reader) readRemainder(f *inputFile, results *resultReader, start int64, err error) {
-	if f.key == "" && f.mayContainPastedJSON() {
-		t := searchText(f, start)
-		if len(t.values)+len(f.contents)+len(results.results) > 0 || t.hasEvidence() {
-			r.addTranscript(f, t, results)
+func (r *Reader) readRemainder(file *inputFile, results *resultReader, start int64, err error) {
+	if file.key == "" && file.mayContainPastedJSON() {
+		found := searchText(file, start)
+		if len(found.values)+len(file.contents)+len(results.results) > 0 || found.hasEvidence() {
+			r.addTranscript(file, found, results)
 		}
-		if t.hasEvidence() {
+		if found.hasEvidence() {
 			return
 		}
 	}
 	// A syntax error suggests text that only starts with a bracket. Any other error may have hit a
 	// document before the fields that identify it.
-	if err != nil && f.expected && !f.hasSyntaxError(start, err) {
-		r.addFileGap(f, err.Error())
+	if err != nil && file.expected && !file.hasSyntaxError(start, err) {
+		r.addFileGap(file, err.Error())
 	}
 }
 
@@ -88,47 +91,53 @@ var errTooManyValues = fmt.Errorf("more than %d documents in one file", text.Max
 
 // readValue reads the scanner's next value from results.source, and reports whether it is output of
 // Restate. After an error, the scanner is inside the value.
-func (r *Reader) readValue(f *inputFile, results *resultReader) (recognized bool, err error) {
+func (r *Reader) readValue(file *inputFile, results *resultReader) (recognized bool, err error) {
 	scanner := &r.scanner
 	if nextIsRow(scanner) {
 		if kept, ok := results.readLine(); ok {
-			f.hasOtherJSON = f.hasOtherJSON || !kept
+			file.hasOtherJSON = file.hasOtherJSON || !kept
 			return kept || !results.cells.Found, nil
 		}
 	}
-	f.valueCount++
-	if f.valueCount > text.MaxElements {
-		r.addFileGap(f, errTooManyValues.Error())
+	file.valueCount++
+	if file.valueCount > text.MaxElements {
+		r.addFileGap(file, errTooManyValues.Error())
 		return true, errTooManyValues
 	}
-	switch c, _ := scanner.Peek(); {
+	switch first, _ := scanner.Peek(); {
 	case nextIsDump(scanner):
-		return true, r.addDump(f, results)
-	case c == '{':
-		d := snapshots.ReadDocument(scanner, results.source, f.key)
-		recognized, err = r.addIfDocument(f, d), d.ReadErr
-		if !recognized && len(d.SeenFields) > 0 {
-			f.rejectBrokenJSON(err)
+		return true, r.addDump(file, results)
+	case first == '{':
+		document := snapshots.ReadDocument(scanner, results.source, file.key)
+		recognized = r.addIfDocument(file, document)
+		err = document.ReadErr
+		if !recognized && len(document.SeenFields) > 0 {
+			file.rejectBrokenJSON(err)
 		}
-	case c == '[' && isEmptyArray(scanner.Lookahead(64)):
-		f.hasEmptyArray = true
+	case first == '[' && isEmptyArray(scanner.Lookahead(64)):
+		file.hasEmptyArray = true
 		return true, scanner.Skip()
-	case c == '[':
-		isJSON, errorCount := startsLikeJSON(scanner.Lookahead(64)), len(results.unattributedErrors)
-		if recognized, err = results.readArray(); !recognized && isJSON {
-			f.rejectBrokenJSON(err)
+	case first == '[':
+		isJSON := startsLikeJSON(scanner.Lookahead(64))
+		errorCount := len(results.unattributedErrors)
+		recognized, err = results.readArray()
+		if !recognized && isJSON {
+			file.rejectBrokenJSON(err)
 		}
 		if len(results.unattributedErrors) > errorCount { // rows that are too damaged to identify
-			f.hasOtherJSON, recognized = true, true
+			file.hasOtherJSON = true
+			recognized = true
 		}
 	case isNull(scanner.Lookahead(5)):
-		f.hasNull = true
+		file.hasNull = true
 		scanner.Advance(len("null"))
 		return true, nil
 	default:
 		return false, nil
 	}
-	f.hasOtherJSON = f.hasOtherJSON || !recognized && err == nil
+	if !recognized && err == nil {
+		file.hasOtherJSON = true
+	}
 	return recognized, err
 }
 
@@ -145,89 +154,93 @@ func isEmptyArray(next []byte) bool {
 
 func isNull(next []byte) bool {
 	rest, ok := bytes.CutPrefix(next, []byte("null"))
-	return ok && (len(rest) == 0 || bytes.IndexByte([]byte(" \t\r\n,"), rest[0]) >= 0)
+	endsValue := len(rest) == 0 || strings.IndexByte(jsonSpace+",", rest[0]) >= 0
+	return ok && endsValue
 }
 
 // addDump reads the next status dump into the snapshot. A second dump is skipped, with a gap. After
 // an error, the rest of the file cannot be read.
-func (r *Reader) addDump(f *inputFile, results *resultReader) error {
-	s := r.capture
+func (r *Reader) addDump(file *inputFile, results *resultReader) error {
+	capture := r.capture
 	if r.hasDump {
-		r.addFileGap(f, "a second status dump, from another time: check it separately")
+		r.addFileGap(file, "a second status dump, from another time: check it separately")
 		return r.scanner.Skip()
 	}
 	r.hasDump = true
-	d, err := readDump(results)
-	if len(d.documents) > 0 {
-		f.addContent(contentDump)
+	dump, err := readDump(results)
+	if len(dump.documents) > 0 {
+		file.addContent(contentDump)
 	}
-	f.hasOtherJSON = true
-	for _, document := range d.documents {
-		if !r.addIfDocument(f, document) && f.rejection != nil {
-			r.metadata.AddGap(*f.rejection)
-			f.rejection = nil
+	file.hasOtherJSON = true
+	for _, document := range dump.documents {
+		if !r.addIfDocument(file, document) && file.rejection != nil {
+			r.metadata.AddGap(*file.rejection)
+			file.rejection = nil
 		}
 	}
-	s.Record = cmp.Or(s.Record, &d.record)
-	s.Observations = append(s.Observations, d.observations...)
-	s.Gaps = append(s.Gaps, d.gaps...)
+	capture.Record = cmp.Or(capture.Record, &dump.record)
+	capture.Observations = append(capture.Observations, dump.observations...)
+	capture.Gaps = append(capture.Gaps, dump.gaps...)
 	if err != nil {
-		r.metadata.AddGap(documents.Gap{Key: string(documents.StatusOutput), Kind: documents.StatusOutput, Source: f.Name, Reason: err.Error()})
+		const kind = documents.StatusOutput
+		r.metadata.AddGap(documents.Gap{Key: string(kind), Kind: kind, Source: file.Name, Reason: err.Error()})
 	}
 	return err
 }
 
-// addIfDocument adds d to the snapshot if it is a Restate document, and reports whether it is.
-func (r *Reader) addIfDocument(f *inputFile, d *snapshots.PendingDocument) bool {
-	if d.Kind == "" {
+// addIfDocument adds document to the snapshot if it is a Restate document, and reports whether it
+// is.
+func (r *Reader) addIfDocument(file *inputFile, document *snapshots.PendingDocument) bool {
+	if document.Kind == "" {
 		return false
 	}
-	if reason := d.WrongShapeReason(); reason != "" {
-		f.rejection = cmp.Or(f.rejection, &documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: reason})
+	if reason := document.WrongShapeReason(); reason != "" {
+		gap := &documents.Gap{Key: document.Key(), Kind: document.Kind, Source: file.Name, Reason: reason}
+		file.rejection = cmp.Or(file.rejection, gap)
 		return false
 	}
-	f.addContent(snapshots.Content(d.Kind))
-	r.addDocument(d)
+	file.addContent(snapshots.Content(document.Kind))
+	r.addDocument(document)
 	return true
 }
 
-// addDocument decodes d if package snapshots does not, and adds it to the metadata.
-func (r *Reader) addDocument(d *snapshots.PendingDocument) {
-	s := r.capture
+// addDocument decodes document if package snapshots does not, and adds it to the metadata.
+func (r *Reader) addDocument(document *snapshots.PendingDocument) {
+	capture := r.capture
 	var registry *schema.Registry
-	switch d.Kind {
+	switch document.Kind {
 	case documents.ClusterMarker:
-		s.Markers = append(s.Markers, disks.DecodeMarker(&d.RawDocument))
+		capture.Markers = append(capture.Markers, disks.DecodeMarker(&document.RawDocument))
 	case documents.SnapshotRepository:
-		s.ensureRepository().Add(&d.RawDocument)
+		capture.ensureRepository().Add(&document.RawDocument)
 	case documents.SchemaRegistry:
-		registry = schema.Decode(&d.RawDocument)
+		registry = schema.Decode(&document.RawDocument)
 	}
-	r.metadata.Add(d)
-	if s.Schema == d.Document {
-		s.Registry = registry
+	r.metadata.Add(document)
+	if capture.Schema == document.Document {
+		capture.Registry = registry
 	}
 }
 
-// addResults adds the query results that were read from f, and their gaps, to the snapshot.
-func (r *Reader) addResults(f *inputFile, results *resultReader) {
-	for _, res := range results.results {
-		if res.Kind.IsLive() {
+// addResults adds the query results that were read from file, and their gaps, to the snapshot.
+func (r *Reader) addResults(file *inputFile, results *resultReader) {
+	for _, result := range results.results {
+		if result.Kind.IsLive() {
 			r.capture.Live = results.live
 		}
-		f.addContent(snapshots.Content(res.Kind))
-		r.capture.Documents = append(r.capture.Documents, res.Document)
-		f.HasSecrets = f.HasSecrets || res.Kind == documents.LiveConfig
-		if more := res.errorCount - maxRowErrors; more > 0 {
-			res.gaps = append(res.gaps, fmt.Sprintf("%d more errors in its rows", more))
+		file.addContent(snapshots.Content(result.Kind))
+		r.capture.Documents = append(r.capture.Documents, result.Document)
+		file.HasSecrets = file.HasSecrets || result.Kind == documents.LiveConfig
+		if more := result.errorCount - maxRowErrors; more > 0 {
+			result.gaps = append(result.gaps, fmt.Sprintf("%d more errors in its rows", more))
 		}
-		for _, reason := range res.gaps {
-			r.metadata.AddGap(documents.Gap{Key: res.Key(), Kind: res.Kind, Source: f.Name, Reason: reason})
+		for _, reason := range result.gaps {
+			r.addDocumentGap(result.Document, file, reason)
 		}
 	}
-	if f.expected {
+	if file.expected {
 		for _, reason := range results.unattributedErrors {
-			r.metadata.AddGap(documents.Gap{Source: f.Name, Reason: reason})
+			r.metadata.AddGap(documents.Gap{Source: file.Name, Reason: reason})
 		}
 	}
 }

@@ -3,7 +3,6 @@ package evidence
 import (
 	"cmp"
 	"hash/fnv"
-	"maps"
 	"slices"
 	"sort"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -47,7 +47,7 @@ type LiveState struct {
 	isSelected      map[resultColumn]bool    // for each required column, whether any row has it
 	otherRowCount   int                      // rows of cached metadata and settings
 	settingGroups   map[string]*settingGroup // by setting name; shared by all nodes
-	progress        Progress                 // becomes Snapshot.Progress
+	progress        Progress                 // becomes Capture.Progress
 	hasIngressReads bool                     // including those that progress does not keep
 	unknownRead     IngressRead              // a read whose result is none of knownReadResults, or zero
 }
@@ -119,9 +119,9 @@ type ProcessorStatus struct {
 	// SampledLSN is the highest applied LSN in the progress samples, which are newer than this row.
 	// It is cluster.InvalidLSN unless the processor was sampled as the leader.
 	SampledLSN cluster.LSN
-	// EarlierArchivedLSN is the highest archived LSN that was read before the status with SampledLSN
-	// was produced, or cluster.InvalidLSN. Only this archived LSN is comparable with an applied LSN:
-	// within one row, the applied LSN is up to 2 s older (Restate 1.8.1).
+	// EarlierArchivedLSN is the highest archived LSN that was read before the status with
+	// SampledLSN was produced, or cluster.InvalidLSN. Only this archived LSN is comparable with an
+	// applied LSN: within one row, the applied LSN is up to 2 s older (Restate 1.8.1).
 	EarlierArchivedLSN cluster.LSN
 	// ReportTime is when the processor reported this status, by the clock of its node.
 	ReportTime time.Time
@@ -136,7 +136,8 @@ type ProcessorStatus struct {
 // does not contain.
 func (p *ProcessorStatus) IsAheadOfLog() bool { return p.BrokenReason == "ahead_of_log" }
 
-// A flush counts as recent while the processor is still applying records, and has applied few since.
+// A flush counts as recent while the processor is still applying records, and has applied few
+// since.
 const (
 	maxRecordsSinceFlush = 100
 	maxIdleSinceFlush    = 3 * time.Second
@@ -146,8 +147,10 @@ const (
 // A snapshot advances DurableLSN when it begins, and ArchivedLSN only when it ends: 6 of 100
 // captures of a busy cluster fell in between (Restate 1.8.1).
 func (p *ProcessorStatus) MayBeUploadingSnapshot() bool {
-	return p.EffectiveMode == cluster.Leader && p.DurableLSN > p.ArchivedLSN &&
-		p.IdleDuration > 0 && p.IdleDuration < maxIdleSinceFlush && p.LastAppliedLSN-min(p.DurableLSN, p.LastAppliedLSN) < maxRecordsSinceFlush
+	isApplying := p.IdleDuration > 0 && p.IdleDuration < maxIdleSinceFlush
+	recordsSinceFlush := p.LastAppliedLSN - min(p.DurableLSN, p.LastAppliedLSN)
+	hasJustFlushed := isApplying && recordsSinceFlush < maxRecordsSinceFlush
+	return p.EffectiveMode == cluster.Leader && p.DurableLSN > p.ArchivedLSN && hasJustFlushed
 }
 
 // A LogletWorker is a row of the table loglet_workers: the state of one loglet on one log server
@@ -197,25 +200,30 @@ const typicalSettingCount = 300
 // settingGroupFor returns the group for the setting with the unsanitized name rawName, creating it
 // if needed. All HTTP headers are treated as secrets.
 func (l *LiveState) settingGroupFor(rawName string) *settingGroup {
-	if key := l.settingGroups[rawName]; key != nil {
-		return key
+	if group := l.settingGroups[rawName]; group != nil {
+		return group
 	}
 	name := text.CloneUntrusted(rawName).String()
-	if key := l.settingGroups[name]; key != nil {
-		return key
+	if group := l.settingGroups[name]; group != nil {
+		return group
 	}
 	if l.settingGroups == nil {
 		l.settingGroups = make(map[string]*settingGroup, typicalSettingCount)
 	}
-	key := &settingGroup{name, documents.IsSecretName(name) || strings.Contains(name, "headers."), make([]Setting, 0, 3)}
-	l.settingGroups[name] = key
-	return key
+	group := &settingGroup{
+		name:     name,
+		secret:   documents.IsSecretName(name) || strings.Contains(name, "headers."),
+		settings: make([]Setting, 0, 3),
+	}
+	l.settingGroups[name] = group
+	return group
 }
 
 // shouldRedact reports whether the whole value must be withheld. JSON objects, such as the
 // properties of Kafka clusters, always are, because their own keys may name secrets.
 func (k *settingGroup) shouldRedact(value string) bool {
-	return (k.secret || strings.Contains(value, `{"`)) && !slices.Contains([]string{"null", "true", "false"}, value)
+	mayBeSecret := k.secret || strings.Contains(value, `{"`)
+	return mayBeSecret && !slices.Contains([]string{"null", "true", "false"}, value)
 }
 
 func hashSettingValue(value string) uint64 {
@@ -248,7 +256,8 @@ func (s *Setting) URLKey() string {
 
 // SettingsOf returns each node's value of the setting key, sorted by node. The receiver may be nil.
 func (l *LiveState) SettingsOf(key string) []*Setting {
-	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, func(s *Setting) int { return strings.Compare(s.Key, key) }))
+	byKey := func(s *Setting) int { return strings.Compare(s.Key, key) }
+	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, byKey))
 }
 
 // EnabledSettings is like SettingsOf, but omits values that are false or null.
@@ -298,8 +307,12 @@ func (s *Setting) StringList() (texts []string) {
 // reports an integer. The receiver may be nil.
 func (l *LiveState) MinUintSetting(key string) (least uint64) {
 	for _, setting := range l.SettingsOf(key) {
-		if n, err := strconv.ParseUint(setting.Value, 10, 64); err == nil && (least == 0 || n < least) {
-			least = n
+		value, err := strconv.ParseUint(setting.Value, 10, 64)
+		if err != nil {
+			continue
+		}
+		if least == 0 || value < least {
+			least = value
 		}
 	}
 	return least
@@ -328,7 +341,8 @@ type ReportedVersion struct {
 // Node returns the status of node id, or nil if the table nodes has no row for it. The receiver may
 // be nil.
 func (l *LiveState) Node(id cluster.NodeID) *NodeStatus {
-	if rows := sorted.EqualRange(cmp.Or(l, emptyLiveState).Nodes, func(n *NodeStatus) int { return cmp.Compare(n.ID, id) }); len(rows) > 0 {
+	byID := func(n *NodeStatus) int { return cmp.Compare(n.ID, id) }
+	if rows := sorted.EqualRange(cmp.Or(l, emptyLiveState).Nodes, byID); len(rows) > 0 {
 		return &rows[0]
 	}
 	return nil
@@ -337,14 +351,16 @@ func (l *LiveState) Node(id cluster.NodeID) *NodeStatus {
 // ProcessorsOf returns the statuses of the processors of partition id, sorted by node. The receiver
 // may be nil.
 func (l *LiveState) ProcessorsOf(id cluster.PartitionID) []ProcessorStatus {
-	return sorted.EqualRange(cmp.Or(l, emptyLiveState).Processors, func(p *ProcessorStatus) int { return cmp.Compare(p.Partition, id) })
+	byPartition := func(p *ProcessorStatus) int { return cmp.Compare(p.Partition, id) }
+	return sorted.EqualRange(cmp.Or(l, emptyLiveState).Processors, byPartition)
 }
 
 // LatestArchived returns the processor of partition id with the highest ArchivedLSN, or nil if none
 // reports a snapshot. The receiver may be nil.
 func (l *LiveState) LatestArchived(id cluster.PartitionID) (newest *ProcessorStatus) {
 	for _, p := range elementPointers(l.ProcessorsOf(id)) {
-		if p.ArchivedLSN > 0 && (newest == nil || p.ArchivedLSN > newest.ArchivedLSN) {
+		isNewest := newest == nil || p.ArchivedLSN > newest.ArchivedLSN
+		if p.ArchivedLSN > 0 && isNewest {
 			newest = p
 		}
 	}
@@ -366,14 +382,19 @@ func (l *LiveState) lastRecordLSN(log *snapshots.Log) (last cluster.LSN) {
 // stopped applying records, and otherwise nil and 0. log is the partition's log, or nil if unknown.
 // It uses a single sample, in which a busy leader can lag by a few hundred records, so it misses a
 // short backlog. Progress.OfLeader does not. The receiver may be nil.
-func (l *LiveState) StalledLeader(id cluster.PartitionID, log *snapshots.Log) (leader *ProcessorStatus, backlog cluster.LSN) {
-	processors, last := l.ProcessorsOf(id), cluster.LSN(0)
+func (l *LiveState) StalledLeader(
+	id cluster.PartitionID, log *snapshots.Log,
+) (leader *ProcessorStatus, backlog cluster.LSN) {
+	processors := l.ProcessorsOf(id)
+	last := cluster.LSN(0)
 	for i := range processors {
-		if p := &processors[i]; p.EffectiveMode == cluster.Leader && p.BrokenReason == "" &&
-			(leader == nil || p.LeaderEpoch >= leader.LeaderEpoch) {
-			leader = p
+		processor := &processors[i]
+		isLeading := processor.EffectiveMode == cluster.Leader && processor.BrokenReason == ""
+		hasNewestEpoch := leader == nil || processor.LeaderEpoch >= leader.LeaderEpoch
+		if isLeading && hasNewestEpoch {
+			leader = processor
 		}
-		last = max(last, processors[i].LastAppliedLSN)
+		last = max(last, processor.LastAppliedLSN)
 	}
 	if leader == nil || leader.LastAppliedLSN == cluster.InvalidLSN {
 		return nil, 0
@@ -385,7 +406,9 @@ func (l *LiveState) StalledLeader(id cluster.PartitionID, log *snapshots.Log) (l
 		last = max(last, l.lastRecordLSN(log))
 	}
 	backlog = last - leader.LastAppliedLSN
-	if backlog >= 100_000 || leader.IdleDuration >= time.Minute && (backlog >= 1_000 || behind >= 10) {
+	hasWork := backlog >= 1_000 || behind >= 10
+	idlesDespiteWork := hasWork && leader.IdleDuration >= time.Minute
+	if backlog >= 100_000 || idlesDespiteWork {
 		return leader, backlog
 	}
 	return nil, 0
@@ -417,17 +440,22 @@ func (l *LiveState) trimPoint(log *snapshots.Log) (point snapshots.TrimPoint) {
 				// a loglet may hold records past the end of its segment
 				lsn = min(lsn, log.Segments[i+1].BaseLSN-1)
 			}
+			isFirstOfLoglet := reporter == nil || reporter.Loglet != worker.Loglet
 			switch {
 			case worker.TrimPoint > 0 && lsn > point.LSN:
 				point.LSN = lsn
 				reporter = worker
-			case point.LSN == 0 && (reporter == nil || reporter.Loglet != worker.Loglet):
+			case point.LSN == 0 && isFirstOfLoglet:
 				reporter = worker
 			}
 		}
 	}
 	if reporter != nil {
-		point.Report = &snapshots.TrimReport{Server: reporter.SourceLabel(), Loglet: reporter.Loglet, Pos: reporter.Pos()}
+		point.Report = &snapshots.TrimReport{
+			Server: reporter.SourceLabel(),
+			Loglet: reporter.Loglet,
+			Pos:    reporter.Pos(),
+		}
 	}
 	return point
 }
@@ -438,7 +466,8 @@ func (l *LiveState) LogletWorkers(segment *snapshots.Segment) []*LogletWorker {
 	if l == nil || segment == nil || segment.Placement == nil {
 		return nil
 	}
-	return elementPointers(sorted.EqualRange(l.Loglets, func(w *LogletWorker) int { return cmp.Compare(w.Loglet, segment.Loglet) }))
+	byLoglet := func(w *LogletWorker) int { return cmp.Compare(w.Loglet, segment.Loglet) }
+	return elementPointers(sorted.EqualRange(l.Loglets, byLoglet))
 }
 
 func elementPointers[T any](rows []T) (list []*T) {
@@ -472,40 +501,71 @@ func (l *LiveState) collectObservations() Observations {
 // finalize sorts the rows and keeps the newest one for each node, processor, loglet worker and
 // setting. Most counters only grow, so the row with the highest counters is taken as the newest.
 func (l *LiveState) finalize() {
-	l.Nodes = sorted.MergeDuplicates(l.Nodes, func(a, b NodeStatus) int { return cmp.Compare(a.ID, b.ID) },
-		func(a, b NodeStatus) int {
-			return cmp.Or(cmp.Compare(boolToInt(a.State != ""), boolToInt(b.State != "")),
-				cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.configVersion, b.configVersion),
-				cmp.Compare(a.State, b.State), b.comparePos(&a.rowRef))
-		},
-		func(kept *NodeStatus, other NodeStatus) { kept.Generation = max(kept.Generation, other.Generation) })
-	l.Processors = sorted.MergeDuplicates(l.Processors, func(a, b ProcessorStatus) int {
+	l.mergeNodes()
+	l.mergeProcessors()
+	l.adoptSampledLSNs()
+	l.mergeLoglets()
+	l.mergeSettings()
+	l.summarizeLogServers()
+}
+
+func (l *LiveState) mergeNodes() {
+	byID := func(a, b NodeStatus) int { return cmp.Compare(a.ID, b.ID) }
+	byRecency := func(a, b NodeStatus) int {
+		return cmp.Or(cmp.Compare(boolToInt(a.State != ""), boolToInt(b.State != "")),
+			cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.configVersion, b.configVersion),
+			cmp.Compare(a.State, b.State), b.comparePos(&a.rowRef))
+	}
+	l.Nodes = sorted.MergeDuplicates(l.Nodes, byID, byRecency, func(kept *NodeStatus, other NodeStatus) {
+		kept.Generation = max(kept.Generation, other.Generation)
+	})
+}
+
+func (l *LiveState) mergeProcessors() {
+	byID := func(a, b ProcessorStatus) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Node.ID, b.Node.ID))
-	}, func(a, b ProcessorStatus) int {
+	}
+	byRecency := func(a, b ProcessorStatus) int {
 		return cmp.Or(cmp.Compare(a.Node.Generation, b.Node.Generation), cmp.Compare(a.LeaderEpoch, b.LeaderEpoch),
 			cmp.Compare(a.LastAppliedLSN, b.LastAppliedLSN), b.comparePos(&a.rowRef))
-	}, nil)
-	l.adoptSampledLSNs()
-	l.Loglets = sorted.MergeDuplicates(l.Loglets, func(a, b LogletWorker) int {
+	}
+	l.Processors = sorted.MergeDuplicates(l.Processors, byID, byRecency, nil)
+}
+
+func (l *LiveState) mergeLoglets() {
+	byID := func(a, b LogletWorker) int {
 		return cmp.Or(cmp.Compare(a.Loglet, b.Loglet), cmp.Compare(a.Node.ID, b.Node.ID))
-	}, func(a, b LogletWorker) int {
-		return cmp.Or(cmp.Compare(a.TrimPoint, b.TrimPoint), cmp.Compare(a.Node.Generation, b.Node.Generation), b.comparePos(&a.rowRef))
-	}, func(kept *LogletWorker, other LogletWorker) {
-		kept.LocalTail, kept.GlobalTail = max(kept.LocalTail, other.LocalTail), max(kept.GlobalTail, other.GlobalTail)
-		kept.Sealed, kept.RejectsWrites = kept.Sealed || other.Sealed, kept.RejectsWrites || other.RejectsWrites
+	}
+	byRecency := func(a, b LogletWorker) int {
+		return cmp.Or(cmp.Compare(a.TrimPoint, b.TrimPoint), cmp.Compare(a.Node.Generation, b.Node.Generation),
+			b.comparePos(&a.rowRef))
+	}
+	l.Loglets = sorted.MergeDuplicates(l.Loglets, byID, byRecency, func(kept *LogletWorker, other LogletWorker) {
+		kept.LocalTail = max(kept.LocalTail, other.LocalTail)
+		kept.GlobalTail = max(kept.GlobalTail, other.GlobalTail)
+		kept.Sealed = kept.Sealed || other.Sealed
+		kept.RejectsWrites = kept.RejectsWrites || other.RejectsWrites
 		kept.Node.Generation = max(kept.Node.Generation, other.Node.Generation)
 	})
+}
+
+// mergeSettings moves the rows of settingGroups to Settings.
+func (l *LiveState) mergeSettings() {
 	count := 0
 	for _, group := range l.settingGroups {
 		count += len(group.settings)
 	}
 	l.Settings = make([]Setting, 0, count)
-	for _, name := range slices.Sorted(maps.Keys(l.settingGroups)) {
-		settings := sorted.MergeDuplicates(l.settingGroups[name].settings,
-			func(a, b Setting) int { return cmp.Compare(a.Node, b.Node) }, func(a, b Setting) int { return b.comparePos(&a.rowRef) }, nil)
-		l.Settings = append(l.Settings, settings...)
+	byNode := func(a, b Setting) int { return cmp.Compare(a.Node, b.Node) }
+	preferFirst := func(a, b Setting) int { return b.comparePos(&a.rowRef) }
+	for _, group := range lists.SortedEntries(l.settingGroups) {
+		l.Settings = append(l.Settings, sorted.MergeDuplicates(group.settings, byNode, preferFirst, nil)...)
 	}
 	l.settingGroups = nil
+}
+
+// summarizeLogServers sets lastRequestTime and rejectingWrites from Loglets.
+func (l *LiveState) summarizeLogServers() {
 	l.rejectingWrites = make(map[cluster.NodeID]bool)
 	generations := make(map[cluster.NodeID]uint32)
 	for i := range l.Loglets {
@@ -515,7 +575,8 @@ func (l *LiveState) finalize() {
 		}
 		// ignore reports from an earlier generation
 		if node := worker.Node; node.Generation >= generations[node.ID] {
-			l.rejectingWrites[node.ID] = worker.RejectsWrites || l.rejectingWrites[node.ID] && node.Generation == generations[node.ID]
+			alreadyRejects := l.rejectingWrites[node.ID] && node.Generation == generations[node.ID]
+			l.rejectingWrites[node.ID] = worker.RejectsWrites || alreadyRejects
 			generations[node.ID] = node.Generation
 		}
 	}
@@ -538,18 +599,24 @@ const minBackoffSilence = 3 * time.Second
 // its write quorum. After an outage the backoff lasts a minute, and blocks all other appends to the
 // log. standalone is set if the sequencer's node runs no log server. isWriteQuorum reports whether
 // the nodes selected by its argument form a write quorum. The receiver may be nil.
-func (l *LiveState) SequencerInBackoff(log *snapshots.Log, standalone bool, isWriteQuorum func(has func(cluster.NodeID) bool) bool) bool {
+func (l *LiveState) SequencerInBackoff(
+	log *snapshots.Log, standalone bool, isWriteQuorum func(has func(cluster.NodeID) bool) bool,
+) bool {
 	tail := log.Tail()
 	workers := l.LogletWorkers(tail)
-	if len(workers) == 0 || tail.Placement.Replication.Copies() == 0 || len(workers) < tail.Placement.Replication.Copies() {
+	if len(workers) == 0 {
+		return false
+	}
+	if copies := tail.Placement.Replication.Copies(); copies == 0 || len(workers) < copies {
 		return false
 	}
 	var ahead *LogletWorker    // the log server that has the pending record
 	lastAttempt := time.Time{} // when the sequencer last tried to store the record
 	if i := slices.IndexFunc(workers, func(w *LogletWorker) bool { return w.Node == tail.Sequencer }); i >= 0 {
-		ahead, lastAttempt = workers[i], workers[i].LastRequestTime
-		// one log server has the newest record; check when the others last got a request
+		ahead = workers[i]
+		lastAttempt = ahead.LastRequestTime
 	} else if standalone {
+		// one log server has the newest record; check when the others last got a request
 		ahead = slices.MaxFunc(workers, func(a, b *LogletWorker) int { return cmp.Compare(a.LocalTail, b.LocalTail) })
 		for _, worker := range workers {
 			if worker != ahead && worker.LastRequestTime.After(lastAttempt) {

@@ -69,8 +69,11 @@ func nextHasAnyField(scanner *text.Scanner, names ...string) bool {
 			return false
 		}
 		field := gjson.GetBytes(head, name)
+		if !field.Exists() {
+			return false
+		}
 		lineStart := bytes.LastIndexByte(head[:field.Index], '\n')
-		return field.Exists() && (lineStart < 0 || isIncompleteJSON(head[:lineStart+1]))
+		return lineStart < 0 || isIncompleteJSON(head[:lineStart+1])
 	})
 }
 
@@ -89,26 +92,28 @@ func nextIsRow(scanner *text.Scanner) bool {
 // readArray reads the next JSON array and reports whether it contained rows of a known table. After
 // an error, the rest of the source cannot be read.
 func (r *resultReader) readArray() (ok bool, err error) {
-	var res *queryResult
+	var result *queryResult
 	start := r.scanner.Offset()
-	rows := true
+	holdsRows := true
 	next := 0
 	err = r.scanner.EachElement('[', math.MaxInt, func(n int) error {
-		rows = rows && (n > 0 || nextIsRow(r.scanner))
-		if !rows {
+		if n == 0 {
+			holdsRows = nextIsRow(r.scanner)
+		}
+		if !holdsRows {
 			return r.scanner.Skip()
 		}
 		err := r.scanRow(n)
 		if err == nil {
-			res, rows = r.addRow(res, start)
+			result, holdsRows = r.addRow(result, start)
 			next = n + 1
 		}
 		return err
 	})
-	if err != nil && res != nil {
-		res.addError(fmt.Sprintf("unreadable from row %d on: %v", next, err))
+	if err != nil && result != nil {
+		result.addError(fmt.Sprintf("unreadable from row %d on: %v", next, err))
 	}
-	return res != nil, err
+	return result != nil, err
 }
 
 // readLine reads one row in the format of `restatectl sql --jsonl`. If the next object is a
@@ -126,9 +131,9 @@ func (r *resultReader) readLine() (kept, ok bool) {
 		r.scanner.Advance(int(at - r.scanner.Offset()))
 		return false, false
 	}
-	res, _ := r.addRow(last, at)
+	result, _ := r.addRow(last, at)
 	r.lineRowCount++
-	return res != nil, true
+	return result != nil, true
 }
 
 // scanRow reads the next JSON value as the current row, whose zero-based index is number.
@@ -141,48 +146,51 @@ func (r *resultReader) scanRow(number int) error {
 	return err
 }
 
-// addRow adds the current row to the result for its table, and returns that result. res is the
-// result of the previous row, or nil. known is false if the row belongs to no known table and res
-// is nil.
-func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResult, known bool) {
+// addRow adds the current row to the result for its table, and returns that result. The parameter
+// result is that of the previous row, or nil. known is false if the row belongs to no known table
+// and result is nil.
+func (r *resultReader) addRow(result *queryResult, start int64) (current *queryResult, known bool) {
 	locate := func(reason string) string {
 		return fmt.Sprintf("row %d (byte %d): %s", r.cells.number, r.cells.offset, reason)
 	}
 	if !r.cells.Found {
-		if res != nil {
-			res.addError(locate(text.ErrNotJSON.Error()))
+		if result != nil {
+			result.addError(locate(text.ErrNotJSON.Error()))
 		} else if len(r.unattributedErrors) < maxRowErrors {
 			r.unattributedErrors = append(r.unattributedErrors, locate(text.ErrNotJSON.Error()))
 		}
-		return res, true
+		return result, true
 	}
-	t := r.table
-	if t == nil {
-		return res, res != nil
+	table := r.table
+	if table == nil {
+		return result, result != nil
 	}
-	if res == nil || res.table != t || res.Source != r.source {
-		res = r.resultFor(t, start)
+	if result == nil || result.table != table || result.Source != r.source {
+		result = r.resultFor(table, start)
 	}
-	res.Complete = res.Complete && !r.isFiltered
-	r.cells.document, r.cells.Columns = res.Document, t.columns
+	result.Complete = result.Complete && !r.isFiltered
+	r.cells.document = result.Document
+	r.cells.Columns = table.columns
 	if r.live.rowCount() >= maxRows {
 		r.cells.addError(fmt.Sprintf("the tables have more than %d rows", maxRows))
-	} else if !t.add(r.live, &r.cells) {
+	} else if !table.add(r.live, &r.cells) {
 		r.cells.addError("the row has no valid id")
 	}
 	for _, reason := range slices.Compact(r.cells.Errors) {
-		res.addError(locate(reason))
+		result.addError(locate(reason))
 	}
-	return res, true
+	return result, true
 }
 
-func (r *resultReader) resultFor(t *tableSpec, start int64) *queryResult {
-	i := slices.IndexFunc(r.results, func(known *queryResult) bool { return known.table == t && known.Source == r.source })
+func (r *resultReader) resultFor(table *tableSpec, start int64) *queryResult {
+	i := slices.IndexFunc(r.results, func(known *queryResult) bool {
+		return known.table == table && known.Source == r.source
+	})
 	if i < 0 {
 		i = len(r.results)
 		r.results = append(r.results, &queryResult{
-			Document: &documents.Document{Kind: t.kind, Source: r.source, Offset: start, Complete: true},
-			table:    t,
+			Document: &documents.Document{Kind: table.kind, Source: r.source, Offset: start, Complete: true},
+			table:    table,
 		})
 	}
 	for _, reason := range r.unattributedErrors {
@@ -195,11 +203,11 @@ func (r *resultReader) resultFor(t *tableSpec, start int64) *queryResult {
 // addMissingTables copies the tables nodes, partition_state and loglet_workers from other, unless r
 // already has them.
 func (r *resultReader) addMissingTables(other *resultReader) {
-	for _, res := range other.results {
-		if slices.ContainsFunc(r.results, func(known *queryResult) bool { return known.table == res.table }) {
+	for _, result := range other.results {
+		if slices.ContainsFunc(r.results, func(known *queryResult) bool { return known.table == result.table }) {
 			continue
 		}
-		switch res.Kind {
+		switch result.Kind {
 		case documents.LiveNodes:
 			r.live.Nodes = append(r.live.Nodes, other.live.Nodes...)
 		case documents.LiveProcessors:
@@ -210,6 +218,6 @@ func (r *resultReader) addMissingTables(other *resultReader) {
 		default:
 			continue
 		}
-		r.results = append(r.results, res)
+		r.results = append(r.results, result)
 	}
 }

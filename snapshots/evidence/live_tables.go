@@ -11,6 +11,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -35,9 +36,12 @@ var tableSpecs = []tableSpec{
 	{kind: documents.ProgressSample, anyOf: []string{sampledByColumn}, add: (*LiveState).addSampleRow},
 	{kind: documents.IngressReads, anyOf: []string{ingressReadColumn}, add: (*LiveState).addIngressRead},
 	{
-		kind:    documents.LiveNodes,
-		allOf:   []string{"plain_node_id"},
-		anyOf:   []string{"has_worker_role", "has_log_server_role", "has_admin_role", "nodes_configuration_version", "state", "status"},
+		kind:  documents.LiveNodes,
+		allOf: []string{"plain_node_id"},
+		anyOf: []string{
+			"has_worker_role", "has_log_server_role", "has_admin_role", "nodes_configuration_version",
+			"state", "status",
+		},
 		noneOf:  []string{"log_id", "loglet_id", "partition_id"},
 		columns: nodeColumns,
 		add:     (*LiveState).addNode,
@@ -52,7 +56,10 @@ var tableSpecs = []tableSpec{
 		kind:  documents.LiveReplicaSets,
 		allOf: []string{"partition_id", "plain_node_id"},
 		anyOf: []string{"membership", "membership_version"},
-		add:   func(_ *LiveState, c *rowCells) bool { _, ok := c.partitionID(); return ok },
+		add: func(_ *LiveState, row *rowCells) bool {
+			_, ok := row.partitionID()
+			return ok
+		},
 	},
 	{
 		kind:  documents.LiveLoglets,
@@ -84,9 +91,12 @@ var tableSpecs = []tableSpec{
 
 // nodeColumns maps the fields of a node entry to the columns of the table nodes.
 var nodeColumns = text.ColumnMap{
-	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role",
-	{"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
-	{"roles", "log-server"}: "has_log_server_role", {"roles", "metadata-server"}: "has_metadata_server_role",
+	{"", "current_generation"}:   "gen_node_id",
+	{"roles", "http-ingress"}:    "has_ingress_role",
+	{"roles", "admin"}:           "has_admin_role",
+	{"roles", "worker"}:          "has_worker_role",
+	{"roles", "log-server"}:      "has_log_server_role",
+	{"roles", "metadata-server"}: "has_metadata_server_role",
 }
 
 // segmentColumns maps the fields of a segment to the columns of the table logs.
@@ -95,20 +105,26 @@ var segmentColumns = text.ColumnMap{{"", "index"}: "segment_index", {"", "params
 // partitionColumns maps the fields of partitions and of epoch metadata to the columns of the table
 // partitions, which combines both.
 var partitionColumns = text.ColumnMap{
-	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch",
+	{"key_range", "start"}:         "start_key",
+	{"key_range", "end"}:           "end_key",
+	{"", "epoch"}:                  "leader_epoch",
 	{"leader_metadata", "node_id"}: "leader_gen_node_id",
-	{"", "current"}:                "current_replica_set", {"current", "replica_set"}: "current_replica_set",
-	{"current", "version"}: "v_current",
-	{"", "next"}:           "next_replica_set", {"next", "replica_set"}: "next_replica_set", {"next", "version"}: "v_next",
+	{"", "current"}:                "current_replica_set",
+	{"current", "replica_set"}:     "current_replica_set",
+	{"current", "version"}:         "v_current",
+	{"", "next"}:                   "next_replica_set",
+	{"next", "replica_set"}:        "next_replica_set",
+	{"next", "version"}:            "v_next",
 }
 
 // detectTable returns the table that the row belongs to, or nil for an unknown table.
-func detectTable(c *rowCells) *tableSpec {
-	has := func(name string) bool { return c.Cell(name).Exists() }
+func detectTable(row *rowCells) *tableSpec {
+	has := func(name string) bool { return row.Cell(name).Exists() }
 	for i := range tableSpecs {
-		if t := &tableSpecs[i]; !slices.ContainsFunc(t.noneOf, has) && slices.ContainsFunc(t.anyOf, has) &&
-			!slices.ContainsFunc(t.allOf, func(key string) bool { return !has(key) }) {
-			return t
+		spec := &tableSpecs[i]
+		if !slices.ContainsFunc(spec.noneOf, has) && slices.ContainsFunc(spec.anyOf, has) &&
+			lists.All(spec.allOf, has) {
+			return spec
 		}
 	}
 	return nil
@@ -118,58 +134,59 @@ func tableOfKind(kind documents.Kind) *tableSpec {
 	return &tableSpecs[slices.IndexFunc(tableSpecs, func(t tableSpec) bool { return t.kind == kind })]
 }
 
-func (l *LiveState) addProcessor(c *rowCells) bool {
-	node, isNode := c.nodeID()
-	partition, isPartition := c.partitionID()
+func (l *LiveState) addProcessor(row *rowCells) bool {
+	node, isNode := row.nodeID()
+	partition, isPartition := row.partitionID()
 	if !isNode || !isPartition {
 		return false
 	}
-	reported, storageFeatures := c.time("updated_at"), c.stringList("enabled_storage_features")
-	if version := text.Uint[uint64](c.Cell("storage_version")); version > 0 {
+	reported := row.time("updated_at")
+	storageFeatures := row.stringList("enabled_storage_features")
+	if version := text.Uint[uint64](row.Cell("storage_version")); version > 0 {
 		storageFeatures = append(storageFeatures, "storage-version-"+strconv.FormatUint(version, 10))
 	}
 	l.Processors = append(l.Processors, ProcessorStatus{
-		rowRef:          c.rowRef,
+		rowRef:          row.rowRef,
 		Partition:       partition,
 		Node:            node,
-		EffectiveMode:   cluster.ProcessorMode(c.Cell("effective_mode").LowerWord()),
-		ReplayStatus:    cluster.ReplayStatus(c.Cell("replay_status").LowerWord()),
-		BrokenReason:    c.Cell("broken_reason").LowerWord(),
-		Features:        c.stringList("enabled_features"),
+		EffectiveMode:   cluster.ProcessorMode(row.Cell("effective_mode").LowerWord()),
+		ReplayStatus:    cluster.ReplayStatus(row.Cell("replay_status").LowerWord()),
+		BrokenReason:    row.Cell("broken_reason").LowerWord(),
+		Features:        row.stringList("enabled_features"),
 		StorageFeatures: storageFeatures,
-		LeaderEpoch:     documents.DecodeLeaderEpoch(c.Cell("leader_epoch")),
-		LastAppliedLSN:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
-		DurableLSN:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
-		ArchivedLSN:     text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
+		LeaderEpoch:     documents.DecodeLeaderEpoch(row.Cell("leader_epoch")),
+		LastAppliedLSN:  text.Uint[cluster.LSN](row.Cell("applied_log_lsn")),
+		DurableLSN:      text.Uint[cluster.LSN](row.Cell("durable_log_lsn")),
+		ArchivedLSN:     text.Uint[cluster.LSN](row.Cell("archived_log_lsn")),
 		ReportTime:      reported,
-		IdleDuration:    l.recordReport(reported, c.time("last_record_applied_at")),
-		RuleBookVersion: text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
-		SchemaVersion:   text.Uint[cluster.Version](c.Cell("applied_schema_version")),
+		IdleDuration:    l.recordReport(reported, row.time("last_record_applied_at")),
+		RuleBookVersion: text.Uint[cluster.Version](row.Cell("applied_rule_book_version")),
+		SchemaVersion:   text.Uint[cluster.Version](row.Cell("applied_schema_version")),
 
-		ReportsFeatures:        c.hasColumn("enabled_features"),
-		ReportsStorageFeatures: c.hasColumn("enabled_storage_features") || c.hasColumn("storage_version"),
+		ReportsFeatures:        row.hasColumn("enabled_features"),
+		ReportsStorageFeatures: row.hasColumn("enabled_storage_features") || row.hasColumn("storage_version"),
 	})
 	return true
 }
 
-func (l *LiveState) addLogletWorker(c *rowCells) bool {
-	node, isNode := c.nodeID()
-	id, err := cluster.ParseLogletID(c.Cell("loglet_id").Str)
+func (l *LiveState) addLogletWorker(row *rowCells) bool {
+	node, isNode := row.nodeID()
+	id, err := cluster.ParseLogletID(row.Cell("loglet_id").Str)
 	if !isNode || err != nil {
 		return false
 	}
-	sequencer, _ := documents.DecodeGenerationalNodeID(c.Cell("sequencer"))
+	sequencer, _ := documents.DecodeGenerationalNodeID(row.Cell("sequencer"))
 	l.Loglets = append(l.Loglets, LogletWorker{
-		rowRef:          c.rowRef,
+		rowRef:          row.rowRef,
 		Loglet:          id,
 		Node:            node,
-		LocalTail:       text.Uint[LogletOffset](c.Cell("local_tail")),
-		GlobalTail:      text.Uint[LogletOffset](c.Cell("known_global_tail")),
-		TrimPoint:       text.Uint[LogletOffset](c.Cell("trim_point")),
-		Sealed:          c.Cell("is_sealed").CheckedBool(),
-		RejectsWrites:   c.hasColumn("accepting_writes") && !c.Cell("accepting_writes").CheckedBool(),
+		LocalTail:       text.Uint[LogletOffset](row.Cell("local_tail")),
+		GlobalTail:      text.Uint[LogletOffset](row.Cell("known_global_tail")),
+		TrimPoint:       text.Uint[LogletOffset](row.Cell("trim_point")),
+		Sealed:          row.Cell("is_sealed").CheckedBool(),
+		RejectsWrites:   row.hasColumn("accepting_writes") && !row.Cell("accepting_writes").CheckedBool(),
 		Sequencer:       sequencer,
-		LastRequestTime: c.time("last_request_at"),
+		LastRequestTime: row.time("last_request_at"),
 	})
 	return true
 }
@@ -187,49 +204,54 @@ func StripURLCredentials(urls string) string {
 	return urlCredentialsPattern().ReplaceAllString(urls, "$1")
 }
 
-func (l *LiveState) addSetting(c *rowCells) bool {
-	node, ok := c.nodeID()
+func (l *LiveState) addSetting(row *rowCells) bool {
+	node, ok := row.nodeID()
 	if !ok {
 		return false
 	}
-	value := cmp.Or(c.Cell("value").Str, "null")
-	key := l.settingGroupFor(c.Cell("key").Str)
-	setting := Setting{rowRef: c.rowRef, Node: node.ID, Key: key.name, Hash: hashSettingValue(value)}
-	if len(key.settings) > 0 && key.settings[0].Value == value { // most nodes agree
-		setting.Value = key.settings[0].Value
-	} else if !key.shouldRedact(value) {
+	value := cmp.Or(row.Cell("value").Str, "null")
+	group := l.settingGroupFor(row.Cell("key").Str)
+	setting := Setting{rowRef: row.rowRef, Node: node.ID, Key: group.name, Hash: hashSettingValue(value)}
+	if len(group.settings) > 0 && group.settings[0].Value == value { // most nodes agree
+		setting.Value = group.settings[0].Value
+	} else if !group.shouldRedact(value) {
 		setting.Value = string(text.CloneUntrusted(StripURLCredentials(value)))
 	}
-	key.settings = append(key.settings, setting)
+	group.settings = append(group.settings, setting)
 	l.otherRowCount++
 	return true
 }
 
 // rowCount returns the number of rows stored so far, for comparison with maxRows.
 func (l *LiveState) rowCount() int {
-	return len(l.Nodes) + len(l.observations) + len(l.Processors) + len(l.Loglets) + l.otherRowCount + l.progress.rowCount
+	tableRows := len(l.Nodes) + len(l.observations) + len(l.Processors) + len(l.Loglets)
+	return tableRows + l.otherRowCount + l.progress.rowCount
 }
 
 // recordVersion records the version of a metadata document that a row reports, if it is the highest
 // so far.
-func (l *LiveState) recordVersion(kind documents.Kind, c *rowCells, version cluster.Version) {
+func (l *LiveState) recordVersion(kind documents.Kind, row *rowCells, version cluster.Version) {
+	if version == 0 {
+		return
+	}
 	known := l.versions[kind]
-	if version > 0 && (known == nil || version > known.Version || version == known.Version && c.comparePos(&known.rowRef) < 0) {
-		l.versions[kind] = &ReportedVersion{rowRef: c.rowRef, Version: version}
+	isEarlierRow := known != nil && version == known.Version && row.comparePos(&known.rowRef) < 0
+	if known == nil || version > known.Version || isEarlierRow {
+		l.versions[kind] = &ReportedVersion{rowRef: row.rowRef, Version: version}
 	}
 }
 
 // cachedTableFor returns the accumulator for the query result that the row belongs to, creating it
 // if needed, and counts the row.
-func (l *LiveState) cachedTableFor(c *rowCells, version cluster.Version) *snapshots.CachedTable {
-	m := l.cachedResults[c.document]
-	if m == nil {
-		m = &snapshots.CachedTable{Result: c.document}
-		l.cachedResults[c.document] = m
+func (l *LiveState) cachedTableFor(row *rowCells, version cluster.Version) *snapshots.CachedTable {
+	table := l.cachedResults[row.document]
+	if table == nil {
+		table = &snapshots.CachedTable{Result: row.document}
+		l.cachedResults[row.document] = table
 	}
-	m.Version = max(m.Version, version)
+	table.Version = max(table.Version, version)
 	l.otherRowCount++
-	return m
+	return table
 }
 
 // A resultColumn is a column of one query result.
@@ -239,11 +261,11 @@ type resultColumn struct {
 }
 
 // requireColumns records that the row has values in the named columns if the query selected them.
-func (l *LiveState) requireColumns(c *rowCells, names ...string) {
+func (l *LiveState) requireColumns(row *rowCells, names ...string) {
 	for _, name := range names {
-		column := resultColumn{c.document, name}
+		column := resultColumn{row.document, name}
 		if !l.isSelected[column] {
-			l.isSelected[column] = c.hasColumn(name)
+			l.isSelected[column] = row.hasColumn(name)
 		}
 	}
 }
@@ -265,57 +287,64 @@ func (l *LiveState) mirroringTables() []*snapshots.CachedTable {
 // queried node.
 const seenByColumn = "seen_by"
 
-func (l *LiveState) addNode(c *rowCells) bool {
-	id, ok := c.nodeID()
+func (l *LiveState) addNode(row *rowCells) bool {
+	id, ok := row.nodeID()
 	if !ok {
 		return false
 	}
 	// the table node_state of Restate 1.3 calls it status
-	state := NodeState(cmp.Or(c.Cell("state").LowerWord(), c.Cell("status").LowerWord()))
-	if c.hasColumn(seenByColumn) {
-		observer, err := cluster.ParseNodeID(c.Cell(seenByColumn).Str)
-		l.observations = append(l.observations, Observation{rowRef: c.rowRef, Observer: observer, Target: id, State: state})
+	state := NodeState(cmp.Or(row.Cell("state").LowerWord(), row.Cell("status").LowerWord()))
+	if row.hasColumn(seenByColumn) {
+		observer, err := cluster.ParseNodeID(row.Cell(seenByColumn).Str)
+		observation := Observation{rowRef: row.rowRef, Observer: observer, Target: id, State: state}
+		l.observations = append(l.observations, observation)
 		return err == nil
 	}
-	version := c.metadataVersion("nodes_configuration_version")
-	l.recordVersion(documents.NodesConfig, c, version)
-	l.Nodes = append(l.Nodes, NodeStatus{rowRef: c.rowRef, ID: id.ID, Generation: id.Generation, State: state, configVersion: version})
-	if c.hasColumn("has_worker_role") { // the table node_state has no metadata columns
-		l.cachedTableFor(c, version).AddNode(id, &c.Row, c.Pos())
-		l.requireColumns(c, "has_admin_role", "has_log_server_role")
-		if c.Cell("has_log_server_role").Bool() {
-			l.requireColumns(c, "storage_state")
+	version := row.metadataVersion("nodes_configuration_version")
+	l.recordVersion(documents.NodesConfig, row, version)
+	l.Nodes = append(l.Nodes, NodeStatus{
+		rowRef:        row.rowRef,
+		ID:            id.ID,
+		Generation:    id.Generation,
+		State:         state,
+		configVersion: version,
+	})
+	if row.hasColumn("has_worker_role") { // the table node_state has no metadata columns
+		l.cachedTableFor(row, version).AddNode(id, &row.Row, row.Pos())
+		l.requireColumns(row, "has_admin_role", "has_log_server_role")
+		if row.Cell("has_log_server_role").Bool() {
+			l.requireColumns(row, "storage_state")
 		}
-		if c.Cell("has_metadata_server_role").Bool() {
-			l.requireColumns(c, "metadata_server_state")
+		if row.Cell("has_metadata_server_role").Bool() {
+			l.requireColumns(row, "metadata_server_state")
 		}
 	}
 	return true
 }
 
-func (l *LiveState) addSegment(c *rowCells) bool {
-	version := c.metadataVersion("logs_metadata_version")
-	l.recordVersion(documents.BifrostConfig, c, version)
-	if !c.hasColumn("base_lsn") || !c.hasColumn("kind") {
+func (l *LiveState) addSegment(row *rowCells) bool {
+	version := row.metadataVersion("logs_metadata_version")
+	l.recordVersion(documents.BifrostConfig, row, version)
+	if !row.hasColumn("base_lsn") || !row.hasColumn("kind") {
 		return true
 	}
-	if c.hasColumn("replication") { // the server could decode the parameters
-		l.requireColumns(c, "segment_index", "loglet_id", "sequencer", "nodeset")
+	if row.hasColumn("replication") { // the server could decode the parameters
+		l.requireColumns(row, "segment_index", "loglet_id", "sequencer", "nodeset")
 	}
-	if err := l.cachedTableFor(c, version).AddSegment(&c.Row, c.number, c.offset); err != nil {
-		c.addError(text.Truncate(err.Error(), 200))
+	if err := l.cachedTableFor(row, version).AddSegment(&row.Row, row.number, row.offset); err != nil {
+		row.addError(text.Truncate(err.Error(), 200))
 	}
 	return true
 }
 
-func (l *LiveState) addPartition(c *rowCells) bool {
-	version := c.metadataVersion("partition_table_version")
-	l.recordVersion(documents.PartitionTable, c, version)
-	id, ok := c.partitionID()
-	if !ok || !c.hasColumn("end_key") {
+func (l *LiveState) addPartition(row *rowCells) bool {
+	version := row.metadataVersion("partition_table_version")
+	l.recordVersion(documents.PartitionTable, row, version)
+	id, ok := row.partitionID()
+	if !ok || !row.hasColumn("end_key") {
 		return ok
 	}
-	l.cachedTableFor(c, version).AddPartition(id, &c.Row)
+	l.cachedTableFor(row, version).AddPartition(id, &row.Row)
 	return true
 }
 
@@ -375,7 +404,8 @@ func (c *rowCells) nodeID() (node cluster.GenerationalNodeID, ok bool) {
 		return c.lastNode, true
 	}
 	if node, ok := documents.DecodeGenerationalNodeID(cell); ok {
-		c.lastNode, c.lastNodeText = node, cell.Str
+		c.lastNode = node
+		c.lastNodeText = cell.Str
 		return node, true
 	}
 	plain := c.Cell("plain_node_id")

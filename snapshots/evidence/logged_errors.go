@@ -9,13 +9,14 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// WriterOf returns the node that logged m, or 0 if it is not known. A server that exits before it
-// joins the cluster never logs its id, and is identified by its node name.
-func (s *Capture) WriterOf(m *serverlog.Message) cluster.NodeID {
-	if m.Process.Node.ID != 0 || m.Process.Name == "" {
-		return m.Process.Node.ID
+// WriterOf returns the node that logged message, or 0 if it is not known. A server that exits
+// before it joins the cluster never logs its id, and is identified by its node name.
+func (s *Capture) WriterOf(message *serverlog.Message) cluster.NodeID {
+	if message.Process.Node.ID != 0 || message.Process.Name == "" {
+		return message.Process.Node.ID
 	}
-	named := s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return n.Name.String() == m.Process.Name })
+	hasName := func(node *snapshots.Node) bool { return node.Name.String() == message.Process.Name }
+	named := s.EffectiveMetadata().Nodes.Registered(hasName)
 	if len(named) != 1 {
 		return 0
 	}
@@ -35,14 +36,19 @@ func (s *Capture) LoggedError(match func(*serverlog.Message) bool) *serverlog.Me
 // none. The log may be older than the node's current process, so the caller must check that the
 // node is not running.
 func (s *Capture) ExitError(id cluster.NodeID) *serverlog.Message {
-	return s.LoggedError(func(m *serverlog.Message) bool { return m.Kind == serverlog.FatalError && s.WriterOf(m) == id })
+	return s.LoggedError(func(m *serverlog.Message) bool {
+		return m.Kind == serverlog.FatalError && s.WriterOf(m) == id
+	})
 }
 
 // ProcessorError returns the logged error that keeps a replica of a partition from starting on
 // node, or on any node if node is 0. It returns nil if there is none.
 func (s *Capture) ProcessorError(id cluster.PartitionID, node cluster.NodeID) *serverlog.Message {
 	return s.LoggedError(func(m *serverlog.Message) bool {
-		return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && (node == 0 || s.WriterOf(m) == node)
+		if m.Kind != serverlog.ProcessorFailed || m.ID != uint32(id) {
+			return false
+		}
+		return node == 0 || s.WriterOf(m) == node
 	})
 }
 
@@ -55,7 +61,10 @@ const maxRejectedWriteAge = time.Minute
 // if the error is older than the capture.
 func (s *Capture) RejectedWrite(logs ...cluster.LogID) *serverlog.Message {
 	return s.LoggedError(func(m *serverlog.Message) bool {
-		return m.IsRejectedWrite() && (len(logs) == 0 || slices.Contains(logs, cluster.LogID(m.ID))) &&
-			(s.Record == nil || s.Record.CapturedAt.Before(m.LastTime.UTC().Add(maxRejectedWriteAge)))
+		concernsLogs := len(logs) == 0 || slices.Contains(logs, cluster.LogID(m.ID))
+		if !m.IsRejectedWrite() || !concernsLogs {
+			return false
+		}
+		return s.Record == nil || s.Record.CapturedAt.Before(m.LastTime.UTC().Add(maxRejectedWriteAge))
 	})
 }

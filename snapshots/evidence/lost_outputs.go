@@ -45,16 +45,19 @@ func (s *Capture) findDamagedOutputs() {
 			request = FailedRequest{Kind: gap.Kind, Key: gap.Key}
 		}
 		if name := cmp.Or(request.Key, request.fileName()); name != "" && !seen[name] {
-			seen[name], request.OutputLost = true, true
+			seen[name] = true
+			request.OutputLost = true
 			s.addFailedRequest(request)
 		}
 	}
 }
 
-// findLostOutputs adds a failed request for each request that the capture record lists as successful,
-// and whose output is not in the input. It adds a gap unless one already describes the file.
+// findLostOutputs adds a failed request for each request that the capture record lists as
+// successful, and whose output is not in the input. It adds a gap unless one already describes the
+// file.
 func (s *Capture) findLostOutputs() {
-	hasGap, isAnswer := make(map[string]bool), make(map[string]bool)
+	hasGap := make(map[string]bool)
+	isAnswer := make(map[string]bool)
 	for _, gap := range s.Gaps {
 		hasGap[gap.Key] = hasGap[gap.Key] || gap.Kind.IsStored() || gap.Kind == documents.SnapshotRepository
 		isAnswer[gap.Key] = isAnswer[gap.Key] || gap.KeyNotFound || gap.CompactEncoding
@@ -82,7 +85,8 @@ func (s *Capture) findLostOutputs() {
 // newOutputFinder returns a function that reports whether the input has the output of a request,
 // judging by content or else by file name. It is true for probes whose output is never kept.
 func (s *Capture) newOutputFinder() func(*FailedRequest) bool {
-	kinds, observers := make(map[documents.Kind]bool), make(map[cluster.NodeID]bool)
+	kinds := make(map[documents.Kind]bool)
+	observers := make(map[cluster.NodeID]bool)
 	for _, d := range s.Documents {
 		kinds[d.Kind] = true
 	}
@@ -95,7 +99,8 @@ func (s *Capture) newOutputFinder() func(*FailedRequest) bool {
 	return func(request *FailedRequest) bool {
 		switch name := request.fileName(); {
 		case request.Kind.IsStored():
-			return s.DocumentByKey(request.Key) != nil || request.Kind == documents.SchemaRegistry && s.CompactSchema
+			isCompactSchema := request.Kind == documents.SchemaRegistry && s.CompactSchema
+			return isCompactSchema || s.DocumentByKey(request.Key) != nil
 		case request.Kind == documents.SnapshotRepository:
 			return s.Repository != nil
 		case name == "" || s.HasInputFile(name):

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -13,8 +14,8 @@ import (
 // A MetadataStore says where a cluster keeps its metadata. The zero value is Restate's replicated
 // store, which runs on the nodes with the metadata-server role.
 type MetadataStore struct {
-	// IsExternal is true for etcd, an object store or DynamoDB. No node is a member of such a store,
-	// although the former members keep the state member after `restatectl metadata migrate`
+	// IsExternal is true for etcd, an object store or DynamoDB. No node is a member of such a
+	// store, although the former members keep the state member after `restatectl metadata migrate`
 	// (Restate 1.7.12 and 1.8.1).
 	IsExternal bool
 	// IsAssumed is true if the only evidence for IsExternal is that no member has the
@@ -34,7 +35,11 @@ const (
 	DynamoDB    ExternalStoreType = "dynamo-db"
 )
 
-var externalStoreNames = map[ExternalStoreType]string{Etcd: "etcd", ObjectStore: "an object store", DynamoDB: "DynamoDB"}
+var externalStoreNames = map[ExternalStoreType]string{
+	Etcd:        "etcd",
+	ObjectStore: "an object store",
+	DynamoDB:    "DynamoDB",
+}
 
 // Name returns the name of the store for use in a sentence, or "" if t is none of the constants.
 func (t ExternalStoreType) Name() string { return externalStoreNames[t] }
@@ -65,7 +70,7 @@ func (s *Capture) identifyMetadataStore() MetadataStore {
 			return MetadataStore{IsExternal: true, Type: t}
 		}
 	}
-	if slices.ContainsFunc(s.Observations, func(o Observation) bool { return o.State.IsRunning() && (o.IsMetadataMember || o.IsStandby) }) {
+	if slices.ContainsFunc(s.Observations, showsMetadataRole) {
 		return MetadataStore{}
 	}
 
@@ -77,7 +82,9 @@ func (s *Capture) identifyMetadataStore() MetadataStore {
 	}
 	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
 	switch {
-	case len(members) == 0 && len(nodes.Registered(hasRole)) == 0, len(members) > 0 && s.storeRespondedWithout(members):
+	case len(members) == 0 && len(nodes.Registered(hasRole)) == 0:
+		return external
+	case len(members) > 0 && s.storeRespondedWithout(members):
 		return external
 	case len(members) > 0 && !slices.ContainsFunc(members, hasRole) && s.IsFullyCaptured(documents.NodesConfig):
 		external.IsAssumed = s.copiedStoreType() == "" // a configuration file need not be in use
@@ -90,15 +97,19 @@ func (s *Capture) identifyMetadataStore() MetadataStore {
 // a metadata server: each lacks the role, or refused connections before the last read of the store
 // and was never seen running.
 func (s *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
+	if !s.Record.MetadataStoreResponded() || !s.IsFullyCaptured(documents.NodesConfig) {
+		return false
+	}
 	_, respondedAtEnd := s.Record.FinalVersion(string(documents.NodesConfig))
-	return s.Record.MetadataStoreResponded() && s.IsFullyCaptured(documents.NodesConfig) &&
-		!slices.ContainsFunc(members, func(node *snapshots.Node) bool {
-			seen := s.Observations.ForTarget(node.ID)
-			isStopped := slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason == ConnectionRefused }) &&
-				slices.ContainsFunc(seen, func(o Observation) bool { return o.AtCaptureEnd && o.State == Dead }) &&
-				!slices.ContainsFunc(seen, func(o Observation) bool { return o.State.IsRunning() })
-			return node.HasRole(cluster.RoleMetadataServer) && !(isStopped && respondedAtEnd)
-		})
+	return lists.All(members, func(node *snapshots.Node) bool {
+		if !node.HasRole(cluster.RoleMetadataServer) {
+			return true
+		}
+		seen := s.Observations.ForTarget(node.ID)
+		refused := slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason == ConnectionRefused })
+		isDeadAtEnd := slices.ContainsFunc(seen, func(o Observation) bool { return o.AtCaptureEnd && o.State == Dead })
+		return respondedAtEnd && refused && isDeadAtEnd && !slices.ContainsFunc(seen, showsRunning)
+	})
 }
 
 // copiedStoreType returns the type of the external store of which the capture has a copy, or "".
@@ -106,7 +117,8 @@ func (s *Capture) copiedStoreType() ExternalStoreType {
 	for _, store := range s.Stores {
 		if store.IsEtcd() {
 			return Etcd
-		} else if store.Kind == stores.ObjectStore {
+		}
+		if store.Kind == stores.ObjectStore {
 			return ObjectStore
 		}
 	}

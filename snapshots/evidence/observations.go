@@ -63,14 +63,27 @@ type Observation struct {
 	IsStandby bool
 	// metadataStatus is the status of the target's metadata server in lower case, or "".
 	metadataStatus string
-	// IsUnprovisioned is set if the target's metadata server reports that it waits to be provisioned,
-	// which it does only on an empty data directory (Restate 1.7.12 and 1.8.1).
+	// IsUnprovisioned is set if the target's metadata server reports that it waits to be
+	// provisioned, which it does only on an empty data directory (Restate 1.7.12 and 1.8.1).
 	IsUnprovisioned bool
 	// AtCaptureEnd is set for an observation made at the end of the capture.
 	AtCaptureEnd bool
 	// Uptime is the uptime of the target's process, or 0 if unknown. It may be rounded to its
 	// largest unit.
 	Uptime time.Duration
+}
+
+func showsRunning(observation Observation) bool { return observation.State.IsRunning() }
+
+// showsMetadataRole reports whether a running metadata server reported being a voter or on standby.
+func showsMetadataRole(observation Observation) bool {
+	hasRole := observation.IsMetadataMember || observation.IsStandby
+	return hasRole && observation.State.IsRunning()
+}
+
+// newStatusDocument returns a document for the observations in source that come from no SQL table.
+func newStatusDocument(source *text.Source) *documents.Document {
+	return &documents.Document{Kind: documents.StatusOutput, Source: source, Complete: true}
 }
 
 // kindWarnings is the document kind for restatectl's warnings about nodes whose rows are missing
@@ -98,7 +111,9 @@ func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
 func (s Observations) IsMetadataServerUnresponsive(id cluster.NodeID) bool {
 	responded, unresponsive := false, false
 	for _, observation := range s.ForTarget(id) {
-		responded = responded || observation.FromClient && observation.State.IsRunning()
+		if observation.FromClient && observation.State.IsRunning() {
+			responded = true
+		}
 		unresponsive = unresponsive || observation.State == MetadataServerUnresponsive
 	}
 	return responded && unresponsive
@@ -111,7 +126,8 @@ func (s Observations) MetadataMembers() (members []cluster.NodeID) {
 	newest := uint64(0)
 	for i := range s {
 		if s[i].membersVersion > newest {
-			newest, members = s[i].membersVersion, s[i].MetadataMembers
+			newest = s[i].membersVersion
+			members = s[i].MetadataMembers
 		}
 	}
 	return members
@@ -131,18 +147,16 @@ func (s Observations) IsUnprovisioned(id cluster.NodeID) bool {
 // ShowsMetadataRole reports whether the metadata server of node id reported that it is a voter or
 // on standby.
 func (s Observations) ShowsMetadataRole(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool {
-		return observation.State.IsRunning() && (observation.IsMetadataMember || observation.IsStandby)
-	})
+	return slices.ContainsFunc(s.ForTarget(id), showsMetadataRole)
 }
 
 // HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
 // shows the node as a metadata member. The row may have reported it as a standby.
 func (s Observations) HasUnparsedStatus(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool {
-		return observation.document.Kind == documents.StatusOutput && observation.State == ""
-	}) &&
-		!slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsMetadataMember })
+	isUnparsed := func(o Observation) bool { return o.document.Kind == documents.StatusOutput && o.State == "" }
+	showsMember := func(o Observation) bool { return o.IsMetadataMember }
+	seen := s.ForTarget(id)
+	return slices.ContainsFunc(seen, isUnparsed) && !slices.ContainsFunc(seen, showsMember)
 }
 
 // RestartedDuringCapture reports whether the generation of node id increased between the start and
@@ -179,7 +193,8 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 		document *documents.Document
 		by       cluster.NodeID
 	}
-	aliveNodes, unreached := make(map[view][]cluster.NodeID), make(map[cluster.NodeID]bool)
+	aliveNodes := make(map[view][]cluster.NodeID)
+	unreached := make(map[cluster.NodeID]bool)
 	unnamed := 0 // views without an observer
 	for i := range s {
 		switch observation := &s[i]; {
@@ -195,8 +210,9 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 	}
 	observers := make(map[view]cluster.NodeID)
 	for key, nodes := range aliveNodes {
-		by, only := key.by, key.by == 0 && unnamed == 1
-		if only {
+		by := key.by
+		isOnlyUnnamed := key.by == 0 && unnamed == 1
+		if isOnlyUnnamed {
 			by = queriedNode
 			nodes = slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })
 		}
@@ -208,7 +224,7 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 			}
 		}
 		observers[key] = by
-		if only {
+		if isOnlyUnnamed {
 			queriedNode = by
 		}
 	}

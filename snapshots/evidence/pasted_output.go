@@ -17,7 +17,7 @@ func (s *Capture) ReportedDown() (down Observations) {
 	for rest := s.Observations; len(rest) > 0; {
 		own := rest.ForTarget(rest[0].Target.ID)
 		i := slices.IndexFunc(own, func(o Observation) bool { return o.State == Offline || o.State == Dead })
-		if i >= 0 && own[i].Target.ID != 0 && !slices.ContainsFunc(own, func(o Observation) bool { return o.State.IsRunning() }) {
+		if i >= 0 && own[i].Target.ID != 0 && !slices.ContainsFunc(own, showsRunning) {
 			down = append(down, own[i])
 		}
 		rest = rest[len(own):]
@@ -28,7 +28,10 @@ func (s *Capture) ReportedDown() (down Observations) {
 // hasPastedNodesets reports whether nodesets can be checked or described with the help of pasted
 // restatectl output.
 func (s *Capture) hasPastedNodesets() bool {
-	return s.Pasted != nil && (s.Logs != nil || len(s.Pasted.Loglets()) > 0)
+	if s.Pasted == nil {
+		return false
+	}
+	return s.Logs != nil || len(s.Pasted.Loglets()) > 0
 }
 
 // setPartialMetadata makes the facts in s.Pasted available to the nodeset rules.

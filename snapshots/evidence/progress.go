@@ -57,7 +57,8 @@ const (
 // sample returns the sample of observer with the given number, creating it if needed. It returns
 // nil if that would exceed maxSamples or maxObservers.
 func (p *Progress) sample(observer cluster.NodeID, number uint64) *progressSample {
-	if number >= maxSamples || p.series[observer] == nil && len(p.series) == maxObservers {
+	exceedsObservers := p.series[observer] == nil && len(p.series) == maxObservers
+	if number >= maxSamples || exceedsObservers {
 		return nil
 	}
 	if p.series == nil {
@@ -105,9 +106,11 @@ func (p *Progress) finalize() *Progress {
 		return nil
 	}
 	p.observers = slices.Sorted(maps.Keys(p.series))
-	p.reads = sorted.MergeDuplicates(p.reads, func(a, b IngressRead) int {
+	byID := func(a, b IngressRead) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Node, b.Node))
-	}, func(a, b IngressRead) int { return b.comparePos(&a.rowRef) }, nil)
+	}
+	preferFirst := func(a, b IngressRead) int { return b.comparePos(&a.rowRef) }
+	p.reads = sorted.MergeDuplicates(p.reads, byID, preferFirst, nil)
 	return p
 }
 
@@ -118,12 +121,14 @@ func (p *Progress) CompleteObservers(withTails bool) (observers []cluster.NodeID
 		return nil
 	}
 	for _, observer := range p.observers {
-		withLeaders, hasTails := 0, false
+		withLeaders := 0
+		hasTails := false
 		for _, sample := range p.series[observer] {
 			withLeaders += min(len(sample.leaders), 1)
 			hasTails = hasTails || len(sample.tails) > 0
 		}
-		if withLeaders >= 2 && (hasTails || !withTails) {
+		lacksTails := withTails && !hasTails
+		if withLeaders >= 2 && !lacksTails {
 			observers = append(observers, observer)
 		}
 	}
@@ -138,8 +143,8 @@ type Leadership struct {
 	// IsSampled is true if some sample shows a leader.
 	IsSampled bool
 	// HasChanged is true if a leader was elected during the capture: one observer saw that, or the
-	// epoch metadata names another node than all samples. Observers that merely disagree, as they do
-	// across a network partition, show no change.
+	// epoch metadata names another node than all samples. Observers that merely disagree, as they
+	// do across a network partition, show no change.
 	HasChanged bool
 }
 
@@ -151,7 +156,8 @@ func (s *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 		result.HasChanged = result.HasChanged || len(terms) > 1
 		for _, term := range terms {
 			if process := term[0].leaders[id].node; !result.IsSampled {
-				common, result.IsSampled = process, true
+				common = process
+				result.IsSampled = true
 			} else if process != common {
 				common = cluster.GenerationalNodeID{}
 			}
@@ -162,7 +168,9 @@ func (s *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 		if !result.IsSampled {
 			result.Node = epoch.Leader.Node.ID
 		}
-		result.HasChanged = result.HasChanged || result.Node != 0 && result.Node != epoch.Leader.Node.ID
+		if result.Node != 0 && result.Node != epoch.Leader.Node.ID {
+			result.HasChanged = true
+		}
 	}
 	return result
 }
@@ -179,7 +187,8 @@ func splitByLeader(samples map[uint8]*progressSample, id cluster.PartitionID) (t
 		if terms == nil || leader.node != previous.node || leader.epoch != previous.epoch {
 			terms = append(terms, nil)
 		}
-		terms[len(terms)-1], previous = append(terms[len(terms)-1], samples[number]), leader
+		terms[len(terms)-1] = append(terms[len(terms)-1], samples[number])
+		previous = leader
 	}
 	return terms
 }
@@ -224,7 +233,9 @@ const minStallTime = time.Second
 // It uses the observers for which isTrusted is true. Observers lag by different amounts, so it
 // compares only samples of the same observer, and only those of the newest leader epoch: a change
 // of leader appends records even if no request succeeds.
-func (p *Progress) OfLeader(id cluster.PartitionID, log *snapshots.Log, isTrusted func(observer cluster.NodeID) bool) (result LeaderProgress) {
+func (p *Progress) OfLeader(
+	id cluster.PartitionID, log *snapshots.Log, isTrusted func(observer cluster.NodeID) bool,
+) (result LeaderProgress) {
 	if p == nil {
 		return result
 	}
@@ -236,7 +247,8 @@ func (p *Progress) OfLeader(id cluster.PartitionID, log *snapshots.Log, isTruste
 	}
 	for _, observer := range p.observers {
 		for _, term := range splitByLeader(p.series[observer], id) {
-			if found := progressDuring(term, id, log); term[0].leaders[id].epoch == newest && found.Trend > result.Trend && isTrusted(observer) {
+			found := progressDuring(term, id, log)
+			if term[0].leaders[id].epoch == newest && found.Trend > result.Trend && isTrusted(observer) {
 				result = found
 			}
 		}
@@ -265,8 +277,8 @@ func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log 
 	before, after := earlier.leaders[id], later.leaders[id]
 	progress := LeaderProgress{rowRef: after.rowRef, Trend: Idle, Leader: after.node.ID, Applied: after.applied}
 	// The second condition holds whatever the skew between the clocks of observer and leader.
-	isFresh := after.reported.IsZero() ||
-		after.reported.Sub(earlier.time) >= minStallTime && after.reported.Sub(before.reported) >= minStallTime
+	hasWaited := after.reported.Sub(earlier.time) >= minStallTime && after.reported.Sub(before.reported) >= minStallTime
+	isFresh := after.reported.IsZero() || hasWaited
 	switch stored := earlier.lastStoredLSN(log); {
 	case after.applied > before.applied:
 		progress.Trend = Advancing
@@ -277,7 +289,8 @@ func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log 
 	case stored > after.applied && !after.reported.IsZero() && later.time.Sub(after.reported) >= minSampleInterval:
 		return LeaderProgress{}
 	case stored > after.applied:
-		progress.Trend, progress.Backlog = Stalled, stored-after.applied
+		progress.Trend = Stalled
+		progress.Backlog = stored - after.applied
 	}
 	return progress
 }
@@ -286,7 +299,8 @@ func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log 
 type ReadResult string
 
 // The values of ReadResult, as the capture script writes them. A read that could not connect to the
-// ingress, got an unexpected response or was cut off by the time limit of all reads, shows nothing about the partition and is not kept.
+// ingress, got an unexpected response or was cut off by the time limit of all reads, shows nothing
+// about the partition and is not kept.
 const (
 	// ReadResponded means that a processor responded which considers itself the leader. It does not
 	// show that the log is writable, and an isolated leader still responds. Before Restate 1.7 a

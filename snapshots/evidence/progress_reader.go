@@ -22,41 +22,41 @@ var sampleQueryPattern = text.LazyRegexp(`SELECT '(N\d+)?' AS ` + sampledByColum
 
 // addSampleRow adds a row of a progress sample: either the status of a leader or the tail of a
 // loglet.
-func (l *LiveState) addSampleRow(c *rowCells) bool {
-	observer, err := cluster.ParseNodeID(c.Cell(sampledByColumn).Str)
-	if err != nil && c.Cell(sampledByColumn).Str != "" {
+func (l *LiveState) addSampleRow(row *rowCells) bool {
+	observer, err := cluster.ParseNodeID(row.Cell(sampledByColumn).Str)
+	if err != nil && row.Cell(sampledByColumn).Str != "" {
 		return false
 	}
-	loglet, logletErr := cluster.ParseLogletID(c.Cell("loglet_id").Str)
+	loglet, logletErr := cluster.ParseLogletID(row.Cell("loglet_id").Str)
 	var partition cluster.PartitionID
-	leader, isLeader := documents.DecodeGenerationalNodeID(c.Cell("gen_node_id"))
+	leader, isLeader := documents.DecodeGenerationalNodeID(row.Cell("gen_node_id"))
 	if isLeader {
-		partition, isLeader = c.partitionID()
+		partition, isLeader = row.partitionID()
 	}
 	if logletErr != nil && !isLeader {
 		return false
 	}
-	sample := l.progress.sample(observer, text.Uint[uint64](c.Cell("sample")))
+	sample := l.progress.sample(observer, text.Uint[uint64](row.Cell("sample")))
 	if sample == nil {
-		c.addError("there are too many progress samples")
+		row.addError("there are too many progress samples")
 		return true
 	}
 	l.progress.rowCount++
 	// a sample consists of two queries
-	if at := c.sampleTime(); at.After(sample.time) {
+	if at := row.sampleTime(); at.After(sample.time) {
 		sample.time = at
 	}
 	if !isLeader {
-		sample.addTail(loglet, text.Uint[LogletOffset](c.Cell("local_tail")))
+		sample.addTail(loglet, text.Uint[LogletOffset](row.Cell("local_tail")))
 		return true
 	}
 	sample.addLeader(partition, leaderSample{
-		rowRef:   c.rowRef,
+		rowRef:   row.rowRef,
 		node:     leader,
-		epoch:    documents.DecodeLeaderEpoch(c.Cell("leader_epoch")),
-		applied:  text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
-		reported: c.time("updated_at"),
-		archived: text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
+		epoch:    documents.DecodeLeaderEpoch(row.Cell("leader_epoch")),
+		applied:  text.Uint[cluster.LSN](row.Cell("applied_log_lsn")),
+		reported: row.time("updated_at"),
+		archived: text.Uint[cluster.LSN](row.Cell("archived_log_lsn")),
 	})
 	return true
 }
@@ -65,17 +65,17 @@ func (l *LiveState) addSampleRow(c *rowCells) bool {
 func (l *LiveState) adoptSampledLSNs() {
 	var samples []leaderSample
 	for i := range l.Processors {
-		p := &l.Processors[i]
+		processor := &l.Processors[i]
 		samples = samples[:0]
 		for _, series := range l.progress.series {
 			for _, sample := range series {
-				if leader, sampled := sample.leaders[p.Partition]; sampled && leader.node == p.Node {
+				if leader, sampled := sample.leaders[processor.Partition]; sampled && leader.node == processor.Node {
 					samples = append(samples, leader)
 				}
 			}
 		}
 		if len(samples) > 0 {
-			p.adoptSamples(samples)
+			processor.adoptSamples(samples)
 		}
 	}
 }
@@ -87,7 +87,8 @@ func (l *LiveState) adoptSampledLSNs() {
 func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
 	last := slices.MaxFunc(samples, func(a, b leaderSample) int { return a.reported.Compare(b.reported) }).reported
 	for _, sample := range append(samples, leaderSample{reported: p.ReportTime, archived: p.ArchivedLSN}) {
-		p.SampledLSN, p.ArchivedLSN = max(p.SampledLSN, sample.applied), max(p.ArchivedLSN, sample.archived)
+		p.SampledLSN = max(p.SampledLSN, sample.applied)
+		p.ArchivedLSN = max(p.ArchivedLSN, sample.archived)
 		if !sample.reported.IsZero() && sample.reported.Before(last) {
 			p.EarlierArchivedLSN = max(p.EarlierArchivedLSN, sample.archived)
 		}
@@ -120,19 +121,19 @@ func (s *progressSample) addTables(tables *LiveState) {
 
 // addIngressRead adds the result of a read through an ingress, if it shows anything about the
 // partition.
-func (l *LiveState) addIngressRead(c *rowCells) bool {
-	node, isNode := c.nodeID()
-	partition, isPartition := c.partitionID()
+func (l *LiveState) addIngressRead(row *rowCells) bool {
+	node, isNode := row.nodeID()
+	partition, isPartition := row.partitionID()
 	if !isNode || !isPartition {
 		return false
 	}
 	l.hasIngressReads = true
-	if result := ReadResult(c.Cell(ingressReadColumn).LowerWord()); !slices.Contains(knownReadResults, result) {
-		l.unknownRead = IngressRead{c.rowRef, partition, node.ID, result}
+	if result := ReadResult(row.Cell(ingressReadColumn).LowerWord()); !slices.Contains(knownReadResults, result) {
+		l.unknownRead = IngressRead{row.rowRef, partition, node.ID, result}
 	}
 	for _, result := range []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped} {
-		if c.Cell(ingressReadColumn).Str == string(result) {
-			l.progress.reads = append(l.progress.reads, IngressRead{c.rowRef, partition, node.ID, result})
+		if row.Cell(ingressReadColumn).Str == string(result) {
+			l.progress.reads = append(l.progress.reads, IngressRead{row.rowRef, partition, node.ID, result})
 			l.progress.rowCount++
 		}
 	}

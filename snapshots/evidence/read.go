@@ -23,7 +23,7 @@ import (
 type Reader struct {
 	capture     *Capture
 	metadata    *snapshots.Builder // builds capture.Snapshot
-	live        *LiveState         // becomes snapshot.Live once a table has been read
+	live        *LiveState         // becomes capture.Live once a table has been read
 	scanner     text.Scanner
 	listsInputs bool
 	hasDump     bool // a status dump was read
@@ -54,7 +54,8 @@ func (r *Reader) ReadMounts(fsys fs.FS) {
 	var names []string
 	for _, config := range r.capture.Configs {
 		for _, name := range config.MountedFiles() {
-			read := slices.ContainsFunc(r.capture.Configs, func(c *serverconfig.Server) bool { return string(c.Source.Name) == name })
+			isSource := func(server *serverconfig.Server) bool { return string(server.Source.Name) == name }
+			read := slices.ContainsFunc(r.capture.Configs, isSource)
 			if fs.ValidPath(name) && !read && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
@@ -80,29 +81,34 @@ func (r *Reader) ReadFile(source *text.Source, key string, named bool) {
 	r.read(newInputFile(source, key, named))
 }
 
-func (r *Reader) read(f *inputFile) {
-	r.metadata.AddInputFile(string(f.Name))
+func (r *Reader) read(file *inputFile) {
+	r.metadata.AddInputFile(string(file.Name))
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.addFileGap(f, fmt.Sprintf("internal error while reading: %v", crash))
+			r.addFileGap(file, fmt.Sprintf("internal error while reading: %v", crash))
 		}
-		if r.listsInputs && f.key == "" && len(f.contents) > 0 {
-			r.capture.Inputs = append(r.capture.Inputs, snapshots.Input{Source: f.Name, Contents: f.contents})
+		if r.listsInputs && file.key == "" && len(file.contents) > 0 {
+			r.capture.Inputs = append(r.capture.Inputs, snapshots.Input{Source: file.Name, Contents: file.contents})
 		}
 	}()
-	content, err := f.OpenRegular()
+	content, err := file.OpenRegular()
 	if err != nil {
-		r.addFileGap(f, text.UnwrapPathError(err).Error())
+		r.addFileGap(file, text.UnwrapPathError(err).Error())
 		return
 	}
 	defer content.Close()
-	r.capture.recordEmptyTable(f)
+	r.capture.recordEmptyTable(file)
 	r.scanner.Reset(content)
-	f.scanner = &r.scanner
-	detectFormat(f)(r)
+	file.scanner = &r.scanner
+	decode := detectFormat(file)
+	decode(r)
 }
 
-func (r *Reader) addFileGap(f *inputFile, reason string) { r.metadata.AddGap(f.newGap(reason)) }
+func (r *Reader) addFileGap(file *inputFile, reason string) { r.metadata.AddGap(file.newGap(reason)) }
+
+func (r *Reader) addDocumentGap(document *documents.Document, file *inputFile, reason string) {
+	r.metadata.AddGap(documents.Gap{Key: document.Key(), Kind: document.Kind, Source: file.Name, Reason: reason})
+}
 
 // AddRepositoryCopies records the files in full copies of the snapshot repository. listing is the
 // result of repository.ListCopies, and may be nil. Call it after all files have been read.
@@ -116,30 +122,33 @@ func (r *Reader) AddRepositoryCopies(listing []byte) {
 // the running cluster. The stores in described are only recorded, because their documents exist as
 // separate files. The read errors of all stores become gaps.
 func (r *Reader) ReadStores(found, described []*stores.Store) {
-	s := r.capture
-	s.Stores, s.storeBySource = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
-	for i, store := range s.Stores {
+	capture := r.capture
+	capture.Stores = slices.Concat(found, described)
+	capture.storeBySource = make(map[*text.Source]*stores.Store)
+	for i, store := range capture.Stores {
 		if i < len(found) {
 			r.readStoreValues(store)
 		}
 		for _, prefix := range store.SkippedPrefixes {
-			r.metadata.AddGap(documents.SkippedInput(s.StoreName(store),
-				fmt.Sprintf("the keys with the prefix %.80q belong to another cluster: export them with `etcdctl get --prefix`", prefix)))
+			const reason = "the keys with the prefix %.80q belong to another cluster: " +
+				"export them with `etcdctl get --prefix`"
+			r.metadata.AddGap(documents.SkippedInput(capture.StoreName(store), fmt.Sprintf(reason, prefix)))
 		}
 		for _, readErr := range store.ReadErrors {
 			if readErr.Offset > 0 {
 				readErr.Reason = fmt.Sprintf("byte %d: %s", readErr.Offset, readErr.Reason)
 			}
-			r.addKeyGap(readErr.Key, s.ReadErrorFile(store, readErr), readErr.Cause, readErr.Reason)
+			r.addKeyGap(readErr.Key, capture.ReadErrorFile(store, readErr), readErr.Cause, readErr.Reason)
 		}
 	}
-	if s.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers
+	if capture.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers
 		r.readLogStores()
 	}
 }
 
 func (r *Reader) addKeyGap(key string, source text.Untrusted, cause documents.GapCause, reason string) {
-	r.metadata.AddGap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Cause: cause, Reason: reason})
+	gap := documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Cause: cause, Reason: reason}
+	r.metadata.AddGap(gap)
 }
 
 // readStoreValues converts each value of store to JSON and reads it as a document.
@@ -162,15 +171,15 @@ func (r *Reader) readStoreValues(store *stores.Store) {
 // readLogStores reads the loglets in copied log stores as if they were rows of the table
 // loglet_workers, and gives the resulting documents the kind LogStore.
 func (r *Reader) readLogStores() {
-	s := r.capture
-	for _, store := range s.Stores {
-		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
-			source := text.FromBytes(s.storeValueName(store, "loglet_workers"), formatLogletWorkers(l))
-			s.storeBySource[source] = store
+	capture := r.capture
+	for _, store := range capture.Stores {
+		if server := store.LogServer; server != nil && server.NodeID != 0 && len(server.Loglets) > 0 {
+			source := text.FromBytes(capture.storeValueName(store, "loglet_workers"), formatLogletWorkers(server))
+			capture.storeBySource[source] = store
 			r.ReadFile(source, "", true)
 		}
 	}
-	for _, d := range s.Documents {
+	for _, d := range capture.Documents {
 		if d.Kind == documents.LiveLoglets {
 			d.Kind = documents.LogStore
 		}
@@ -178,12 +187,16 @@ func (r *Reader) readLogStores() {
 }
 
 // formatLogletWorkers formats the loglets of a log store as JSON rows of the table loglet_workers.
-func formatLogletWorkers(l *stores.LogServerState) []byte {
-	rows := make([]string, len(l.Loglets))
-	for i, loglet := range l.Loglets {
-		sequencer := cluster.GenerationalNodeID{ID: cluster.NodeID(loglet.Sequencer.Node), Generation: loglet.Sequencer.Generation}
-		rows[i] = fmt.Sprintf(`{"plain_node_id":"%v","loglet_id":"%v","local_tail":%d,"known_global_tail":%d,"is_sealed":%t,"trim_point":%d,"sequencer":"%v"}`,
-			cluster.NodeID(l.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32),
+func formatLogletWorkers(server *stores.LogServerState) []byte {
+	rows := make([]string, len(server.Loglets))
+	for i, loglet := range server.Loglets {
+		sequencer := cluster.GenerationalNodeID{
+			ID:         cluster.NodeID(loglet.Sequencer.Node),
+			Generation: loglet.Sequencer.Generation,
+		}
+		rows[i] = fmt.Sprintf(`{"plain_node_id":"%v","loglet_id":"%v","local_tail":%d,"known_global_tail":%d,`+
+			`"is_sealed":%t,"trim_point":%d,"sequencer":"%v"}`,
+			cluster.NodeID(server.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32),
 			loglet.KnownGlobalTail, loglet.Sealed, loglet.TrimPoint, sequencer)
 	}
 	return []byte("[" + strings.Join(rows, ",\n") + "]\n")
@@ -193,21 +206,24 @@ func formatLogletWorkers(l *stores.LogServerState) []byte {
 // is the version that the store keeps next to the value, or 0 if it keeps none. A different version
 // inside the value is recorded as an anomaly.
 func (r *Reader) ReadStoreValue(source *text.Source, key string, storedVersion cluster.Version) {
-	s := r.capture
+	capture := r.capture
 	r.ReadFile(source, key, false)
-	i := slices.IndexFunc(s.Documents, func(d *documents.Document) bool { return d.Source == source })
+	i := slices.IndexFunc(capture.Documents, func(d *documents.Document) bool { return d.Source == source })
 	if i < 0 {
 		return // unreadable, or superseded by a newer document
 	}
-	d := s.Documents[i]
-	if key != "" && d.Key() != key {
-		r.addKeyGap(key, source.Name, "", "the value is a "+d.Key())
+	document := capture.Documents[i]
+	if key != "" && document.Key() != key {
+		r.addKeyGap(key, source.Name, "", "the value is a "+document.Key())
 	}
-	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Anomalies) < text.MaxAnomalies {
-		s.Anomalies = append(s.Anomalies, snapshots.Anomaly{Document: d, Anomaly: text.Anomaly{
-			Kind: text.InvalidValue, Pos: d.Pos(d.Offset, "").WithinField("version", ""),
-			Subject: "version stored alongside the value",
-			Value:   strconv.FormatUint(uint64(storedVersion), 10), Expected: fmt.Sprintf("%d, which is the version in the value", stated),
+	isMismatch := storedVersion != 0 && storedVersion != document.Version
+	if isMismatch && len(capture.Anomalies) < text.MaxAnomalies {
+		capture.Anomalies = append(capture.Anomalies, snapshots.Anomaly{Document: document, Anomaly: text.Anomaly{
+			Kind:     text.InvalidValue,
+			Pos:      document.Pos(document.Offset, "").WithinField("version", ""),
+			Subject:  "version stored alongside the value",
+			Value:    strconv.FormatUint(uint64(storedVersion), 10),
+			Expected: fmt.Sprintf("%d, which is the version in the value", document.Version),
 		}})
 	}
 }

@@ -48,20 +48,26 @@ func failedRequestObservation(ref rowRef, id cluster.NodeID, errorText string) O
 
 // tableObservations returns the observations in the rows of a table of restatectl. A row whose
 // uptime cannot be parsed yields an observation with an empty State.
-func tableObservations(t *pasted.Table, document *documents.Document) (observations []Observation) {
-	showsLiveness := t.Command == pasted.SQLNodes || strings.HasPrefix(t.Columns[0], "NODE") &&
-		slices.ContainsFunc(t.Columns, func(name string) bool { return slices.Contains(livenessColumns, name) })
-	if !showsLiveness {
+func tableObservations(table *pasted.Table, document *documents.Document) (observations []Observation) {
+	if !showsLiveness(table) {
 		return nil
 	}
-	for _, row := range t.Rows {
-		if observation, ok := parseStatusRow(t, row); ok {
+	for _, row := range table.Rows {
+		if observation, ok := parseStatusRow(table, row); ok {
 			observation.rowRef = rowRef{document: document, offset: row.Offset(nodeIDColumns...)}
 			observation.metadataStatus = strings.ToLower(text.Truncate(metadataStatusIn(row), 64))
 			observations = append(observations, observation)
 		}
 	}
 	return observations
+}
+
+func showsLiveness(table *pasted.Table) bool {
+	if table.Command == pasted.SQLNodes {
+		return true
+	}
+	isLivenessColumn := func(name string) bool { return slices.Contains(livenessColumns, name) }
+	return strings.HasPrefix(table.Columns[0], "NODE") && slices.ContainsFunc(table.Columns, isLivenessColumn)
 }
 
 // metadataStatusIn returns the status of a metadata server that row shows, or "".
@@ -88,8 +94,8 @@ var (
 	nodeIDColumns = []string{"NODE-ID", "NODE", "GEN_NODE_ID", "PLAIN_NODE_ID"}
 )
 
-// parseStatusRow converts a row of t to an observation. ok is false if the row has none.
-func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, ok bool) {
+// parseStatusRow converts a row of table to an observation. ok is false if the row has none.
+func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observation, ok bool) {
 	cell := row.Cell
 	id, _, _ := strings.Cut(cell(nodeIDColumns...), " ")
 	if metadata := cell("META"); metadata != "" && cell("NODE") == "n/a" {
@@ -108,56 +114,71 @@ func parseStatusRow(t *pasted.Table, row pasted.Row) (observation Observation, o
 		return observation, false
 	}
 	switch {
-	case t.Command == pasted.SQLNodes:
-		// The text does not name the queried node, so it cannot show who reaches a node that is alive.
+	case table.Command == pasted.SQLNodes:
+		// The text does not name the queried node, so it cannot show who reaches a node that is
+		// alive.
 		return Observation{Target: node, State: Dead}, NodeState(cell("STATE")) == Dead
 	case cell(lastSeenColumn) != "":
 		return Observation{Target: node, State: Dead}, true
 	case cell(reasonColumn) != "":
 		return failedRequestObservation(rowRef{}, node.ID, cell(reasonColumn)), true
 	case cell(membersColumn) != "":
-		observation = Observation{
-			Target:           node,
-			State:            Alive,
-			Direct:           true,
-			FromClient:       true,
-			IsMetadataMember: cell("STATUS") == "Member",
-			IsStandby:        cell("STATUS") == "Standby",
-			IsUnprovisioned:  isUnprovisioned(cell("STATUS")),
-		}
-		observation.membersVersion, _ = strconv.ParseUint(strings.TrimPrefix(cell("VERSION"), "v"), 10, 64)
-		for name := range strings.SplitSeq(strings.Trim(cell(membersColumn), "[]"), ",") {
-			if member, err := cluster.ParseNodeID(strings.TrimSpace(name)); err == nil {
-				observation.MetadataMembers = append(observation.MetadataMembers, member)
-			}
-		}
-		return observation, true
+		return parseMetadataServerRow(row, node), true
 	}
-	member := cell("METADATA", "META") // META in `restatectl nodes list`
-	observation = Observation{
+	return parseUptimeRow(table, row, node), true
+}
+
+// parseMetadataServerRow converts the row of a metadata server that responded to restatectl.
+func parseMetadataServerRow(row pasted.Row, node cluster.GenerationalNodeID) Observation {
+	cell := row.Cell
+	observation := Observation{
 		Target:           node,
 		State:            Alive,
 		Direct:           true,
-		FromClient:       t.Columns[0] == "NODE",
+		FromClient:       true,
+		IsMetadataMember: cell("STATUS") == "Member",
+		IsStandby:        cell("STATUS") == "Standby",
+		IsUnprovisioned:  isUnprovisioned(cell("STATUS")),
+	}
+	observation.membersVersion, _ = strconv.ParseUint(strings.TrimPrefix(cell("VERSION"), "v"), 10, 64)
+	for name := range strings.SplitSeq(strings.Trim(cell(membersColumn), "[]"), ",") {
+		if member, err := cluster.ParseNodeID(strings.TrimSpace(name)); err == nil {
+			observation.MetadataMembers = append(observation.MetadataMembers, member)
+		}
+	}
+	return observation
+}
+
+// parseUptimeRow converts a row of `restatectl status` or `restatectl nodes list`.
+func parseUptimeRow(table *pasted.Table, row pasted.Row, node cluster.GenerationalNodeID) Observation {
+	cell := row.Cell
+	member := cell("METADATA", "META") // META in `restatectl nodes list`
+	observation := Observation{
+		Target:           node,
+		State:            Alive,
+		Direct:           true,
+		FromClient:       table.Columns[0] == "NODE",
 		IsMetadataMember: member == "Member",
 		IsStandby:        member == "Standby",
 		IsUnprovisioned:  isUnprovisioned(member),
 	}
 	switch uptime := cell("UPTIME"); uptime {
 	case "offline", "N/A":
-		observation.State, observation.IsMetadataMember = Offline, strings.Contains(cell("ROLES"), "metadata-server")
+		observation.State = Offline
+		observation.IsMetadataMember = strings.Contains(cell("ROLES"), "metadata-server")
 	case "n/a", "now": // up for less than a second
 	default:
+		var ok bool
 		observation.Uptime, ok = parseUptime(uptime)
 		if !ok {
 			observation.State = "" // the node may be offline
 		}
 	}
-	return observation, true
+	return observation
 }
 
-// isUnprovisioned reports whether status is one of restatectl's two names for the state of a metadata
-// server without data.
+// isUnprovisioned reports whether status is one of restatectl's two names for the state of a
+// metadata server without data.
 func isUnprovisioned(status string) bool {
 	return status == "Provisioning" || status == "AwaitingProvisioning"
 }
@@ -168,8 +189,8 @@ const reasonPartialOutput = "this restatectl output has no nodeset to check"
 // uptimeUnits maps the units in uptimes such as "1h 2m 3s" or "2 hours" to their durations.
 var uptimeUnits = map[string]time.Duration{
 	"ms": time.Millisecond, "s": time.Second, "second": time.Second, "m": time.Minute, "minute": time.Minute,
-	"h": time.Hour, "hour": time.Hour,
-	"d": day, "day": day, "w": 7 * day, "week": 7 * day, "mo": 30 * day, "month": 30 * day, "y": 365 * day, "year": 365 * day,
+	"h": time.Hour, "hour": time.Hour, "d": day, "day": day, "w": 7 * day, "week": 7 * day,
+	"mo": 30 * day, "month": 30 * day, "y": 365 * day, "year": 365 * day,
 }
 
 const day = 24 * time.Hour

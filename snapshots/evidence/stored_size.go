@@ -6,33 +6,36 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// StoredSize returns the size in bytes of d in the metadata store. exact is set if the capture has
-// a copy of the store. Otherwise the size is an estimate: seven eighths of the document's JSON
-// without white space. Schema registries of about 1 MB had a ratio of 0.85 to 0.90 (Restate 1.7.12
-// and 1.8.1).
+// StoredSize returns the size in bytes of document in the metadata store. exact is set if the
+// capture has a copy of the store. Otherwise the size is an estimate: seven eighths of the
+// document's JSON without white space. Schema registries of about 1 MB had a ratio of 0.85 to 0.90
+// (Restate 1.7.12 and 1.8.1).
 //
-// The estimate includes what follows d up to the next document, because redaction pads a file to
-// its original size. It reads that part again, unless the file shows that the size is below
+// The estimate includes what follows document up to the next document, because redaction pads a
+// file to its original size. It reads that part again, unless the file shows that the size is below
 // atLeast. The result is then an upper bound.
-func (s *Capture) StoredSize(d *documents.Document, atLeast int64) (size int64, exact bool) {
+func (s *Capture) StoredSize(document *documents.Document, atLeast int64) (size int64, exact bool) {
 	for _, store := range s.Stores {
 		for _, value := range store.Values {
-			if value.Key == d.Key() && (s.storeBySource[d.Source] == store || value.Version == uint32(d.Version)) {
+			if value.Key != document.Key() {
+				continue
+			}
+			if s.storeBySource[document.Source] == store || value.Version == uint32(document.Version) {
 				return int64(value.PayloadSize()), true
 			}
 		}
 	}
-	end := d.Source.Size
+	end := document.Source.Size
 	for _, other := range s.Documents {
-		if other.Source == d.Source && other.Offset > d.Offset {
+		if other.Source == document.Source && other.Offset > document.Offset {
 			end = min(end, other.Offset)
 		}
 	}
-	size = end - d.Offset
+	size = end - document.Offset
 	if size >= atLeast {
-		if rest, err := d.Source.Open(d.Offset + d.Size); err == nil {
+		if rest, err := document.Source.Open(document.Offset + document.Size); err == nil {
 			defer rest.Close()
-			size = d.CompactSize + CompactJSONSize(io.LimitReader(rest, size-d.Size))
+			size = document.CompactSize + CompactJSONSize(io.LimitReader(rest, size-document.Size))
 		}
 	}
 	return size * 7 / 8, false

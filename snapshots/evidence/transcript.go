@@ -50,7 +50,8 @@ type pastedValue struct {
 
 // hasEvidence reports whether the text has anything that only restatectl prints.
 func (t *transcript) hasEvidence() bool {
-	return len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, func(v pastedValue) bool { return !v.isEmpty })
+	hasContent := func(value pastedValue) bool { return !value.isEmpty }
+	return len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
 // mayContainPastedJSON reports whether JSON between other text in f counts as input. In a
@@ -59,31 +60,32 @@ func (f *inputFile) mayContainPastedJSON() bool {
 	return f.expected || path.Ext(string(f.Name)) == ".txt"
 }
 
-// searchText returns the output of restatectl in f, from the byte offset from on.
-func searchText(f *inputFile, from int64) *transcript {
-	t := new(transcript)
+// searchText returns the output of restatectl in file, from the byte offset from on.
+func searchText(file *inputFile, from int64) *transcript {
+	found := new(transcript)
 	limit := int64(maxAuxiliaryFileSize)
-	if f.expected {
+	if file.expected {
 		limit = maxTextSize
 	}
-	if f.Size > limit {
-		t.tooLarge = true
-		return t
+	if file.Size > limit {
+		found.tooLarge = true
+		return found
 	}
-	content := f.content(maxTextSize)
+	content := file.content(maxTextSize)
 	start := min(int(from), len(content))
-	t.findTables(f.Source, content, start)
-	if f.mayContainPastedJSON() {
-		t.findValues(f.Source, content, start, 0)
+	found.findTables(file.Source, content, start)
+	if file.mayContainPastedJSON() {
+		found.findValues(file.Source, content, start, 0)
 	}
-	return t
+	return found
 }
 
 // findTables adds the tables and warnings in content, the text of source, from the byte offset from
 // on.
 func (t *transcript) findTables(source *text.Source, content []byte, from int) {
 	tables, complete := pasted.ReadTables(source, content, from)
-	t.tables, t.tooLarge = append(t.tables, tables...), t.tooLarge || !complete
+	t.tables = append(t.tables, tables...)
+	t.tooLarge = t.tooLarge || !complete
 	for line := range bytes.Lines(content[from:]) {
 		if bytes.HasPrefix(line, []byte(partialResultsPrefix)) && len(t.warnings) < text.MaxElements {
 			t.warnings = append(t.warnings, parsePartialResults(source, int64(from), string(line))...)
@@ -100,22 +102,25 @@ func (t *transcript) findValues(source *text.Source, content []byte, from, depth
 	}
 	unmasked := content
 	if masked := pasted.Mask(content); masked != nil {
-		source, content = source.Masked(masked), masked
+		source = source.Masked(masked)
+		content = masked
 	}
 	hasPrompt := sync.OnceValue(func() bool { return pasted.HasPrompt(unmasked) })
 	previousEnd := from
 	for span := range pasted.JSONValues(content, from) {
+		found := pastedValue{source: source, content: content[:span.End], start: span.Start}
 		switch value := content[span.Start:span.End]; {
 		case len(t.values) == text.MaxElements:
 			t.tooLarge = true
 			return
 		case string(value) == "null" || string(value) == "[]":
 			if hasPrompt() {
-				t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, true, false})
+				found.isEmpty = true
+				t.values = append(t.values, found)
 			}
 		case isRestateJSON(value):
-			isFiltered := pasted.FollowsFilteredQuery(unmasked[min(previousEnd, span.Start):span.Start])
-			t.values = append(t.values, pastedValue{source, content[:span.End], span.Start, false, isFiltered})
+			found.isFiltered = pasted.FollowsFilteredQuery(unmasked[min(previousEnd, span.Start):span.Start])
+			t.values = append(t.values, found)
 			previousEnd = span.End
 		case !span.Broken && depth < maxWrapperDepth:
 			for offset, quoted := range pasted.JSONStrings(value) {
@@ -132,7 +137,8 @@ func (t *transcript) searchString(source *text.Source, quoted []byte, offset, de
 	if t.wrappedTexts == maxWrappedTexts {
 		t.tooLarge = true
 		return
-	} else if !bytes.Contains(quoted, []byte(`\n`)) && !bytes.Contains(quoted, []byte(`{\"`)) {
+	}
+	if !bytes.Contains(quoted, []byte(`\n`)) && !bytes.Contains(quoted, []byte(`{\"`)) {
 		return
 	}
 	before := len(t.values) + len(t.tables)
@@ -152,10 +158,12 @@ var identifyingWords = []string{"version", "_id", "nodes", "logs", "partitions",
 // isRestateJSON reports whether value, which may be truncated, is a document, a status dump, or
 // rows of a known table.
 func isRestateJSON(value []byte) bool {
-	if value[0] == '"' || !slices.ContainsFunc(identifyingWords, func(word string) bool { return bytes.Contains(value, []byte(word)) }) {
+	isInValue := func(word string) bool { return bytes.Contains(value, []byte(word)) }
+	if value[0] == '"' || !slices.ContainsFunc(identifyingWords, isInValue) {
 		return false
 	}
-	source, scanner := text.FromBytes("", value), new(text.Scanner)
+	source := text.FromBytes("", value)
+	scanner := new(text.Scanner)
 	scanner.ResetToBytes(value, 0)
 	isArray := value[0] == '['
 	if isArray {
@@ -168,49 +176,55 @@ func isRestateJSON(value []byte) bool {
 		}
 		scanner.ResetToBytes(value, 0)
 	}
-	return !isArray && (nextIsDump(scanner) || snapshots.ReadDocument(scanner, source, "").Kind != "")
+	if isArray {
+		return false
+	}
+	return nextIsDump(scanner) || snapshots.ReadDocument(scanner, source, "").Kind != ""
 }
 
-// readTranscript adds t, which was found in f, to the snapshot.
-func (r *Reader) readTranscript(f *inputFile, t *transcript) {
+// readTranscript adds the output that was found in file to the snapshot.
+func (r *Reader) readTranscript(file *inputFile, found *transcript) {
 	results := &resultReader{scanner: &r.scanner, live: r.live}
-	r.addTranscript(f, t, results)
-	r.addResults(f, results)
+	r.addTranscript(file, found, results)
+	r.addResults(file, results)
 }
 
 // addTranscript is like readTranscript, but leaves the query results in results.
-func (r *Reader) addTranscript(f *inputFile, t *transcript, results *resultReader) {
-	s := r.capture
+func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resultReader) {
+	capture := r.capture
 	documentBySource := make(map[*text.Source]*documents.Document)
 	rowCount := 0
-	for _, table := range t.tables {
-		f.addContent(snapshots.Content(table.Command))
-		s.Pasted = cmp.Or(s.Pasted, new(pasted.Output))
-		wasTruncated := s.Pasted.Truncated
-		s.Pasted.Add(table)
-		t.tooLarge = t.tooLarge || s.Pasted.Truncated && !wasTruncated
-		document := cmp.Or(documentBySource[table.Source], &documents.Document{Kind: documents.StatusOutput, Source: table.Source, Complete: true})
+	for _, table := range found.tables {
+		file.addContent(snapshots.Content(table.Command))
+		capture.Pasted = cmp.Or(capture.Pasted, new(pasted.Output))
+		wasTruncated := capture.Pasted.Truncated
+		capture.Pasted.Add(table)
+		if capture.Pasted.Truncated && !wasTruncated {
+			found.tooLarge = true
+		}
+		document := cmp.Or(documentBySource[table.Source], newStatusDocument(table.Source))
 		documentBySource[table.Source] = document
 		for _, observation := range tableObservations(table, document) {
 			observation.number = rowCount
-			s.Observations, rowCount = append(s.Observations, observation), rowCount+1
+			capture.Observations = append(capture.Observations, observation)
+			rowCount++
 		}
 	}
-	if len(t.warnings) > 0 {
-		f.addContent(contentWarnings)
-		s.Observations = append(s.Observations, t.warnings...)
+	if len(found.warnings) > 0 {
+		file.addContent(contentWarnings)
+		capture.Observations = append(capture.Observations, found.warnings...)
 	}
-	for _, value := range t.values {
+	for _, value := range found.values {
 		r.scanner.ResetToBytes(value.content, value.start)
 		results.source = value.source
 		results.isFiltered = value.isFiltered
 		// The readers record the errors in what they recognize.
-		if _, err := r.readValue(f, results); errors.Is(err, errTooManyValues) {
+		if _, err := r.readValue(file, results); errors.Is(err, errTooManyValues) {
 			break
 		}
 	}
-	if t.tooLarge {
-		gap := f.newGap("too large for pasted text: export each document to a file of its own")
+	if found.tooLarge {
+		gap := file.newGap("too large for pasted text: export each document to a file of its own")
 		gap.Cause = documents.Unsupported
 		r.metadata.AddGap(gap)
 	}

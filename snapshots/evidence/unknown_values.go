@@ -26,7 +26,9 @@ var (
 	// knownChoices has the values of the settings on which the diagnosis depends.
 	knownChoices = map[string][]string{
 		SettingMetadataClientType: {"replicated", "embedded", string(Etcd), string(ObjectStore), string(DynamoDB)},
-		SettingDurabilityMode:     {"none", "snapshot-and-replica-set", "balanced", "replica-set-only", "snapshot-only"},
+		SettingDurabilityMode: {
+			"none", "snapshot-and-replica-set", "balanced", "replica-set-only", "snapshot-only",
+		},
 	}
 	// knownReadResults are those that the capture script writes.
 	knownReadResults = []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped, "not-connected", "out-of-time", "failed"}
