@@ -63,30 +63,38 @@ const (
 )
 
 // beginMessage processes the header line of a message.
-func (a *assembler) beginMessage(h header) {
-	if h.multiline {
-		h.text = ""
-		a.flushContinuations(h)
+func (a *assembler) beginMessage(head header) {
+	if head.multiline {
+		head.text = ""
+		a.flushContinuations(head)
 	} else {
 		a.flushContinuations(header{})
 	}
-	if a.log == nil || h.time < a.lastTime-maxBackwardJump && a.timeTrend > 0 && a.logCount < maxLogsPerAssembler {
-		a.log = &Log{Source: a.source, Labels: a.labels, FirstTime: h.time, lastRepeatable: make(map[repetitionKey]int)}
-		a.logs = append(a.logs, a.log)
-		a.logCount++
-		a.timeTrend, a.lastTime = 0, 0
+	followsOtherLog := head.time < a.lastTime-maxBackwardJump && a.timeTrend > 0 && a.logCount < maxLogsPerAssembler
+	if a.log == nil || followsOtherLog {
+		a.beginLog(head.time)
 	}
 	log := a.log
 	log.Lines++
-	if h.isWarning() {
+	if head.isWarning() {
 		log.Warnings++
 	}
-	log.FirstTime, log.LastTime = min(log.FirstTime, h.time), max(log.LastTime, h.time)
-	log.HasSubsecondTimes = log.HasSubsecondTimes || h.time%Second != 0
-	a.timeTrend, a.lastTime = a.timeTrend+cmp.Compare(h.time, a.lastTime), h.time
-	if !h.multiline {
-		a.handleMessage(h)
+	log.FirstTime = min(log.FirstTime, head.time)
+	log.LastTime = max(log.LastTime, head.time)
+	log.HasSubsecondTimes = log.HasSubsecondTimes || head.time%Second != 0
+	a.timeTrend += cmp.Compare(head.time, a.lastTime)
+	a.lastTime = head.time
+	if !head.multiline {
+		a.handleMessage(head)
 	}
+}
+
+func (a *assembler) beginLog(at Time) {
+	a.log = &Log{Source: a.source, Labels: a.labels, FirstTime: at, lastRepeatable: make(map[repetitionKey]int)}
+	a.logs = append(a.logs, a.log)
+	a.logCount++
+	a.timeTrend = 0
+	a.lastTime = 0
 }
 
 // addContinuation buffers a line without a header until its message is complete. parent is the
@@ -100,7 +108,8 @@ func (a *assembler) addContinuation(line string, parent *entry) {
 	if parent != nil && matchPattern(line) != nil {
 		a.collectorTimes[len(a.lines)] = parent.time()
 	}
-	a.lines, a.size = append(a.lines, strings.Clone(line)), a.size+len(line)
+	a.lines = append(a.lines, strings.Clone(line))
+	a.size += len(line)
 }
 
 // flushContinuations assigns the buffered continuation lines of a multi-line log message to a
@@ -113,43 +122,68 @@ func (a *assembler) flushContinuations(next header) {
 		a.reordered = a.reordered || strings.Contains(word, ":") || word == "on" || word == "in"
 	}
 	unknown := a.header
-	for above, line := range a.lines {
-		below := len(a.lines) - 1 - above
+	for i, line := range a.lines {
 		// a known text in the middle is part of a longer message
-		if matchPattern(line) == nil || above > 0 && below > 0 && !a.reordered {
-			continue
+		isQuoted := i > 0 && i < len(a.lines)-1 && !a.reordered
+		if !isQuoted && matchPattern(line) != nil {
+			a.handleMessage(a.assemble(i, next))
+			unknown = header{}
 		}
-		h, own := a.header, slices.Clone(a.lines[:above])
-		after, ago := (next.time - a.collectorTimes[above]).Abs(), (h.time - a.collectorTimes[above]).Abs()
-		if timed := min(after, ago) <= 2*Second; next.time != 0 &&
-			(h.time == 0 || timed && a.reordered && after < ago || !timed && below < above) {
-			h = next
-		}
-		if a.reordered && (a.collectorTimes[above]-h.time).Abs() < 24*Hour {
-			h.time = max(h.time, a.collectorTimes[above]) // the line's own header may be elsewhere
-		}
-		slices.Reverse(own)
-		if above > 0 || a.reordered {
-			own = append(own, a.previousLines...)
-		}
-		h.text, unknown = strings.Join(slices.Concat(a.lines[above:], own), "\n"), header{}
-		a.handleMessage(h)
 	}
 	a.addCausesToFatalError()
 	a.handleMessage(unknown)
 	a.previousLines, a.lines = a.lines, a.previousLines[:0]
-	a.header, a.size = next, 0
+	a.header = next
+	a.size = 0
+}
+
+// assemble returns the message whose text is a.lines[index]. next is the header after a.lines.
+func (a *assembler) assemble(index int, next header) header {
+	message := a.header
+	if a.belongsToNext(index, next) {
+		message = next
+	}
+	if collected := a.collectorTimes[index]; a.reordered && (collected-message.time).Abs() < 24*Hour {
+		message.time = max(message.time, collected) // the line's own header may be elsewhere
+	}
+	above := slices.Clone(a.lines[:index])
+	slices.Reverse(above)
+	if index > 0 || a.reordered {
+		above = append(above, a.previousLines...)
+	}
+	message.text = strings.Join(slices.Concat(a.lines[index:], above), "\n")
+	return message
+}
+
+// belongsToNext reports whether a.lines[index] belongs to the header next rather than to a.header.
+// The collector's timestamp decides if it is close to either header, and otherwise the position.
+func (a *assembler) belongsToNext(index int, next header) bool {
+	if next.time == 0 {
+		return false
+	}
+	if a.header.time == 0 {
+		return true
+	}
+	toNext := (next.time - a.collectorTimes[index]).Abs()
+	toPrevious := (a.header.time - a.collectorTimes[index]).Abs()
+	if min(toNext, toPrevious) <= 2*Second {
+		return a.reordered && toNext < toPrevious
+	}
+	linesBelow := len(a.lines) - 1 - index
+	return linesBelow < index
 }
 
 // addCausesToFatalError completes the last message if it is a fatal error in the "compact" format,
 // whose causes follow on lines of their own after the message was decoded.
 func (a *assembler) addCausesToFatalError() {
-	if a.header.time != 0 || len(a.lines) < 2 || a.lines[0] != "Caused by:" || a.log == nil || len(a.log.Messages) == 0 {
+	hasCauses := a.header.time == 0 && len(a.lines) >= 2 && a.lines[0] == "Caused by:"
+	if !hasCauses || a.log == nil || len(a.log.Messages) == 0 {
 		return
 	}
-	if m := &a.log.Messages[len(a.log.Messages)-1]; m.Kind == FatalError && m.Time == a.lastTime {
+	if last := &a.log.Messages[len(a.log.Messages)-1]; last.Kind == FatalError && last.Time == a.lastTime {
 		causes := strings.Join(a.lines, "\n")
-		m.Reason, m.Quote = cmp.Or(lookupReason(causes), m.Reason), cmp.Or(quoteError(causes, ""), m.Quote)
+		last.Reason = cmp.Or(lookupReason(causes), last.Reason)
+		last.Quote = cmp.Or(quoteError(causes, ""), last.Quote)
 	}
 }
 
@@ -158,72 +192,95 @@ var fieldNamePattern = text.LazyRegexp(`["{},]*[{,]"([\w.]+)":"?|\n([\w.]+): `)
 
 // handleMessage passes a complete message to the callback, and decodes it if it is known. A message
 // without a timestamp is ignored.
-func (a *assembler) handleMessage(h header) {
-	f := matchPattern(h.text)
-	if a.onLine != nil && h.time != 0 {
-		line := Line{Labels: a.labels, Time: h.time, IsWarning: h.isWarning()}
-		if f != nil {
-			line.Text = fieldNamePattern().ReplaceAllString(strings.ToValidUTF8(h.text, ""), " $1$2=")
+func (a *assembler) handleMessage(head header) {
+	if head.time == 0 {
+		return
+	}
+	pattern := matchPattern(head.text)
+	if a.onLine != nil {
+		line := Line{Labels: a.labels, Time: head.time, IsWarning: head.isWarning()}
+		if pattern != nil {
+			line.Text = fieldNamePattern().ReplaceAllString(strings.ToValidUTF8(head.text, ""), " $1$2=")
 		}
 		a.onLine(line)
 	}
-	if f != nil && h.time != 0 {
-		record(h.text).decode(f, Message{Time: h.time, LastTime: h.time, Count: 1, Source: a.source, Offset: h.offset}, a.addMessage)
+	if pattern != nil {
+		message := Message{Time: head.time, LastTime: head.time, Count: 1, Source: a.source, Offset: head.offset}
+		record(head.text).decode(pattern, message, a.addMessage)
 	}
 }
 
 // repetitionWindows is, for each kind, the longest pause between messages that are collapsed into
 // one. Kinds that are not listed are never collapsed.
 var repetitionWindows = [Panicked + 1]Time{
-	PeerDisconnected: Second, PeerClockAhead: Hour, LeaderElectionFailed: Minute, ProcessorFailed: 2 * Minute, SnapshotRequested: Minute,
-	AppendWaveFailed: 3 * Second, AppendFailed: Minute, ReconfigurationFailed: Minute,
-	ServiceUnreachable: Minute, NoSpareLogServer: Hour, JoinFailed: Minute,
-	SnapshotFailed: Minute, SnapshotRequestFailed: Minute, RepositoryUnreadable: Minute,
+	PeerDisconnected:      Second,
+	PeerClockAhead:        Hour,
+	LeaderElectionFailed:  Minute,
+	ProcessorFailed:       2 * Minute,
+	SnapshotRequested:     Minute,
+	AppendWaveFailed:      3 * Second,
+	AppendFailed:          Minute,
+	ReconfigurationFailed: Minute,
+	ServiceUnreachable:    Minute,
+	NoSpareLogServer:      Hour,
+	JoinFailed:            Minute,
+	SnapshotFailed:        Minute,
+	SnapshotRequestFailed: Minute,
+	RepositoryUnreadable:  Minute,
 }
 
-// addMessage appends m to the log, or collapses it into an earlier message that it repeats.
-func (a *assembler) addMessage(m Message) {
+// addMessage appends message to the log, or collapses it into an earlier message that it repeats.
+func (a *assembler) addMessage(message Message) {
 	log := a.log
-	switch m.Kind {
+	switch message.Kind {
 	case JoinedCluster:
-		log.Fingerprint = cmp.Or(cluster.Fingerprint(m.Number), log.Fingerprint)
-		log.ownNodeID, m.Number = m.Process.Node.ID, 0
+		log.Fingerprint = cmp.Or(cluster.Fingerprint(message.Number), log.Fingerprint)
+		log.ownNodeID = message.Process.Node.ID
+		message.Number = 0
 	case SnapshotRequested:
-		a.lastSnapshotRequest = m
+		a.lastSnapshotRequest = message
 	case SnapshotRequestFailed: // the message has no field for the partition
 		if a.lastSnapshotRequest.Time == 0 {
 			return
 		}
-		m.ID = a.lastSnapshotRequest.ID
+		message.ID = a.lastSnapshotRequest.ID
 	case Panicked:
-		a.lastPanic = m
+		a.lastPanic = message
 		return
 	// the error or the preceding panic names the invocation that crashed the partition
 	case ProcessorFailed:
-		if (m.Time - a.lastPanic.Time).Abs() < 2*Second {
-			m.Subject = cmp.Or(m.Subject, a.lastPanic.Subject)
+		if (message.Time - a.lastPanic.Time).Abs() < 2*Second {
+			message.Subject = cmp.Or(message.Subject, a.lastPanic.Subject)
 		}
-		if m.Subject != "" {
-			m.Reason = cmp.Or(m.Reason, Reason("invocation "+m.Subject+" ends it"))
+		if message.Subject != "" {
+			message.Reason = cmp.Or(message.Reason, Reason("invocation "+message.Subject+" ends it"))
 		}
 		a.lastPanic = Message{}
 	}
-	if window := repetitionWindows[m.Kind]; window > 0 {
-		key := repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.Subject, m.Segments}
-		if last, known := log.lastRepeatable[key]; known && log.Messages[last].absorbRepetition(m, window) {
+	if window := repetitionWindows[message.Kind]; window > 0 {
+		key := repetitionKey{
+			kind:     message.Kind,
+			id:       message.ID,
+			peer:     message.Peer.ID,
+			reason:   message.Reason,
+			subject:  message.Subject,
+			segments: message.Segments,
+		}
+		if last, known := log.lastRepeatable[key]; known && log.Messages[last].absorbRepetition(message, window) {
 			return
-		} else if len(log.lastRepeatable) > maxRepetitionKeys {
+		}
+		if len(log.lastRepeatable) > maxRepetitionKeys {
 			clear(log.lastRepeatable)
 		}
 		log.lastRepeatable[key] = len(log.Messages)
 	}
 	// a later failure is a new one, not a repetition
-	if resolved := resolvedKinds[m.Kind]; resolved != nil {
+	if resolved := resolvedKinds[message.Kind]; resolved != nil {
 		maps.DeleteFunc(log.lastRepeatable, func(key repetitionKey, _ int) bool {
-			return key.id == m.ID && slices.Contains(resolved, key.kind)
+			return key.id == message.ID && slices.Contains(resolved, key.kind)
 		})
 	}
-	log.Messages = append(log.Messages, m)
+	log.Messages = append(log.Messages, message)
 	a.messageCount++
 	if a.messageCount%(maxMessages/2) == 0 {
 		DropOldMessages(a.logs)
@@ -239,18 +296,23 @@ func (m *Message) absorbRepetition(other Message, window Time) bool {
 	if max(other.Time-m.LastTime-m.Duration, m.Time-other.LastTime-other.Duration) > window {
 		return false
 	}
-	at, count := min(m.Time, other.Time), m.Count+other.Count
+	at := min(m.Time, other.Time)
+	count := m.Count + other.Count
 	if other.Time >= m.LastTime {
 		*m = other
 	}
-	m.Time, m.Count = at, count
+	m.Time = at
+	m.Count = count
 	return true
 }
 
 // resolvedKinds lists, for each kind, the failures of the same partition or log that a message of
 // that kind resolves.
 var resolvedKinds = [Panicked + 1][]Kind{
-	ProcessorStarted: {ProcessorFailed}, ProcessorCaughtUp: {ProcessorFailed}, LogReconfigured: {ReconfigurationFailed, AppendWaveFailed},
-	ServerStarting: {ProcessorFailed, ReconfigurationFailed, AppendWaveFailed, JoinFailed}, RolesStarted: {FatalError},
+	ProcessorStarted:  {ProcessorFailed},
+	ProcessorCaughtUp: {ProcessorFailed},
+	LogReconfigured:   {ReconfigurationFailed, AppendWaveFailed},
+	ServerStarting:    {ProcessorFailed, ReconfigurationFailed, AppendWaveFailed, JoinFailed},
+	RolesStarted:      {FatalError},
 	SnapshotAvailable: {SnapshotFailed, RepositoryUnreadable},
 }

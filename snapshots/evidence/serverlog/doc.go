@@ -4,4 +4,9 @@
 // [Read] accepts Restate's pretty, compact and json formats, also when wrapped by log collectors
 // such as journald, Docker or Fluent Bit. [Merge] then combines the files of each server and aligns
 // their clocks. Package timeline reconstructs outages from the result.
+//
+// A reader (read.go, the file to read first) unwraps each line and routes it by its labels to the
+// assembler of its server. The assembler joins lines into messages, and decodes (record.go) those
+// that match a pattern in messages.go. Parts of a file that are far from any known text are skipped
+// without being parsed.
 package serverlog

@@ -48,8 +48,10 @@ var ansiEscapePrefixes = []string{"\x1b[", `\u001b[`, "#033[", "^[[", `\u001B[`,
 func stripColors(line []byte) string {
 	kept := line[:0]
 	for at := bytes.IndexByte(line, '['); at >= 0; at = bytes.IndexByte(line, '[') {
-		kept, line = append(kept, line[:at+1]...), line[at+1:]
-		if i := slices.IndexFunc(ansiEscapePrefixes, func(escape string) bool { return bytes.HasSuffix(kept, []byte(escape)) }); i >= 0 {
+		kept = append(kept, line[:at+1]...)
+		line = line[at+1:]
+		endsWith := func(escape string) bool { return bytes.HasSuffix(kept, []byte(escape)) }
+		if i := slices.IndexFunc(ansiEscapePrefixes, endsWith); i >= 0 {
 			// nested JSON doubles the backslashes
 			kept = bytes.TrimRight(kept[:len(kept)-len(ansiEscapePrefixes[i])], `\`)
 			line = bytes.TrimPrefix(bytes.TrimLeft(line, "0123456789;"), []byte("m"))
@@ -60,8 +62,17 @@ func stripColors(line []byte) string {
 
 // nonLabelWords are common words in a line prefix that do not identify the server: streams, levels,
 // and parts of dates.
-var nonLabelWords = strings.Fields(`stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown
-	mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt`)
+var nonLabelWords = strings.Fields(`stdout stderr out err f p
+	i w e info warn warning error debug trace notice crit emerg alert unknown
+	mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec
+	utc gmt cet cest est edt cst cdt pst pdt`)
+
+// mayBeLabel reports whether word, which must not be empty, may identify a server.
+func mayBeLabel(word string) bool {
+	isNumber := consistsOf(word, "0123456789.+-_/TZ") && strings.Count(word, ".") != 3 // not an IPv4 address
+	isTAI64N := word[0] == '@' && len(word) == 25
+	return !isNumber && !isTAI64N && !slices.Contains(nonLabelWords, strings.ToLower(word))
+}
 
 // appendLabels examines at most maxWords words of text, and appends to labels those that may
 // identify a server, which excludes timestamps, numbers and nonLabelWords. It also returns the
@@ -70,9 +81,7 @@ func appendLabels(labels, text string, maxWords int) (_ string, words int, rest 
 	for ; words < maxWords && !consistsOf(text, separators); words++ {
 		text = strings.TrimLeft(text, separators)
 		word := cutAtAny(text, separators)
-		// an IPv4 address is a label, a TAI64N timestamp is not
-		isNumber := consistsOf(word, "0123456789.+-_/TZ") && strings.Count(word, ".") != 3 || word[0] == '@' && len(word) == 25
-		if !isNumber && len(labels)+len(word) < 5*maxNameLength && !slices.Contains(nonLabelWords, strings.ToLower(word)) {
+		if len(labels)+len(word) < 5*maxNameLength && mayBeLabel(word) {
 			labels += word + " "
 		}
 		text = text[len(word):]
@@ -119,9 +128,10 @@ func (h header) isWarning() bool { return h.level == "ERROR" || strings.HasPrefi
 // header, or line is a collector's JSON object, prefix is the whole line.
 func findHeader(line string) (_ header, prefix string) {
 	for at, next := 0, 0; next >= 0 && at < 4<<10; at += 1 + next {
-		if h := parseHeader(line[at:]); h.time != 0 {
-			return h, line[:at]
-		} else if len(line) == 0 || strings.HasPrefix(line, `{"`) {
+		if head := parseHeader(line[at:]); head.time != 0 {
+			return head, line[:at]
+		}
+		if len(line) == 0 || strings.HasPrefix(line, `{"`) {
 			break
 		}
 		next = strings.IndexAny(line[at+1:], "2{")
@@ -131,31 +141,36 @@ func findHeader(line string) (_ header, prefix string) {
 
 // parseHeader parses a timestamp, level, spans and module at the start of line, and returns the
 // zero header if that fails. The level may be missing only if the module is one of Restate's.
-func parseHeader(line string) (h header) {
+func parseHeader(line string) (head header) {
 	if record, found := strings.CutPrefix(line, jsonRecordPrefix); found {
 		return parseJSONHeader(record)
 	}
-	h.time, line = parseTimestamp(line)
+	head.time, line = parseTimestamp(line)
 	if !strings.HasPrefix(line, " ") && !strings.HasPrefix(line, "\t") {
 		return header{}
 	}
-	h.text = strings.TrimLeft(line, " \t")
-	if i := slices.Index(logLevels, cutAtAny(h.text, " \t")); i >= 0 {
-		h.level, h.text = logLevels[i], strings.TrimLeft(h.text[len(logLevels[i]):], " \t")
+	head.text = strings.TrimLeft(line, " \t")
+	if i := slices.Index(logLevels, cutAtAny(head.text, " \t")); i >= 0 {
+		head.level = logLevels[i]
+		head.text = strings.TrimLeft(head.text[len(logLevels[i]):], " \t")
 	}
-	word, rest, more := strings.Cut(h.text, " ")
-	h.multiline = !more
-	h.fromRestate = h.multiline && strings.HasPrefix(word, "restate_")
+	word, rest, more := strings.Cut(head.text, " ")
+	head.multiline = !more
+	head.fromRestate = head.multiline && strings.HasPrefix(word, "restate_")
 	for spans := 0; more && strings.HasSuffix(word, ":") && spans < 8; spans++ {
-		h.fromRestate, h.text = h.fromRestate || strings.HasPrefix(word, "restate_"), rest
+		head.fromRestate = head.fromRestate || strings.HasPrefix(word, "restate_")
+		head.text = rest
 		word, rest, more = strings.Cut(rest, " ")
 	}
-	// what was parsed is a prefix added by a log collector
-	if again, _ := parseTimestamp(h.text); !h.fromRestate && h.level == "" || again != 0 || h.text == "" ||
-		strings.HasPrefix(h.text, `{"`) {
+	if !head.fromRestate && head.level == "" {
 		return header{}
 	}
-	return h
+	secondTime, _ := parseTimestamp(head.text)
+	isCollectorPrefix := secondTime != 0 || head.text == "" || strings.HasPrefix(head.text, `{"`)
+	if isCollectorPrefix {
+		return header{}
+	}
+	return head
 }
 
 // parseJSONHeader parses a message in the "json" log format, starting at its timestamp. It accepts
@@ -165,8 +180,9 @@ func parseJSONHeader(record string) header {
 	at, record := parseTimestamp(record)
 	level, fields, _ := strings.Cut(strings.TrimPrefix(record, `","level":"`), `","fields":{"`)
 	body := strings.TrimSuffix(fields, `"}`)
-	if !slices.Contains(logLevels, level) ||
-		!strings.HasSuffix(body, "]}") && !strings.HasSuffix(body[:strings.LastIndexByte(body, '"')+1], `"target":"`) {
+	hasServerLayout := strings.HasSuffix(body, "]}") ||
+		strings.HasSuffix(body[:strings.LastIndexByte(body, '"')+1], `"target":"`)
+	if !hasServerLayout || !slices.Contains(logLevels, level) {
 		return header{}
 	}
 	_, text, _ := strings.Cut(fields, `message":"`)
@@ -241,11 +257,11 @@ func (p *entryParser) parse(text string) *entry {
 	return e
 }
 
-// parseValues adds the values of a line, object or list to e, and returns the text after its
+// parseValues adds the values of a line, object or list to parent, and returns the text after its
 // closing bracket.
-func (p *entryParser) parseValues(e *entry, text string, outer field, isList bool, depth int) string {
+func (p *entryParser) parseValues(parent *entry, text string, outer field, isList bool, depth int) string {
 	var decodedBytes []byte // journalctl encodes a line with colors as a list of byte values
-	for f := outer; text != "" && p.valueCount < maxEntryValues && depth < maxNestingDepth; {
+	for current := outer; text != "" && p.valueCount < maxEntryValues && depth < maxNestingDepth; {
 		first, rest := text[0], text[1:]
 		switch first {
 		case ' ', '\t', '\r', '\n', ',', '=', ':', '>':
@@ -253,61 +269,73 @@ func (p *entryParser) parseValues(e *entry, text string, outer field, isList boo
 			continue
 		case '}', ']':
 			if decodedBytes != nil {
-				e.fields = append(e.fields, field{name: f.name, value: stripColors(decodedBytes)})
+				parent.fields = append(parent.fields, field{name: current.name, value: stripColors(decodedBytes)})
 			}
 			return rest
 		case '{', '[':
 			if isList {
 				inner := new(entry)
-				text = p.parseValues(inner, rest, field{name: f.name}, first == '[', depth+1)
-				p.addListElement(e, inner)
+				text = p.parseValues(inner, rest, field{name: current.name}, first == '[', depth+1)
+				p.addListElement(parent, inner)
 			} else {
-				text, f = p.parseValues(e, rest, f, first == '[', depth+1), outer
+				text = p.parseValues(parent, rest, current, first == '[', depth+1)
+				current = outer
 			}
 			continue
 		case '"':
 			quoted := gjson.Parse(text)
-			f.value, text = quoted.Str, text[len(quoted.Raw):]
+			current.value = quoted.Str
+			text = text[len(quoted.Raw):]
 		default:
-			f.value = cutAtAny(text, " \t\r\n,=\"[]{}")
-			text = text[len(f.value):]
+			current.value = cutAtAny(text, " \t\r\n,=\"[]{}")
+			text = text[len(current.value):]
 		}
 		switch next := strings.TrimLeft(text, " "); {
-		case next != "" && (next[0] == ':' || next[0] == '='):
-			f = p.newField(f.value, outer.confidence)
-		case isList && f.name != "" && len(f.value) <= 3 && first-'0' <= 9:
-			decodedBytes = append(decodedBytes, byte(parseLeadingNumber(f.value)))
+		case strings.HasPrefix(next, ":"), strings.HasPrefix(next, "="): // the value is a field name
+			current = p.newField(current.value, outer.confidence)
+		case isList && current.name != "" && len(current.value) <= 3 && '0' <= first && first <= '9':
+			decodedBytes = append(decodedBytes, byte(parseLeadingNumber(current.value)))
 		default:
-			e.fields, f = append(e.fields, f), outer
+			parent.fields = append(parent.fields, current)
+			current = outer
 			p.valueCount++
 		}
 	}
 	return ""
 }
 
-// addListElement adds the list element inner to e. An element such as {"key": "host", "value":
-// "n1"} becomes a field of e.
-func (p *entryParser) addListElement(e, inner *entry) {
+// addListElement adds the list element inner to parent. An element such as {"key": "host", "value":
+// "n1"} becomes a field of parent.
+func (p *entryParser) addListElement(parent, inner *entry) {
 	p.valueCount++
-	if len(inner.fields) < 2 || inner.fields[0].name != "key" && inner.fields[0].name != "field" {
-		e.nested = append(e.nested, inner)
+	if len(inner.fields) < 2 || !inner.fields[0].holdsName() {
+		parent.nested = append(parent.nested, inner)
 		return
 	}
 	if len(inner.fields) == 2 { // otherwise the value is an object with its own field names
 		pair := p.newField(inner.fields[0].value, notLabel)
-		inner.fields[1].name, inner.fields[1].confidence = pair.name, pair.confidence
+		inner.fields[1].name = pair.name
+		inner.fields[1].confidence = pair.confidence
 	}
-	e.fields, e.nested = append(e.fields, inner.fields[1:]...), append(e.nested, inner.nested...)
+	parent.fields = append(parent.fields, inner.fields[1:]...)
+	parent.nested = append(parent.nested, inner.nested...)
 }
+
+// holdsName reports whether the value of f is the name of the following field.
+func (f field) holdsName() bool { return f.name == "key" || f.name == "field" }
 
 // appendLabels appends to labels the sorted values of the unnamed fields and of those with at least
 // minConfidence. Sentences and log lines are skipped.
 func (e *entry) appendLabels(labels string, minConfidence labelConfidence) string {
 	var found []string
-	for _, f := range e.fields {
-		if (f.confidence >= minConfidence || f.name == "") && len(f.value) < 2*maxNameLength &&
-			strings.Count(f.value, " ") < 11 && !containsLogLine(f.value) {
-			found = append(found, f.value)
+	for _, field := range e.fields {
+		isCandidate := field.confidence >= minConfidence || field.name == ""
+		if !isCandidate {
+			continue
+		}
+		isShort := len(field.value) < 2*maxNameLength && strings.Count(field.value, " ") < 11
+		if isShort && !containsLogLine(field.value) {
+			found = append(found, field.value)
 		}
 	}
 	slices.Sort(found)
@@ -317,22 +345,27 @@ func (e *entry) appendLabels(labels string, minConfidence labelConfidence) strin
 
 // containsLogLine reports whether value contains a line of a Restate server's log.
 func containsLogLine(value string) bool {
-	h, _ := findHeader(value)
-	return h.time != 0 || strings.HasPrefix(value, `{"`) && strings.Contains(value, "restate_")
+	if head, _ := findHeader(value); head.time != 0 {
+		return true
+	}
+	return strings.HasPrefix(value, `{"`) && strings.Contains(value, "restate_")
 }
 
 // time returns the entry's earliest timestamp of the most precise form, or 0 if it has none. Later
 // timestamps are when a collector received the entry. Numeric timestamps may be Unix seconds,
 // milliseconds, microseconds or nanoseconds.
 func (e *entry) time() Time {
-	var first [3]Time // earliest timestamp with fractions, without fractions, and numeric
-	for _, f := range e.fields[:min(len(e.fields), maxLabelWords)] {
-		at, rest := parseTimestamp(f.value)
-		precision := 1
+	const withFraction, wholeSeconds, numeric = 0, 1, 2
+	var first [3]Time // earliest timestamp of each precision
+	for _, field := range e.fields[:min(len(e.fields), maxLabelWords)] {
+		at, rest := parseTimestamp(field.value)
+		precision := wholeSeconds
 		if at%Second != 0 {
-			precision = 0
-		} else if len(f.value) >= 10 && len(f.value) <= 20 && consistsOf(f.value, digits) && (f.value[0] == '1' || f.value[0] == '2') {
-			at, precision = Time(parseLeadingNumber((strings.Replace(f.value, ".", "", 1) + "0000000000")[:19])), 2
+			precision = withFraction
+		} else if isUnixTime(field.value) {
+			precision = numeric
+			padded := strings.Replace(field.value, ".", "", 1) + "0000000000"
+			at = Time(parseLeadingNumber(padded[:19])) // nanoseconds have 19 digits
 		}
 		if at != 0 && rest == "" {
 			first[precision] = min(cmp.Or(first[precision], at), at)
@@ -341,25 +374,35 @@ func (e *entry) time() Time {
 	return cmp.Or(first[:]...)
 }
 
+// isUnixTime reports whether value looks like a Unix time between 2001 and 2065, in any unit.
+func isUnixTime(value string) bool {
+	if len(value) < 10 || len(value) > 20 || !consistsOf(value, digits) {
+		return false
+	}
+	return value[0] == '1' || value[0] == '2'
+}
+
 // reassembleMessage rebuilds a message that a log collector parsed into fields and mixed with its
 // own.
-func (e *entry) reassembleMessage() (h header) {
-	for _, f := range e.fields {
-		if i := slices.IndexFunc(logLevels, func(level string) bool { return strings.EqualFold(level, f.value) }); i >= 0 {
-			h.level = cmp.Or(h.level, logLevels[i])
-		} else if h.text == "" && matchPattern(f.value) != nil {
-			h.text = f.value
+func (e *entry) reassembleMessage() (head header) {
+	for _, field := range e.fields {
+		isLevel := func(level string) bool { return strings.EqualFold(level, field.value) }
+		if i := slices.IndexFunc(logLevels, isLevel); i >= 0 {
+			head.level = cmp.Or(head.level, logLevels[i])
+		} else if head.text == "" && matchPattern(field.value) != nil {
+			head.text = field.value
 		}
-		h.fromRestate = h.fromRestate || h.text != "" || f.name != "" && strings.HasPrefix(f.value, "restate_")
+		namesModule := field.name != "" && strings.HasPrefix(field.value, "restate_")
+		head.fromRestate = head.fromRestate || head.text != "" || namesModule
 	}
 	// nested entries hold the message's spans
 	for _, part := range append([]*entry{e}, e.nested...) {
-		for _, f := range part.fields[:min(len(part.fields), maxLabelWords)] {
-			if h.text != "" && len(h.text) < maxMessageBytes {
-				h.text += " " + f.name + "=" + f.value
+		for _, field := range part.fields[:min(len(part.fields), maxLabelWords)] {
+			if head.text != "" && len(head.text) < maxMessageBytes {
+				head.text += " " + field.name + "=" + field.value
 			}
 		}
 	}
-	h.time = e.time()
-	return h
+	head.time = e.time()
+	return head
 }

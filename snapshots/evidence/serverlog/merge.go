@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -23,13 +24,14 @@ func Merge(logs []*Log) (merged []*Log) {
 		return l.FirstTime
 	}
 	servers := make(map[string]*Log)
-	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(sortKey(a), sortKey(b)) }) {
+	byStart := func(a, b *Log) int { return cmp.Compare(sortKey(a), sortKey(b)) }
+	for _, log := range slices.SortedStableFunc(slices.Values(logs), byStart) {
 		if log.Processes != nil {
 			merged = append(merged, log)
 			continue
 		}
 		key := log.serverKey()
-		for s := servers[key]; s != nil && s.isDifferentServer(log); s = servers[key] {
+		for servers[key] != nil && servers[key].isDifferentServer(log) {
 			key += "+"
 		}
 		if servers[key] == nil {
@@ -48,7 +50,8 @@ func Merge(logs []*Log) (merged []*Log) {
 
 // rotationPattern matches the parts of a file name that differ between the files of one server:
 // stream names as in error.log and out.log, dates, and sequence numbers.
-var rotationPattern = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|error|current|previous|old)\b|20\d\d-?\d\d-?\d\d[-_T:\d]*|^@[0-9a-f]+|^\d+\.log`)
+var rotationPattern = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|error|current|previous|old)\b` +
+	`|20\d\d-?\d\d-?\d\d[-_T:\d]*|^@[0-9a-f]+|^\d+\.log`)
 
 // serverKey returns a key that is equal for all files of one server.
 func (l *Log) serverKey() string {
@@ -61,16 +64,25 @@ func (l *Log) serverKey() string {
 // server. A server writes one file at a time, so logs that overlap in time are from different
 // servers unless they name the same node or share a source.
 func (l *Log) isDifferentServer(log *Log) bool {
-	named := l.ownNodeID != 0 && log.ownNodeID != 0
-	return l.overlaps(log) && (named && l.ownNodeID != log.ownNodeID || !named && l.Source != log.Source)
+	if !l.overlaps(log) {
+		return false
+	}
+	if l.ownNodeID != 0 && log.ownNodeID != 0 {
+		return l.ownNodeID != log.ownNodeID
+	}
+	return l.Source != log.Source
 }
 
 // absorb adds the messages and counters of other, a log of the same server, to l.
 func (l *Log) absorb(other *Log) {
-	l.Lines, l.Warnings = l.Lines+other.Lines, l.Warnings+other.Warnings
-	l.FirstTime, l.LastTime = min(l.FirstTime, other.FirstTime), max(l.LastTime, other.LastTime)
-	l.HasSubsecondTimes, l.ownNodeID = l.HasSubsecondTimes || other.HasSubsecondTimes, cmp.Or(other.ownNodeID, l.ownNodeID)
-	l.DroppedBefore, l.Fingerprint = max(l.DroppedBefore, other.DroppedBefore), cmp.Or(l.Fingerprint, other.Fingerprint)
+	l.Lines += other.Lines
+	l.Warnings += other.Warnings
+	l.FirstTime = min(l.FirstTime, other.FirstTime)
+	l.LastTime = max(l.LastTime, other.LastTime)
+	l.HasSubsecondTimes = l.HasSubsecondTimes || other.HasSubsecondTimes
+	l.ownNodeID = cmp.Or(other.ownNodeID, l.ownNodeID)
+	l.DroppedBefore = max(l.DroppedBefore, other.DroppedBefore)
+	l.Fingerprint = cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
 }
 
@@ -80,68 +92,93 @@ func (l *Log) findProcesses() {
 	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.Time, b.Time) })
 	process := &Process{FirstTime: l.FirstTime}
 	l.Processes = []*Process{process}
-	attempts := make(map[uint32]Time) // when the reconfiguration of each log began
-	ending, memberIDs := false, make(map[*Process]cluster.NodeID)
+	ending := false
+	memberIDs := make(map[*Process]cluster.NodeID)
 	begin := func(at Time) {
 		process.LastTime = min(max(process.FirstTime, process.LastTime), at)
 		process = &Process{FirstTime: at}
 		l.Processes = append(l.Processes, process)
 	}
 	for i := range l.Messages {
-		m := &l.Messages[i]
-		switch m.Kind {
+		message := &l.Messages[i]
+		switch message.Kind {
 		case ServerStarting:
-			l.Interleaved = l.Interleaved || !ending && process.Name != "" && m.Process.Name != "" && process.Name != m.Process.Name
-			if process.HasStart || ending || m.Time > l.FirstTime+2*Second {
-				begin(m.Time)
+			isOtherServer := process.Name != "" && message.Process.Name != "" && process.Name != message.Process.Name
+			if isOtherServer && !ending {
+				l.Interleaved = true
 			}
-			*process = *m.Process
-			process.FirstTime, process.HasStart = m.Time, true
+			if process.HasStart || ending || message.Time > l.FirstTime+2*Second {
+				begin(message.Time)
+			}
+			*process = *message.Process
+			process.FirstTime = message.Time
+			process.HasStart = true
 			ending = false
-			clear(attempts)
 		case JoinedCluster:
 			// the log lacks the start of this process
-			if process.Node.ID != 0 && process.Node != m.Process.Node {
-				begin(m.Time)
+			if process.Node.ID != 0 && process.Node != message.Process.Node {
+				begin(message.Time)
 			}
-			process.Node, process.Cluster = m.Process.Node, m.Process.Cluster
-			process.AdvertisedAddress, l.ownNodeID = m.Subject, m.Process.Node.ID
-			process.Name, process.joining = cmp.Or(m.Process.Name, process.Name), false
+			process.Node = message.Process.Node
+			process.Cluster = message.Process.Cluster
+			process.AdvertisedAddress = message.Subject
+			l.ownNodeID = message.Process.Node.ID
+			process.Name = cmp.Or(message.Process.Name, process.Name)
+			process.joining = false
 		case RolesStarted:
-			process.rolesStarted, process.joining = true, false
+			process.rolesStarted = true
+			process.joining = false
 		case JoinFailed:
 			process.joining = true
 		case listening:
-			process.ListenAddress = m.Subject
+			process.ListenAddress = message.Subject
 		case MetadataMembersChanged:
-			process.members, memberIDs[process] = m.Nodes, cluster.NodeID(m.Number)
+			process.members = message.Nodes
+			memberIDs[process] = cluster.NodeID(message.Number)
 		case MetadataLeaderElected:
 			process.members = nil
 		case FatalError: // the process had another problem than its quorum
-			ending, process.members = true, nil
+			ending = true
+			process.members = nil
 		case ShuttingDown:
 			ending = true
-		case ReconfigurationStarted:
-			attempts[m.ID] = m.Time - m.Duration
-		case LogReconfigured, ReconfigurationFailed:
-			m.Duration = m.Time - cmp.Or(attempts[m.ID], m.Time)
-			if m.Kind == LogReconfigured {
-				delete(attempts, m.ID)
-			}
 		}
-		process.LastTime, m.Process = max(process.LastTime, m.LastTime), process
+		process.LastTime = max(process.LastTime, message.LastTime)
+		message.Process = process
 	}
 	process.LastTime = l.LastTime
-	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool {
+	l.measureReconfigurations()
+	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
 		// a starting node logs itself as dead
-		return m.Kind == listening || m.Kind == PeerDead && m.Peer == m.Process.Node
+		isOwnDeath := message.Kind == PeerDead && message.Peer == message.Process.Node
+		return message.Kind == listening || isOwnDeath
 	})
 	for _, p := range l.Processes { // a metadata server knows its node id before it joins
 		if p.Node.ID == 0 && !p.rolesStarted && memberIDs[p] != 0 {
-			p.Node.ID, l.ownNodeID = memberIDs[p], cmp.Or(l.ownNodeID, memberIDs[p])
+			p.Node.ID = memberIDs[p]
+			l.ownNodeID = cmp.Or(l.ownNodeID, memberIDs[p])
 		}
 	}
 	l.assignNodeID(l.ownNodeID)
+}
+
+// measureReconfigurations sets the Duration of each message that ends a reconfiguration. The
+// messages must be sorted by time.
+func (l *Log) measureReconfigurations() {
+	started := make(map[uint32]Time) // by log id
+	for i := range l.Messages {
+		switch message := &l.Messages[i]; message.Kind {
+		case ServerStarting:
+			clear(started)
+		case ReconfigurationStarted:
+			started[message.ID] = message.Time - message.Duration
+		case LogReconfigured, ReconfigurationFailed:
+			message.Duration = message.Time - cmp.Or(started[message.ID], message.Time)
+			if message.Kind == LogReconfigured {
+				delete(started, message.ID)
+			}
+		}
+	}
 }
 
 // assignNodeID gives each process without a node id that of the following process, and id to those
@@ -165,19 +202,19 @@ func (l *Log) NodeID() cluster.NodeID { return l.Processes[0].Node.ID }
 func inferNodeIDs(logs []*Log) {
 	known := make(map[cluster.NodeID]bool) // every node that some log mentions
 	for _, log := range logs {
-		for _, m := range log.Messages {
-			for _, id := range append([]cluster.NodeID{m.Process.Node.ID, m.Peer.ID}, m.Nodes...) {
+		for _, message := range log.Messages {
+			for _, id := range append([]cluster.NodeID{message.Process.Node.ID, message.Peer.ID}, message.Nodes...) {
 				known[id] = true
 			}
 		}
 	}
 	delete(known, 0)
-	for _, log := range slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool { return l.NodeID() != 0 }) {
+	for _, log := range lists.Filter(logs, func(l *Log) bool { return l.NodeID() == 0 }) {
 		// A running node never logs itself as a peer, and does not write two logs at the same time.
 		candidates := maps.Clone(known)
-		for _, m := range log.Messages {
-			if m.Kind != PeerAlive {
-				delete(candidates, m.Peer.ID)
+		for _, message := range log.Messages {
+			if message.Kind != PeerAlive {
+				delete(candidates, message.Peer.ID)
 			}
 		}
 		for _, other := range logs {
@@ -194,7 +231,8 @@ func inferNodeIDs(logs []*Log) {
 // overlaps reports whether two logs overlap in time by more than a second. A log of only standard
 // error overlaps with no other.
 func (l *Log) overlaps(other *Log) bool {
-	return !l.IsStderrOnly() && !other.IsStderrOnly() && l.FirstTime+Second < other.LastTime && other.FirstTime+Second < l.LastTime
+	return !l.IsStderrOnly() && !other.IsStderrOnly() &&
+		l.FirstTime+Second < other.LastTime && other.FirstTime+Second < l.LastTime
 }
 
 // clockTolerance is the largest difference between two logs' timestamps of one event that is not
@@ -211,7 +249,8 @@ type syncPoint struct {
 // correctClockSkew estimates the clock offset of each log from the sync points that it shares with
 // the preceding logs, and corrects its timestamps. The median clock is taken as the reference.
 func correctClockSkew(logs []*Log) {
-	agreed, ahead := make(map[syncPoint]Time), make(map[*Log]Time)
+	agreed := make(map[syncPoint]Time)
+	ahead := make(map[*Log]Time)
 	for _, log := range logs {
 		var differences []Time
 		points := log.syncPoints()
@@ -224,8 +263,10 @@ func correctClockSkew(logs []*Log) {
 			}
 		}
 		offset := median(differences)
-		near := slices.DeleteFunc(slices.Clone(differences), func(d Time) bool { return (d - offset).Abs() >= clockTolerance })
-		if len(points) == 0 || len(agreed) > 0 && (len(near) < 2 || 2*len(near) <= len(differences)) {
+		near := lists.Filter(differences, func(d Time) bool { return (d - offset).Abs() < clockTolerance })
+		hasMajority := len(near) >= 2 && 2*len(near) > len(differences)
+		isReliable := hasMajority || len(agreed) == 0 // the first log defines the agreed times
+		if len(points) == 0 || !isReliable {
 			continue
 		}
 		ahead[log] = offset
@@ -243,18 +284,20 @@ func correctClockSkew(logs []*Log) {
 
 // syncPoints returns the time at which each sync point first appears in the log.
 func (l *Log) syncPoints() map[syncPoint]Time {
-	first, died := make(map[syncPoint]Time), make(map[cluster.GenerationalNodeID]bool)
-	for _, m := range l.Messages {
-		point := syncPoint{m.Peer, m.Kind == ShutdownSignal || m.Kind == PeerStopping}
-		if m.Kind == RolesStarted || m.Kind == ShutdownSignal {
-			point.node = m.Process.Node
+	first := make(map[syncPoint]Time)
+	died := make(map[cluster.GenerationalNodeID]bool)
+	for _, message := range l.Messages {
+		point := syncPoint{message.Peer, message.Kind == ShutdownSignal || message.Kind == PeerStopping}
+		if message.Kind == RolesStarted || message.Kind == ShutdownSignal {
+			point.node = message.Process.Node
 		}
 		// Only a peer's first transition to alive marks its start. If the log lacks the writer's
 		// own start, an earlier transition may be missing.
-		died[m.Peer] = died[m.Peer] || m.Kind == PeerDead
-		if (point.isShutdown || m.Kind == RolesStarted || m.Kind == PeerAlive && l.Processes[0].HasStart && !died[m.Peer]) &&
-			point.node.Generation != 0 {
-			first[point] = cmp.Or(first[point], m.Time-m.Duration)
+		died[message.Peer] = died[message.Peer] || message.Kind == PeerDead
+		isPeerStart := message.Kind == PeerAlive && l.Processes[0].HasStart && !died[message.Peer]
+		isSyncPoint := point.isShutdown || message.Kind == RolesStarted || isPeerStart
+		if isSyncPoint && point.node.Generation != 0 {
+			first[point] = cmp.Or(first[point], message.Time-message.Duration)
 		}
 	}
 	return first
@@ -267,14 +310,17 @@ func median(values []Time) Time {
 		return 0
 	}
 	slices.Sort(values)
-	return slices.MinFunc(values[(len(values)-1)/2:len(values)/2+1], func(a, b Time) int { return cmp.Compare(a.Abs(), b.Abs()) })
+	middle := values[(len(values)-1)/2 : len(values)/2+1]
+	return slices.MinFunc(middle, func(a, b Time) int { return cmp.Compare(a.Abs(), b.Abs()) })
 }
 
 func (l *Log) subtractClockLead(ahead Time) {
 	l.ClockLead += ahead
-	l.FirstTime, l.LastTime = l.FirstTime-ahead, l.LastTime-ahead
+	l.FirstTime -= ahead
+	l.LastTime -= ahead
 	for _, p := range l.Processes {
-		p.FirstTime, p.LastTime = p.FirstTime-ahead, p.LastTime-ahead
+		p.FirstTime -= ahead
+		p.LastTime -= ahead
 	}
 	for i := range l.Messages {
 		l.Messages[i].Time -= ahead
@@ -316,7 +362,7 @@ func UnresolvedErrors(logs []*Log) (errs []Message) {
 		final := log.Processes[len(log.Processes)-1]
 		continuesNode := func(other *Log) bool {
 			p := other.Processes[len(other.Processes)-1]
-			return p.FirstTime > final.FirstTime && p.Node.ID == final.Node.ID && (p.Node.ID != 0 || p.Name == final.Name)
+			return p.FirstTime > final.FirstTime && p.isSameNode(final)
 		}
 		if !slices.ContainsFunc(logs, continuesNode) {
 			errs = append(errs, log.unresolvedErrors(final)...)
@@ -328,36 +374,64 @@ func UnresolvedErrors(logs []*Log) (errs []Message) {
 	return errs
 }
 
+// isSameNode compares the node ids of two processes, or their names if neither has an id.
+func (p *Process) isSameNode(other *Process) bool {
+	if p.Node.ID == 0 && other.Node.ID == 0 {
+		return p.Name == other.Name
+	}
+	return p.Node.ID == other.Node.ID
+}
+
 // unresolvedErrors returns, in no particular order, the errors that persist in final, the last
 // process of the log.
 func (l *Log) unresolvedErrors(final *Process) []Message {
-	all, resolved := make(map[repetitionKey]Message), make(map[repetitionKey]bool)
-	for _, m := range l.Messages {
-		for _, kind := range resolvedKinds[m.Kind] {
-			resolved[repetitionKey{kind: kind, id: m.ID}] = true
+	all := make(map[repetitionKey]Message)
+	resolved := make(map[repetitionKey]bool)
+	for _, message := range l.Messages {
+		for _, kind := range resolvedKinds[message.Kind] {
+			resolved[repetitionKey{kind: kind, id: message.ID}] = true
 		}
-		persists := m.Process == final && (m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled || m.Kind == FatalError ||
-			(m.IsRepositoryError() || m.IsRejectedWrite()) && m.Count >= minRetriedErrors &&
-				final.LastTime-m.LastTime <= maxRetriedErrorAge)
-		if neverWorked := m.Kind == FatalError && !m.Process.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
+		if !message.mayPersistIn(final) {
 			continue
 		}
-		key := repetitionKey{kind: m.Kind, id: m.ID}
-		if before, known := all[key]; known && (!resolved[key] || m.Subject != "" && m.Subject == before.Subject) {
-			m.absorbRepetition(before, 1<<62)
-			m.Subject = cmp.Or(m.Subject, before.Subject)
+		key := repetitionKey{kind: message.Kind, id: message.ID}
+		before, known := all[key]
+		isUnresolved := known && !resolved[key]
+		hasSameSubject := message.Subject != "" && message.Subject == before.Subject
+		if isUnresolved || hasSameSubject {
+			message.absorbRepetition(before, 1<<62)
+			message.Subject = cmp.Or(message.Subject, before.Subject)
 			if before.Reason != "" && before.Reason != reasonLogMissing {
-				m.Reason, m.Quote = before.Reason, before.Quote
+				message.Reason, message.Quote = before.Reason, before.Quote
 			}
 		}
-		all[key], resolved[key] = m, false
+		all[key] = message
+		resolved[key] = false
 	}
-	maps.DeleteFunc(all, func(key repetitionKey, m Message) bool {
+	maps.DeleteFunc(all, func(key repetitionKey, message Message) bool {
 		// a processor that failed once or twice for an unknown reason usually recovers
-		return m.Reason == "" && (m.Quote == "" || m.Count < 3) || m.Reason == reasonLogMissing ||
-			resolved[key] && (m.Subject == "" || m.Count < 2 || final.LastTime-m.LastTime > maxCrashRecurrence)
+		isRepeatedQuote := message.Quote != "" && message.Count >= 3
+		isUnexplained := message.Reason == "" && !isRepeatedQuote
+		mayRecur := message.Subject != "" && message.Count >= 2 && final.LastTime-message.LastTime <= maxCrashRecurrence
+		isOver := resolved[key] && !mayRecur
+		return isUnexplained || isOver || message.Reason == reasonLogMissing
 	})
 	return slices.Collect(maps.Values(all))
+}
+
+// mayPersistIn reports whether m is an error that still affects final, the last process of its log,
+// unless a later message resolves it.
+func (m *Message) mayPersistIn(final *Process) bool {
+	switch {
+	case m.Kind == FatalError:
+		neverWorked := !m.Process.rolesStarted && !final.rolesStarted
+		return m.Process == final || neverWorked
+	case m.Process != final:
+		return false
+	case m.IsRepositoryError(), m.IsRejectedWrite():
+		return m.Count >= minRetriedErrors && final.LastTime-m.LastTime <= maxRetriedErrorAge
+	}
+	return m.Kind == ProcessorFailed || m.Kind == LogStoreDisabled
 }
 
 // UnjoinedServers returns the sorted names of the servers that tried to join a cluster and did not

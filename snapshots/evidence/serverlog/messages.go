@@ -174,9 +174,9 @@ var messagePatterns = map[string]messagePattern{
 // patternsByFirstByte indexes the patterns by their first byte, longer keys first.
 var patternsByFirstByte = func() (table [256][]*messagePattern) {
 	for _, key := range slices.Backward(slices.Sorted(maps.Keys(messagePatterns))) {
-		f := messagePatterns[key]
-		f.prefix, f.infix, _ = strings.Cut(key, "…")
-		table[key[0]] = append(table[key[0]], &f)
+		pattern := messagePatterns[key]
+		pattern.prefix, pattern.infix, _ = strings.Cut(key, "…")
+		table[key[0]] = append(table[key[0]], &pattern)
 	}
 	return table
 }()
@@ -186,9 +186,10 @@ func matchPattern(message string) *messagePattern {
 	if message == "" {
 		return nil
 	}
-	for _, f := range patternsByFirstByte[message[0]] {
-		if strings.HasPrefix(message, f.prefix) && strings.Contains(message[:min(len(message), 200)], f.infix) {
-			return f
+	start := message[:min(len(message), 200)]
+	for _, pattern := range patternsByFirstByte[message[0]] {
+		if strings.HasPrefix(message, pattern.prefix) && strings.Contains(start, pattern.infix) {
+			return pattern
 		}
 	}
 	return nil
@@ -300,7 +301,8 @@ const maxClauseLength = 60
 
 // quoteClause returns the first sentence of text, without the fields of the log message.
 func quoteClause(text string) string {
-	return strings.Clone(strings.TrimRight(string(extractReason(quoteTrailerPattern().ReplaceAllString(text, ""))), " .:["))
+	clause := extractReason(quoteTrailerPattern().ReplaceAllString(text, ""))
+	return strings.Clone(strings.TrimRight(string(clause), " .:["))
 }
 
 var (
@@ -314,7 +316,8 @@ var (
 // extractReason returns the innermost cause of an unknown error message, without the leading "...
 // failed: " wrappers. The text is sanitized, and cut off at the first URL, which may be secret.
 func extractReason(message string) Reason {
-	message = reasonNoisePattern().ReplaceAllString(reasonTrailerPattern().ReplaceAllString(message, "$1"), "")
+	message = reasonTrailerPattern().ReplaceAllString(message, "$1")
+	message = reasonNoisePattern().ReplaceAllString(message, "")
 	return Reason(strings.Replace(message[:min(len(message), 150)], "://", "://…", 1))
 }
 
@@ -363,7 +366,8 @@ type prefilter struct {
 // at s.nextLine.
 func (s *prefilter) skip(text []byte) int {
 	if s.nextLine > s.skippableTo {
-		s.skippableFrom, s.skippableTo = s.nextLine, s.nextLine+int64(indexKnownText(text))
+		s.skippableFrom = s.nextLine
+		s.skippableTo = s.nextLine + int64(indexKnownText(text))
 	}
 	if s.nextLine < s.skippableFrom+prefilterContext || s.nextLine >= s.skippableTo-prefilterContext {
 		return 0

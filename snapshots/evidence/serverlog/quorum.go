@@ -30,18 +30,19 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 		processes = append(processes, log.Processes...)
 	}
 	slices.SortStableFunc(processes, func(a, b *Process) int { return cmp.Compare(a.FirstTime, b.FirstTime) })
-	latest, joined := make(map[cluster.NodeID]*Process), make(map[cluster.NodeID]*Process)
-	for _, p := range processes {
-		latest[p.Node.ID] = p
-		if p.Node.Generation != 0 {
-			joined[p.Node.ID] = p
+	latest := make(map[cluster.NodeID]*Process)
+	joined := make(map[cluster.NodeID]*Process)
+	for _, process := range processes {
+		latest[process.Node.ID] = process
+		if process.Node.Generation != 0 {
+			joined[process.Node.ID] = process
 		}
 	}
 	var waiting *Process
-	for _, p := range processes {
-		if p.LacksQuorum() && latest[p.Node.ID] == p {
-			waiting = p
-		} else if p.Node.Generation != 0 {
+	for _, process := range processes {
+		if process.LacksQuorum() && latest[process.Node.ID] == process {
+			waiting = process
+		} else if process.Node.Generation != 0 {
 			waiting = nil
 		}
 	}
@@ -49,7 +50,8 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 		return nil
 	}
 	for _, id := range slices.Sorted(slices.Values(waiting.members)) {
-		now, before := cmp.Or(latest[id], new(Process)), cmp.Or(joined[id], new(Process))
+		now := cmp.Or(latest[id], new(Process))
+		before := cmp.Or(joined[id], new(Process))
 		_, movedTo := now.MovedFrom(before)
 		members = append(members, Member{
 			ID: id, Name: cmp.Or(now.Name, before.Name), Address: before.AdvertisedAddress,

@@ -26,12 +26,12 @@ const (
 // far along with the error. A line of more than 16 MiB is cut; that is an error only if the lost
 // part has known messages.
 func Read(source *text.Source) ([]*Log, error) {
-	f, err := source.OpenRegular()
+	file, err := source.OpenRegular()
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	return ReadFrom(f, source, nil)
+	defer file.Close()
+	return ReadFrom(file, source, nil)
 }
 
 // ReadFrom is like Read, but takes the content of source from log. If onLine is not nil, it is
@@ -45,8 +45,9 @@ func IsLog(head []byte) bool {
 	// "restate_" as journalctl encodes it in lines with colors; older versions add spaces
 	const asNumbers = "114,101,115,116,97,116,101,95"
 	head = head[:min(len(head), sniffLength)]
-	numbers := bytes.Contains(head, []byte("114,")) && bytes.Contains(bytes.ReplaceAll(head, []byte(", "), []byte(",")), []byte(asNumbers))
-	if !numbers && !bytes.Contains(head, []byte("restate_")) {
+	hasNumbers := bytes.Contains(head, []byte("114,")) &&
+		bytes.Contains(bytes.ReplaceAll(head, []byte(", "), []byte(",")), []byte(asNumbers))
+	if !hasNumbers && !bytes.Contains(head, []byte("restate_")) {
 		return false
 	}
 	logs, _ := readAll(bytes.NewReader(head), &fileOutput{source: &text.Source{Size: 4 << 10}, firstMessageOnly: true})
@@ -56,14 +57,14 @@ func IsLog(head []byte) bool {
 // HasLog reports whether source is a Restate server log. Up to 1 MiB of other lines and 1 GiB of
 // NUL bytes may precede the first message.
 func HasLog(source *text.Source) bool {
-	f, err := source.OpenRegular()
+	file, err := source.OpenRegular()
 	if err != nil {
 		return false
 	}
-	defer f.Close()
+	defer file.Close()
 	part := make([]byte, sniffLength)
-	for lines, nuls := 0, 0; lines < 1<<20 && nuls < 1<<30; {
-		n, err := io.ReadFull(f, part)
+	for textBytes, nuls := 0, 0; textBytes < 1<<20 && nuls < 1<<30; {
+		n, err := io.ReadFull(file, part)
 		if IsLog(part[:n]) {
 			return true
 		}
@@ -71,7 +72,8 @@ func HasLog(source *text.Source) bool {
 		if err != nil || bytes.IndexByte(text, 0) >= 0 { // end of file, or binary content
 			return false
 		}
-		lines, nuls = lines+len(text), nuls+n-len(text)
+		textBytes += len(text)
+		nuls += n - len(text)
 	}
 	return false
 }
@@ -109,7 +111,7 @@ type nestingLevel struct {
 
 func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
 	output.source.HasSecrets = true
-	r := &reader{
+	file := &reader{
 		fileOutput:   output,
 		entryParser:  entryParser{confidenceByName: make(map[string]labelConfidence)},
 		assemblers:   make(map[string]*assembler),
@@ -117,25 +119,29 @@ func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
 	}
 	lines := bufio.NewScanner(log)
 	lines.Buffer(make([]byte, min(cmp.Or(output.source.Size, readBufferSize), readBufferSize)+1), maxLineLength)
-	lines.Split(r.split)
-	for !(r.firstMessageOnly && len(r.logs) > 0) && lines.Scan() {
-		if line, whole := r.joinPartialLine(lines.Bytes()); whole {
+	lines.Split(file.split)
+	for lines.Scan() {
+		if line, whole := file.joinPartialLine(lines.Bytes()); whole {
 			// some editors and shells add a byte order mark
-			r.handleLine(strings.TrimPrefix(stripColors(line), "\ufeff"))
+			file.handleLine(strings.TrimPrefix(stripColors(line), "\ufeff"))
+		}
+		if file.firstMessageOnly && len(file.logs) > 0 {
+			break
 		}
 	}
-	r.flushEntry()
-	for _, log := range r.logs {
-		r.assemblers[log.Labels].flushContinuations(header{})
+	file.flushEntry()
+	for _, log := range file.logs {
+		file.assemblers[log.Labels].flushContinuations(header{})
 	}
-	if lines.Err() == nil && r.cutMessages {
-		return r.logs, errMessagesCut
+	if lines.Err() == nil && file.cutMessages {
+		return file.logs, errMessagesCut
 	}
-	return r.logs, lines.Err()
+	return file.logs, lines.Err()
 }
 
-var errMessagesCut = text.Unsupportedf("a line exceeds restate-lint's limit of %d MiB, and the server messages in it were not read: "+
-	"save the log with one entry per line", maxLineLength>>20)
+var errMessagesCut = text.Unsupportedf(
+	"a line exceeds restate-lint's limit of %d MiB, and the server messages in it were not read: "+
+		"save the log with one entry per line", maxLineLength>>20)
 
 // split is the bufio.SplitFunc that returns the next line worth parsing. No line is skipped if the
 // caller wants all messages, or if a line may affect how later ones are parsed.
@@ -160,13 +166,17 @@ func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
 	if skipped+length == 0 && len(text) >= maxLineLength {
 		skipped = bytes.LastIndexByte(text, 0) + 1
 		if skipped == 0 {
-			length, line, r.inCutLine = cutLineLength, text[:cutLineLength], true
+			length = cutLineLength
+			line = text[:cutLineLength]
+			r.inCutLine = true
 		}
 	}
-	r.offset, r.nextLine = r.nextLine+int64(skipped), r.nextLine+int64(skipped+length)
+	r.offset = r.nextLine + int64(skipped)
+	r.nextLine = r.offset + int64(length)
 	if bytes.IndexByte(line, 0) >= 0 {
 		begin := bytes.LastIndexByte(line, 0) + 1
-		line, r.offset = line[begin:], r.offset+int64(begin)
+		line = line[begin:]
+		r.offset += int64(begin)
 	}
 	return skipped + length, line, err
 }
@@ -179,7 +189,8 @@ func (r *reader) skipCutLine(text []byte) int {
 	end := len(text)
 	for _, terminator := range []byte("\n\x00") {
 		if i := bytes.IndexByte(text[:end], terminator); i >= 0 {
-			end, r.inCutLine = i+1, false
+			end = i + 1
+			r.inCutLine = false
 		}
 	}
 	r.cutMessages = r.cutMessages || indexKnownText(text[:end]) < end
@@ -193,10 +204,12 @@ func (r *reader) joinPartialLine(line []byte) (_ []byte, whole bool) {
 	if len(mark) < len("stdout P ") || !bytes.HasPrefix(mark, []byte("std")) || mark[6] != ' ' {
 		return line, true
 	}
-	stream, partial := string(mark[:4]), string(mark[7:9]) == "P "
+	stream := string(mark[:4])
+	partial := string(mark[7:9]) == "P "
 	if len(r.partialLines[stream]) > 0 {
 		line = r.partialLines[stream]
-		line, r.partialLines[stream] = append(line, mark[len("stdout P "):]...), nil
+		line = append(line, mark[len("stdout P "):]...)
+		r.partialLines[stream] = nil
 	} else if partial {
 		line = bytes.Clone(line)
 	}
@@ -210,12 +223,14 @@ func (r *reader) joinPartialLine(line []byte) (_ []byte, whole bool) {
 // handleLine processes one line of the file, which may be part of a multi-line entry of a journal
 // export, a CSV table or indented JSON.
 func (r *reader) handleLine(line string) {
-	switch bare := r.levels[0].hasBareMessages; {
-	case strings.HasPrefix(line, "__CURSOR=") || !bare && strings.HasSuffix(line, "]") && strings.Contains(line, " [s="):
+	bare := r.levels[0].hasBareMessages
+	isVerboseCursor := !bare && strings.HasSuffix(line, "]") && strings.Contains(line, " [s=")
+	switch {
+	case strings.HasPrefix(line, "__CURSOR=") || isVerboseCursor:
 		r.flushEntry()
 		r.isJournal = true
 		return
-	case r.isJournal || r.columns != nil || r.closingLine != "":
+	case r.isJournal || r.columns != nil || r.closingLine != "": // the line is part of an entry
 	case !bare && strings.TrimLeft(line, " \t") == "{":
 		r.closingLine = line[:len(line)-1] + "}"
 	case r.offset == 0 && r.detectCSVHeader(line):
@@ -229,8 +244,9 @@ func (r *reader) handleLine(line string) {
 	}
 	r.pendingEntry = append(append(r.pendingEntry, line...), '\n')
 	r.quoteCount += strings.Count(line, `"`)
-	if r.columns != nil && r.quoteCount%2 == 0 ||
-		r.closingLine != "" && strings.TrimRight(line, ",") == r.closingLine || len(r.pendingEntry) > maxLineLength {
+	endsRow := r.columns != nil && r.quoteCount%2 == 0
+	endsObject := r.closingLine != "" && strings.TrimRight(line, ",") == r.closingLine
+	if endsRow || endsObject || len(r.pendingEntry) > maxLineLength {
 		r.flushEntry()
 	}
 }
@@ -251,8 +267,8 @@ func isHeading(line string) bool {
 func (r *reader) detectCSVHeader(line string) bool {
 	if separator := strings.IndexAny(line, ",;\t"); separator >= 0 && !strings.ContainsAny(line, "{}:=") {
 		r.comma = rune(line[separator])
-		if names := r.parseCSVRow(line); len(names) > 1 &&
-			!slices.ContainsFunc(names, func(name string) bool { return consistsOf(name, digits+"- ") }) {
+		isNumber := func(name string) bool { return consistsOf(name, digits+"- ") }
+		if names := r.parseCSVRow(line); len(names) > 1 && !slices.ContainsFunc(names, isNumber) {
 			r.columns = names
 		}
 	}
@@ -261,105 +277,128 @@ func (r *reader) detectCSVHeader(line string) bool {
 
 func (r *reader) parseCSVRow(row string) []string {
 	table := csv.NewReader(strings.NewReader(row))
-	table.Comma, table.LazyQuotes = r.comma, true
+	table.Comma = r.comma
+	table.LazyQuotes = true
 	cells, _ := table.Read()
 	return cells
 }
 
 // flushEntry parses and processes the buffered multi-line entry.
 func (r *reader) flushEntry() {
-	held, e := string(r.pendingEntry), new(entry)
+	held := string(r.pendingEntry)
+	parsed := new(entry)
 	add := func(name, value string) {
-		e.fields = append(e.fields, field{name, value, r.newField(name, notLabel).confidence})
+		parsed.fields = append(parsed.fields, field{name, value, r.newField(name, notLabel).confidence})
 	}
 	// a value with colors or line breaks follows on the lines below its name, after a length prefix
 	if r.isJournal {
 		for line := range strings.Lines(held[:min(len(held), 4*maxMessageBytes)]) {
-			if name, value, found := strings.Cut(strings.TrimSpace(line), "="); found &&
-				consistsOf(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"+digits) {
+			name, value, found := strings.Cut(strings.TrimSpace(line), "=")
+			if found && consistsOf(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"+digits) {
 				add(name, value)
 			} else if len(line) > len("MESSAGE\n") {
 				add("MESSAGE", line)
 			}
 		}
 	} else if r.closingLine != "" {
-		e = r.parse(held)
+		parsed = r.parse(held)
 	} else if cells := r.parseCSVRow(held); len(cells) == len(r.columns) {
 		for i, cell := range cells {
 			add(r.columns[i], cell)
 		}
 	} else {
-		e.fields = []field{{value: held}}
+		parsed.fields = []field{{value: held}}
 	}
-	r.handleEntry(e, "", 0)
-	r.pendingEntry, r.closingLine = r.pendingEntry[:0], ""
+	r.handleEntry(parsed, "", 0)
+	r.pendingEntry = r.pendingEntry[:0]
+	r.closingLine = ""
 }
 
 // handleText processes a line of text from the file, or from the entry parent. A message may begin
 // anywhere in the line. The words before it are added to labels, which identify the server.
 func (r *reader) handleText(line, labels string, depth int, parent *entry) {
-	l := &r.levels[depth]
-	h, prefix := findHeader(line)
+	layout := &r.levels[depth]
+	head, prefix := findHeader(line)
 	quotes := strings.Count(prefix, `"`)
-	mayBeEntry := strings.Contains(prefix, `{"`) || h.time != 0 && quotes%2 == 1 || h.time == 0 && quotes > 0 && !l.hasBareMessages
+	isHeaderQuoted := head.time != 0 && quotes%2 == 1
+	hasQuotedFields := head.time == 0 && quotes > 0 && !layout.hasBareMessages
+	mayBeEntry := strings.Contains(prefix, `{"`) || isHeaderQuoted || hasQuotedFields
 	if mayBeEntry && depth+1 < len(r.levels) && r.handleEntry(r.parse(line), labels, depth) {
 		return
 	}
 	// a continuation line may carry a collector's timestamp
-	isCollectorPrefix := h.level == "" && l.hasBareMessages || !h.fromRestate && prefix == "" && l.prefixWords > 0
-	if h.time != 0 && !isCollectorPrefix {
-		l.hasBareMessages = l.hasBareMessages || h.level != ""
-		labels, l.prefixWords, _ = appendLabels(labels, prefix, maxLabelWords)
-		r.beginMessage(h, labels)
+	lacksUsualLevel := head.level == "" && layout.hasBareMessages
+	lacksUsualPrefix := !head.fromRestate && prefix == "" && layout.prefixWords > 0
+	isCollectorPrefix := lacksUsualLevel || lacksUsualPrefix
+	if head.time != 0 && !isCollectorPrefix {
+		layout.hasBareMessages = layout.hasBareMessages || head.level != ""
+		labels, layout.prefixWords, _ = appendLabels(labels, prefix, maxLabelWords)
+		r.beginMessage(head, labels)
 		return
 	}
 	// The line has no header, so it continues the last message of its server.
-	all, _, rest := appendLabels(labels, line, l.prefixWords)
-	if w := r.assemblers[all]; w != nil && (all != "" || l.prefixWords > 0) {
-		w.addContinuation(strings.TrimLeft(rest, " \t]:|\",;)>}="), parent)
+	allLabels, _, rest := appendLabels(labels, line, layout.prefixWords)
+	hasPrefix := allLabels != "" || layout.prefixWords > 0
+	if server := r.assemblers[allLabels]; server != nil && hasPrefix {
+		server.addContinuation(strings.TrimLeft(rest, " \t]:|\",;)>}="), parent)
 	} else if labels == "" && r.current != nil {
 		r.current.addContinuation(line, parent)
 	}
 }
 
-// handleEntry processes the log lines in the fields of e. If there are none, it tries to reassemble
-// a message from the fields. It reports whether it found either.
-func (r *reader) handleEntry(e *entry, labels string, depth int) (found bool) {
-	l, all := &r.levels[depth], e.appendLabels(labels, possibleLabel)
-	isParsedMessage := slices.ContainsFunc(e.fields, func(f field) bool {
+// handleEntry processes the log lines in the fields of parsed. If there are none, it tries to
+// reassemble a message from the fields. It reports whether it found either.
+func (r *reader) handleEntry(parsed *entry, labels string, depth int) (found bool) {
+	layout := &r.levels[depth]
+	allLabels := parsed.appendLabels(labels, possibleLabel)
+	isParsedMessage := slices.ContainsFunc(parsed.fields, func(f field) bool {
 		return f.name == "target" && strings.HasPrefix(f.value, "restate_")
 	})
-	for _, f := range e.fields {
-		if f.name == l.lineField && f.name != "" && !isParsedMessage && !consistsOf(f.value, digits) || containsLogLine(f.value) {
-			l.lineField, found = f.name, true
+	for _, f := range parsed.fields {
+		isLineField := f.name == layout.lineField && f.name != "" && !isParsedMessage && !consistsOf(f.value, digits)
+		if isLineField || containsLogLine(f.value) {
+			layout.lineField = f.name
+			found = true
 			for line := range strings.Lines(f.value) {
-				r.handleText(strings.TrimRight(line, "\r\n"), all, depth+1, e)
+				r.handleText(strings.TrimRight(line, "\r\n"), allLabels, depth+1, parsed)
 			}
 		}
 	}
-	// a message without a Restate module counts only if its labels belong to a known server
-	if !found {
-		if h, certainLabels := e.reassembleMessage(), e.appendLabels(labels, certainLabel); h.time != 0 &&
-			(h.fromRestate || h.level != "" && r.assemblers[certainLabels] != nil) {
-			r.beginMessage(h, certainLabels)
-			return true
-		}
+	if !found && r.handleParsedMessage(parsed, labels) {
+		return true
 	}
-	for _, inner := range e.nested {
-		found = r.handleEntry(inner, all, depth) || found
+	for _, inner := range parsed.nested {
+		found = r.handleEntry(inner, allLabels, depth) || found
 	}
 	return found
 }
 
+// handleParsedMessage processes the message that a log collector split into the fields of parsed,
+// and reports whether there is one.
+func (r *reader) handleParsedMessage(parsed *entry, labels string) bool {
+	head := parsed.reassembleMessage()
+	if head.time == 0 {
+		return false
+	}
+	labels = parsed.appendLabels(labels, certainLabel)
+	fromKnownServer := head.level != "" && r.assemblers[labels] != nil
+	if !head.fromRestate && !fromKnownServer {
+		return false
+	}
+	r.beginMessage(head, labels)
+	return true
+}
+
 // beginMessage passes a header to the assembler for labels, which it creates if necessary. The
 // message is dropped if that would exceed maxServersPerFile.
-func (r *reader) beginMessage(h header, labels string) {
+func (r *reader) beginMessage(head header, labels string) {
 	if r.assemblers[labels] == nil && len(r.assemblers) < maxServersPerFile {
 		r.assemblers[labels] = &assembler{fileOutput: r.fileOutput, labels: labels}
 	}
-	h.offset, r.current = r.offset, r.assemblers[labels]
-	r.sawWarning = r.sawWarning || h.isWarning()
+	head.offset = r.offset
+	r.current = r.assemblers[labels]
+	r.sawWarning = r.sawWarning || head.isWarning()
 	if r.current != nil {
-		r.current.beginMessage(h)
+		r.current.beginMessage(head)
 	}
 }

@@ -17,8 +17,12 @@ type record string
 // valueAfter returns the text that follows part in the message. If part is a single word, it is
 // taken as a field name. The result is empty if part is empty or absent.
 func (r record) valueAfter(part string) string {
+	if part == "" {
+		return ""
+	}
 	isField := !strings.ContainsAny(part, " ([=")
-	for before, rest, found := strings.Cut(string(r), part); found && part != ""; before, rest, found = strings.Cut(rest, part) {
+	before, rest, found := strings.Cut(string(r), part)
+	for found {
 		value := rest[:min(len(rest), 4<<10)]
 		if !isField {
 			return value
@@ -28,6 +32,7 @@ func (r record) valueAfter(part string) string {
 				return strings.TrimLeft(value[len(around[1]):], ` "`)
 			}
 		}
+		before, rest, found = strings.Cut(rest, part)
 	}
 	return ""
 }
@@ -45,93 +50,108 @@ func sanitizeName(name string) string {
 // invocationIDPattern matches an invocation id.
 var invocationIDPattern = text.LazyRegexp(`\binv_[0-9A-Za-z]{1,64}\b`)
 
-// decode completes m from the record according to pattern, and calls emit with the result: once,
-// once for each partition or log that the record lists, or not at all if it is irrelevant.
-func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
-	m.Kind, m.Peer = pattern.kind, parseNodeID(r.valueAfter(pattern.peer))
-	m.Duration, m.Number = parseDuration(r.valueAfter(pattern.duration)), parseLeadingNumber(r.valueAfter(pattern.number))
-	m.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
+// decode completes message from the record according to pattern, and calls emit with the result:
+// once, once for each partition or log that the record lists, or not at all if it is irrelevant.
+func (r record) decode(pattern *messagePattern, message Message, emit func(Message)) {
+	message.Kind = pattern.kind
+	message.Peer = parseNodeID(r.valueAfter(pattern.peer))
+	message.Duration = parseDuration(r.valueAfter(pattern.duration))
+	message.Number = parseLeadingNumber(r.valueAfter(pattern.number))
+	message.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
 	// an empty list means that the writer does not know the nodes yet
-	relevant := pattern.nodes == "" || m.Nodes != nil
-	if m.Kind >= BecameLeader && m.Kind <= NoSpareLogServer && m.Kind != SnapshotRequestFailed {
+	relevant := pattern.nodes == "" || message.Nodes != nil
+	if message.Kind >= BecameLeader && message.Kind <= NoSpareLogServer && message.Kind != SnapshotRequestFailed {
 		id := r.valueAfter("partition_id")
-		if m.Kind >= AppendWaveFailed {
+		if message.Kind >= AppendWaveFailed {
 			// loglet 1_0 belongs to log 1
 			id = cmp.Or(r.valueAfter("log_id"), r.valueAfter("loglet_id"))
 		}
 		// a log collector may have dropped the fields
-		m.ID, relevant = uint32(parseLeadingNumber(id)), relevant && id != ""
+		message.ID = uint32(parseLeadingNumber(id))
+		relevant = relevant && id != ""
 	}
-	switch m.Kind {
+	switch message.Kind {
 	case ServerStarting:
-		m.Process = &Process{Name: r.nameField("node_name"), ConfigPath: r.nameField("config_source")}
-		m.Process.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
+		message.Process = &Process{Name: r.nameField("node_name"), ConfigPath: r.nameField("config_source")}
+		message.Process.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
 	case listening:
-		m.Subject = parseAddress(net.JoinHostPort(cutAtAny(r.valueAfter("server.address"), " \"\n"),
-			strconv.FormatUint(parseLeadingNumber(r.valueAfter("server.port")), 10)))
-		relevant = m.Subject != "" && strings.Contains(string(r), pattern.requiredText)
+		host := cutAtAny(r.valueAfter("server.address"), " \"\n")
+		port := parseLeadingNumber(r.valueAfter("server.port"))
+		message.Subject = parseAddress(net.JoinHostPort(host, strconv.FormatUint(port, 10)))
+		relevant = message.Subject != "" && strings.Contains(string(r), pattern.requiredText)
 	case MetadataMembersChanged:
-		m.Number = uint64(parseNodeID(r.valueAfter("member_id")).ID)
+		message.Number = uint64(parseNodeID(r.valueAfter("member_id")).ID)
 	case JoinedCluster:
-		m.Subject = parseAddress(cutAtAny(r.valueAfter("address"), " \"\n"))
-		m.Process = &Process{
+		message.Subject = parseAddress(cutAtAny(r.valueAfter("address"), " \"\n"))
+		message.Process = &Process{
 			Node:    parseNodeID(r.valueAfter("My Node ID is ")),
 			Name:    r.nameField("node_name"),
 			Cluster: r.nameField("cluster_name"),
 		}
-		m.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
+		message.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
 	case FatalError:
 		cause := cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))
-		m.Reason, m.Quote = cmp.Or(lookupReason(string(r)), extractReason(cause)), quoteError(string(r), cause)
+		message.Reason = cmp.Or(lookupReason(string(r)), extractReason(cause))
+		message.Quote = quoteError(string(r), cause)
 	case SnapshotFailed, SnapshotRequestFailed:
-		m.Reason = lookupReason(string(r))
+		message.Reason = lookupReason(string(r))
 	case RepositoryUnreadable:
-		m.Reason = cmp.Or(lookupReason(string(r)), "the latest snapshots cannot be fetched")
+		message.Reason = cmp.Or(lookupReason(string(r)), "the latest snapshots cannot be fetched")
 	case ProcessorFailed, Panicked:
-		m.Quote = quoteError(string(r), r.valueAfter("err"))
-		m.Reason, m.Subject = lookupReason(string(r)), strings.Clone(invocationIDPattern().FindString(string(r)))
+		message.Quote = quoteError(string(r), r.valueAfter("err"))
+		message.Reason = lookupReason(string(r))
+		message.Subject = strings.Clone(invocationIDPattern().FindString(string(r)))
 	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
-		m.Reason = lookupReason(string(r))
-		relevant = relevant && (!pattern.needsRejectedWrite || m.Reason.IsRejectedWrite())
-		if m.Reason == ReasonLostRace {
-			m.Kind = LogReconfigured
+		message.Reason = lookupReason(string(r))
+		if pattern.needsRejectedWrite && !message.Reason.IsRejectedWrite() {
+			return
+		}
+		if message.Reason == ReasonLostRace {
+			message.Kind = LogReconfigured
 		}
 	case PeerDead:
-		relevant = r.decodeTransition(&m)
-	case ServiceUnreachable: // keep only host and port, because the rest of the URL may be secret
-		_, address, _ := strings.Cut(r.valueAfter("error when calling '"), "://")
-		address = cutAtAny(address, "/?#' \"")
-		m.Subject = sanitizeName(address[strings.LastIndexByte(address, '@')+1:])
-		relevant = m.Subject != "" // without an address, the service did respond
+		relevant = r.decodeTransition(&message)
+	case ServiceUnreachable:
+		message.Subject = r.serviceAddress()
+		relevant = message.Subject != "" // without an address, the service did respond
 	case ProcessorStarted:
 		if r.valueAfter(pattern.duration) != "" {
-			m.Kind = ProcessorCaughtUp
+			message.Kind = ProcessorCaughtUp
 		}
 	case AppendWaveFailed:
-		m.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
+		message.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
 	case ReplicaSetChanged: // the form without fields lists several partitions
 		for part := range strings.SplitSeq(r.valueAfter("transitions: ["), "), ") {
 			if before, _, moved := strings.Cut(part, "-> v"); moved {
-				m.ID, m.Nodes = uint32(parseLeadingNumber(part)), parseNodeList(before, "")
-				emit(m)
+				message.ID = uint32(parseLeadingNumber(part))
+				message.Nodes = parseNodeList(before, "")
+				emit(message)
 			}
 		}
 	case PlacementImproving:
 		relevant = false
 		for id := range strings.SplitSeq(cutAtAny(r.valueAfter("logs=["), "]"), ",") {
-			m.ID = uint32(parseLeadingNumber(id))
-			emit(m)
+			message.ID = uint32(parseLeadingNumber(id))
+			emit(message)
 		}
 	case SegmentSealed:
 		_, segment, _ := strings.Cut(r.valueAfter("loglet_id"), "_")
-		m.Number = parseLeadingNumber(segment)
+		message.Number = parseLeadingNumber(segment)
 		// other seals are made by a new leader or a starting server
 		relevant = relevant && r.valueAfter("log_id") == "" && r.valueAfter("otel.name") != ""
 	}
 	if relevant {
-		m.Segments = r.segmentCount(m.Kind)
-		emit(m)
+		message.Segments = r.segmentCount(message.Kind)
+		emit(message)
 	}
+}
+
+// serviceAddress returns the host and port of the service that an invocation failed to call, or "".
+// The rest of the URL may be secret.
+func (r record) serviceAddress() string {
+	_, address, _ := strings.Cut(r.valueAfter("error when calling '"), "://")
+	address = cutAtAny(address, "/?#' \"")
+	return sanitizeName(address[strings.LastIndexByte(address, '@')+1:])
 }
 
 // segmentCount returns the value of Message.Segments for a record of the given kind.
@@ -149,25 +169,26 @@ func (r record) segmentCount(kind Kind) uint32 {
 	return 0
 }
 
-// decodeTransition completes m from a failure detector's state transition. It reports whether a
-// valid peer became alive or dead.
-func (r record) decodeTransition(m *Message) bool {
-	m.Peer = parseNodeID(string(r))
+// decodeTransition completes message from a failure detector's state transition. It reports whether
+// a valid peer became alive or dead.
+func (r record) decodeTransition(message *Message) bool {
+	message.Peer = parseNodeID(string(r))
 	from, to, _ := strings.Cut(r.valueAfter(" transitioned from "), " to ")
 	switch {
 	case strings.HasPrefix(to, "Alive"):
-		m.Kind, m.Duration = PeerAlive, parseDuration(strings.TrimPrefix(from, "Suspect(since "))
+		message.Kind = PeerAlive
+		message.Duration = parseDuration(strings.TrimPrefix(from, "Suspect(since "))
 	case !strings.HasPrefix(to, "Dead"):
 		return false
 	case strings.HasPrefix(from, "FailingOver"):
-		m.Kind = PeerLeft
+		message.Kind = PeerLeft
 	case strings.HasPrefix(from, "Suspect"):
-		m.Number = 1
+		message.Number = 1
 		fallthrough
 	default:
-		m.Duration = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
+		message.Duration = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
 	}
-	return m.Peer.ID != 0
+	return message.Peer.ID != 0
 }
 
 // parseAddress returns the host and port of an address, sanitized for output. It returns "" unless
@@ -188,7 +209,10 @@ func parseNodeID(text string) cluster.GenerationalNodeID {
 		return cluster.GenerationalNodeID{}
 	}
 	id, generation, _ := strings.Cut(cutAtAny(text[1:], " \"\n"), ":")
-	return cluster.GenerationalNodeID{ID: cluster.NodeID(parseLeadingNumber(id)), Generation: uint32(parseLeadingNumber(generation))}
+	return cluster.GenerationalNodeID{
+		ID:         cluster.NodeID(parseLeadingNumber(id)),
+		Generation: uint32(parseLeadingNumber(generation)),
+	}
 }
 
 // maxNodesPerMessage limits how many nodes are parsed from one message.

@@ -82,11 +82,15 @@ func DropOldMessages(logs []*Log) {
 	for _, log := range logs {
 		last := make(map[Kind]Time)
 		for i := range log.Messages {
-			if m := &log.Messages[i]; m.Time < since && (m.Kind == ServerStarting || m.Kind == JoinedCluster) {
-				last[m.Kind] = max(last[m.Kind], m.Time)
+			message := &log.Messages[i]
+			identifiesProcess := message.Kind == ServerStarting || message.Kind == JoinedCluster
+			if identifiesProcess && message.Time < since {
+				last[message.Kind] = max(last[message.Kind], message.Time)
 			}
 		}
-		log.Messages = slices.DeleteFunc(log.Messages, func(m Message) bool { return m.Time < since && m.Time != last[m.Kind] })
+		log.Messages = slices.DeleteFunc(log.Messages, func(message Message) bool {
+			return message.Time < since && message.Time != last[message.Kind]
+		})
 		if len(log.Messages) < cap(log.Messages)/4 {
 			log.Messages = slices.Clone(log.Messages)
 		}
