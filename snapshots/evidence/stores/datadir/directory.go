@@ -24,7 +24,8 @@ const (
 
 func openDBDir(fsys fs.FS, name string) (dbDir, error) {
 	name = path.Clean(name)
-	db, err := rocksdb.Open(fsys, name, rocksdb.ColumnFamily{ID: 1, Name: "data"}, rocksdb.ColumnFamily{ID: 2, Name: "metadata"})
+	db, err := rocksdb.Open(fsys, name,
+		rocksdb.ColumnFamily{ID: 1, Name: "data"}, rocksdb.ColumnFamily{ID: 2, Name: "metadata"})
 	return dbDir{name, db}, err
 }
 

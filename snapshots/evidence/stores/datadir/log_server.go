@@ -34,7 +34,7 @@ func readLogServer(dir dbDir) *stores.Store {
 	state := &stores.LogServerState{}
 	store := &stores.Store{Kind: stores.LogServer, Name: dir.name, LogServer: state}
 	loglets := make(map[uint64]*stores.Loglet)
-	loglet := func(id uint64) *stores.Loglet {
+	ensureLoglet := func(id uint64) *stores.Loglet {
 		if loglets[id] == nil {
 			loglets[id] = &stores.Loglet{ID: id, LocalTail: 1}
 		}
@@ -52,7 +52,10 @@ func readLogServer(dir dbDir) *stores.Store {
 		if string(entry.Key) == storageMarkerKey {
 			_, node, err := parseStorageMarker(entry.Value)
 			if err != nil {
-				store.ReadErrors = append(store.ReadErrors, stores.ReadError{Source: dir.name, Reason: storageMarkerKey + ": " + err.Error()})
+				store.ReadErrors = append(store.ReadErrors, stores.ReadError{
+					Source: dir.name,
+					Reason: storageMarkerKey + ": " + err.Error(),
+				})
 			}
 			state.NodeID = node
 			continue
@@ -61,23 +64,14 @@ func readLogServer(dir dbDir) *stores.Store {
 			continue
 		}
 		id := binary.BigEndian.Uint64(entry.Key[1:])
-		l := loglet(id)
+		loglet := ensureLoglet(id)
 		values := entry.Operands // trim points are merge operands, and the highest one applies
 		if entry.Value != nil {
 			values = append(values, entry.Value)
 		}
 		for _, value := range values {
-			switch key := entry.Key[0]; {
-			case key == sealPrefix:
-				l.Sealed = true
-			case key == sequencerPrefix && len(value) == 8:
-				l.Sequencer.Node, l.Sequencer.Generation = binary.BigEndian.Uint32(value), binary.BigEndian.Uint32(value[4:])
-			case key == globalTailPrefix && len(value) == 4:
-				l.KnownGlobalTail = binary.BigEndian.Uint32(value)
-			case key == trimPointPrefix && len(value) == 4:
-				l.TrimPoint = max(l.TrimPoint, binary.BigEndian.Uint32(value))
-			case key != localTailPrefix:
-				reportMalformed(id, key)
+			if !applyLogletValue(loglet, entry.Key[0], value) {
+				reportMalformed(id, entry.Key[0])
 			}
 		}
 	}
@@ -85,22 +79,43 @@ func readLogServer(dir dbDir) *stores.Store {
 		if len(key) != logletKeySize+8 || key[0] != recordPrefix {
 			continue
 		}
-		id, offset := binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint64(key[logletKeySize:])
+		id := binary.BigEndian.Uint64(key[1:])
+		offset := binary.BigEndian.Uint64(key[logletKeySize:])
 		if offset > math.MaxUint32 {
 			reportMalformed(id, recordPrefix)
 			continue
 		}
-		loglet(id).LocalTail = offset + 1
+		ensureLoglet(id).LocalTail = offset + 1
 	}
 	for _, id := range slices.Sorted(maps.Keys(loglets)) {
-		l := loglets[id]
-		l.LocalTail = max(l.LocalTail, uint64(l.TrimPoint)+1)
-		state.Loglets = append(state.Loglets, *l)
+		loglet := loglets[id]
+		loglet.LocalTail = max(loglet.LocalTail, uint64(loglet.TrimPoint)+1)
+		state.Loglets = append(state.Loglets, *loglet)
 	}
 	if state.NodeID == 0 && len(state.Loglets) > 0 {
 		store.ReadErrors = append(store.ReadErrors, stores.ReadError{Reason: "records no node id"})
 	}
 	store.ReadErrors = slices.Concat(dir.db.ReadErrors(), store.ReadErrors)
-	store.Size, store.Format = dir.db.Size(), dir.describeFormat()
+	store.Size = dir.db.Size()
+	store.Format = dir.describeFormat()
 	return store
+}
+
+// applyLogletValue updates loglet with the value of its key that has the given prefix byte. It
+// returns false if the value is malformed.
+func applyLogletValue(loglet *stores.Loglet, prefix byte, value []byte) bool {
+	switch {
+	case prefix == sealPrefix:
+		loglet.Sealed = true
+	case prefix == sequencerPrefix && len(value) == 8:
+		loglet.Sequencer.Node = binary.BigEndian.Uint32(value)
+		loglet.Sequencer.Generation = binary.BigEndian.Uint32(value[4:])
+	case prefix == globalTailPrefix && len(value) == 4:
+		loglet.KnownGlobalTail = binary.BigEndian.Uint32(value)
+	case prefix == trimPointPrefix && len(value) == 4:
+		loglet.TrimPoint = max(loglet.TrimPoint, binary.BigEndian.Uint32(value))
+	case prefix != localTailPrefix:
+		return false
+	}
+	return true
 }

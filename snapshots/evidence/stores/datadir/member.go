@@ -69,12 +69,26 @@ func (m *replica) addReadError(key string, err error) {
 // readReplica loads a metadata server's Raft snapshot and replays its log, including uncommitted
 // entries, up to the first missing or unreadable entry.
 func readReplica(dir dbDir) *replica {
-	m := &replica{Member: stores.Member{Directory: dir.name, Size: dir.db.Size()}, values: make(map[string]stores.Value)}
-	for entry := range dir.db.Scan("metadata") {
-		m.loadRaftMetadata(string(entry.Key), entry.Value)
+	member := &replica{
+		Member: stores.Member{Directory: dir.name, Size: dir.db.Size()},
+		values: make(map[string]stores.Value),
 	}
-	m.LastEntry = m.Snapshot
-	m.digests = append(m.digests, entryDigest{term: m.Snapshot.Term, stateHash: m.stateHash, compacted: true})
+	for entry := range dir.db.Scan("metadata") {
+		member.loadRaftMetadata(string(entry.Key), entry.Value)
+	}
+	member.LastEntry = member.Snapshot
+	member.digests = []entryDigest{{term: member.Snapshot.Term, stateHash: member.stateHash, compacted: true}}
+	member.replayLog(dir)
+	member.ClusterName, member.Fingerprint = parseClusterIdentity(member.values["nodes_config"].Payload)
+	member.store.ReadErrors = slices.Concat(dir.db.ReadErrors(), member.store.ReadErrors)
+	if i := slices.IndexFunc(member.store.ReadErrors, func(p stores.ReadError) bool { return p.TornWrite }); i >= 0 {
+		member.TornWrite = &member.store.ReadErrors[i]
+	}
+	return member
+}
+
+// replayLog applies the Raft log entries that follow the snapshot.
+func (m *replica) replayLog(dir dbDir) {
 	unapplied := 0
 	for entry := range dir.db.Scan("data") {
 		if len(entry.Key) != raftLogKeySize || entry.Key[0] != raftLogPrefix {
@@ -92,15 +106,10 @@ func readReplica(dir dbDir) *replica {
 		}
 	}
 	if unapplied > 0 {
-		m.addReadError("", fmt.Errorf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
+		m.addReadError("", fmt.Errorf(
+			"entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
 			m.LastEntry.Index+1, unapplied))
 	}
-	m.ClusterName, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
-	m.store.ReadErrors = slices.Concat(dir.db.ReadErrors(), m.store.ReadErrors)
-	if i := slices.IndexFunc(m.store.ReadErrors, func(p stores.ReadError) bool { return p.TornWrite }); i >= 0 {
-		m.TornWrite = &m.store.ReadErrors[i]
-	}
-	return m
 }
 
 // loadRaftMetadata parses one entry of the "metadata" column family into m. It ignores unknown
@@ -112,10 +121,12 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 		err = m.restoreSnapshot(value)
 	case raftHardStateKey:
 		state := wire.Protobuf(value)
-		m.CommitIndex, err = state.Number(3), state.Err()
+		m.CommitIndex = state.Number(3)
+		err = state.Err()
 	case raftConfStateKey:
 		state := wire.Protobuf(value)
-		m.Voters, err = state.Numbers(1), state.Err()
+		m.Voters = state.Numbers(1)
+		err = state.Err()
 	case raftServerStateKey:
 		m.NodeID, m.Standby, err = parseServerState(value)
 	case storageMarkerKey:
@@ -127,17 +138,19 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 }
 
 // restoreSnapshot loads the values, position and voters from an encoded Raft snapshot.
-func (m *replica) restoreSnapshot(b []byte) error {
-	snapshot := wire.Protobuf(b)
-	data, metadata := snapshot.Message(1), snapshot.Message(2)
+func (m *replica) restoreSnapshot(encoded []byte) error {
+	snapshot := wire.Protobuf(encoded)
+	data := snapshot.Message(1)
+	metadata := snapshot.Message(2)
 	if m.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
 		m.Voters = metadata.Message(1).Numbers(1)
 	}
 	m.Snapshot = stores.EntryID{Index: metadata.Number(2), Term: metadata.Number(3)}
 	for _, entry := range data.Messages(2) {
-		v := decodeVersionedValue(entry.Message(2))
-		v.Key, v.Revision = string(entry.Bytes(1)), m.Snapshot.Index
-		m.put(v)
+		value := decodeVersionedValue(entry.Message(2))
+		value.Key = string(entry.Bytes(1))
+		value.Revision = m.Snapshot.Index
+		m.put(value)
 	}
 	return snapshot.Err()
 }
@@ -155,9 +168,10 @@ const (
 
 // applyEntry applies the encoded Raft log entry at index. It returns an error if the entry is
 // malformed.
-func (m *replica) applyEntry(index uint64, b []byte) error {
-	entry := wire.Protobuf(b)
-	kind, term := entry.Number(1), entry.Number(2)
+func (m *replica) applyEntry(index uint64, encoded []byte) error {
+	entry := wire.Protobuf(encoded)
+	kind := entry.Number(1)
+	term := entry.Number(2)
 	switch storedIndex := entry.Number(3); {
 	case entry.Err() != nil:
 		return fmt.Errorf("entry %d of the raft log: %w", index, entry.Err())
@@ -170,7 +184,7 @@ func (m *replica) applyEntry(index uint64, b []byte) error {
 		m.applyWrite(index, entry.Bytes(4))
 	}
 	m.LastEntry = stores.EntryID{Index: index, Term: term}
-	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(b), stateHash: m.stateHash})
+	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(encoded), stateHash: m.stateHash})
 	return nil
 }
 
@@ -187,59 +201,71 @@ const (
 // applyWrite applies the metadata write request in the log entry at index. A write whose
 // precondition fails has no effect: every server evaluates the precondition when it applies the
 // entry, with the same result.
-func (m *replica) applyWrite(index uint64, b []byte) {
-	write := wire.Protobuf(b)
-	kind, precondition := write.Number(2), write.Message(4)
-	v := stores.Value{}
+func (m *replica) applyWrite(index uint64, encoded []byte) {
+	write := wire.Protobuf(encoded)
+	kind := write.Number(2)
+	precondition := write.Message(4)
+	value := stores.Value{}
 	if write.Bytes(7) != nil {
-		v = decodeVersionedValue(write.Message(7))
+		value = decodeVersionedValue(write.Message(7))
 	}
-	v.Key, v.Revision = string(write.Bytes(3)), index
-	expected, version := precondition.Number(1), precondition.Message(2).Number(1)
+	value.Key = string(write.Bytes(3))
+	value.Revision = index
+	expected := precondition.Number(1)
+	version := precondition.Message(2).Number(1)
 	if err := write.Err(); err != nil {
-		m.addReadError(v.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
+		m.addReadError(value.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
 		return
 	}
-	switch current, exists := m.values[v.Key]; {
-	case expected == preconditionNone, expected == preconditionDoesNotExist && !exists,
-		expected == preconditionMatchesVersion && exists && uint64(current.Version) == version:
-	case expected == preconditionDoesNotExist, expected == preconditionMatchesVersion:
-		return // the precondition failed
+	current, exists := m.values[value.Key]
+	switch expected {
+	case preconditionNone:
+	case preconditionDoesNotExist:
+		if exists {
+			return
+		}
+	case preconditionMatchesVersion:
+		if !exists || uint64(current.Version) != version {
+			return
+		}
 	default:
-		m.addReadError("", text.Unsupportedf("the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
+		m.addReadError("", text.Unsupportedf(
+			"the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
 		return
 	}
 	switch {
-	case kind == writePut && v.Payload != nil:
-		m.put(v)
+	case kind == writePut && value.Payload != nil:
+		m.put(value)
 	case kind == writeDelete:
-		m.put(stores.Value{Key: v.Key, Revision: index})
+		m.put(stores.Value{Key: value.Key, Revision: index})
 	case kind == writePut:
-		m.addReadError(v.Key, fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
+		m.addReadError(value.Key,
+			fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
 	default:
-		m.addReadError("", text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
+		m.addReadError("",
+			text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
 	}
 }
 
-// put sets the current value of v.Key, or deletes the key if v.Payload is nil.
-func (m *replica) put(v stores.Value) {
-	old := m.values[v.Key]
-	m.store.RecordWrite(old, v)
-	m.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(v)
-	m.values[v.Key] = v
-	if v.Payload == nil {
-		delete(m.values, v.Key)
+// put sets the current value of value.Key, or deletes the key if value.Payload is nil.
+func (m *replica) put(value stores.Value) {
+	old := m.values[value.Key]
+	m.store.RecordWrite(old, value)
+	m.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(value)
+	m.values[value.Key] = value
+	if value.Payload == nil {
+		delete(m.values, value.Key)
 	}
 }
 
-// hashKeyVersion hashes the key and version of v, for combining with XOR. It returns 0 for a
+// hashKeyVersion hashes the key and version of value, for combining with XOR. It returns 0 for a
 // deletion. The payload is excluded because each member re-encodes the nodes configuration with its
 // own order of nodes.
-func hashKeyVersion(v stores.Value) uint64 {
-	if v.Payload == nil {
+func hashKeyVersion(value stores.Value) uint64 {
+	if value.Payload == nil {
 		return 0
 	}
-	return xxh3.HashStringSeed(v.Key, uint64(v.Version))
+	return xxh3.HashStringSeed(value.Key, uint64(value.Version))
 }
 
 // parseClusterIdentity returns the cluster name and fingerprint in a nodes_config payload, or zero
@@ -254,8 +280,8 @@ func parseClusterIdentity(payload []byte) (name string, fingerprint uint64) {
 
 // parseServerState parses the FlexBuffers value of raft-server-state: either the string "Standby",
 // or a map whose "Member" entry holds the node id.
-func parseServerState(b []byte) (node uint32, standby bool, err error) {
-	root, err := flexbuffers.Root(b)
+func parseServerState(encoded []byte) (node uint32, standby bool, err error) {
+	root, err := flexbuffers.Root(encoded)
 	if err != nil {
 		return 0, false, err
 	}

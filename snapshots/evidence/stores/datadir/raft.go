@@ -19,29 +19,34 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 	for i, dir := range dirs {
 		replicas[i] = readReplica(dir)
 	}
-	r := &stores.RaftState{SourceMember: chooseSourceReplica(replicas, recordCounts)}
-	source := replicas[r.SourceMember]
+	raft := &stores.RaftState{SourceMember: chooseSourceReplica(replicas, recordCounts)}
+	source := replicas[raft.SourceMember]
 	store := &stores.Store{
-		Kind: stores.MetadataServer, Name: source.Directory, Format: dirs[r.SourceMember].describeFormat(), Raft: r,
-		SupersededCount: source.store.SupersededCount, History: source.store.History, Deleted: source.store.Deleted,
+		Kind:            stores.MetadataServer,
+		Name:            source.Directory,
+		Format:          dirs[raft.SourceMember].describeFormat(),
+		Raft:            raft,
+		SupersededCount: source.store.SupersededCount,
+		History:         source.store.History,
+		Deleted:         source.store.Deleted,
 	}
-	for _, m := range replicas {
-		r.Members = append(r.Members, m.Member)
-		store.ReadErrors = append(store.ReadErrors, m.store.ReadErrors...)
-		store.Size += m.Size
+	for _, member := range replicas {
+		raft.Members = append(raft.Members, member.Member)
+		store.ReadErrors = append(store.ReadErrors, member.store.ReadErrors...)
+		store.Size += member.Size
 	}
 	for _, key := range slices.Sorted(maps.Keys(source.values)) {
 		store.Values = append(store.Values, source.values[key])
 	}
-	computeCommitIndex(r, source, slices.DeleteFunc(slices.Clone(replicas), source.isFromOtherCluster))
+	computeCommitIndex(raft, source, slices.DeleteFunc(slices.Clone(replicas), source.isFromOtherCluster))
 	for i, other := range replicas {
-		switch c, differ := findConflict(source, other); {
-		case i == r.SourceMember:
+		switch conflict, differ := findConflict(source, other); {
+		case i == raft.SourceMember:
 		case source.isFromOtherCluster(other):
-			r.Conflicts = append(r.Conflicts, stores.Conflict{Member: i, OtherCluster: true})
+			raft.Conflicts = append(raft.Conflicts, stores.Conflict{Member: i, OtherCluster: true})
 		case differ:
-			c.Member = i
-			r.Conflicts = append(r.Conflicts, c)
+			conflict.Member = i
+			raft.Conflicts = append(raft.Conflicts, conflict)
 		}
 	}
 	return store
@@ -53,26 +58,31 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 // provisioned under the same name last, however many servers it has. Within a cluster, the most
 // up-to-date log wins.
 func chooseSourceReplica(replicas []*replica, recordCounts map[string]uint64) (source int) {
-	type clusterScore struct{ records, services, servers uint64 }
-	scoreOf := func(m *replica) (score clusterScore) {
+	type clusterScore struct{ records, registryBytes, servers uint64 }
+	scoreOf := func(member *replica) (score clusterScore) {
 		// an empty replica has joined no cluster, and would match all of them
-		if len(m.values) == 0 {
+		if len(member.values) == 0 {
 			return score
 		}
 		for _, other := range replicas {
-			if !m.isFromOtherCluster(other) {
+			if !member.isFromOtherCluster(other) {
 				score.records = max(score.records, recordCounts[path.Dir(other.Directory)])
-				score.services = max(score.services, uint64(len(other.values["schema_registry"].Payload)))
+				score.registryBytes = max(score.registryBytes, uint64(len(other.values["schema_registry"].Payload)))
 				score.servers++
 			}
 		}
 		return score
 	}
-	for i, m := range replicas {
-		candidate, best := scoreOf(m), scoreOf(replicas[source])
-		if cmp.Or(cmp.Compare(min(candidate.services, 1), min(best.services, 1)),
-			cmp.Compare(candidate.records, best.records), cmp.Compare(candidate.servers, best.servers),
-			m.LastEntry.Compare(replicas[source].LastEntry)) > 0 {
+	for i, member := range replicas {
+		candidate := scoreOf(member)
+		best := scoreOf(replicas[source])
+		order := cmp.Or(
+			cmp.Compare(min(candidate.registryBytes, 1), min(best.registryBytes, 1)), // only its presence counts
+			cmp.Compare(candidate.records, best.records),
+			cmp.Compare(candidate.servers, best.servers),
+			member.LastEntry.Compare(replicas[source].LastEntry),
+		)
+		if order > 0 {
 			source = i
 		}
 	}
@@ -88,32 +98,32 @@ func (m *replica) isFromOtherCluster(other *replica) bool {
 	return m.ClusterName != "" && other.ClusterName != "" && m.ClusterName != other.ClusterName
 }
 
-// computeCommitIndex sets r.CommitIndex and r.CommitIndexExact for the log of source. replicas are
-// the members of the same cluster, including source.
-func computeCommitIndex(r *stores.RaftState, source *replica, replicas []*replica) {
-	for _, m := range replicas {
+// computeCommitIndex sets raft.CommitIndex and raft.CommitIndexExact for the log of source.
+// replicas are the members of the same cluster, including source.
+func computeCommitIndex(raft *stores.RaftState, source *replica, replicas []*replica) {
+	for _, member := range replicas {
 		// An entry that any member knows to be committed is in the source's log, unless the logs
 		// conflict.
-		r.CommitIndex = max(r.CommitIndex, m.Snapshot.Index, min(m.CommitIndex, m.LastEntry.Index))
+		raft.CommitIndex = max(raft.CommitIndex, member.Snapshot.Index, min(member.CommitIndex, member.LastEntry.Index))
 	}
 	voters := source.Voters
 	majority := cluster.Majority(len(voters))
 	known := voterReplicas(replicas, voters)
-	r.CommitIndex = min(r.CommitIndex, source.LastEntry.Index)
-	r.CommitIndexExact = len(voters) > 0
-	for index := source.LastEntry.Index; index > r.CommitIndex && len(voters) > 0; index-- {
+	raft.CommitIndex = min(raft.CommitIndex, source.LastEntry.Index)
+	raft.CommitIndexExact = len(voters) > 0
+	for index := source.LastEntry.Index; index > raft.CommitIndex && len(voters) > 0; index-- {
 		replicated := 0
-		for _, m := range known {
-			if m.hasEntry(source, index) {
+		for _, member := range known {
+			if member.hasEntry(source, index) {
 				replicated++
 			}
 		}
 		switch {
 		case replicated >= majority: // all earlier entries are then committed too
-			r.CommitIndex = index
+			raft.CommitIndex = index
 			return
 		case replicated+len(voters)-len(known) >= majority:
-			r.CommitIndexExact = false // the voters that were not read could complete a majority
+			raft.CommitIndexExact = false // the voters that were not read could complete a majority
 		}
 	}
 }
@@ -123,11 +133,13 @@ func computeCommitIndex(r *stores.RaftState, source *replica, replicas []*replic
 func voterReplicas(replicas []*replica, voters []uint64) []*replica {
 	byNode := make(map[uint64]*replica)
 	var anonymous []*replica
-	for _, m := range replicas {
-		if id := uint64(m.NodeID); id == 0 {
-			anonymous = append(anonymous, m)
-		} else if slices.Contains(voters, id) && (byNode[id] == nil || m.LastEntry.Compare(byNode[id].LastEntry) > 0) {
-			byNode[id] = m
+	for _, member := range replicas {
+		id := uint64(member.NodeID)
+		isNewest := byNode[id] == nil || member.LastEntry.Compare(byNode[id].LastEntry) > 0
+		if id == 0 {
+			anonymous = append(anonymous, member)
+		} else if isNewest && slices.Contains(voters, id) {
+			byNode[id] = member
 		}
 	}
 	known := append(slices.Collect(maps.Values(byNode)), anonymous...)
@@ -147,7 +159,7 @@ func (m *replica) hasEntry(source *replica, index uint64) bool {
 
 // findConflict returns the first log index at which other differs from source in its entry or
 // resulting state. differ is false if the logs match wherever they overlap.
-func findConflict(source, other *replica) (c stores.Conflict, differ bool) {
+func findConflict(source, other *replica) (conflict stores.Conflict, differ bool) {
 	from := max(source.Snapshot.Index, other.Snapshot.Index)
 	for index := from; index <= min(source.LastEntry.Index, other.LastEntry.Index); index++ {
 		mine, ok := source.digestAt(index)
@@ -155,16 +167,17 @@ func findConflict(source, other *replica) (c stores.Conflict, differ bool) {
 		if !ok || !known {
 			continue
 		}
-		sameEntry := mine.term == theirs.term && (mine.entryHash == theirs.entryHash || mine.compacted || theirs.compacted)
-		if sameEntry && mine.stateHash == theirs.stateHash {
+		sameContent := mine.entryHash == theirs.entryHash || mine.compacted || theirs.compacted
+		if mine.term == theirs.term && sameContent && mine.stateHash == theirs.stateHash {
 			continue
 		}
+		bothCommitted := index <= max(source.Snapshot.Index, source.CommitIndex) &&
+			index <= max(other.Snapshot.Index, other.CommitIndex)
 		return stores.Conflict{
 			Index: index, Terms: [2]uint64{mine.term, theirs.term},
 			// In Raft, a term has one leader, which proposes one entry per index, and equal entries
 			// produce equal state on every member.
-			SafetyViolation: mine.term == theirs.term ||
-				index <= max(source.Snapshot.Index, source.CommitIndex) && index <= max(other.Snapshot.Index, other.CommitIndex),
+			SafetyViolation: mine.term == theirs.term || bothCommitted,
 		}, true
 	}
 	return stores.Conflict{}, false

@@ -26,7 +26,8 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 		} else if hiding := stores.Obstacles(dir.db.ReadErrors()); len(hiding) > 0 {
 			obstacles = append(obstacles, hiding...)
 		} else { // corruption may be why the kind is unknown, so report it too
-			unreadable = append(append(unreadable, dir.db.ReadErrors()...), stores.ReadError{Source: name, Reason: dir.describeUnsupported()})
+			unreadable = append(unreadable, dir.db.ReadErrors()...)
+			unreadable = append(unreadable, stores.ReadError{Source: name, Reason: dir.describeUnsupported()})
 		}
 	}
 	var servers []*stores.Store
@@ -39,7 +40,8 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 	if members := byKind[stores.MetadataServer]; len(members) > 0 {
 		found = append(found, readMetadataServers(members, recordCounts))
 		// any of those databases may be the metadata server with the newest log
-		found[0].ReadErrors, obstacles = append(found[0].ReadErrors, obstacles...), nil
+		found[0].ReadErrors = append(found[0].ReadErrors, obstacles...)
+		obstacles = nil
 		raft := found[0].Raft
 		for _, conflict := range raft.Conflicts {
 			node := path.Dir(raft.Members[conflict.Member].Directory)
