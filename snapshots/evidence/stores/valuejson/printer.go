@@ -31,8 +31,9 @@ func maxOutputSize(n int) int { return 64*n + 64<<10 }
 const maxDepth = 128
 
 var (
-	errOutputTooLarge = errors.New("the value expands to more than 64 times its stored size, which no value of Restate does")
-	errTooDeep        = errors.New("the value is nested deeper than " + strconv.Itoa(maxDepth) + " levels")
+	errOutputTooLarge = errors.New(
+		"the value expands to more than 64 times its stored size, which no value of Restate does")
+	errTooDeep = errors.New("the value is nested deeper than " + strconv.Itoa(maxDepth) + " levels")
 )
 
 // versionKey is the top-level field that restatectl prints first.
@@ -44,14 +45,14 @@ type printer struct {
 	maxBytes int
 }
 
-// writeContainer writes a JSON object or array with n elements, one per line. brackets is "{}" or
-// "[]", and element writes the element at index i.
-func (p *printer) writeContainer(brackets string, n, depth int, element func(i int) error) error {
+// writeContainer writes a JSON object or array with count elements, one per line. brackets is "{}"
+// or "[]", and element writes the element at index i.
+func (p *printer) writeContainer(brackets string, count, depth int, element func(i int) error) error {
 	if depth == maxDepth {
 		return errTooDeep
 	}
 	p.out = append(p.out, brackets[0])
-	for i := range n {
+	for i := range count {
 		if i > 0 {
 			p.out = append(p.out, ',')
 		}
@@ -63,7 +64,7 @@ func (p *printer) writeContainer(brackets string, n, depth int, element func(i i
 			return err
 		}
 	}
-	if n > 0 {
+	if count > 0 {
 		p.writeNewline(depth)
 	}
 	p.out = append(p.out, brackets[1])
@@ -77,18 +78,18 @@ func (p *printer) writeNewline(depth int) {
 	}
 }
 
-// appendFloat formats f as Rust's serde_json does: in the shortest form that round-trips, always
-// with a fraction or an exponent. NaN and infinities become null.
-func appendFloat(out []byte, f float64) []byte {
-	if math.IsNaN(f) || math.IsInf(f, 0) {
+// appendFloat formats number as Rust's serde_json does: in the shortest form that round-trips,
+// always with a fraction or an exponent. NaN and infinities become null.
+func appendFloat(out []byte, number float64) []byte {
+	if math.IsNaN(number) || math.IsInf(number, 0) {
 		return append(out, "null"...)
 	}
-	mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(f, 'e', -1, 64), "e")
+	mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(number, 'e', -1, 64), "e")
 	scale, _ := strconv.Atoi(exponent)
 	if scale < -5 || scale > 15 {
 		return fmt.Appendf(out, "%se%d", mantissa, scale)
 	}
-	text := strconv.FormatFloat(f, 'f', -1, 64)
+	text := strconv.FormatFloat(number, 'f', -1, 64)
 	if !strings.Contains(text, ".") {
 		text += ".0"
 	}
@@ -120,7 +121,8 @@ func FromJSON(document []byte) (*Value, error) {
 	if !json.Valid(document) { // gjson's validator recurses without a depth limit
 		return nil, text.ErrNotJSON
 	}
-	root, p := gjson.ParseBytes(document), printer{maxBytes: maxOutputSize(len(document))}
+	root := gjson.ParseBytes(document)
+	p := printer{maxBytes: maxOutputSize(len(document))}
 	if !root.IsObject() {
 		return nil, errors.New("the value is not a JSON object")
 	}
@@ -133,24 +135,20 @@ func FromJSON(document []byte) (*Value, error) {
 func (p *printer) writeJSON(value gjson.Result, depth int) error {
 	switch {
 	case value.IsObject():
-		fields := make([][2]gjson.Result, 0, 8)
+		fields := make([]jsonField, 0, 8)
 		for name, field := range value.ForEach {
-			fields = append(fields, [2]gjson.Result{name, field})
+			fields = append(fields, jsonField{name.Str, field})
 		}
-		slices.SortStableFunc(fields, func(a, b [2]gjson.Result) int { return cmp.Compare(a[0].Str, b[0].Str) })
-		fields = slices.CompactFunc(fields, func(a, b [2]gjson.Result) bool { return a[0].Str == b[0].Str })
-		if i := slices.IndexFunc(fields, func(f [2]gjson.Result) bool { return f[0].Str == versionKey }); i > 0 && depth == 0 {
-			version := fields[i]
-			copy(fields[1:], fields[:i])
-			fields[0] = version
-		}
+		fields = sortFields(fields, depth == 0)
 		return p.writeContainer("{}", len(fields), depth, func(i int) error {
-			p.out = append(appendString(p.out, fields[i][0].Str), ": "...)
-			return p.writeJSON(fields[i][1], depth+1)
+			p.out = append(appendString(p.out, fields[i].name), ": "...)
+			return p.writeJSON(fields[i].value, depth+1)
 		})
 	case value.IsArray():
 		elements := value.Array()
-		return p.writeContainer("[]", len(elements), depth, func(i int) error { return p.writeJSON(elements[i], depth+1) })
+		return p.writeContainer("[]", len(elements), depth, func(i int) error {
+			return p.writeJSON(elements[i], depth+1)
+		})
 	case value.Type == gjson.String:
 		p.out = appendString(p.out, value.Str)
 	case value.Type == gjson.Number:
@@ -161,12 +159,30 @@ func (p *printer) writeJSON(value gjson.Result, depth int) error {
 	return nil
 }
 
+type jsonField struct {
+	name  string
+	value gjson.Result
+}
+
+// sortFields sorts fields in place as restatectl does, and keeps the first field of each name.
+func sortFields(fields []jsonField, isRoot bool) []jsonField {
+	slices.SortStableFunc(fields, func(a, b jsonField) int { return cmp.Compare(a.name, b.name) })
+	fields = slices.CompactFunc(fields, func(a, b jsonField) bool { return a.name == b.name })
+	if i := slices.IndexFunc(fields, func(f jsonField) bool { return f.name == versionKey }); i > 0 && isRoot {
+		version := fields[i]
+		copy(fields[1:], fields[:i])
+		fields[0] = version
+	}
+	return fields
+}
+
 // appendNumber normalizes the JSON number raw: an integer that fits in 64 bits is kept exactly, and
 // any other number is formatted as a float64.
 func appendNumber(out []byte, raw string) []byte {
 	_, intErr := strconv.ParseInt(raw, 10, 64)
 	_, uintErr := strconv.ParseUint(raw, 10, 64)
-	if (intErr == nil || uintErr == nil) && raw != "-0" {
+	isInteger := intErr == nil || uintErr == nil
+	if isInteger && raw != "-0" {
 		return append(out, raw...)
 	}
 	f, err := strconv.ParseFloat(raw, 64)

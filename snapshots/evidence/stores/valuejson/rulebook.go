@@ -27,20 +27,21 @@ type rule struct {
 // renderRuleBook renders the Bilrost message that Restate 1.7 stores under rule_book. The JSON
 // layout is this package's own, because Restate has none.
 func renderRuleBook(message []byte) (*Value, error) {
-	book, rules := wire.Bilrost(message), [][2]any{}
+	book := wire.Bilrost(message)
+	rules := [][2]any{}
 	for pattern, content := range book.MapEntries(2) {
 		if len(rules) == maxRules {
 			return nil, errors.New("there are too many rules")
 		}
 		fields := book.ParseNested(content)
-		r := rule{
+		entry := rule{
 			Version:      fields.Number(1),
 			Description:  string(fields.Bytes(4)),
 			Disabled:     fields.Number(5) != 0,
 			LastModified: fields.Number(6),
 		}
-		r.Limits.Concurrency = fields.Message(3).Number(1)
-		rules = append(rules, [2]any{string(pattern), r})
+		entry.Limits.Concurrency = fields.Message(3).Number(1)
+		rules = append(rules, [2]any{string(pattern), entry})
 	}
 	if book.Err() != nil {
 		return nil, book.Err()

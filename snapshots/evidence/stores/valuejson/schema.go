@@ -46,54 +46,63 @@ func renderCompactSchema(compressed []byte) (*Value, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the compressed value is damaged: %w", err)
 	}
-	p, root := &schemaPrinter{maxBytes: maxOutputSize(len(text))}, wire.Bilrost(text)
-	p.printf(`{"version":%d`, min(root.Number(1), math.MaxUint32))
-	p.writeObjectArray("deployments_v2", root, 2, func(_ []byte, deployment wire.Message) {
-		p.printf(`"id":"dp_1%s","sdk_version":%s`, formatResourceID(deployment), quoteField(deployment, 6))
-		// only HTTP deployments have field 2; the others are AWS Lambda functions
-		if len(deployment.Bytes(2)) > 0 {
-			p.printf(`,"ty":{"Http":{"address":%s}}`, quoteField(deployment.Message(2), 1))
-		}
-		protocols := deployment.Message(5) // zigzag-encoded, so non-negative values are doubled
-		p.printf(`,"supported_protocol_versions":{"start":%d,"end":%d},"delivery_options":{`, protocols.Number(0)/2, protocols.Number(1)/2)
-		p.writeMaskedMap("additional_headers", deployment.Message(4), 1)
-		p.printf("}")
-		p.writeObjectArray("services", deployment, 9, func(_ []byte, service wire.Message) {
-			p.printf(`"name":%s,"revision":%d,"public":%t,"enable_lazy_state":%t`,
-				quoteField(service, 1), service.Number(6), service.Number(7) != 0, service.Number(13) != 0)
-			p.writeObjectArray("handlers", service, 2, func(name []byte, handler wire.Message) {
-				p.printf(`"name":%s,"enable_lazy_state":%t`, appendString(nil, name), handler.Number(12) != 0)
-			})
-		})
-	})
-	p.writeObjectArray("subscriptions", root, 3, func(_ []byte, subscription wire.Message) {
-		source, targets := subscription.Message(2), subscription.Message(3).Message(1)
-		p.printf(`"id":"sub_1%s","source":{"Kafka":{"cluster":%s,"topic":%s}},`, formatResourceID(subscription),
-			quoteField(source, 1), quoteField(source, 2))
-		// service, virtual object, workflow: one of them is there
-		for _, kind := range []uint64{1, 2, 3} {
-			if sink := targets.Message(kind); targets.Bytes(kind) != nil {
-				p.printf(`"sink":{"name":%s,"handler":%s},`, quoteField(sink, 1), quoteField(sink, 2))
-			}
-		}
-		p.writeMaskedMap("metadata", subscription, 4)
-	})
-	p.writeObjectArray("kafka_clusters", root, 4, func(name []byte, cluster wire.Message) {
-		p.printf(`"name":%s,`, appendString(nil, name))
-		p.writeMaskedMap("properties", cluster, 2)
-	})
-	p.printf("}")
+	schema := &schemaPrinter{maxBytes: maxOutputSize(len(text))}
+	root := wire.Bilrost(text)
+	schema.printf(`{"version":%d`, min(root.Number(1), math.MaxUint32))
+	schema.writeObjectArray("deployments_v2", root, 2, schema.writeDeployment)
+	schema.writeObjectArray("subscriptions", root, 3, schema.writeSubscription)
+	schema.writeObjectArray("kafka_clusters", root, 4, schema.writeKafkaCluster)
+	schema.printf("}")
 	switch {
 	case root.Err() != nil:
 		return nil, root.Err()
-	case len(p.out) > p.maxBytes:
+	case len(schema.out) > schema.maxBytes:
 		return nil, errOutputTooLarge
 	}
-	return FromJSON(p.out)
+	return FromJSON(schema.out)
 }
 
 // A schemaPrinter writes a compact schema registry as unindented JSON, up to a size limit.
 type schemaPrinter printer
+
+func (p *schemaPrinter) writeDeployment(_ []byte, deployment wire.Message) {
+	p.printf(`"id":"dp_1%s","sdk_version":%s`, formatResourceID(deployment), quoteField(deployment, 6))
+	// only HTTP deployments have field 2; the others are AWS Lambda functions
+	if len(deployment.Bytes(2)) > 0 {
+		p.printf(`,"ty":{"Http":{"address":%s}}`, quoteField(deployment.Message(2), 1))
+	}
+	protocols := deployment.Message(5) // zigzag-encoded, so non-negative values are doubled
+	p.printf(`,"supported_protocol_versions":{"start":%d,"end":%d},"delivery_options":{`,
+		protocols.Number(0)/2, protocols.Number(1)/2)
+	p.writeMaskedMap("additional_headers", deployment.Message(4), 1)
+	p.printf("}")
+	p.writeObjectArray("services", deployment, 9, func(_ []byte, service wire.Message) {
+		p.printf(`"name":%s,"revision":%d,"public":%t,"enable_lazy_state":%t`,
+			quoteField(service, 1), service.Number(6), service.Number(7) != 0, service.Number(13) != 0)
+		p.writeObjectArray("handlers", service, 2, func(name []byte, handler wire.Message) {
+			p.printf(`"name":%s,"enable_lazy_state":%t`, appendString(nil, name), handler.Number(12) != 0)
+		})
+	})
+}
+
+func (p *schemaPrinter) writeSubscription(_ []byte, subscription wire.Message) {
+	source := subscription.Message(2)
+	targets := subscription.Message(3).Message(1)
+	p.printf(`"id":"sub_1%s","source":{"Kafka":{"cluster":%s,"topic":%s}},`, formatResourceID(subscription),
+		quoteField(source, 1), quoteField(source, 2))
+	// service, virtual object, workflow: one of them is there
+	for _, kind := range []uint64{1, 2, 3} {
+		if sink := targets.Message(kind); targets.Bytes(kind) != nil {
+			p.printf(`"sink":{"name":%s,"handler":%s},`, quoteField(sink, 1), quoteField(sink, 2))
+		}
+	}
+	p.writeMaskedMap("metadata", subscription, 4)
+}
+
+func (p *schemaPrinter) writeKafkaCluster(name []byte, cluster wire.Message) {
+	p.printf(`"name":%s,`, appendString(nil, name))
+	p.writeMaskedMap("properties", cluster, 2)
+}
 
 func (p *schemaPrinter) printf(format string, args ...any) {
 	p.out = fmt.Appendf(p.out, format, args...)
@@ -101,8 +110,8 @@ func (p *schemaPrinter) printf(format string, args ...any) {
 
 // writeMapEntries calls write for each entry of the Bilrost map in field tag, and separates the
 // results with commas. It stops at the size limit.
-func (p *schemaPrinter) writeMapEntries(m wire.Message, tag uint64, write func(key, value []byte)) {
-	for key, value := range m.MapEntries(tag) {
+func (p *schemaPrinter) writeMapEntries(message wire.Message, tag uint64, write func(key, value []byte)) {
+	for key, value := range message.MapEntries(tag) {
 		if len(p.out) > p.maxBytes {
 			return
 		}
@@ -114,11 +123,13 @@ func (p *schemaPrinter) writeMapEntries(m wire.Message, tag uint64, write func(k
 
 // writeObjectArray writes a comma and a JSON field with an array that has one object per entry of
 // the Bilrost map in field tag. write emits the fields of each object.
-func (p *schemaPrinter) writeObjectArray(name string, m wire.Message, tag uint64, write func(key []byte, value wire.Message)) {
+func (p *schemaPrinter) writeObjectArray(
+	name string, message wire.Message, tag uint64, write func(key []byte, value wire.Message),
+) {
 	p.printf(`,%q:[`, name)
-	p.writeMapEntries(m, tag, func(key, value []byte) {
+	p.writeMapEntries(message, tag, func(key, value []byte) {
 		p.printf("{")
-		write(key, m.ParseNested(value))
+		write(key, message.ParseNested(value))
 		p.printf("}")
 	})
 	p.printf("]")
@@ -126,18 +137,21 @@ func (p *schemaPrinter) writeObjectArray(name string, m wire.Message, tag uint64
 
 // writeMaskedMap writes a JSON field with the keys of the Bilrost map in field tag, and "***" for
 // each value.
-func (p *schemaPrinter) writeMaskedMap(name string, m wire.Message, tag uint64) {
+func (p *schemaPrinter) writeMaskedMap(name string, message wire.Message, tag uint64) {
 	p.printf(`%q:{`, name)
-	p.writeMapEntries(m, tag, func(key, _ []byte) { p.printf(`%s:"***"`, appendString(nil, key)) })
+	p.writeMapEntries(message, tag, func(key, _ []byte) { p.printf(`%s:"***"`, appendString(nil, key)) })
 	p.printf("}")
 }
 
-// formatResourceID formats the 128-bit id in field 1 of m, which is stored as two 64-bit halves, as
-// Restate does: with its bytes reversed, as 22 base-62 digits.
-func formatResourceID(m wire.Message) string {
-	halves := m.Message(1).Message(0)
-	reversed := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, halves.Number(1)), halves.Number(0))
+// formatResourceID formats the 128-bit id in field 1 of message, which is stored as two 64-bit
+// halves, as Restate does: with its bytes reversed, as 22 base-62 digits.
+func formatResourceID(message wire.Message) string {
+	halves := message.Message(1).Message(0)
+	reversed := binary.LittleEndian.AppendUint64(nil, halves.Number(1))
+	reversed = binary.LittleEndian.AppendUint64(reversed, halves.Number(0))
 	return fmt.Sprintf("%022s", new(big.Int).SetBytes(reversed).Text(62))
 }
 
-func quoteField(m wire.Message, tag uint64) []byte { return appendString(nil, m.Bytes(tag)) }
+func quoteField(message wire.Message, tag uint64) []byte {
+	return appendString(nil, message.Bytes(tag))
+}

@@ -54,7 +54,8 @@ func renderFlexBuffers(body []byte) (*Value, error) {
 	if len(body) < 4 {
 		return nil, errors.New("the value is truncated within its length prefix")
 	}
-	length, body := binary.LittleEndian.Uint32(body), body[4:]
+	length := binary.LittleEndian.Uint32(body)
+	body = body[4:]
 	switch {
 	case uint64(length) > uint64(len(body)):
 		return nil, fmt.Errorf("the value is truncated: %d of %d bytes are present", len(body), length)
@@ -73,22 +74,22 @@ func renderFlexBuffers(body []byte) (*Value, error) {
 	return &Value{Text: append(p.out, '\n'), Err: err}, nil
 }
 
-func (p *printer) writeFlexValue(v flexbuffers.Value, depth int) error {
-	switch v.Kind() {
+func (p *printer) writeFlexValue(value flexbuffers.Value, depth int) error {
+	switch value.Kind() {
 	case flexbuffers.Null:
 		p.out = append(p.out, "null"...)
 	case flexbuffers.Int:
-		p.out = strconv.AppendInt(p.out, v.Int(), 10)
+		p.out = strconv.AppendInt(p.out, value.Int(), 10)
 	case flexbuffers.Uint:
-		p.out = strconv.AppendUint(p.out, v.Uint(), 10)
+		p.out = strconv.AppendUint(p.out, value.Uint(), 10)
 	case flexbuffers.Float:
-		p.out = appendFloat(p.out, v.Float())
+		p.out = appendFloat(p.out, value.Float())
 	case flexbuffers.Bool:
-		p.out = strconv.AppendBool(p.out, v.Bool())
+		p.out = strconv.AppendBool(p.out, value.Bool())
 	case flexbuffers.String:
-		return p.writeString(v.Bytes())
+		return p.writeString(value.Bytes())
 	case flexbuffers.Map, flexbuffers.Vector:
-		return p.writeFlexContainer(v, depth)
+		return p.writeFlexContainer(value, depth)
 	default:
 		return errors.New("the value contains raw bytes, which JSON cannot represent")
 	}
@@ -108,31 +109,32 @@ func (p *printer) writeString(text []byte) error {
 
 // writeFlexContainer writes a FlexBuffers map or vector. Map keys keep their stored order, which
 // encoders sort, except that "version" comes first at the top level.
-func (p *printer) writeFlexContainer(v flexbuffers.Value, depth int) error {
-	brackets, first := "[]", -1
-	if v.Kind() == flexbuffers.Map {
+func (p *printer) writeFlexContainer(value flexbuffers.Value, depth int) error {
+	brackets := "[]"
+	versionIndex := -1
+	if value.Kind() == flexbuffers.Map {
 		brackets = "{}"
 	}
 	if depth == 0 {
-		first = v.IndexOf(versionKey)
+		versionIndex = value.IndexOf(versionKey)
 	}
-	return p.writeContainer(brackets, v.Len(), depth, func(i int) error {
+	return p.writeContainer(brackets, value.Len(), depth, func(i int) error {
 		if i == 0 {
-			i = max(first, 0)
-		} else if i <= first {
+			i = max(versionIndex, 0)
+		} else if i <= versionIndex {
 			i--
 		}
-		if v.Kind() == flexbuffers.Map {
-			key, err := v.Key(i)
-			if err == nil {
-				err = p.writeString(key)
-			}
+		if value.Kind() == flexbuffers.Map {
+			key, err := value.Key(i)
 			if err != nil {
+				return err
+			}
+			if err := p.writeString(key); err != nil {
 				return err
 			}
 			p.out = append(p.out, ": "...)
 		}
-		element, err := v.Element(i)
+		element, err := value.Element(i)
 		if err != nil {
 			return err
 		}
