@@ -13,9 +13,9 @@ const maxBufferedFileBytes = 1 << 30
 
 // Open opens a regular file and returns its size in bytes. It rejects other file types, such as
 // pipes. The error does not include the file name.
-func Open(fsys fs.FS, name string) (f fs.File, size int64, err error) {
-	f, size, err = text.OpenRegular(fsys, name)
-	return f, size, text.UnwrapPathError(err)
+func Open(fsys fs.FS, name string) (file fs.File, size int64, err error) {
+	file, size, err = text.OpenRegular(fsys, name)
+	return file, size, text.UnwrapPathError(err)
 }
 
 // A RandomAccessFile is an open file that can be read at any offset.
@@ -28,18 +28,18 @@ type RandomAccessFile interface {
 // sequential reads, unlike those on disk and in archives, is loaded into memory; this fails above 1
 // GiB.
 func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) {
-	f, size, err := Open(fsys, name)
+	file, size, err := Open(fsys, name)
 	if err != nil {
 		return nil, 0, err
 	}
-	if seekable, ok := f.(RandomAccessFile); ok {
+	if seekable, ok := file.(RandomAccessFile); ok {
 		return seekable, size, nil
 	}
-	content, err := io.ReadAll(io.LimitReader(f, maxBufferedFileBytes+1))
+	content, err := io.ReadAll(io.LimitReader(file, maxBufferedFileBytes+1))
 	if err == nil && len(content) > maxBufferedFileBytes {
 		err = text.Unsupportedf("is too large to load from a file system that has no random access")
 	}
-	return bufferedFile{f, bytes.NewReader(content)}, int64(len(content)), err
+	return bufferedFile{file, bytes.NewReader(content)}, int64(len(content)), err
 }
 
 // A bufferedFile serves ReadAt from an in-memory copy of a sequential file.

@@ -108,7 +108,8 @@ func (s *Store) RecordWrite(previous, next Value) {
 		return
 	}
 	s.SupersededCount++
-	s.History, s.historySize = append(s.History, previous), s.historySize+len(previous.Payload)
+	s.History = append(s.History, previous)
+	s.historySize += len(previous.Payload)
 	for s.historySize > maxHistoryBytes {
 		s.historySize -= len(s.History[0].Payload)
 		s.History[0].Payload = nil // release the payload, which the backing array would retain
@@ -136,8 +137,10 @@ const (
 
 // IsMetadataKey reports whether key is one under which Restate stores cluster metadata.
 func IsMetadataKey(key string) bool {
-	id, isEpoch := documents.ParseEpochKey(key)
-	return documents.KindOf(key) != "" && (!isEpoch || key == fmt.Sprint("pp_epoch_", id))
+	if id, isEpoch := documents.ParseEpochKey(key); isEpoch && key != fmt.Sprint("pp_epoch_", id) {
+		return false // Restate does not spell the id in this way
+	}
+	return documents.KindOf(key) != ""
 }
 
 // A ReadError describes a part of a store that is missing, corrupt or in an unsupported format.
@@ -166,8 +169,8 @@ func NewReadError(offset int64, err error) *ReadError {
 	return &ReadError{Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()}
 }
 
-// Obstacles returns those of readErrors that keep restate-lint from reading a store that may well be
-// intact. A read error of a single key does not count.
+// Obstacles returns those of readErrors that keep restate-lint from reading a store that may well
+// be intact. A read error of a single key does not count.
 func Obstacles(readErrors []ReadError) []ReadError {
 	return slices.DeleteFunc(slices.Clone(readErrors), func(p ReadError) bool { return p.Cause == "" || p.Key != "" })
 }
