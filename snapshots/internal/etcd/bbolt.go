@@ -42,7 +42,7 @@ const (
 
 // A boltFile is a bbolt database opened for reading.
 type boltFile struct {
-	r            io.ReaderAt
+	source       io.ReaderAt
 	size         int64
 	pageSize     int64
 	pageCount    uint64 // number of pages in use; data after them is not part of the database
@@ -63,26 +63,29 @@ type boltMeta struct {
 
 var errBadMagic = errors.New("not a bbolt page")
 
-// parseMeta parses a meta page. b starts after the page header and has at least metaSize bytes.
-func parseMeta(b []byte) boltMeta {
-	if binary.LittleEndian.Uint32(b) != boltMagic {
+// parseMeta parses a meta page. data starts after the page header and has at least metaSize bytes.
+func parseMeta(data []byte) boltMeta {
+	if binary.LittleEndian.Uint32(data) != boltMagic {
 		return boltMeta{err: errBadMagic}
 	}
-	m := boltMeta{
-		hasMagic: true, pageSize: int64(binary.LittleEndian.Uint32(b[8:])), rootPage: binary.LittleEndian.Uint64(b[16:]),
-		highWaterMark: binary.LittleEndian.Uint64(b[40:]), txid: binary.LittleEndian.Uint64(b[48:]),
+	meta := boltMeta{
+		hasMagic:      true,
+		pageSize:      int64(binary.LittleEndian.Uint32(data[8:])),
+		rootPage:      binary.LittleEndian.Uint64(data[16:]),
+		highWaterMark: binary.LittleEndian.Uint64(data[40:]),
+		txid:          binary.LittleEndian.Uint64(data[48:]),
 	}
 	sum := fnv.New64a()
-	_, _ = sum.Write(b[:56])
-	switch version := binary.LittleEndian.Uint32(b[4:]); {
+	_, _ = sum.Write(data[:56])
+	switch version := binary.LittleEndian.Uint32(data[4:]); {
 	case version != boltVersion:
-		m.err = fmt.Errorf("bbolt format version %d, but only version %d is supported", version, boltVersion)
-	case sum.Sum64() != binary.LittleEndian.Uint64(b[56:]):
-		m.err = errors.New("the checksum of a meta page is wrong")
-	case m.pageSize < 512 || m.pageSize > 1<<20 || m.pageSize&(m.pageSize-1) != 0:
-		m.err = fmt.Errorf("a page size of %d bytes", m.pageSize)
+		meta.err = fmt.Errorf("bbolt format version %d, but only version %d is supported", version, boltVersion)
+	case sum.Sum64() != binary.LittleEndian.Uint64(data[56:]):
+		meta.err = errors.New("the checksum of a meta page is wrong")
+	case meta.pageSize < 512 || meta.pageSize > 1<<20 || meta.pageSize&(meta.pageSize-1) != 0:
+		meta.err = fmt.Errorf("a page size of %d bytes", meta.pageSize)
 	}
-	return m
+	return meta
 }
 
 // candidatePageSizes are the offsets at which to look for the second meta page if the first is
@@ -92,11 +95,11 @@ var candidatePageSizes = []int64{4096, 8192, 16384, 32768, 65536, 1024, 2048, 51
 // openBoltFile opens a database at the valid meta page with the higher transaction id. It fails if
 // both meta pages are invalid. Other corruption, now and in later reads, is passed to report with
 // its file offset.
-func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, err error)) (*boltFile, error) {
-	f := &boltFile{r: r, size: size, report: report}
+func openBoltFile(source io.ReaderAt, size int64, report func(offset int64, err error)) (*boltFile, error) {
+	file := &boltFile{source: source, size: size, report: report}
 	readMetaAt := func(offset int64) boltMeta {
 		b := make([]byte, pageHeaderSize+metaSize)
-		switch _, err := r.ReadAt(b, offset); {
+		switch _, err := source.ReadAt(b, offset); {
 		case errors.Is(err, io.EOF):
 			return boltMeta{err: errors.New("the file ends before its meta pages do")}
 		case err != nil:
@@ -104,14 +107,17 @@ func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, err error
 		}
 		return parseMeta(b[pageHeaderSize:])
 	}
-	active, second := readMetaAt(0), boltMeta{err: errors.New("the second meta page was not found")}
+	active := readMetaAt(0)
+	second := boltMeta{err: errors.New("the second meta page was not found")}
 	offsets := candidatePageSizes
 	if active.err == nil {
 		offsets = []int64{active.pageSize}
 	}
 	for _, offset := range offsets {
-		if m := readMetaAt(offset); m.hasMagic && (m.err != nil || m.pageSize == offset) {
-			second = m
+		candidate := readMetaAt(offset)
+		isMisplaced := candidate.err == nil && candidate.pageSize != offset
+		if candidate.hasMagic && !isMisplaced {
+			second = candidate
 			break
 		}
 	}
@@ -127,14 +133,15 @@ func openBoltFile(r io.ReaderAt, size int64, report func(offset int64, err error
 	case second.txid > active.txid:
 		active = second
 	}
-	f.pageSize, f.rootPage = active.pageSize, active.rootPage
-	f.pageCount = active.highWaterMark
-	if f.pageCount > uint64(size/f.pageSize) {
-		report(size, fmt.Errorf("the file is truncated: it has %d of %d pages", size/f.pageSize, f.pageCount))
-		f.pageCount = uint64(size / f.pageSize)
+	file.pageSize = active.pageSize
+	file.rootPage = active.rootPage
+	file.pageCount = active.highWaterMark
+	if file.pageCount > uint64(size/file.pageSize) {
+		report(size, fmt.Errorf("the file is truncated: it has %d of %d pages", size/file.pageSize, file.pageCount))
+		file.pageCount = uint64(size / file.pageSize)
 	}
-	f.visitedPages = make([]uint64, f.pageCount/64+1)
-	return f, nil
+	file.visitedPages = make([]uint64, file.pageCount/64+1)
+	return file, nil
 }
 
 // A page is a branch or leaf page including its overflow pages, or the page of an inline bucket.
@@ -151,7 +158,7 @@ func (f *boltFile) readPage(id uint64) (page, error) {
 		return page{}, fmt.Errorf("page %d is out of range: the file has %d pages", id, f.pageCount)
 	}
 	header := make([]byte, pageHeaderSize)
-	if _, err := f.r.ReadAt(header, offset); err != nil {
+	if _, err := f.source.ReadAt(header, offset); err != nil {
 		return page{}, fmt.Errorf("page %d: %w", id, err)
 	}
 	if storedID := binary.LittleEndian.Uint64(header); storedID != id {
@@ -172,27 +179,32 @@ func (f *boltFile) readPage(id uint64) (page, error) {
 		f.visitedPages[i/64] |= 1 << (i % 64)
 	}
 	data := make([]byte, size)
-	if _, err := f.r.ReadAt(data, offset); err != nil {
+	if _, err := f.source.ReadAt(data, offset); err != nil {
 		return page{}, fmt.Errorf("page %d: %w", id, err)
 	}
 	return parsePage(data, offset)
 }
 
 func parsePage(data []byte, offset int64) (page, error) {
-	p := page{data: data, offset: offset, flags: binary.LittleEndian.Uint16(data[8:]), count: int(binary.LittleEndian.Uint16(data[10:]))}
-	if p.flags != branchPageFlag && p.flags != leafPageFlag {
-		return p, fmt.Errorf("a page of kind %#x instead of a branch or a leaf", p.flags)
+	current := page{
+		data:   data,
+		offset: offset,
+		flags:  binary.LittleEndian.Uint16(data[8:]),
+		count:  int(binary.LittleEndian.Uint16(data[10:])),
 	}
-	if p.count > (len(data)-pageHeaderSize)/elementSize {
-		return p, fmt.Errorf("a page of %d elements, more than it has room for", p.count)
+	if current.flags != branchPageFlag && current.flags != leafPageFlag {
+		return current, fmt.Errorf("a page of kind %#x instead of a branch or a leaf", current.flags)
 	}
-	return p, nil
+	if current.count > (len(data)-pageHeaderSize)/elementSize {
+		return current, fmt.Errorf("a page of %d elements, more than it has room for", current.count)
+	}
+	return current, nil
 }
 
 // walkTree calls visit for each leaf element under page id, in key order. It reports and skips
 // unreadable pages.
 func (f *boltFile) walkTree(id uint64, depth int, visit func(key, value []byte, flags uint32)) {
-	p, err := f.readPage(id)
+	current, err := f.readPage(id)
 	if err == nil && depth == maxTreeDepth {
 		err = fmt.Errorf("the tree is deeper than %d levels", maxTreeDepth)
 	}
@@ -200,7 +212,7 @@ func (f *boltFile) walkTree(id uint64, depth int, visit func(key, value []byte, 
 		f.report(int64(min(id, f.pageCount))*f.pageSize, err)
 		return
 	}
-	for _, child := range f.visitElements(p, visit) {
+	for _, child := range f.visitElements(current, visit) {
 		f.walkTree(child, depth+1, visit)
 	}
 }
@@ -208,19 +220,20 @@ func (f *boltFile) walkTree(id uint64, depth int, visit func(key, value []byte, 
 // visitElements calls visit for each element of a leaf page, or returns the child page ids of a
 // branch page. A leaf element consists of flags, key offset, key size and value size. A branch
 // element consists of key offset, key size and page id.
-func (f *boltFile) visitElements(p page, visit func(key, value []byte, flags uint32)) (children []uint64) {
-	for i := range p.count {
-		element := p.data[pageHeaderSize+i*elementSize:]
+func (f *boltFile) visitElements(current page, visit func(key, value []byte, flags uint32)) (children []uint64) {
+	for i := range current.count {
+		element := current.data[pageHeaderSize+i*elementSize:]
 		number := func(n int) uint64 { return uint64(binary.LittleEndian.Uint32(element[4*n:])) }
-		key, value := number(1), number(1)+number(2)
+		key := number(1)
+		value := number(1) + number(2)
 		end := value + number(3)
 		switch size := uint64(len(element)); {
-		case p.flags == leafPageFlag && end <= size:
+		case current.flags == leafPageFlag && end <= size:
 			visit(element[key:value], element[value:end], uint32(number(0)))
-		case p.flags == branchPageFlag && number(0)+number(1) <= size:
+		case current.flags == branchPageFlag && number(0)+number(1) <= size:
 			children = append(children, binary.LittleEndian.Uint64(element[8:]))
 		default:
-			f.report(p.offset, fmt.Errorf("element %d lies outside of its page", i))
+			f.report(current.offset, fmt.Errorf("element %d lies outside of its page", i))
 		}
 	}
 	return children
@@ -242,10 +255,10 @@ func (f *boltFile) walkBucket(value []byte, visit func(key, value []byte, flags 
 		f.report(0, errors.New("an inline bucket without a page"))
 		return
 	}
-	p, err := parsePage(value, 0)
-	if err != nil || p.flags != leafPageFlag {
+	current, err := parsePage(value, 0)
+	if err != nil || current.flags != leafPageFlag {
 		f.report(0, errors.New("an inline bucket that is not a leaf"))
 		return
 	}
-	f.visitElements(p, visit)
+	f.visitElements(current, visit)
 }

@@ -7,4 +7,7 @@
 // treats a key without the version key as missing. The two keys may have different revisions,
 // because `etcdctl make-mirror` copies them one by one. Behind `etcd grpc-proxy --namespace`, all
 // keys of a cluster have a common prefix.
+//
+// Start with etcd.go, whose replayer applies writes in revision order. They come from the pages of
+// a database (bbolt.go) or from the output of etcdctl (range.go).
 package etcd

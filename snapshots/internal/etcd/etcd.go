@@ -35,65 +35,70 @@ const maxReadErrors = 100
 const alarmNoSpace = 1
 
 // ReadDatabase reads the metadata from an etcd database file of size bytes. name identifies the
-// file in the result. Partial corruption is reported in Store.ReadErrors; an error means that nothing
-// could be read.
-func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error) {
-	s := &stores.Store{Kind: stores.EtcdSnapshot, Name: name, Size: size}
-	replay := newReplayer(s)
-	f, err := openBoltFile(r, size, replay.addReadError)
+// file in the result. Partial corruption is reported in Store.ReadErrors; an error means that
+// nothing could be read.
+func ReadDatabase(name string, source io.ReaderAt, size int64) (*stores.Store, error) {
+	store := &stores.Store{Kind: stores.EtcdSnapshot, Name: name, Size: size}
+	replay := newReplayer(store)
+	file, err := openBoltFile(source, size, replay.addReadError)
 	if err != nil {
 		return nil, err
 	}
-	s.MaybeStale = size%512 != sha256.Size
-	if !s.MaybeStale {
-		if err := verifySnapshotHash(r, size-sha256.Size); err != nil {
+	store.MaybeStale = size%512 != sha256.Size
+	if !store.MaybeStale {
+		if err := verifySnapshotHash(source, size-sha256.Size); err != nil {
 			replay.addReadError(size-sha256.Size, err)
 		}
 	}
 	buckets := make(map[string][]byte)
-	f.walkTree(f.rootPage, 0, func(key, value []byte, flags uint32) {
-		if name := string(key); flags&bucketLeafFlag != 0 && (name == "key" || name == "meta" || name == "alarm") {
+	file.walkTree(file.rootPage, 0, func(key, value []byte, flags uint32) {
+		if name := string(key); flags&bucketLeafFlag != 0 && slices.Contains([]string{"key", "meta", "alarm"}, name) {
 			buckets[name] = value
 		}
 	})
-	keys, meta := buckets["key"], buckets["meta"]
+	keys := buckets["key"]
+	meta := buckets["meta"]
 	if keys == nil {
-		if n := len(s.ReadErrors); n > 0 {
-			return nil, &stores.ReadError{Cause: s.ReadErrors[n-1].Cause, Reason: s.ReadErrors[n-1].Reason}
+		if n := len(store.ReadErrors); n > 0 {
+			return nil, &stores.ReadError{Cause: store.ReadErrors[n-1].Cause, Reason: store.ReadErrors[n-1].Reason}
 		}
 		return nil, errors.New("a bbolt database, but not from etcd: it has no bucket named key")
 	}
 	storage := ""
 	if meta != nil {
-		f.walkBucket(meta, func(key, value []byte, _ uint32) {
+		file.walkBucket(meta, func(key, value []byte, _ uint32) {
 			if string(key) == "storageVersion" && len(value) < 32 {
 				storage = fmt.Sprintf(", etcd storage version %s", value)
 			}
 		})
 	}
-	f.walkBucket(keys, replay.applyBucketEntry)
+	file.walkBucket(keys, replay.applyBucketEntry)
 	if alarms := buckets["alarm"]; alarms != nil {
 		// each key is an etcdserverpb.AlarmMember, whose field 2 is the type of alarm
-		f.walkBucket(alarms, func(key, _ []byte, _ uint32) { s.NoSpace = s.NoSpace || wire.Protobuf(key).Number(2) == alarmNoSpace })
+		file.walkBucket(alarms, func(key, _ []byte, _ uint32) {
+			store.NoSpace = store.NoSpace || wire.Protobuf(key).Number(2) == alarmNoSpace
+		})
 	}
 	if err := replay.finalize(); err != nil {
 		return nil, err
 	}
-	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s%s", f.pageSize, replay.revision, storage, replay.prefixNote)
-	if s.MaybeStale { // a killed member may have its last writes only in its WAL
-		s.Format += ", may lack the last writes"
+	store.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s%s",
+		file.pageSize, replay.revision, storage, replay.prefixNote)
+	if store.MaybeStale { // a killed member may have its last writes only in its WAL
+		store.Format += ", may lack the last writes"
 	}
-	return s, nil
+	return store, nil
 }
 
-// verifySnapshotHash checks the first size bytes of r against the SHA-256 hash that follows them,
-// which `etcdctl snapshot save` appends.
-func verifySnapshotHash(r io.ReaderAt, size int64) error {
-	hash, want := sha256.New(), make([]byte, sha256.Size)
-	if _, err := io.Copy(hash, io.NewSectionReader(r, 0, size)); err != nil {
+// verifySnapshotHash checks the first size bytes of source against the SHA-256 hash that follows
+// them, which `etcdctl snapshot save` appends.
+func verifySnapshotHash(source io.ReaderAt, size int64) error {
+	hash := sha256.New()
+	want := make([]byte, sha256.Size)
+	if _, err := io.Copy(hash, io.NewSectionReader(source, 0, size)); err != nil {
 		return err
 	}
-	if _, err := r.ReadAt(want, size); err != nil {
+	if _, err := source.ReadAt(want, size); err != nil {
 		return err
 	}
 	if string(hash.Sum(nil)) != string(want) {
@@ -112,13 +117,18 @@ type replayer struct {
 	prefixNote string
 }
 
-func newReplayer(s *stores.Store) *replayer {
-	return &replayer{store: s, namespaces: make(map[string]*namespace), unrelatedKeys: make(map[string]bool)}
+func newReplayer(store *stores.Store) *replayer {
+	return &replayer{store: store, namespaces: make(map[string]*namespace), unrelatedKeys: make(map[string]bool)}
 }
 
 func (replay *replayer) addReadError(offset int64, err error) {
-	if s := replay.store; len(s.ReadErrors) < maxReadErrors {
-		s.ReadErrors = append(s.ReadErrors, stores.ReadError{Source: s.Name, Offset: offset, Cause: documents.CauseOf(err), Reason: err.Error()})
+	if store := replay.store; len(store.ReadErrors) < maxReadErrors {
+		store.ReadErrors = append(store.ReadErrors, stores.ReadError{
+			Source: store.Name,
+			Offset: offset,
+			Cause:  documents.CauseOf(err),
+			Reason: err.Error(),
+		})
 	}
 }
 
@@ -135,7 +145,9 @@ const versionKeySuffix = "::version"
 // applyBucketEntry applies one entry of etcd's "key" bucket. The entry's key is an 8-byte main
 // revision, '_', an 8-byte sub-revision and, for a tombstone, 't'. Its value is an mvccpb.KeyValue.
 func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
-	if (len(key) != 17 && len(key) != 18) || key[8] != '_' || len(key) == 18 && key[17] != 't' {
+	isTombstone := len(key) == 18 && key[17] == 't'
+	hasValidLength := len(key) == 17 || isTombstone
+	if !hasValidLength || key[8] != '_' {
 		replay.addReadError(0, fmt.Errorf("%.40q is not a key revision", key))
 		return
 	}
@@ -144,16 +156,16 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 		replay.addReadError(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
 		return
 	}
-	m := wire.Protobuf(value) // field 1 is the key, and 5 the value
+	keyValue := wire.Protobuf(value) // field 1 is the key, and 5 the value
 	switch {
-	case m.Err() != nil:
-		replay.addReadError(0, fmt.Errorf("the value of revision %d: %w", revision, m.Err()))
-	case m.Bytes(1) == nil:
+	case keyValue.Err() != nil:
+		replay.addReadError(0, fmt.Errorf("the value of revision %d: %w", revision, keyValue.Err()))
+	case keyValue.Bytes(1) == nil:
 		replay.addReadError(0, fmt.Errorf("the value of revision %d: it has no key", revision))
-	case len(key) == 18:
-		replay.applyWrite(revision, m.Bytes(1), nil)
+	case isTombstone:
+		replay.applyWrite(revision, keyValue.Bytes(1), nil)
 	default:
-		replay.applyWrite(revision, m.Bytes(1), append([]byte{}, m.Bytes(5)...))
+		replay.applyWrite(revision, keyValue.Bytes(1), append([]byte{}, keyValue.Bytes(5)...))
 	}
 }
 
@@ -162,70 +174,77 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 func (replay *replayer) applyWrite(revision uint64, name, payload []byte) {
 	replay.revision = revision
 	prefixed, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
-	ns, key := replay.namespaceOf(prefixed)
-	if ns == nil {
+	space, key := replay.namespaceOf(prefixed)
+	if space == nil {
 		if len(replay.unrelatedKeys) < 1<<16 {
 			replay.unrelatedKeys[prefixed] = true
 		}
 		return
 	}
-	st := ns.keys[key]
-	if st == nil {
-		st = &keyState{}
-		ns.keys[key] = st
+	state := space.keys[key]
+	if state == nil {
+		state = &keyState{}
+		space.keys[key] = state
 	}
 	if isVersion {
-		st.versionValue, st.versionRevision = payload, revision
+		state.versionValue = payload
+		state.versionRevision = revision
 		if payload == nil {
-			st.versionRevision = 0
+			state.versionRevision = 0
 		}
 		return
 	}
 	next := stores.Value{Key: key, Payload: payload, Revision: revision}
-	ns.history.RecordWrite(st.value, next)
-	st.value = next
+	space.history.RecordWrite(state.value, next)
+	state.value = next
 }
 
 // finalize adds the last state of each metadata key to the store, and reports keys whose version
 // key is missing or malformed. It returns an error if the store has several clusters to choose
 // from.
 func (replay *replayer) finalize() error {
-	s := replay.store
-	ns, err := replay.selectNamespace()
+	store := replay.store
+	space, err := replay.selectNamespace()
 	if err != nil {
 		return err
 	}
-	s.History, s.Deleted, s.SupersededCount = ns.history.History, ns.history.Deleted, ns.history.SupersededCount
+	store.History = space.history.History
+	store.Deleted = space.history.Deleted
+	store.SupersededCount = space.history.SupersededCount
 	hasVersionKeys := false // true for stores written by Restate 1.2 or later
-	for _, st := range ns.keys {
-		hasVersionKeys = hasVersionKeys || st.versionRevision != 0
+	for _, state := range space.keys {
+		hasVersionKeys = hasVersionKeys || state.versionRevision != 0
 	}
-	for _, key := range slices.Sorted(maps.Keys(ns.keys)) {
-		st := ns.keys[key]
+	for _, key := range slices.Sorted(maps.Keys(space.keys)) {
+		state := space.keys[key]
 		readErr := func(format string, arguments ...any) {
-			s.ReadErrors = append(s.ReadErrors, stores.ReadError{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
+			store.ReadErrors = append(store.ReadErrors, stores.ReadError{
+				Key:    key,
+				Source: store.Name,
+				Reason: fmt.Sprintf(format, arguments...),
+			})
 		}
 		switch {
-		case st.value.Payload == nil:
-			if st.versionRevision != 0 {
+		case state.value.Payload == nil:
+			if state.versionRevision != 0 {
 				readErr("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
 			}
 			continue
-		case st.versionRevision == 0: // written by Restate 1.1, or exported without its version key
+		case state.versionRevision == 0: // written by Restate 1.1, or exported without its version key
 			if hasVersionKeys {
 				readErr("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
 			}
-		case len(st.versionValue) != 4:
+		case len(state.versionValue) != 4:
 			readErr("%s%s is not a 4-byte number", key, versionKeySuffix)
 		default:
-			st.value.Version = binary.LittleEndian.Uint32(st.versionValue)
+			state.value.Version = binary.LittleEndian.Uint32(state.versionValue)
 		}
-		s.Values = append(s.Values, st.value)
+		store.Values = append(store.Values, state.value)
 	}
-	s.UnrelatedKeyCount = len(replay.unrelatedKeys)
+	store.UnrelatedKeyCount = len(replay.unrelatedKeys)
 	for _, other := range replay.namespaces {
-		if other != ns {
-			s.UnrelatedKeyCount += len(other.keys)
+		if other != space {
+			store.UnrelatedKeyCount += len(other.keys)
 		}
 	}
 	return nil

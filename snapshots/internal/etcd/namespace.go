@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/evidence/stores"
 )
 
@@ -30,7 +31,8 @@ func (replay *replayer) namespaceOf(prefixed string) (ns *namespace, key string)
 		if !stores.IsMetadataKey(key) {
 			continue
 		}
-		if replay.namespaces[prefix] == nil && (prefix == "" || len(replay.namespaces) < maxNamespaces) {
+		hasRoom := prefix == "" || len(replay.namespaces) < maxNamespaces
+		if replay.namespaces[prefix] == nil && hasRoom {
 			replay.namespaces[prefix] = &namespace{keys: make(map[string]*keyState)}
 		}
 		return replay.namespaces[prefix], key
@@ -41,8 +43,9 @@ func (replay *replayer) namespaceOf(prefixed string) (ns *namespace, key string)
 // holdsMetadata reports whether any key exists. With needsVersion, a key counts only together with
 // its version key, which distinguishes Restate's keys from others that happen to end alike.
 func (ns *namespace) holdsMetadata(needsVersion bool) bool {
-	for _, st := range ns.keys {
-		if st.value.Payload != nil && (st.versionRevision != 0 || !needsVersion) {
+	for _, state := range ns.keys {
+		lacksVersion := needsVersion && state.versionRevision == 0
+		if state.value.Payload != nil && !lacksVersion {
 			return true
 		}
 	}
@@ -66,10 +69,7 @@ func (replay *replayer) selectNamespace() (*namespace, error) {
 	case len(prefixes) == 1:
 		replay.prefixNote = fmt.Sprintf(", key prefix %.80q", prefixes[0])
 	default:
-		quoted := make([]string, len(prefixes))
-		for i, prefix := range prefixes {
-			quoted[i] = fmt.Sprintf("%.80q", prefix)
-		}
+		quoted := lists.Map(prefixes, func(prefix string) string { return fmt.Sprintf("%.80q", prefix) })
 		return nil, fmt.Errorf("has the metadata of several clusters, under the key prefixes %s: "+
 			"export one with `etcdctl get --prefix PREFIX -w json`", strings.Join(quoted, ", "))
 	}

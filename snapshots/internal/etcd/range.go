@@ -16,7 +16,9 @@ import (
 
 // rangeStartPattern matches the start of etcdctl's JSON output: "header", or "count" or "kvs" if a
 // tool has sorted the keys.
-var rangeStartPattern = text.LazyRegexp(`\A\s*\{\s*(?:"header"\s*:\s*\{[^{}]*"(?:cluster_id|revision)"[^{}]*\}\s*,\s*"(?:kvs|count|more)"\s*:|"(?:count|kvs)"\s*:)`)
+var rangeStartPattern = text.LazyRegexp(`\A\s*\{\s*(?:` +
+	`"header"\s*:\s*\{[^{}]*"(?:cluster_id|revision)"[^{}]*\}\s*,\s*"(?:kvs|count|more)"\s*:` +
+	`|"(?:count|kvs)"\s*:)`)
 
 var revisionFieldPattern = text.LazyRegexp(`"(?:create_revision|mod_revision)"\s*:`)
 
@@ -45,16 +47,17 @@ func (k *jsonKeyValue) revision() uint64 {
 // ReadRangeResponse reads the metadata from the output of `etcdctl get --prefix "" -w json`. name
 // and size, in bytes, describe the file in the result. Malformed or omitted keys are reported in
 // Store.ReadErrors; an error means that nothing could be read.
-func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, error) {
-	s := &stores.Store{Kind: stores.EtcdRange, Name: name, Size: size}
-	replay := newReplayer(s)
+func ReadRangeResponse(name string, source io.Reader, size int64) (*stores.Store, error) {
+	store := &stores.Store{Kind: stores.EtcdRange, Name: name, Size: size}
+	replay := newReplayer(store)
 	var output struct {
 		Header struct{ Revision json.Number }
 		Count  json.Number
 		Kvs    []jsonKeyValue
 	}
-	err := json.NewDecoder(io.LimitReader(r, maxRangeResponseBytes)).Decode(&output)
-	wrongType, notBase64 := (*json.UnmarshalTypeError)(nil), base64.CorruptInputError(0)
+	err := json.NewDecoder(io.LimitReader(source, maxRangeResponseBytes)).Decode(&output)
+	var wrongType *json.UnmarshalTypeError
+	var notBase64 base64.CorruptInputError
 	switch {
 	// the decoder still fills in the other fields
 	case errors.As(err, &wrongType), errors.As(err, &notBase64):
@@ -68,23 +71,24 @@ func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, err
 	}
 	slices.SortStableFunc(output.Kvs, func(a, b jsonKeyValue) int { return cmp.Compare(a.revision(), b.revision()) })
 	read := int64(0)
-	for _, k := range output.Kvs {
-		if len(k.Key) == 0 { // a key that failed to decode is reported above
+	for _, pair := range output.Kvs {
+		if len(pair.Key) == 0 { // a key that failed to decode is reported above
 			continue
 		}
 		read++
-		if k.revision() == 0 {
-			replay.addReadError(0, fmt.Errorf("%.40q has no revision", k.Key))
+		if pair.revision() == 0 {
+			replay.addReadError(0, fmt.Errorf("%.40q has no revision", pair.Key))
 			continue
 		}
-		replay.applyWrite(k.revision(), k.Key, append([]byte{}, k.Value...))
+		replay.applyWrite(pair.revision(), pair.Key, append([]byte{}, pair.Value...))
 	}
 	if err := replay.finalize(); err != nil {
 		return nil, err
 	}
 	if count, _ := output.Count.Int64(); count > read {
-		replay.addReadError(0, fmt.Errorf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
+		replay.addReadError(0, fmt.Errorf(
+			"etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
 	}
-	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0") + replay.prefixNote
-	return s, nil
+	store.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0") + replay.prefixNote
+	return store, nil
 }
