@@ -74,7 +74,8 @@ func Root(data []byte) (Value, error) {
 	if len(data) < 3 {
 		return Value{}, errTooShort
 	}
-	width, packed := int(data[len(data)-1]), data[len(data)-2]
+	width := int(data[len(data)-1])
+	packed := data[len(data)-2]
 	slot := len(data) - 2 - width
 	if !isValidWidth(uint64(width)) {
 		return Value{}, errInvalidWidth
@@ -89,47 +90,58 @@ func Root(data []byte) (Value, error) {
 // packed type byte. limit is the start of the slot's container: a value stored out of line must not
 // begin after limit.
 func decodeSlot(data []byte, slot, width int, packed byte, limit int) (Value, error) {
-	v := Value{data: data}
-	// childWidth is the byte width of the value that the slot points to
-	typ, childWidth := packed>>2, 1<<(packed&3)
+	value := Value{data: data}
+	typ := packed >> 2
+	childWidth := 1 << (packed & 3) // byte width of the value that the slot points to
 	if typ <= typeFloat || typ == typeBool {
-		return v, v.decodeScalar(typ, slot, width)
+		err := value.decodeScalar(typ, slot, width)
+		return value, err
 	}
 	var err error
-	if v.offset, err = followOffset(data, slot, width, limit); err != nil {
-		return v, err
+	value.offset, err = followOffset(data, slot, width, limit)
+	if err != nil {
+		return value, err
 	}
 	switch {
 	case typ == typeKey:
-		v.kind = String
-		v.count, err = keyLength(data, v.offset)
-		return v, err
+		value.kind = String
+		value.count, err = keyLength(data, value.offset)
+		return value, err
 	case typ == typeString, typ == typeBlob:
-		v.kind = String
+		value.kind = String
 		if typ == typeBlob {
-			v.kind = Blob
+			value.kind = Blob
 		}
-		return v, v.decodeLength(childWidth, 1)
+		err := value.decodeLength(childWidth, 1)
+		return value, err
 	case typ >= typeIndirectInt && typ < typeMap:
-		if childWidth > len(data)-v.offset {
-			return v, errOutOfBounds
+		if childWidth > len(data)-value.offset {
+			return value, errOutOfBounds
 		}
-		return v, v.decodeScalar(typ-typeIndirectInt+typeInt, v.offset, childWidth)
+		err := value.decodeScalar(typ-typeIndirectInt+typeInt, value.offset, childWidth)
+		return value, err
 	case typ == typeMap:
-		v.kind = Map
-		v.slotWidth = childWidth
-		v.headerOffset = v.offset - 3*childWidth
-		if err = v.decodeLength(childWidth, childWidth+1); err == nil {
-			err = v.locateKeys()
+		value.kind = Map
+		value.slotWidth = childWidth
+		value.headerOffset = value.offset - 3*childWidth
+		err = value.decodeLength(childWidth, childWidth+1)
+		if err == nil {
+			err = value.locateKeys()
 		}
-		return v, err
+		return value, err
 	}
+	err = value.decodeVector(typ, childWidth)
+	return value, err
+}
+
+// decodeVector sets v to the vector of type typ at v.offset, whose slots have childWidth bytes.
+func (v *Value) decodeVector(typ byte, childWidth int) error {
 	v.kind = Vector
 	v.slotWidth = childWidth
 	v.headerOffset = v.offset - childWidth
 	switch {
 	case typ == typeVector:
-		return v, v.decodeLength(childWidth, childWidth+1)
+		return v.decodeLength(childWidth, childWidth+1)
 	case typ >= typeVectorInt && typ <= typeVectorKey:
 		v.elementType = typ - typeVectorInt + typeInt
 	case typ == typeVectorBool:
@@ -138,14 +150,14 @@ func decodeSlot(data []byte, slot, width int, packed byte, limit int) (Value, er
 		v.elementType = (typ-typeVectorInt2)%3 + typeInt
 		v.count = int(typ-typeVectorInt2)/3 + 2
 		v.headerOffset = v.offset
-		if v.count*childWidth > len(data)-v.offset {
-			return v, errOutOfBounds
+		if v.count*childWidth > len(v.data)-v.offset {
+			return errOutOfBounds
 		}
-		return v, nil
+		return nil
 	default:
-		return v, fmt.Errorf("flexbuffers: unknown type %d", typ)
+		return fmt.Errorf("flexbuffers: unknown type %d", typ)
 	}
-	return v, v.decodeLength(childWidth, childWidth)
+	return v.decodeLength(childWidth, childWidth)
 }
 
 // decodeScalar sets v to the null, number or boolean of type typ that occupies width bytes at
@@ -155,7 +167,8 @@ func (v *Value) decodeScalar(typ byte, offset, width int) error {
 	switch typ {
 	case typeInt:
 		shift := 64 - 8*width
-		v.kind, v.bits = Int, uint64(int64(v.bits<<shift)>>shift)
+		v.kind = Int
+		v.bits = uint64(int64(v.bits<<shift) >> shift)
 	case typeUint:
 		v.kind = Uint
 	case typeBool:
@@ -192,9 +205,9 @@ func (v *Value) locateKeys() (err error) {
 		return errInvalidWidth
 	}
 	v.keyWidth = int(keyWidth)
-	if v.keysOffset, err = followOffset(v.data, v.headerOffset, v.slotWidth, v.headerOffset); err == nil &&
-		v.count > (v.headerOffset-v.keysOffset)/v.keyWidth {
-		err = errOutOfBounds
+	v.keysOffset, err = followOffset(v.data, v.headerOffset, v.slotWidth, v.headerOffset)
+	if err == nil && v.count > (v.headerOffset-v.keysOffset)/v.keyWidth {
+		return errOutOfBounds
 	}
 	return err
 }
