@@ -79,66 +79,73 @@ func DetectEncoding(file string, head []byte, size int64) Encoding {
 	case head[0] == codecFlexBuffers && len(head) > 5:
 		length := int64(binary.LittleEndian.Uint32(head[1:]))
 		// etcdctl appends a newline to the value. A truncated value is recognized by its file name.
-		if size-length == 5 || size-length == 6 || length > size-5 && KeyFromFileName(file) != "" && head[4] == 0 {
+		isWhole := size-length == 5 || size-length == 6
+		isTruncated := length > size-5 && KeyFromFileName(file) != "" && head[4] == 0
+		if isWhole || isTruncated {
 			return RawValue
 		}
 	}
 	return UnknownEncoding
 }
 
-// isCBOREnvelope reports whether b starts like a small CBOR map whose first key is "version" or
+// isCBOREnvelope reports whether data starts like a small CBOR map whose first key is "version" or
 // "value".
-func isCBOREnvelope(b []byte) bool {
-	return len(b) > 0 && b[0] > 0xa0 && b[0] <= 0xb0 &&
-		(bytes.HasPrefix(b[1:], []byte("\x67version")) || bytes.HasPrefix(b[1:], []byte("\x65value")))
+func isCBOREnvelope(data []byte) bool {
+	isSmallMap := len(data) > 0 && data[0] > 0xa0 && data[0] <= 0xb0
+	if !isSmallMap {
+		return false
+	}
+	return bytes.HasPrefix(data[1:], []byte("\x67version")) || bytes.HasPrefix(data[1:], []byte("\x65value"))
 }
 
-// isBilrostEnvelope reports whether b starts like the Bilrost message {1: salt, 2: {1: version, 2:
-// value}}.
-func isBilrostEnvelope(b []byte) bool {
+// isBilrostEnvelope reports whether data starts like the Bilrost message {1: salt, 2: {1: version,
+// 2: value}}.
+func isBilrostEnvelope(data []byte) bool {
 	consumeField := func(key byte) bool {
-		if len(b) == 0 || b[0] != key {
+		if len(data) == 0 || data[0] != key {
 			return false
 		}
-		_, rest, err := wire.BilrostVarint(b[1:])
-		b = rest
+		_, rest, err := wire.BilrostVarint(data[1:])
+		data = rest
 		return err == nil
 	}
 	const varintKey, delimitedKey = 1 << 2, 1<<2 | 1 // field keys with a tag delta of 1
 	return consumeField(varintKey) && consumeField(delimitedKey) && consumeField(varintKey) &&
-		consumeField(delimitedKey) && len(b) > 0 && b[0] >= 1 && b[0] <= maxCodecID
+		consumeField(delimitedKey) && len(data) > 0 && data[0] >= 1 && data[0] <= maxCodecID
 }
 
 // Read decodes a file with the given encoding. The caller must set the Key of the result. Version
 // is 0 for a RawValue, and Payload is nil for a Tombstone.
 func Read(encoding Encoding, r io.Reader) (stores.Value, error) {
-	v := stores.Value{}
+	value := stores.Value{}
 	body, err := io.ReadAll(io.LimitReader(r, maxObjectBytes+1))
 	switch {
 	case err != nil:
-		return v, err
+		return value, err
 	case len(body) > maxObjectBytes:
-		return v, text.Unsupportedf("larger than restate-lint's limit of %d MiB", maxObjectBytes>>20)
+		return value, text.Unsupportedf("larger than restate-lint's limit of %d MiB", maxObjectBytes>>20)
 	case len(body) == 0:
-		return v, errors.New("empty")
+		return value, errors.New("empty")
 	}
 	switch encoding {
 	case CBOR:
-		v.Version, v.Payload, err = decodeCBOREnvelope(body[1:])
+		value.Version, value.Payload, err = decodeCBOREnvelope(body[1:])
 	case Bilrost:
-		v.Version, v.Payload, err = decodeBilrostEnvelope(body[1:])
+		value.Version, value.Payload, err = decodeBilrostEnvelope(body[1:])
 	case RawValue:
-		v.Payload = body
-		if length := uint64(len(body)); length > 5 && uint64(binary.LittleEndian.Uint32(body[1:])) == length-6 && body[length-1] == '\n' {
-			v.Payload = body[:length-1]
+		value.Payload = body
+		length := uint64(len(body))
+		hasExtraByte := length > 5 && uint64(binary.LittleEndian.Uint32(body[1:])) == length-6
+		if hasExtraByte && body[length-1] == '\n' {
+			value.Payload = body[:length-1]
 		}
 	}
-	return v, err
+	return value, err
 }
 
 // decodeBilrostEnvelope decodes the Bilrost message {1: salt, 2: {1: version, 2: value}}.
-func decodeBilrostEnvelope(b []byte) (version uint32, payload []byte, err error) {
-	value := wire.Bilrost(b).Message(2)
+func decodeBilrostEnvelope(data []byte) (version uint32, payload []byte, err error) {
+	value := wire.Bilrost(data).Message(2)
 	if value.Err() == nil && value.Bytes(2) == nil {
 		return 0, nil, errors.New("the object has no value")
 	}
@@ -147,7 +154,7 @@ func decodeBilrostEnvelope(b []byte) (version uint32, payload []byte, err error)
 
 // decodeCBOREnvelope decodes the CBOR map {"version": "V1", "value": [{"version": number, "value":
 // bytes}, salt]}.
-func decodeCBOREnvelope(b []byte) (version uint32, payload []byte, err error) {
+func decodeCBOREnvelope(data []byte) (version uint32, payload []byte, err error) {
 	var envelope struct {
 		Version string
 		Value   [1]struct {
@@ -155,10 +162,11 @@ func decodeCBOREnvelope(b []byte) (version uint32, payload []byte, err error) {
 			Value   []byte
 		}
 	}
-	_, err = cbor.UnmarshalFirst(b, &envelope)
+	_, err = cbor.UnmarshalFirst(data, &envelope)
 	switch value := envelope.Value[0]; {
 	case envelope.Version != "V1" && envelope.Version != "":
-		return 0, nil, fmt.Errorf("the object's envelope has version %.20q, but only \"V1\" is supported", envelope.Version)
+		return 0, nil, fmt.Errorf("the object's envelope has version %.20q, but only \"V1\" is supported",
+			envelope.Version)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return 0, nil, errors.New("the object is truncated within its envelope")
 	case err != nil || value.Value == nil:
