@@ -59,7 +59,7 @@ var errTruncatedBatch = errors.New("a truncated write batch")
 
 // decodeWriteBatch calls visit for each write of the WriteBatch in record, in order, with the id of
 // its column family. If the batch is malformed, it returns an error without calling visit.
-func decodeWriteBatch(record []byte, visit func(family uint32, v keyVersion)) error {
+func decodeWriteBatch(record []byte, visit func(family uint32, write keyVersion)) error {
 	err := walkWriteBatch(record, func(uint32, keyVersion) {})
 	if err == nil {
 		err = walkWriteBatch(record, visit)
@@ -68,37 +68,41 @@ func decodeWriteBatch(record []byte, visit func(family uint32, v keyVersion)) er
 }
 
 // walkWriteBatch is like decodeWriteBatch, but visits the writes that precede an error.
-func walkWriteBatch(record []byte, visit func(family uint32, v keyVersion)) error {
+func walkWriteBatch(record []byte, visit func(family uint32, write keyVersion)) error {
 	if len(record) < 12 {
 		return errTruncatedBatch
 	}
-	first, count := binary.LittleEndian.Uint64(record), binary.LittleEndian.Uint32(record[8:])
+	first := binary.LittleEndian.Uint64(record)
+	count := binary.LittleEndian.Uint32(record[8:])
 	sequence := first
-	r := cursor{rest: record[12:]}
-	for len(r.rest) > 0 && !r.failed {
-		v, family := keyVersion{op: valueType(r.take(1)[0]), sequence: sequence, position: int(sequence - first)}, uint32(0)
-		if baseType, ok := columnFamilyValueTypes[v.op]; ok {
-			v.op, family = baseType, r.uint32()
+	input := cursor{rest: record[12:]}
+	for len(input.rest) > 0 && !input.failed {
+		write := keyVersion{op: valueType(input.take(1)[0]), sequence: sequence, position: int(sequence - first)}
+		family := uint32(0)
+		if baseType, ok := columnFamilyValueTypes[write.op]; ok {
+			write.op = baseType
+			family = input.uint32()
 		}
-		switch v.op {
+		switch write.op {
 		case opPut, opMerge, opDeleteRange:
-			v.key, v.value = r.bytes(), r.bytes()
+			write.key = input.bytes()
+			write.value = input.bytes()
 		case opDelete, opSingleDelete:
-			v.key = r.bytes()
+			write.key = input.bytes()
 		case opLogData:
-			r.bytes()
+			input.bytes()
 			continue
 		case opNoop:
 			continue
 		default:
-			return text.Unsupportedf("a write batch has an operation of unknown kind 0x%x", byte(v.op))
+			return text.Unsupportedf("a write batch has an operation of unknown kind 0x%x", byte(write.op))
 		}
-		if !r.failed {
-			visit(family, v)
+		if !input.failed {
+			visit(family, write)
 			sequence++
 		}
 	}
-	if r.failed || sequence-first != uint64(count) {
+	if input.failed || sequence-first != uint64(count) {
 		return errTruncatedBatch
 	}
 	return nil

@@ -39,15 +39,16 @@ func (f blobFile) plus(change blobFile) blobFile {
 // are garbage, or if no SST file refers to it or to an older one.
 func (db *DB) checkBlobFiles() {
 	for _, id := range slices.Sorted(maps.Keys(db.families)) {
-		f, oldest := db.families[id], uint64(math.MaxUint64)
-		for _, t := range f.tables {
-			if t.oldestBlobFile > 0 {
-				oldest = min(oldest, t.oldestBlobFile)
+		family := db.families[id]
+		oldest := uint64(math.MaxUint64)
+		for _, table := range family.tables {
+			if table.oldestBlobFile > 0 {
+				oldest = min(oldest, table.oldestBlobFile)
 			}
 		}
-		db.checkBlobReferences(f)
-		for _, number := range slices.Sorted(maps.Keys(f.blobFiles)) {
-			if blob := f.blobFiles[number]; number >= oldest && blob.liveRecords > 0 {
+		db.checkBlobReferences(family)
+		for _, number := range slices.Sorted(maps.Keys(family.blobFiles)) {
+			if blob := family.blobFiles[number]; number >= oldest && blob.liveRecords > 0 {
 				if file, _ := db.openListedFile(numberedFile(db.dir, number, "blob"), blob.size); file != nil {
 					_ = file.Close() // opened read-only
 				}
@@ -56,28 +57,34 @@ func (db *DB) checkBlobFiles() {
 	}
 }
 
-// checkBlobReferences reports the blob files that the tables of f refer to, and that the MANIFEST
-// does not list. `ldb repair` writes such a MANIFEST, and the next start deletes the files
+// checkBlobReferences reports the blob files that the tables of family refer to, and that the
+// MANIFEST does not list. `ldb repair` writes such a MANIFEST, and the next start deletes the files
 // (RocksDB 11.8.1).
-func (db *DB) checkBlobReferences(f *familyState) {
-	for _, table := range slices.Sorted(maps.Keys(f.tables)) {
-		number := f.tables[table].oldestBlobFile
-		if _, isListed := f.blobFiles[number]; number > 0 && !isListed {
+func (db *DB) checkBlobReferences(family *familyState) {
+	for _, table := range slices.Sorted(maps.Keys(family.tables)) {
+		number := family.tables[table].oldestBlobFile
+		if _, isListed := family.blobFiles[number]; number > 0 && !isListed {
 			db.addReadError(numberedFile(db.dir, number, "blob"),
-				errors.New("a table refers to this blob file, which is missing from the manifest: its values cannot be read"))
+				errors.New(
+					"a table refers to this blob file, which is missing from the manifest: its values cannot be read"))
 		}
 	}
 }
 
-// readBlob returns the value that the blob reference in v.value points to. If it cannot be read, it
-// records a read error and returns nil.
-func (l *valueLoader) readBlob(v keyVersion) []byte {
-	r := cursor{rest: v.value}
-	kind, number, offset, size, compression := r.uint64(), r.uint64(), r.uint64(), r.uint64(), r.take(1)
+// readBlob returns the value that the blob reference in write.value points to. If it cannot be
+// read, it records a read error and returns nil.
+func (l *valueLoader) readBlob(write keyVersion) []byte {
+	input := cursor{rest: write.value}
+	kind := input.uint64()
+	number := input.uint64()
+	offset := input.uint64()
+	size := input.uint64()
+	compression := input.take(1)
 	if kind != blobReferencePlain {
 		l.db.addReadError(l.db.dir, text.Unsupportedf("a blob reference of unknown kind %d", kind))
 		return nil
-	} else if r.failed {
+	}
+	if input.failed {
 		l.db.addReadError(l.db.dir, errors.New("a blob reference is malformed"))
 		return nil
 	}
@@ -86,7 +93,7 @@ func (l *valueLoader) readBlob(v keyVersion) []byte {
 	if file == nil {
 		return nil
 	}
-	value, err := readBlobRecord(file, uint64(fileSize), v.key, blockHandle{offset, size})
+	value, err := readBlobRecord(file, uint64(fileSize), write.key, blockHandle{offset, size})
 	if err == nil {
 		value, err = l.db.budget.decompressBlock(nil, value, compression[0])
 	}
@@ -97,18 +104,18 @@ func (l *valueLoader) readBlob(v keyVersion) []byte {
 	return value
 }
 
-// readBlobRecord returns the stored form of the value at h, after verifying that its record is
+// readBlobRecord returns the stored form of the value at handle, after verifying that its record is
 // intact and belongs to key.
-func readBlobRecord(file stores.RandomAccessFile, fileSize uint64, key []byte, h blockHandle) ([]byte, error) {
+func readBlobRecord(file stores.RandomAccessFile, fileSize uint64, key []byte, handle blockHandle) ([]byte, error) {
 	prefix := blobRecordHeaderSize + uint64(len(key))
-	if h.offset < prefix || h.offset > fileSize || h.size > fileSize-h.offset {
+	if handle.offset < prefix || handle.offset > fileSize || handle.size > fileSize-handle.offset {
 		return nil, errors.New("lies outside the file")
 	}
-	if h.size > maxBlockBytes {
+	if handle.size > maxBlockBytes {
 		return nil, errBlockTooLarge
 	}
-	record := make([]byte, prefix+h.size)
-	if n, err := file.ReadAt(record, int64(h.offset-prefix)); n < len(record) {
+	record := make([]byte, prefix+handle.size)
+	if n, err := file.ReadAt(record, int64(handle.offset-prefix)); n < len(record) {
 		return nil, fmt.Errorf("cannot be read: %w", text.UnwrapPathError(err))
 	}
 	sum := binary.LittleEndian.Uint32(record[blobRecordHeaderSize-4:])

@@ -42,7 +42,8 @@ type DB struct {
 }
 
 // fileNamePattern matches the names that RocksDB gives to the files in a database directory.
-var fileNamePattern = text.LazyRegexp(`^(?:(?:[0-9]{6}|[1-9][0-9]{6,18})\.(?:sst|log|blob)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
+var fileNamePattern = text.LazyRegexp(`^(?:(?:[0-9]{6}|[1-9][0-9]{6,18})\.(?:sst|log|blob)|MANIFEST-[0-9]+` +
+	`|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
 
 // IsDBFileName reports whether name is one that RocksDB gives to a file in a database directory. No
 // such name starts with a lower-case letter, which avoids the regexp for most other files.
@@ -75,20 +76,29 @@ func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) 
 		return nil, errNoDatabase
 	}
 	db := &DB{
-		fsys: fsys, dir: path.Clean(dir), size: files.size, walNumbers: files.wals, tableNumbers: files.tables,
-		formatVersions: make(map[uint32]bool), reported: make(map[stores.ReadError]bool),
+		fsys:           fsys,
+		dir:            path.Clean(dir),
+		size:           files.size,
+		walNumbers:     files.wals,
+		tableNumbers:   files.tables,
+		formatVersions: make(map[uint32]bool),
+		reported:       make(map[stores.ReadError]bool),
 	}
-	db.families, db.walDir = make(map[uint32]*familyState), db.dir
+	db.families = make(map[uint32]*familyState)
+	db.walDir = db.dir
 	configured := configuredWALDir(fsys, db.dir)
 	if copied := findCopiedWALDir(fsys, db.dir, configured); copied != "" {
 		wals, _ := listFiles(fsys, copied) // findCopiedWALDir has listed it
-		db.walDir, db.walNumbers, db.size = copied, wals.wals, db.size+wals.size
+		db.walDir = copied
+		db.walNumbers = wals.wals
+		db.size += wals.size
 	}
 	db.budget = newReadBudget(db.size)
 	manifestComplete := db.loadManifest(db.currentManifest(files.newestManifest))
-	for _, a := range defaultFamilies {
-		if f := db.families[a.ID]; db.familyByName(a.Name) == nil && (f == nil || f.name == "") {
-			db.ensureFamily(a.ID).name = a.Name
+	for _, fallback := range defaultFamilies {
+		isNamed := db.families[fallback.ID] != nil && db.families[fallback.ID].name != ""
+		if !isNamed && db.familyByName(fallback.Name) == nil {
+			db.ensureFamily(fallback.ID).name = fallback.Name
 		}
 	}
 	if manifestComplete {
@@ -151,21 +161,23 @@ func (db *DB) loadManifest(name string) bool {
 	if name == "" {
 		db.addReadError(db.dir, errors.New("no manifest: all tables are read, so deleted keys may reappear"))
 	} else {
-		f, _, err := stores.Open(db.fsys, db.path(name))
+		file, _, err := stores.Open(db.fsys, db.path(name))
 		if err == nil {
-			defer f.Close()
-			err = db.applyEdits(f, &db.budget)
+			defer file.Close()
+			err = db.applyEdits(file, &db.budget)
 		}
 		if err != nil {
 			db.addReadError(db.path(name), err)
 			// any SST file may be listed in the unread part of the MANIFEST
-			name, db.nextFileNumber = "", 0
+			name = ""
+			db.nextFileNumber = 0
 		}
 	}
 	// In a copy of a running database, SST files can be newer than the MANIFEST.
 	for _, table := range db.addUnlistedTables(db.nextFileNumber) {
 		if name != "" {
-			db.addReadError(table, errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
+			db.addReadError(table,
+				errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
 		}
 	}
 	return name != ""
@@ -174,15 +186,15 @@ func (db *DB) loadManifest(name string) bool {
 // currentManifest returns the MANIFEST file name that CURRENT points to. It falls back to newest if
 // CURRENT is unreadable or invalid, or points to a missing file.
 func (db *DB) currentManifest(newest string) string {
-	f, _, err := stores.Open(db.fsys, db.path("CURRENT"))
+	file, _, err := stores.Open(db.fsys, db.path("CURRENT"))
 	if err != nil {
 		if newest != "" {
 			db.addReadError(db.path("CURRENT"), err)
 		}
 		return newest
 	}
-	defer f.Close()
-	content, _ := io.ReadAll(io.LimitReader(f, 256))
+	defer file.Close()
+	content, _ := io.ReadAll(io.LimitReader(file, 256))
 	name := strings.TrimSuffix(string(content), "\n")
 	if !isManifestName(name) {
 		db.addReadError(db.path("CURRENT"), errors.New("does not name a manifest"))
@@ -200,30 +212,30 @@ func (db *DB) currentManifest(newest string) string {
 // files.
 func (db *DB) addUnlistedTables(minNumber uint64) (added []string) {
 	listed := make(map[uint64]bool)
-	for _, f := range db.families {
-		for n := range f.tables {
-			listed[n] = true
+	for _, family := range db.families {
+		for number := range family.tables {
+			listed[number] = true
 		}
 	}
-	for _, n := range db.tableNumbers {
-		if n < minNumber || listed[n] {
+	for _, number := range db.tableNumbers {
+		if number < minNumber || listed[number] {
 			continue
 		}
 		// Restate 1.8.1 can leave an empty SST file after a graceful shutdown, if it was about to
 		// write that file.
-		if info, err := fs.Stat(db.fsys, numberedFile(db.dir, n, "sst")); err == nil && info.Size() == 0 {
+		if info, err := fs.Stat(db.fsys, numberedFile(db.dir, number, "sst")); err == nil && info.Size() == 0 {
 			continue
 		}
-		if t := db.openTable(n, 0); t != nil {
-			_ = t.file.Close() // opened read-only
+		if table := db.openTable(number, 0); table != nil {
+			_ = table.file.Close() // opened read-only
 			// an imported SST file has the column family id of its source database
-			f := db.familyByName(t.familyName)
-			if f == nil || t.familyName == "" {
-				f = db.ensureFamily(t.familyID)
+			family := db.familyByName(table.familyName)
+			if family == nil || table.familyName == "" {
+				family = db.ensureFamily(table.familyID)
 			}
-			f.tables[n] = tableFile{}
-			f.name = cmp.Or(f.name, t.familyName)
-			added = append(added, t.name)
+			family.tables[number] = tableFile{}
+			family.name = cmp.Or(family.name, table.familyName)
+			added = append(added, table.name)
 		}
 	}
 	return added
@@ -238,9 +250,11 @@ func (db *DB) selectLiveWALs(manifestComplete bool) error {
 		}
 		return nil
 	}
-	first, current := ^uint64(0), uint64(0)
-	for _, f := range db.families {
-		first, current = min(first, f.logNumber), max(current, f.logNumber)
+	first := ^uint64(0)
+	current := uint64(0)
+	for _, family := range db.families {
+		first = min(first, family.logNumber)
+		current = max(current, family.logNumber)
 	}
 	db.walNumbers = slices.DeleteFunc(db.walNumbers, func(n uint64) bool { return n < first })
 	if n := len(db.walNumbers); n == 0 || db.walNumbers[n-1] < current {
@@ -276,15 +290,18 @@ const maxReadErrors = 1000
 
 // addReadError records err as a read error of source, which is the path of a file or db.dir.
 func (db *DB) addReadError(source string, err error) {
-	p := *stores.NewReadError(0, text.UnwrapPathError(err))
+	readErr := *stores.NewReadError(0, text.UnwrapPathError(err))
 	if wrapped, ok := errors.AsType[*stores.ReadError](err); ok {
-		p = *wrapped
+		readErr = *wrapped
 	}
-	p.Source = source
+	readErr.Source = source
 	// A reader must learn that the database is unsupported, however much damage precedes that.
-	if !db.reported[p] && (len(db.readErrors) < maxReadErrors || p.Cause != "" && db.readErrors[len(db.readErrors)-1].Cause == "") {
-		db.reported[p] = true
-		db.readErrors = append(db.readErrors, p)
+	hasRoom := len(db.readErrors) < maxReadErrors
+	isFirstObstacle := !hasRoom && readErr.Cause != "" && db.readErrors[len(db.readErrors)-1].Cause == ""
+	isWanted := hasRoom || isFirstObstacle
+	if isWanted && !db.reported[readErr] {
+		db.reported[readErr] = true
+		db.readErrors = append(db.readErrors, readErr)
 	}
 }
 
@@ -292,10 +309,10 @@ func (db *DB) addReadError(source string, err error) {
 func (db *DB) path(name string) string { return path.Join(db.dir, name) }
 
 // openListedFile opens a file that the database refers to, and returns its size in bytes. If that
-// fails, it records a read error and returns nil. listedSize is the size according to the MANIFEST, or
-// 0 if unknown.
+// fails, it records a read error and returns nil. listedSize is the size according to the MANIFEST,
+// or 0 if unknown.
 func (db *DB) openListedFile(name string, listedSize uint64) (stores.RandomAccessFile, int64) {
-	f, size, err := stores.OpenRandomAccess(db.fsys, name)
+	file, size, err := stores.OpenRandomAccess(db.fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = errors.New("is listed in the manifest but missing: its content is unknown")
 	}
@@ -306,46 +323,49 @@ func (db *DB) openListedFile(name string, listedSize uint64) (stores.RandomAcces
 	if listedSize != 0 && listedSize != uint64(size) {
 		db.addReadError(name, fmt.Errorf("has %d bytes, but the manifest records %d", size, listedSize))
 	}
-	return f, size
+	return file, size
 }
 
 // openTable opens the SST file with the given file number, as openListedFile does.
 func (db *DB) openTable(number, listedSize uint64) *table {
 	name := numberedFile(db.dir, number, "sst")
-	f, size := db.openListedFile(name, listedSize)
-	if f == nil {
+	file, size := db.openListedFile(name, listedSize)
+	if file == nil {
 		return nil
 	}
-	t, err := readTable(name, f, size, &db.budget, &db.buffers)
+	opened, err := readTable(name, file, size, &db.budget, &db.buffers)
 	if err != nil {
-		_ = f.Close() // opened read-only
+		_ = file.Close() // opened read-only
 		db.addReadError(name, err)
 		return nil
 	}
-	db.formatVersions[t.formatVersion] = true
-	return t
+	db.formatVersions[opened.formatVersion] = true
+	return opened
 }
 
-// visitTables calls visit for the writes in the SST files of column family f, and opens no further
-// file once wantsMore returns false. See table.visitVersions for prefixLen. An imported SST file has
-// the column family id of its source database, so a matching column family name is accepted too.
-func (db *DB) visitTables(f *familyState, prefixLen int, wantsMore func() bool, visit func(keyVersion)) {
-	for _, n := range slices.Sorted(maps.Keys(f.tables)) {
+// visitTables calls visit for the writes in the SST files of family, and opens no further
+// file once wantsMore returns false. See table.visitVersions for prefixLen. An imported SST file
+// has the column family id of its source database, so a matching column family name is accepted
+// too.
+func (db *DB) visitTables(family *familyState, prefixLen int, wantsMore func() bool, visit func(keyVersion)) {
+	for _, number := range slices.Sorted(maps.Keys(family.tables)) {
 		if !wantsMore() {
 			return
 		}
-		t := db.openTable(n, f.tables[n].size)
-		if t == nil {
+		table := db.openTable(number, family.tables[number].size)
+		if table == nil {
 			continue
 		}
-		if t.familyID == f.id || !t.hasFamilyID || t.familyName != "" && t.familyName == f.name {
-			for _, err := range t.visitVersions(prefixLen, visit) {
-				db.addReadError(t.name, err)
+		hasSameName := table.familyName != "" && table.familyName == family.name
+		if table.familyID == family.id || !table.hasFamilyID || hasSameName {
+			for _, err := range table.visitVersions(prefixLen, visit) {
+				db.addReadError(table.name, err)
 			}
 		} else {
-			db.addReadError(t.name, fmt.Errorf("belongs to column family %d, but the manifest records %d", t.familyID, f.id))
+			db.addReadError(table.name,
+				fmt.Errorf("belongs to column family %d, but the manifest records %d", table.familyID, family.id))
 		}
-		_ = t.file.Close() // opened read-only
+		_ = table.file.Close() // opened read-only
 	}
 }
 
@@ -366,30 +386,40 @@ func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
 	more := true
 	for i, number := range db.walNumbers {
 		name := numberedFile(db.walDir, number, "log")
-		f, _, err := stores.Open(db.fsys, name)
-		if err == nil {
-			records := newLogReader(f, number, &db.budget)
-			var record []byte
-			for more && err == nil {
-				if record, err = records.next(); err == nil {
-					at := blockHandle{offset: uint64(records.recordOffset)}
-					batch := &container{file: name, block: at, compressedWAL: records.compressed}
-					err = decodeWriteBatch(record, func(familyID uint32, v keyVersion) {
-						v.container = batch
-						more = more && (familyID != family.id || number < family.logNumber || visit(v))
-					})
-				}
-				if err != nil && !errors.Is(err, io.EOF) {
-					readErr := stores.NewReadError(records.recordOffset, fmt.Errorf("%w: the rest was not read", err))
-					readErr.TornWrite = errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1
-					err = readErr
-				}
-			}
-			_ = f.Close() // opened read-only
-		}
-		if err != nil && !errors.Is(err, io.EOF) {
+		file, _, err := stores.Open(db.fsys, name)
+		if err != nil {
 			db.addReadError(name, err)
 			return
 		}
+		records := newLogReader(file, number, &db.budget)
+		for more && err == nil {
+			err = visitNextBatch(records, name, func(familyID uint32, write keyVersion) {
+				if more && familyID == family.id && number >= family.logNumber {
+					more = visit(write)
+				}
+			})
+		}
+		_ = file.Close() // opened read-only
+		if err != nil && !errors.Is(err, io.EOF) {
+			readErr := stores.NewReadError(records.recordOffset, fmt.Errorf("%w: the rest was not read", err))
+			readErr.TornWrite = errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1
+			db.addReadError(name, readErr)
+			return
+		}
 	}
+}
+
+// visitNextBatch calls visit for the writes in the next record of the WAL at the path name. It
+// returns io.EOF at the end of the WAL.
+func visitNextBatch(records *logReader, name string, visit func(family uint32, write keyVersion)) error {
+	record, err := records.next()
+	if err != nil {
+		return err
+	}
+	at := blockHandle{offset: uint64(records.recordOffset)}
+	batch := &container{file: name, block: at, compressedWAL: records.compressed}
+	return decodeWriteBatch(record, func(family uint32, write keyVersion) {
+		write.container = batch
+		visit(family, write)
+	})
 }

@@ -10,4 +10,8 @@
 //
 // The package supports the features that Restate uses: block-based tables of format versions 5 and
 // 6 with XXH3 checksums and a single-level index, with uncompressed, LZ4 or ZSTD blocks and blobs.
+//
+// Start with db.go: Open replays the MANIFEST (manifest.go) to find the live files. DB.Scan
+// (scan.go) collects the writes of a column family from the WALs (log.go, batch.go) and SST files
+// (table.go), sorts them by key and sequence number, and yields the newest state of each key.
 package rocksdb

@@ -35,7 +35,8 @@ func (r *cursor) uint32() uint32 {
 
 func (r *cursor) take(n uint64) []byte {
 	if r.failed || n > uint64(len(r.rest)) {
-		r.failed, r.rest = true, nil
+		r.failed = true
+		r.rest = nil
 		return nil
 	}
 	b := r.rest[:n:n]
@@ -68,7 +69,8 @@ const maxExpansion = 255
 
 var (
 	errBlockTooLarge = text.Unsupportedf("is larger than restate-lint's limit of %d MiB", maxBlockBytes>>20)
-	errExpansion     = text.Unsupportedf("expands the database beyond restate-lint's limit of %d times its size", maxExpansion)
+	errExpansion     = text.Unsupportedf(
+		"expands the database beyond restate-lint's limit of %d times its size", maxExpansion)
 )
 
 // A readBudget is the number of bytes that one pass over a database may still decode. It bounds the
@@ -103,36 +105,41 @@ var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
 func (b *readBudget) decompressBlock(dst, block []byte, compression byte) ([]byte, error) {
 	if compression == compressionNone {
 		return block, b.charge(len(block))
-	} else if compression != compressionLZ4 && compression != compressionZstd {
-		return nil, text.Unsupportedf("is compressed in a way that restate-lint does not support (type %d)", compression)
 	}
-	r := cursor{rest: block}
-	size := int(r.uint32())
-	if r.failed || size == 0 {
+	if compression != compressionLZ4 && compression != compressionZstd {
+		return nil, text.Unsupportedf(
+			"is compressed in a way that restate-lint does not support (type %d)", compression)
+	}
+	input := cursor{rest: block}
+	size := int(input.uint32())
+	if input.failed || size == 0 {
 		return nil, errors.New("has no size")
-	} else if err := b.charge(max(size, len(block))); err != nil {
+	}
+	if err := b.charge(max(size, len(block))); err != nil {
 		return nil, err
-	} else if size > cap(dst) {
+	}
+	if size > cap(dst) {
 		dst = make([]byte, size)
 	}
 	dst = dst[:size:size]
-	var n int
+	var decodedSize int
 	var err error
 	switch compression {
 	case compressionLZ4:
 		// The compress module cannot decode LZ4, but it can convert LZ4 to S2 and decode that. A
 		// separate LZ4 module would double the download size of a first build.
-		block := binary.AppendUvarint(make([]byte, 0, 2*len(r.rest)+64), uint64(size))
-		if block, n, err = new(s2.LZ4Converter).ConvertBlock(block, r.rest); err == nil && n == size {
-			_, err = s2.Decode(dst, block)
+		converted := binary.AppendUvarint(make([]byte, 0, 2*len(input.rest)+64), uint64(size))
+		converted, decodedSize, err = new(s2.LZ4Converter).ConvertBlock(converted, input.rest)
+		if err == nil && decodedSize == size {
+			_, err = s2.Decode(dst, converted)
 		}
 	case compressionZstd:
 		var plain []byte
-		plain, err = zstdDecoder().DecodeAll(r.rest, dst[:0])
-		n = len(plain)
+		plain, err = zstdDecoder().DecodeAll(input.rest, dst[:0])
+		decodedSize = len(plain)
 	}
-	if err == nil && n != size {
-		err = fmt.Errorf("has %d bytes instead of the declared %d", n, size)
+	if err == nil && decodedSize != size {
+		err = fmt.Errorf("has %d bytes instead of the declared %d", decodedSize, size)
 	}
 	return dst, err
 }

@@ -106,12 +106,14 @@ func (l *logReader) readFragment() (kind byte, payload []byte, err error) {
 	if err := l.readFull(l.buffer[:recordHeaderSize]); err != nil {
 		return 0, nil, err
 	}
-	size, header := recordHeaderSize+int(binary.LittleEndian.Uint16(l.buffer[4:])), recordHeaderSize
+	header := recordHeaderSize
 	kind = l.buffer[6]
-	if kind > recordLast && kind <= recordLast+recyclableTypeOffset {
-		kind, header = kind-recyclableTypeOffset, recordHeaderSize+4
-		size += 4
+	isRecyclable := kind > recordLast && kind <= recordLast+recyclableTypeOffset
+	if isRecyclable {
+		kind -= recyclableTypeOffset
+		header += 4 // the log number
 	}
+	size := header + int(binary.LittleEndian.Uint16(l.buffer[4:]))
 	if size > blockRemaining {
 		return kind, nil, errors.New("a record is longer than its block")
 	}
@@ -127,7 +129,8 @@ func (l *logReader) readFragment() (kind byte, payload []byte, err error) {
 		}
 		return kind, nil, errors.New("the checksum of a record is wrong")
 	}
-	if header > recordHeaderSize && l.logNumber != 0 && binary.LittleEndian.Uint32(l.buffer[recordHeaderSize:]) != uint32(l.logNumber) {
+	checksLogNumber := isRecyclable && l.logNumber != 0
+	if checksLogNumber && binary.LittleEndian.Uint32(l.buffer[recordHeaderSize:]) != uint32(l.logNumber) {
 		return kind, nil, io.EOF // stale record from the previous use of a recycled file
 	}
 	return kind, l.buffer[header:size], nil

@@ -69,11 +69,11 @@ const (
 	fileTagPath           = 65
 )
 
-// applyEdits applies all version edits of the MANIFEST file in r. Edits that precede an error
+// applyEdits applies all version edits of the MANIFEST file in input. Edits that precede an error
 // remain applied.
-func (m *fileInventory) applyEdits(r io.Reader, budget *readBudget) error {
+func (m *fileInventory) applyEdits(input io.Reader, budget *readBudget) error {
 	m.ensureFamily(0).name = "default"
-	records := newLogReader(r, 0, budget)
+	records := newLogReader(input, 0, budget)
 	for empty := true; ; empty = false {
 		record, err := records.next()
 		switch {
@@ -101,47 +101,48 @@ func (m *fileInventory) applyEdit(record []byte) error {
 		tables      = make(map[uint64]tableFile)
 		blobChanges = make(map[uint64]blobFile) // what to add to the state of each blob file
 	)
-	r := cursor{rest: record}
-	for len(r.rest) > 0 && !r.failed {
-		switch tag := r.uint32(); tag {
+	input := cursor{rest: record}
+	for len(input.rest) > 0 && !input.failed {
+		switch tag := input.uint32(); tag {
 		case tagLogNumber:
-			logNumber = r.uint64()
+			logNumber = input.uint64()
 		case tagNextFileNumber:
-			m.nextFileNumber = max(m.nextFileNumber, r.uint64())
+			m.nextFileNumber = max(m.nextFileNumber, input.uint64())
 		case tagLastSequence, tagPrevLogNumber, tagMaxColumnFamily, tagMinLogNumberToKeep, tagInAtomicGroup:
-			r.uint64()
+			input.uint64()
 		case tagCompactCursor:
-			r.uint32()
-			r.bytes()
+			input.uint32()
+			input.bytes()
 		case tagDeletedFile:
-			r.uint32()
-			deleted = append(deleted, r.uint64())
+			input.uint32()
+			deleted = append(deleted, input.uint64())
 		case tagNewFile:
-			number, table, err := parseNewFile(&r)
+			number, table, err := parseNewFile(&input)
 			if err != nil {
 				return err
 			}
 			tables[number] = table
 		case tagBlobFileAddition, tagBlobFileGarbage:
-			number, change, err := parseBlobFileChange(&r, tag)
+			number, change, err := parseBlobFileChange(&input, tag)
 			if err != nil {
 				return err
 			}
 			blobChanges[number] = blobChanges[number].plus(change)
 		case tagColumnFamily:
-			id = r.uint32()
+			id = input.uint32()
 		case tagColumnFamilyAdd:
-			add, name = true, string(r.bytes())
+			add = true
+			name = string(input.bytes())
 		case tagColumnFamilyDrop:
 			drop = true
 		default:
 			if tag != tagComparator && tag&tagIgnorable == 0 {
 				return text.Unsupportedf("a change of unknown kind %d: a newer RocksDB may have written it", tag)
 			}
-			r.bytes()
+			input.bytes()
 		}
 	}
-	if r.failed {
+	if input.failed {
 		return errors.New("a truncated change")
 	}
 	if add || drop {
@@ -150,65 +151,70 @@ func (m *fileInventory) applyEdit(record []byte) error {
 	if drop {
 		return nil
 	}
-	f := m.ensureFamily(id)
-	f.name = cmp.Or(name, f.name)
-	f.logNumber = max(f.logNumber, logNumber)
+	family := m.ensureFamily(id)
+	family.name = cmp.Or(name, family.name)
+	family.logNumber = max(family.logNumber, logNumber)
 	for _, number := range deleted {
-		delete(f.tables, number)
+		delete(family.tables, number)
 	}
 	for number, table := range tables {
-		f.tables[number] = table
+		family.tables[number] = table
 		m.nextFileNumber = max(m.nextFileNumber, number+1)
 	}
 	for number, change := range blobChanges {
-		f.blobFiles[number] = f.blobFiles[number].plus(change)
+		family.blobFiles[number] = family.blobFiles[number].plus(change)
 	}
 	return nil
 }
 
 // parseNewFile parses a new-file entry of a VersionEdit, and returns the number and state of the
 // SST file.
-func parseNewFile(r *cursor) (number uint64, f tableFile, err error) {
-	r.uint32() // level; unused, because sequence numbers order the writes
-	number, f.size = r.uint64(), r.uint64()
-	r.bytes() // smallest and largest key
-	r.bytes()
-	r.uint64() // smallest and largest sequence number
-	r.uint64()
-	for !r.failed {
-		kind := r.uint32()
+func parseNewFile(input *cursor) (number uint64, table tableFile, err error) {
+	input.uint32() // level; unused, because sequence numbers order the writes
+	number = input.uint64()
+	table.size = input.uint64()
+	input.bytes() // smallest and largest key
+	input.bytes()
+	input.uint64() // smallest and largest sequence number
+	input.uint64()
+	for !input.failed {
+		kind := input.uint32()
 		if kind == fileTagEnd {
 			break
 		}
-		field := r.bytes()
+		field := input.bytes()
 		switch {
-		case r.failed:
+		case input.failed:
 		case kind == fileTagOldestBlobFile:
-			f.oldestBlobFile = (&cursor{rest: field}).uint64()
-		case kind == fileTagPath && (len(field) != 1 || field[0] != 0):
-			return 0, f, text.Unsupportedf("a table outside the directory")
+			table.oldestBlobFile = (&cursor{rest: field}).uint64()
+		case kind == fileTagPath && string(field) != "\x00": // path 0 is the database directory
+			return 0, table, text.Unsupportedf("a table outside the directory")
 		case kind&fileTagNotIgnorable != 0 && kind != fileTagPath:
-			return 0, f, text.Unsupportedf("a table with a field of unknown kind %d: a newer RocksDB may have written it", kind)
+			return 0, table, text.Unsupportedf(
+				"a table with a field of unknown kind %d: a newer RocksDB may have written it", kind)
 		}
 	}
-	return number, f, nil
+	return number, table, nil
 }
 
 // parseBlobFileChange parses the entry of a VersionEdit that adds a blob file or declares some of
 // its records garbage. It returns the file number, and what to add to the file's state.
-func parseBlobFileChange(r *cursor, tag uint32) (number uint64, change blobFile, err error) {
-	number, records, size := r.uint64(), int64(r.uint64()), r.uint64()
+func parseBlobFileChange(input *cursor, tag uint32) (number uint64, change blobFile, err error) {
+	number = input.uint64()
+	records := int64(input.uint64())
+	size := input.uint64()
 	change = blobFile{liveRecords: -records}
 	if tag == tagBlobFileAddition {
 		change = blobFile{size: size + blobFileOverhead, liveRecords: records}
-		r.bytes() // method and value of the file checksum
-		r.bytes()
+		input.bytes() // method and value of the file checksum
+		input.bytes()
 	}
-	for kind := r.uint32(); kind != 0 && !r.failed; kind = r.uint32() {
+	for kind := input.uint32(); kind != 0 && !input.failed; kind = input.uint32() {
 		if kind&fileTagNotIgnorable != 0 {
-			return 0, change, text.Unsupportedf("a blob file with a field of unknown kind %d: a newer RocksDB may have written it", kind)
+			return 0, change, text.Unsupportedf(
+				"a blob file with a field of unknown kind %d: a newer RocksDB may have written it", kind)
 		}
-		r.bytes()
+		input.bytes()
 	}
 	return number, change, nil
 }

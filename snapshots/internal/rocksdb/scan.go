@@ -29,16 +29,18 @@ func (db *DB) Scan(name string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		versions, tombstones := db.loadVersions(name)
 		// The first pass is over, and its buffers may be as large as the largest value.
-		db.budget, db.buffers = newReadBudget(db.size), blockBuffers{}
+		db.budget = newReadBudget(db.size)
+		db.buffers = blockBuffers{}
 		values := valueLoader{db: db}
 		defer values.close()
 		for len(versions) > 0 {
-			key, n := versions[0].key, 1
-			for n < len(versions) && bytes.Equal(versions[n].key, key) {
-				n++
+			key := versions[0].key
+			count := 1
+			for count < len(versions) && bytes.Equal(versions[count].key, key) {
+				count++
 			}
-			entry, ok := resolveEntry(versions[:n], tombstones.maxCoveringSequence(key), &values)
-			versions = versions[n:]
+			entry, ok := resolveEntry(versions[:count], tombstones.maxCoveringSequence(key), &values)
+			versions = versions[count:]
 			if ok && !yield(entry) {
 				return
 			}
@@ -58,7 +60,8 @@ const (
 )
 
 // newMemoryBudget returns a function that charges one keyVersion of the given size to the memory
-// budget of a scan. Once the budget is exhausted, the function records a read error and returns false.
+// budget of a scan. Once the budget is exhausted, the function records a read error and returns
+// false.
 func (db *DB) newMemoryBudget() func(bytes int) bool {
 	remaining := int(min(newReadBudget(db.size), maxScanBytes))
 	return func(bytes int) bool {
@@ -73,40 +76,46 @@ func (db *DB) newMemoryBudget() func(bytes int) bool {
 // visitFamily calls visit for the writes of the named column family, first from the WALs and then
 // from the SST files, until visit returns false. See table.visitVersions for prefixLen.
 func (db *DB) visitFamily(name string, prefixLen int, visit func(keyVersion) bool) {
-	f, more := db.familyByName(name), true
-	if f == nil {
+	family := db.familyByName(name)
+	more := true
+	if family == nil {
 		return
 	}
 	db.budget = newReadBudget(db.size)
-	forward := func(v keyVersion) {
-		if !slices.Contains(knownValueTypes, v.op) {
-			db.addReadError(db.dir, text.Unsupportedf("has values of unknown kind 0x%x", byte(v.op)))
+	forward := func(write keyVersion) {
+		if !slices.Contains(knownValueTypes, write.op) {
+			db.addReadError(db.dir, text.Unsupportedf("has values of unknown kind 0x%x", byte(write.op)))
 		}
-		more = more && visit(v)
+		more = more && visit(write)
 	}
-	db.replayWALs(f, func(v keyVersion) bool { forward(v); return more })
-	db.visitTables(f, prefixLen, func() bool { return more }, forward)
+	db.replayWALs(family, func(write keyVersion) bool {
+		forward(write)
+		return more
+	})
+	db.visitTables(family, prefixLen, func() bool { return more }, forward)
 }
 
 // loadVersions returns all point writes and range tombstones of the named column family, sorted by
 // compareKeyVersions. The value of a large put may be nil; see valueLoader.
 func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones rangeTombstones) {
-	reserve, valueBytes := db.newMemoryBudget(), 0
-	db.visitFamily(name, 0, func(v keyVersion) bool {
-		valueBytes += len(v.value)
-		if v.op == opPut && valueBytes > maxRetainedBytes && len(v.value) > maxSmallValueBytes {
-			v.value = nil
+	reserve := db.newMemoryBudget()
+	valueBytes := 0
+	db.visitFamily(name, 0, func(write keyVersion) bool {
+		valueBytes += len(write.value)
+		if write.op == opPut && valueBytes > maxRetainedBytes && len(write.value) > maxSmallValueBytes {
+			write.value = nil
 		} else {
-			v.value, v.container = append([]byte{}, v.value...), nil
+			write.value = append([]byte{}, write.value...)
+			write.container = nil
 		}
-		if !reserve(len(v.key) + len(v.value)) {
+		if !reserve(len(write.key) + len(write.value)) {
 			return false
 		}
-		v.key = bytes.Clone(v.key)
-		if v.op == opDeleteRange {
-			tombstones.pending = append(tombstones.pending, v)
+		write.key = bytes.Clone(write.key)
+		if write.op == opDeleteRange {
+			tombstones.pending = append(tombstones.pending, write)
 		} else {
-			versions = append(versions, v)
+			versions = append(versions, write)
 		}
 		return true
 	})
@@ -118,20 +127,20 @@ func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones range
 // resolveEntry computes the current state of a key from its versions, newest first. Versions with a
 // sequence number below tombstoneSeq are deleted by a range tombstone. ok is false if the key is
 // not live.
-func resolveEntry(versions []keyVersion, tombstoneSeq uint64, values *valueLoader) (e Entry, ok bool) {
-	e = Entry{Key: versions[0].key}
-	for _, v := range versions {
-		if v.op == opMerge && v.sequence >= tombstoneSeq {
-			e.Operands = append(e.Operands, v.value)
+func resolveEntry(versions []keyVersion, tombstoneSeq uint64, values *valueLoader) (entry Entry, ok bool) {
+	entry = Entry{Key: versions[0].key}
+	for _, write := range versions {
+		if write.op == opMerge && write.sequence >= tombstoneSeq {
+			entry.Operands = append(entry.Operands, write.value)
 			continue
 		}
-		if v.sequence >= tombstoneSeq && v.isPut() {
-			e.Value = values.load(v)
+		if write.sequence >= tombstoneSeq && write.isPut() {
+			entry.Value = values.load(write)
 		}
 		break
 	}
-	slices.Reverse(e.Operands)
-	return e, e.Value != nil || len(e.Operands) > 0
+	slices.Reverse(entry.Operands)
+	return entry, entry.Value != nil || len(entry.Operands) > 0
 }
 
 // rangeTombstones finds the range tombstones that cover a key. Keys must be queried in ascending
@@ -145,9 +154,9 @@ func (c *rangeTombstones) maxCoveringSequence(key []byte) (sequence uint64) {
 		c.active = append(c.active, c.pending[0])
 		c.pending = c.pending[1:]
 	}
-	c.active = slices.DeleteFunc(c.active, func(v keyVersion) bool { return bytes.Compare(v.value, key) <= 0 })
-	for _, v := range c.active {
-		sequence = max(sequence, v.sequence)
+	c.active = slices.DeleteFunc(c.active, func(write keyVersion) bool { return bytes.Compare(write.value, key) <= 0 })
+	for _, write := range c.active {
+		sequence = max(sequence, write.sequence)
 	}
 	return sequence
 }
@@ -156,17 +165,18 @@ func (c *rangeTombstones) maxCoveringSequence(key []byte) (sequence uint64) {
 // yields the greatest key of each group in ascending order. It includes deleted keys and ignores
 // keys shorter than prefixLen. Of the SST files it reads little more than the index blocks.
 func (db *DB) MaxKeyPerPrefix(name string, prefixLen int) iter.Seq[[]byte] {
-	reserve, highest := db.newMemoryBudget(), make(map[string][]byte)
-	db.visitFamily(name, prefixLen, func(v keyVersion) bool {
-		if len(v.key) < prefixLen || v.op == opDeleteRange {
+	reserve := db.newMemoryBudget()
+	highest := make(map[string][]byte)
+	db.visitFamily(name, prefixLen, func(write keyVersion) bool {
+		if len(write.key) < prefixLen || write.op == opDeleteRange {
 			return true
 		}
-		before, ok := highest[string(v.key[:prefixLen])]
-		if !ok && !reserve(len(v.key)+prefixLen) {
+		before, ok := highest[string(write.key[:prefixLen])]
+		if !ok && !reserve(len(write.key)+prefixLen) {
 			return false
 		}
-		if bytes.Compare(v.key, before) > 0 {
-			highest[string(v.key[:prefixLen])] = append(before[:0], v.key...)
+		if bytes.Compare(write.key, before) > 0 {
+			highest[string(write.key[:prefixLen])] = append(before[:0], write.key...)
 		}
 		return true
 	})

@@ -55,36 +55,39 @@ type blockBuffers struct{ rawBlock, decompressedBlock []byte }
 
 // readTable reads the footer, metaindex and properties of an SST file, but not its index or data
 // blocks.
-func readTable(name string, file stores.RandomAccessFile, size int64, budget *readBudget, buffers *blockBuffers) (*table, error) {
-	t := &table{name: name, file: file, size: uint64(size), budget: budget, blockBuffers: buffers}
-	metaIndex, err := t.readFooter()
+func readTable(
+	name string, file stores.RandomAccessFile, size int64, budget *readBudget, buffers *blockBuffers,
+) (*table, error) {
+	opened := &table{name: name, file: file, size: uint64(size), budget: budget, blockBuffers: buffers}
+	metaIndex, err := opened.readFooter()
 	if err != nil {
 		return nil, err
 	}
 	properties := blockHandle{}
-	err = t.visitBlock(metaIndex, 0, func(e *blockEntry) {
-		r := cursor{rest: e.value}
-		switch string(e.key) {
+	err = opened.visitBlock(metaIndex, 0, func(entry *blockEntry) {
+		input := cursor{rest: entry.value}
+		switch string(entry.key) {
 		case "rocksdb.index":
-			t.indexHandle = r.blockHandle()
+			opened.indexHandle = input.blockHandle()
 		case "rocksdb.properties":
-			properties = r.blockHandle()
+			properties = input.blockHandle()
 		case "rocksdb.range_del":
-			t.rangeDelHandle = r.blockHandle()
+			opened.rangeDelHandle = input.blockHandle()
 		}
 	})
 	if err != nil || properties == (blockHandle{}) {
-		return t, err
+		return opened, err
 	}
-	return t, t.visitBlock(properties, 0, func(e *blockEntry) {
-		r := cursor{rest: e.value}
-		switch string(e.key) {
+	return opened, opened.visitBlock(properties, 0, func(entry *blockEntry) {
+		input := cursor{rest: entry.value}
+		switch string(entry.key) {
 		case "rocksdb.column.family.id":
-			t.familyID, t.hasFamilyID = r.uint32(), true
+			opened.familyID = input.uint32()
+			opened.hasFamilyID = true
 		case "rocksdb.column.family.name":
-			t.familyName = string(e.value)
+			opened.familyName = string(entry.value)
 		case "rocksdb.index.key.is.user.key":
-			t.indexHasUserKeys = r.uint32() != 0
+			opened.indexHasUserKeys = input.uint32() != 0
 		}
 	})
 }
@@ -109,8 +112,9 @@ func (t *table) readFooter() (metaIndex blockHandle, err error) {
 	case footer[0] != checksumXXH3:
 		return fail(text.Unsupportedf("its checksums are of an unknown kind (%d)", footer[0]))
 	case t.formatVersion < 6:
-		r := cursor{rest: footer[1:41]}
-		metaIndex, t.indexHandle = r.blockHandle(), r.blockHandle()
+		input := cursor{rest: footer[1:41]}
+		metaIndex = input.blockHandle()
+		t.indexHandle = input.blockHandle()
 	default: // the checksum tells a newer format version from a damaged one
 		sum := binary.LittleEndian.Uint32(footer[5:])
 		t.baseContextChecksum = binary.LittleEndian.Uint32(footer[9:])
@@ -122,7 +126,8 @@ func (t *table) readFooter() (metaIndex blockHandle, err error) {
 		metaIndex = blockHandle{footerOffset - size, size - blockTrailerSize}
 	}
 	if t.formatVersion != 5 && t.formatVersion != 6 {
-		return fail(text.Unsupportedf("a table of format version %d, but only versions 5 and 6 are supported", t.formatVersion))
+		return fail(text.Unsupportedf("a table of format version %d, but only versions 5 and 6 are supported",
+			t.formatVersion))
 	}
 	return metaIndex, nil
 }
@@ -139,50 +144,50 @@ func (t *table) checksum(data []byte, offset uint64) uint32 {
 }
 
 // readBlock reads, verifies and decompresses a block. The result is valid until the next call.
-func (t *table) readBlock(h blockHandle) ([]byte, error) {
-	if h.offset > t.size || h.size > t.size || h.end() > t.size {
+func (t *table) readBlock(handle blockHandle) ([]byte, error) {
+	if handle.offset > t.size || handle.size > t.size || handle.end() > t.size {
 		return nil, errors.New("a block beyond the end of the table")
 	}
-	if h.size > maxBlockBytes {
+	if handle.size > maxBlockBytes {
 		return nil, fmt.Errorf("a block %w", errBlockTooLarge)
 	}
-	if size := int(h.size + blockTrailerSize); cap(t.rawBlock) < size {
+	if size := int(handle.size + blockTrailerSize); cap(t.rawBlock) < size {
 		t.rawBlock = make([]byte, size)
 	}
-	raw := t.rawBlock[:h.size+blockTrailerSize]
-	if n, err := t.file.ReadAt(raw, int64(h.offset)); n < len(raw) {
+	raw := t.rawBlock[:handle.size+blockTrailerSize]
+	if n, err := t.file.ReadAt(raw, int64(handle.offset)); n < len(raw) {
 		return nil, err
 	}
-	if t.checksum(raw[:h.size+1], h.offset) != binary.LittleEndian.Uint32(raw[h.size+1:]) {
+	if t.checksum(raw[:handle.size+1], handle.offset) != binary.LittleEndian.Uint32(raw[handle.size+1:]) {
 		return nil, errors.New("the checksum of a block is wrong")
 	}
-	plain, err := t.budget.decompressBlock(t.decompressedBlock, raw[:h.size], raw[h.size])
+	plain, err := t.budget.decompressBlock(t.decompressedBlock, raw[:handle.size], raw[handle.size])
 	if err != nil {
 		return nil, fmt.Errorf("a block %w", err)
 	}
-	if raw[h.size] != compressionNone {
+	if raw[handle.size] != compressionNone {
 		t.decompressedBlock = plain
 	}
 	return plain, nil
 }
 
-// visitBlock calls visit for each entry of the data or meta block h. A key shorter than minKeyLen
-// is an error.
-func (t *table) visitBlock(h blockHandle, minKeyLen int, visit func(*blockEntry)) error {
-	block, err := t.readBlock(h)
+// visitBlock calls visit for each entry of the data or meta block at handle. A key shorter than
+// minKeyLen is an error.
+func (t *table) visitBlock(handle blockHandle, minKeyLen int, visit func(*blockEntry)) error {
+	block, err := t.readBlock(handle)
 	if err == nil {
 		err = decodeBlockEntries(block, minKeyLen, false, visit)
 	}
-	return t.readErrorAt(h, err)
+	return t.readErrorAt(handle, err)
 }
 
-// readErrorAt wraps err in a stores.ReadError with the offset of block h. It returns nil if err is
+// readErrorAt wraps err in a stores.ReadError with the offset of handle. It returns nil if err is
 // nil.
-func (t *table) readErrorAt(h blockHandle, err error) error {
+func (t *table) readErrorAt(handle blockHandle, err error) error {
 	if err == nil {
 		return nil
 	}
-	return stores.NewReadError(int64(min(h.offset, t.size)), err)
+	return stores.NewReadError(int64(min(handle.offset, t.size)), err)
 }
 
 // A blockEntry is one key-value pair of a block. It is valid until the next entry is decoded.
@@ -200,33 +205,35 @@ func decodeBlockEntries(block []byte, minKeyLen int, isIndex bool, visit func(*b
 	if tail < 0 || int64(tail) < 4*int64(binary.LittleEndian.Uint32(block[tail:])) {
 		return errMalformedBlock
 	}
-	var e blockEntry
-	for r := (cursor{rest: block[:tail-4*int(binary.LittleEndian.Uint32(block[tail:]))]}); len(r.rest) > 0; {
-		shared := r.uint64()
-		unshared := r.uint64()
+	var entry blockEntry
+	restartPoints := int(binary.LittleEndian.Uint32(block[tail:]))
+	input := cursor{rest: block[:tail-4*restartPoints]}
+	for len(input.rest) > 0 {
+		shared := input.uint64()
+		unshared := input.uint64()
 		size := uint64(0)
 		if !isIndex {
-			size = r.uint64()
+			size = input.uint64()
 		}
-		suffix := r.take(unshared)
-		if shared > uint64(len(e.key)) {
+		suffix := input.take(unshared)
+		if shared > uint64(len(entry.key)) {
 			return errMalformedBlock
 		}
-		e.key = append(e.key[:shared], suffix...)
+		entry.key = append(entry.key[:shared], suffix...)
 		switch {
 		case !isIndex:
-			e.value = r.take(size)
+			entry.value = input.take(size)
 		// delta-encoded handle: adjacent to the previous block, with a zigzag size difference
 		case shared > 0:
-			sizeDelta := r.uint64()
-			e.handle = blockHandle{e.handle.end(), e.handle.size + (sizeDelta>>1 ^ -(sizeDelta & 1))}
+			sizeDelta := input.uint64()
+			entry.handle = blockHandle{entry.handle.end(), entry.handle.size + (sizeDelta>>1 ^ -(sizeDelta & 1))}
 		default:
-			e.handle = r.blockHandle()
+			entry.handle = input.blockHandle()
 		}
-		if r.failed || len(e.key) < minKeyLen {
+		if input.failed || len(entry.key) < minKeyLen {
 			return errMalformedBlock
 		}
-		visit(&e)
+		visit(&entry)
 	}
 	return nil
 }
@@ -245,27 +252,31 @@ func (e *blockEntry) keyVersion() keyVersion {
 // those of both neighbors.
 func (t *table) visitVersions(prefixLen int, visit func(keyVersion)) (readErrors []error) {
 	if t.rangeDelHandle != (blockHandle{}) {
-		readErrors = append(readErrors, t.visitBlock(t.rangeDelHandle, internalKeyTrailerSize, func(e *blockEntry) {
-			v := e.keyVersion()
-			v.op = opDeleteRange
-			visit(v)
+		readErrors = append(readErrors, t.visitBlock(t.rangeDelHandle, internalKeyTrailerSize, func(entry *blockEntry) {
+			write := entry.keyVersion()
+			write.op = opDeleteRange
+			visit(write)
 		}))
 	}
 	blocks, err := t.dataBlocks(prefixLen)
-	for i, b := range blocks {
-		if 0 < i && i+1 < len(blocks) && 0 < prefixLen && len(b.prefix) == prefixLen &&
-			b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
+	for i, indexed := range blocks {
+		hasNeighbors := 0 < i && i+1 < len(blocks)
+		hasPrefix := prefixLen > 0 && len(indexed.prefix) == prefixLen
+		if hasNeighbors && hasPrefix && indexed.prefix == blocks[i-1].prefix && indexed.prefix == blocks[i+1].prefix {
 			continue
 		}
-		block, position := &container{file: t.name, table: t, block: b.handle}, 0
-		readErrors = append(readErrors, t.visitBlock(b.handle, internalKeyTrailerSize, func(e *blockEntry) {
-			v := e.keyVersion()
-			v.container, v.position = block, position
+		block := &container{file: t.name, table: t, block: indexed.handle}
+		position := 0
+		readErrors = append(readErrors, t.visitBlock(indexed.handle, internalKeyTrailerSize, func(entry *blockEntry) {
+			write := entry.keyVersion()
+			write.container = block
+			write.position = position
 			position++
-			visit(v)
+			visit(write)
 		}))
 	}
-	return slices.DeleteFunc(append(readErrors, t.readErrorAt(t.indexHandle, err)), func(err error) bool { return err == nil })
+	readErrors = append(readErrors, t.readErrorAt(t.indexHandle, err))
+	return slices.DeleteFunc(readErrors, func(err error) bool { return err == nil })
 }
 
 // An indexedBlock is the handle of a data block, with a prefix of its index key. The index key is
@@ -286,15 +297,15 @@ func (t *table) dataBlocks(prefixLen int) (blocks []indexedBlock, err error) {
 		trailer = 0
 	}
 	next := uint64(0)
-	err = decodeBlockEntries(index, trailer, true, func(e *blockEntry) {
+	err = decodeBlockEntries(index, trailer, true, func(entry *blockEntry) {
 		// rejecting overlaps bounds the number of blocks by the file size
-		if e.handle.offset < next || e.handle.end() > t.size {
+		if entry.handle.offset < next || entry.handle.end() > t.size {
 			next = math.MaxUint64
 			return
 		}
-		last := e.key[:len(e.key)-trailer]
-		blocks = append(blocks, indexedBlock{string(last[:min(prefixLen, len(last))]), e.handle})
-		next = e.handle.end()
+		last := entry.key[:len(entry.key)-trailer]
+		blocks = append(blocks, indexedBlock{string(last[:min(prefixLen, len(last))]), entry.handle})
+		next = entry.handle.end()
 	})
 	if next == math.MaxUint64 {
 		err = errors.New("the index points backwards, or beyond the end of the table")

@@ -30,47 +30,54 @@ type valueLoader struct {
 	buffers blockBuffers
 }
 
-// load returns the value of the put or blob reference v. If it cannot be read, load records a
-// read error and returns nil. The result is v.value, or a slice that the caller owns.
-func (l *valueLoader) load(v keyVersion) []byte {
+// load returns the value of write, a put or blob reference. If it cannot be read, load records a
+// read error and returns nil. The result is write.value, or a slice that the caller owns.
+func (l *valueLoader) load(write keyVersion) []byte {
 	switch {
-	case v.op == opBlobReference:
-		return l.readBlob(v)
-	case v.value != nil:
-		return v.value
-	case v.container != l.decoded:
-		l.decode(v.container)
+	case write.op == opBlobReference:
+		return l.readBlob(write)
+	case write.value != nil:
+		return write.value
+	case write.container != l.decoded:
+		l.decode(write.container)
 	}
-	if v.position >= len(l.values) {
+	if write.position >= len(l.values) {
 		return nil
 	}
-	return bytes.Clone(l.values[v.position])
+	return bytes.Clone(l.values[write.position])
 }
 
-// decode sets l.values to the values in c. The first pass over c succeeded, so this one fails only
-// if the file changes, or if a hostile database makes the scan return to c too often.
-func (l *valueLoader) decode(c *container) {
-	l.decoded, l.values = c, l.values[:0]
-	file, size := l.open(c.file)
+// decode sets l.values to the values in source. The first pass over source succeeded, so this one
+// fails only if the file changes, or if a hostile database makes the scan return to source too
+// often.
+func (l *valueLoader) decode(source *container) {
+	l.decoded = source
+	l.values = l.values[:0]
+	file, size := l.open(source.file)
 	if file == nil {
 		return
 	}
 	var err error
-	if c.table != nil {
-		t := *c.table
-		t.file, t.blockBuffers = file, &l.buffers
-		err = t.visitBlock(c.block, internalKeyTrailerSize, func(e *blockEntry) { l.values = append(l.values, e.value) })
+	if source.table != nil {
+		t := *source.table
+		t.file = file
+		t.blockBuffers = &l.buffers
+		err = t.visitBlock(source.block, internalKeyTrailerSize, func(e *blockEntry) {
+			l.values = append(l.values, e.value)
+		})
 	} else {
-		offset := int64(c.block.offset)
+		offset := int64(source.block.offset)
 		records := newLogReader(io.NewSectionReader(file, offset, size-offset), 0, &l.db.budget)
-		records.offset, records.compressed = offset, c.compressedWAL
+		records.offset = offset
+		records.compressed = source.compressedWAL
 		var record []byte
-		if record, err = records.next(); err == nil {
+		record, err = records.next()
+		if err == nil {
 			err = decodeWriteBatch(record, func(_ uint32, v keyVersion) { l.values = append(l.values, v.value) })
 		}
 	}
 	if err != nil {
-		l.db.addReadError(c.file, err)
+		l.db.addReadError(source.file, err)
 	}
 }
 

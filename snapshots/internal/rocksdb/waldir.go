@@ -58,7 +58,8 @@ func findCopiedWALDir(fsys fs.FS, dir, configured string) string {
 		if inside := path.Join(node, suffix); isWALDir(fsys, inside) {
 			return inside
 		}
-		if beside := path.Join(path.Dir(node), suffix); node != "." && isWALDir(fsys, beside) && !isClaimedByOther(fsys, dir, suffix) {
+		beside := path.Join(path.Dir(node), suffix)
+		if node != "." && isWALDir(fsys, beside) && !isClaimedByOther(fsys, dir, suffix) {
 			return beside
 		}
 	}
@@ -80,8 +81,12 @@ func isWALDir(fsys fs.FS, dir string) bool {
 		return false
 	}
 	entries, err := fs.ReadDir(fsys, dir)
+	if err != nil {
+		return false
+	}
 	files, _ := listFiles(fsys, dir)
-	return err == nil && (len(entries) == 0 || len(files.wals) > 0 && len(files.tables) == 0 && files.newestManifest == "")
+	hasOnlyWALs := len(files.wals) > 0 && len(files.tables) == 0 && files.newestManifest == ""
+	return len(entries) == 0 || hasOnlyWALs
 }
 
 // isClaimedByOther reports whether another node beside that of the database dir has the same
