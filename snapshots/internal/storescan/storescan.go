@@ -56,13 +56,13 @@ func SingleValue(fsys fs.FS, name string, head []byte, size int64) (key string, 
 // Read reads the stores among the named files. The RocksDB databases of all metadata servers are
 // combined into one store, and so are the objects in one directory.
 func Read(fsys fs.FS, files ...string) Result {
-	r := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
+	scan := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
 	if len(files) == 1 && path.Ext(files[0]) != ".log" && IndicatesRocksDB(fsys, files[0]) {
-		r.Unreadable = []stores.ReadError{{
+		scan.Unreadable = []stores.ReadError{{
 			Source: files[0],
 			Reason: "a single file of a RocksDB database: pass the database directory instead",
 		}}
-		return r.Result
+		return scan.Result
 	}
 	databases := make(map[string]bool) // directories that hold a RocksDB database
 	for _, file := range files {
@@ -80,29 +80,30 @@ func Read(fsys fs.FS, files ...string) Result {
 		case walDirs[dir] && rocksdb.IsDBFileName(path.Base(file)): // read with their database
 		case isLeftOfRepair(fsys, file):
 		case !databases[dir] || !rocksdb.IsDBFileName(path.Base(file)):
-			r.catchPanic(file, func() { r.readFile(file) })
+			scan.catchPanic(file, func() { scan.readFile(file) })
 		case !slices.Contains(dirs, dir):
 			dirs = append(dirs, dir)
 		}
 	}
 	if len(dirs) > 0 {
 		slices.Sort(dirs)
-		r.catchPanic(dirs[0], func() {
+		scan.catchPanic(dirs[0], func() {
 			found, unread := datadir.Read(fsys, dirs...)
-			r.Stores, r.Unreadable = append(found, r.Stores...), append(r.Unreadable, unread...)
+			scan.Stores = append(found, scan.Stores...)
+			scan.Unreadable = append(scan.Unreadable, unread...)
 		})
 	}
 	// What precedes an unsupported part of a store is an outdated state, which must not pass for
 	// the current one. A damaged store is different: no better reader will get more out of it.
-	r.Stores = slices.DeleteFunc(r.Stores, func(s *stores.Store) bool {
-		obstacles := stores.Obstacles(s.ReadErrors)
-		r.Unreadable = append(r.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
+	scan.Stores = slices.DeleteFunc(scan.Stores, func(store *stores.Store) bool {
+		obstacles := stores.Obstacles(store.ReadErrors)
+		scan.Unreadable = append(scan.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
 		return len(obstacles) > 0
 	})
-	for _, s := range r.Stores {
-		slices.SortFunc(s.Values, func(a, b stores.Value) int { return cmp.Compare(a.Key, b.Key) })
+	for _, store := range scan.Stores {
+		slices.SortFunc(store.Values, func(a, b stores.Value) int { return cmp.Compare(a.Key, b.Key) })
 	}
-	return r.Result
+	return scan.Result
 }
 
 // maxObstacles is how many reasons are reported for a store that is not supported.
@@ -138,7 +139,8 @@ func IndicatesRocksDB(fsys fs.FS, file string) bool {
 	name := path.Base(file)
 	if !rocksdb.IsDBFileName(name) || isLeftOfRepair(fsys, file) {
 		return false
-	} else if path.Ext(name) == ".sst" {
+	}
+	if path.Ext(name) == ".sst" {
 		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
 		return err != nil && !documents.IsSnapshotDataPath(file)
 	}
@@ -147,8 +149,11 @@ func IndicatesRocksDB(fsys fs.FS, file string) bool {
 		head := source.Head(128)
 		return len(head) > 4 && bytes.HasPrefix(head[4:], []byte(compressedWALPrefix))
 	}
-	return name == "CURRENT" && bytes.HasPrefix(source.Head(128), []byte("MANIFEST-")) ||
-		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(source.Head(128), []byte("leveldb.BytewiseComparator"))
+	if name == "CURRENT" {
+		return bytes.HasPrefix(source.Head(128), []byte("MANIFEST-"))
+	}
+	return strings.HasPrefix(name, "MANIFEST-") &&
+		bytes.Contains(source.Head(128), []byte("leveldb.BytewiseComparator"))
 }
 
 // isLeftOfRepair reports whether file lies in the folder "lost" of a RocksDB database. A repair
@@ -164,7 +169,8 @@ func isLeftOfRepair(fsys fs.FS, file string) bool {
 
 // dynamoDBItemsPattern matches the start of DynamoDB items in an S3 export or in the output of `aws
 // dynamodb scan`.
-var dynamoDBItemsPattern = text.LazyRegexp(`\A\s*\{\s*"Items?"\s*:[\s\[]*\{\s*"(?:pk|version|data)"\s*:\s*\{\s*"[SNB]"\s*:`)
+var dynamoDBItemsPattern = text.LazyRegexp(
+	`\A\s*\{\s*"Items?"\s*:[\s\[]*\{\s*"(?:pk|version|data)"\s*:\s*\{\s*"[SNB]"\s*:`)
 
 func isDynamoDBExport(head []byte) bool {
 	return bytes.Contains(head[:min(len(head), 64)], []byte(`"Item`)) && dynamoDBItemsPattern().Match(head)
@@ -173,19 +179,20 @@ func isDynamoDBExport(head []byte) bool {
 // readFile reads the named file as an etcd store or as one object of an object store. Any other
 // file is added to OtherFiles.
 func (r *reader) readFile(name string) {
-	f, size, err := stores.Open(r.fsys, name)
+	file, size, err := stores.Open(r.fsys, name)
 	if err != nil { // the next reader of the file reports the error
 		r.OtherFiles = append(r.OtherFiles, name)
 		return
 	}
-	defer f.Close()
+	defer file.Close()
 	var store *stores.Store
-	head, _ := io.ReadAll(io.LimitReader(f, SniffSize)) // a read error recurs when the rest is read
-	whole := io.MultiReader(bytes.NewReader(head), f)
+	head, _ := io.ReadAll(io.LimitReader(file, SniffSize)) // a read error recurs when the rest is read
+	whole := io.MultiReader(bytes.NewReader(head), file)
 	switch encoding := objectstore.DetectEncoding(name, head, size); {
 	case etcd.IsDatabase(head):
 		var database stores.RandomAccessFile
-		if database, size, err = stores.OpenRandomAccess(r.fsys, name); err == nil {
+		database, size, err = stores.OpenRandomAccess(r.fsys, name)
+		if err == nil {
 			defer database.Close()
 			store, err = etcd.ReadDatabase(name, database, size)
 		}
@@ -200,7 +207,11 @@ func (r *reader) readFile(name string) {
 		r.OtherFiles = append(r.OtherFiles, name)
 	}
 	if err != nil {
-		r.Unreadable = append(r.Unreadable, stores.ReadError{Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
+		r.Unreadable = append(r.Unreadable, stores.ReadError{
+			Source: name,
+			Cause:  documents.CauseOf(err),
+			Reason: err.Error(),
+		})
 	} else if store != nil {
 		r.Stores = append(r.Stores, store)
 	}
@@ -209,20 +220,20 @@ func (r *reader) readFile(name string) {
 // readObject adds the value in a single-value file to the store of its directory. Raw values and
 // enveloped objects form separate stores.
 func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.Reader, size int64) {
-	i := slices.IndexFunc(r.Stores, func(s *stores.Store) bool {
-		return s.Kind == stores.ObjectStore && s.Name == path.Dir(name) &&
-			slices.Contains(r.encodings[s], objectstore.RawValue) == (encoding == objectstore.RawValue)
+	i := slices.IndexFunc(r.Stores, func(store *stores.Store) bool {
+		return store.Kind == stores.ObjectStore && store.Name == path.Dir(name) &&
+			slices.Contains(r.encodings[store], objectstore.RawValue) == (encoding == objectstore.RawValue)
 	})
 	if i < 0 {
 		i = len(r.Stores)
 		r.Stores = append(r.Stores, &stores.Store{Kind: stores.ObjectStore, Name: path.Dir(name)})
 	}
-	s := r.Stores[i]
-	if !slices.Contains(r.encodings[s], encoding) {
-		r.encodings[s] = append(r.encodings[s], encoding)
-		s.Format = wording.Join(r.encodings[s], " and ")
+	store := r.Stores[i]
+	if !slices.Contains(r.encodings[store], encoding) {
+		r.encodings[store] = append(r.encodings[store], encoding)
+		store.Format = wording.Join(r.encodings[store], " and ")
 	}
-	s.Size += size
+	store.Size += size
 	value, err := objectstore.Read(encoding, body)
 	value.Key = objectstore.KeyFromFileName(name)
 	if value.Key == "" { // the key is inferred from the content later
@@ -230,10 +241,15 @@ func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.
 	}
 	switch {
 	case err != nil:
-		s.ReadErrors = append(s.ReadErrors, stores.ReadError{Key: value.Key, Source: name, Cause: documents.CauseOf(err), Reason: err.Error()})
+		store.ReadErrors = append(store.ReadErrors, stores.ReadError{
+			Key:    value.Key,
+			Source: name,
+			Cause:  documents.CauseOf(err),
+			Reason: err.Error(),
+		})
 	case encoding == objectstore.Tombstone:
-		s.Deleted = append(s.Deleted, value)
+		store.Deleted = append(store.Deleted, value)
 	default:
-		s.Values = append(s.Values, value)
+		store.Values = append(store.Values, value)
 	}
 }
