@@ -36,7 +36,7 @@ type field struct {
 
 // A fieldDecoder decodes the first field of message. prevTag is the tag of the preceding field, or
 // 0.
-type fieldDecoder func(message []byte, before uint64) (f field, rest []byte, err error)
+type fieldDecoder func(message []byte, prevTag uint64) (decoded field, rest []byte, err error)
 
 // Protobuf decodes a protobuf message. If the message is malformed, the result has the fields
 // before the error, and Err is set.
@@ -53,81 +53,85 @@ func Bilrost(message []byte) Message {
 // ParseNested decodes message, which is nested in m, with m's encoding and shared error.
 func (m Message) ParseNested(message []byte) Message {
 	m.fields = nil
-	for f := (field{}); len(message) > 0; {
-		var err error
-		if f, message, err = m.decodeField(message, f.tag); err == nil && len(m.fields) == maxFields {
+	var prevTag uint64
+	for len(message) > 0 {
+		decoded, rest, err := m.decodeField(message, prevTag)
+		if err == nil && len(m.fields) == maxFields {
 			err = errTooManyFields
 		}
 		if err != nil {
 			m.setErr(err)
 			break
 		}
-		m.fields = append(m.fields, f)
+		m.fields = append(m.fields, decoded)
+		prevTag = decoded.tag
+		message = rest
 	}
 	return m
 }
 
 // decodeProtobufField is the fieldDecoder for protobuf. It decodes fixed-width numbers as 0,
 // because no caller needs them.
-func decodeProtobufField(message []byte, _ uint64) (f field, rest []byte, err error) {
+func decodeProtobufField(message []byte, _ uint64) (decoded field, rest []byte, err error) {
 	tag, kind, size := protowire.ConsumeField(message)
 	if size < 0 || kind == protowire.StartGroupType { // proto3 has no groups
-		return f, nil, errInvalidProtobuf
+		return decoded, nil, errInvalidProtobuf
 	}
 	_, _, start := protowire.ConsumeTag(message)
-	f.tag = uint64(tag)
+	decoded.tag = uint64(tag)
 	switch kind {
 	case protowire.VarintType:
-		f.number, _ = protowire.ConsumeVarint(message[start:])
+		decoded.number, _ = protowire.ConsumeVarint(message[start:])
 	case protowire.BytesType:
-		f.content, _ = protowire.ConsumeBytes(message[start:])
+		decoded.content, _ = protowire.ConsumeBytes(message[start:])
 	}
-	return f, message[size:], nil
+	return decoded, message[size:], nil
 }
 
 // decodeBilrostField is the fieldDecoder for Bilrost. A field's key holds the difference from the
 // previous tag, and the wire type: varint, length-delimited, 4 bytes or 8 bytes.
-func decodeBilrostField(message []byte, prevTag uint64) (f field, rest []byte, err error) {
+func decodeBilrostField(message []byte, prevTag uint64) (decoded field, rest []byte, err error) {
 	key, rest, err := BilrostVarint(message)
-	f.tag = prevTag + key>>2
+	decoded.tag = prevTag + key>>2
 	switch size := 4 << (key & 1); {
 	case err != nil:
-	case f.tag > math.MaxUint32:
+	case decoded.tag > math.MaxUint32:
 		err = errOverflow
 	case key&3 == 0:
-		f.number, rest, err = BilrostVarint(rest)
+		decoded.number, rest, err = BilrostVarint(rest)
 	case key&3 == 1:
-		f.content, rest, err = cutLengthDelimited(rest)
+		decoded.content, rest, err = cutLengthDelimited(rest)
 	case len(rest) < size:
 		err = errTruncated
 	default:
 		var number [8]byte
 		copy(number[:], rest[:size])
-		f.number, rest = binary.LittleEndian.Uint64(number[:]), rest[size:]
+		decoded.number = binary.LittleEndian.Uint64(number[:])
+		rest = rest[size:]
 	}
-	return f, rest, err
+	return decoded, rest, err
 }
 
-// BilrostVarint decodes the varint at the start of b, and returns the remaining bytes. The bytes
+// BilrostVarint decodes the varint at the start of data, and returns the remaining bytes. The bytes
 // are base-128 digits whose continuation bits count towards the value, so every number has exactly
 // one encoding. A varint has at most nine bytes.
-func BilrostVarint(b []byte) (n uint64, rest []byte, err error) {
-	for i, digit := range b {
-		sum, carry := bits.Add64(n, uint64(digit)<<(7*i), 0)
-		n = sum
+func BilrostVarint(data []byte) (number uint64, rest []byte, err error) {
+	for i, digit := range data {
+		sum, carry := bits.Add64(number, uint64(digit)<<(7*i), 0)
+		number = sum
 		if carry > 0 {
 			return 0, nil, errOverflow
 		}
 		if digit < 0x80 || i == 8 {
-			return n, b[i+1:], nil
+			return number, data[i+1:], nil
 		}
 	}
 	return 0, nil, errTruncated
 }
 
-// cutLengthDelimited splits b after a Bilrost length prefix and that many bytes of content.
-func cutLengthDelimited(b []byte) (content, rest []byte, err error) {
-	n, rest, err := BilrostVarint(b)
+// cutLengthDelimited splits data after a Bilrost length prefix and that many bytes of content.
+func cutLengthDelimited(data []byte) (content, rest []byte, err error) {
+	n, rest, err := BilrostVarint(data)
 	if err != nil || n > uint64(len(rest)) {
 		return nil, nil, cmp.Or(err, errTruncated)
 	}
@@ -174,18 +178,22 @@ func (m Message) Messages(tag uint64) (all []Message) {
 // Numbers returns all values of a repeated protobuf varint field, packed or unpacked. At a
 // malformed packed field it sets Err and returns the values of the preceding fields.
 func (m Message) Numbers(tag uint64) (all []uint64) {
-	for _, f := range m.fields {
-		if f.tag == tag && f.content == nil {
-			all = append(all, f.number)
+	for _, field := range m.fields {
+		if field.tag != tag {
+			continue
+		}
+		if field.content == nil {
+			all = append(all, field.number)
 		}
 		before := all
-		for rest := f.content; f.tag == tag && len(rest) > 0; {
+		for rest := field.content; len(rest) > 0; {
 			n, size := protowire.ConsumeVarint(rest)
 			if size < 0 {
 				m.setErr(errInvalidProtobuf)
 				return before
 			}
-			all, rest = append(all, n), rest[size:]
+			all = append(all, n)
+			rest = rest[size:]
 		}
 	}
 	return all
