@@ -66,29 +66,35 @@ var loadAllowlist = sync.OnceValue(func() *allowlist {
 		wording.Join(cluster.StorageStates, " ")+": storage_state",
 		wording.Join(cluster.WorkerStates, " ")+": worker_state",
 		wording.Join(cluster.MetadataServerStates, " ")+": metadata_server_state")
-	l := &allowlist{
-		fields: patterns.parseRules(lines["fields"]), manifests: patterns.parseRules(lines["manifests"]),
-		files: patterns.parseRules(lines["files"]), hosts: patterns.parseRules(lines["hosts"]),
+	list := &allowlist{
+		fields:         patterns.parseRules(lines["fields"]),
+		manifests:      patterns.parseRules(lines["manifests"]),
+		files:          patterns.parseRules(lines["files"]),
+		hosts:          patterns.parseRules(lines["hosts"]),
 		placeholders:   patterns.parseRules(lines["placeholders"]),
 		failureReasons: patterns.compilePhrases("", lines["reasons"]),
-		toolMessages:   patterns.compilePhrases("", lines["tool-messages"]), protoPaths: make(map[string][]string),
+		toolMessages:   patterns.compilePhrases("", lines["tool-messages"]),
+		protoPaths:     make(map[string][]string),
 	}
 	for _, line := range lines["numbers"] {
 		name, paths, _ := strings.Cut(line, ": ")
-		l.protoPaths[name] = strings.Fields(paths)
+		list.protoPaths[name] = strings.Fields(paths)
 	}
 	for group := range strings.SplitSeq(strings.Join(lines["log"], "\n"), "\n\n") {
-		begins, parts, _ := strings.Cut(strings.Replace(group, "REASON", strings.Join(lines["reasons"], "\n  "), 1), "\n  ")
-		l.log = append(l.log, logRule{patterns.compilePhrases("^", strings.Split(begins, "\n")),
-			patterns.compilePhrases("", strings.Split(parts, "\n  "))})
+		group = strings.Replace(group, "REASON", strings.Join(lines["reasons"], "\n  "), 1)
+		prefixes, phrases, _ := strings.Cut(group, "\n  ")
+		list.log = append(list.log, logRule{
+			prefix:  patterns.compilePhrases("^", strings.Split(prefixes, "\n")),
+			phrases: patterns.compilePhrases("", strings.Split(phrases, "\n  ")),
+		})
 	}
 	for _, name := range serverconfig.SettingNames() {
 		if choice := serverconfig.LookupSetting(name).Type; strings.Contains(choice, "|") {
 			lines["settings"] = append(lines["settings"], strings.ReplaceAll(choice, "|", " ")+": "+name)
 		}
 	}
-	l.settings = patterns.parseRules(lines["settings"])
-	return l
+	list.settings = patterns.parseRules(lines["settings"])
+	return list
 })
 
 // splitSections returns the lines of places.txt without comments, keyed by section name.
@@ -215,8 +221,9 @@ var typePrefixPattern = regexp.MustCompile(`^(?:[a-z]+|\d)`)
 func NonSecretSettings() []string {
 	names := []string{"base-dir", "cluster-name", "node-name"}
 	for _, name := range serverconfig.SettingNames() {
-		if own := settingKey(name); own != "*" && !documents.IsSecretName(name) && loadAllowlist().settings.forSetting(name) != denyAll {
-			names = append(names, own)
+		key := settingKey(name)
+		if key != "*" && !documents.IsSecretName(name) && loadAllowlist().settings.forSetting(name) != denyAll {
+			names = append(names, key)
 		}
 	}
 	slices.Sort(names)

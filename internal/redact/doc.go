@@ -4,4 +4,8 @@
 // An allowlist, places.txt, specifies which values are kept in which fields. Everything else is
 // replaced by a random pseudonym or omitted. New verifies that the redacted capture produces the
 // same findings and the same health as the original.
+//
+// Start with redact.go. The rewriter (rewrite.go) has the regular parsers classify each file, and
+// writes a new file of the same kind. It takes its rules from allowlist.go and its replacements
+// from pseudonyms.go. verify.go then checks both captures and compares the reports.
 package redact

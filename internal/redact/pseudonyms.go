@@ -38,14 +38,16 @@ func newPseudonymizer() *pseudonymizer {
 // replaceName returns the pseudonym of text. If text contains an unfilled placeholder, so does the
 // result, so that rules still report it.
 func (p *pseudonymizer) replaceName(text string) string {
-	name, found := p.pseudonym("", text), serverconfig.PlaceholderPattern.FindString(text)
+	name := p.pseudonym("", text)
+	found := serverconfig.PlaceholderPattern.FindString(text)
 	if name == text || found == "" {
 		return name
 	}
 	inner := strings.Trim(found, "<>${}()")
 	if inner == found {
 		return name + "<" + p.pseudonym("", inner) + ">"
-	} else if loadAllowlist().placeholders["name"].allowed.MatchString(inner) {
+	}
+	if loadAllowlist().placeholders["name"].allowed.MatchString(inner) {
 		return name + found
 	}
 	return name + strings.Replace(found, inner, p.pseudonym("", inner), 1)
@@ -70,7 +72,8 @@ func (p *pseudonymizer) pseudonym(prefix, text string) string {
 	}
 	for p.pseudonyms[text] == "" {
 		if replacement := p.generate(prefix, text); p.originals[replacement] == "" {
-			p.pseudonyms[text], p.originals[replacement] = replacement, text
+			p.pseudonyms[text] = replacement
+			p.originals[replacement] = text
 		}
 	}
 	return p.pseudonyms[text]
@@ -96,8 +99,9 @@ func (p *pseudonymizer) generate(prefix, text string) string {
 func (p *pseudonymizer) replaceHost(host string) string {
 	lower := strings.ToLower(host)
 	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
+	isLocal := ip.IsLoopback() || ip.IsUnspecified()
 	switch {
-	case err == nil && ip.Zone() == "" && (ip.IsLoopback() || ip.IsUnspecified()), loadAllowlist().hosts["name"].allowed.MatchString(lower):
+	case err == nil && ip.Zone() == "" && isLocal, loadAllowlist().hosts["name"].allowed.MatchString(lower):
 		return host
 	case ip.IsLinkLocalUnicast():
 		return "169.254.1.1"
@@ -144,30 +148,36 @@ func (p *pseudonymizer) replaceAddress(text string) string {
 	parts := addressPattern.FindStringSubmatch(text)
 	if _, err := url.Parse(text); strings.Contains(text, "://") && err != nil {
 		return "://" + p.replaceName(text) // an unparsable URL stays unparsable
-	} else if parts == nil || !knownSchemePattern.MatchString(parts[1]) {
+	}
+	if parts == nil || !knownSchemePattern.MatchString(parts[1]) {
 		return p.replaceName(text)
 	}
+	scheme, userInfo, host, port, path, query := parts[1], parts[2], parts[3], parts[4], parts[5], parts[6]
 	out := ""
-	if parts[1] != "" {
-		out = parts[1] + "://"
+	if scheme != "" {
+		out = scheme + "://"
 	}
-	if _, _, password := strings.Cut(parts[2], ":"); password {
+	if strings.Contains(userInfo, ":") {
 		out += "user:password@"
-	} else if parts[2] != "" {
+	} else if userInfo != "" {
 		out += "user@"
 	}
-	out += p.replaceHost(parts[3])
-	if parts[4] != "" {
-		out += ":" + parts[4]
+	out += p.replaceHost(host)
+	if port != "" {
+		out += ":" + port
 	}
-	if path := strings.Trim(parts[5], "/"); path != "" {
-		out += "/" + p.replaceName(path)
+	if trimmed := strings.Trim(path, "/"); trimmed != "" {
+		out += "/" + p.replaceName(trimmed)
 	}
-	if strings.HasSuffix(parts[5], "/") {
+	if strings.HasSuffix(path, "/") {
 		out += "/"
 	}
-	// use the parameters that can be parsed
-	query, _ := url.ParseQuery(strings.TrimPrefix(parts[6], "?"))
+	return out + p.replaceQuery(query)
+}
+
+// replaceQuery reduces the query of a URL, with its "?", to a placeholder for each secret.
+func (p *pseudonymizer) replaceQuery(text string) (out string) {
+	query, _ := url.ParseQuery(strings.TrimPrefix(text, "?")) // use the parameters that can be parsed
 	separator := "?"
 	for _, key := range slices.Sorted(maps.Keys(query)) {
 		if documents.IsSecretParameter(key) {
@@ -196,7 +206,8 @@ func (p *pseudonymizer) replaceSettingKey(table, name string) string {
 	_, newest := serverconfig.TestedRange()
 	if meant := serverconfig.SuggestName(strings.TrimPrefix(table+"."+name, "."), newest); meant != "" {
 		replacement := settingKey(meant) + "x"
-		p.pseudonyms[name], p.originals[replacement] = replacement, name
+		p.pseudonyms[name] = replacement
+		p.originals[replacement] = name
 	}
 	return p.replaceName(name)
 }

@@ -41,7 +41,7 @@ const noticeFile = "redacted.txt"
 // It returns an error if the capture is unreadable or too large, or if redaction would change its
 // findings or its health. No part of the capture may be shared in that case.
 func New(original load.Capture, producer string, keep ...string) (*Capture, error) {
-	s, err := load.Read(original)
+	capture, err := load.Read(original)
 	if err != nil {
 		return nil, err
 	}
@@ -49,25 +49,26 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 	if err != nil {
 		return nil, err
 	}
-	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	r.learnNames(s, keep)
-	redacted := &Capture{Stores: stores, Originals: r.originals}
-	for _, f := range files {
-		if f.Name == noticeFile {
+	redactor := &rewriter{pseudonymizer: newPseudonymizer()}
+	redactor.learnNames(capture, keep)
+	redacted := &Capture{Stores: stores, Originals: redactor.originals}
+	for _, file := range files {
+		if file.Name == noticeFile {
 			continue
 		}
-		rewritten, err := r.redactFile(f)
-		if r.work > maxWork {
+		rewritten, err := redactor.redactFile(file)
+		if redactor.work > maxWork {
 			err = errors.New("the capture is too large to redact; remove files that are not needed")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%v: %w", text.Untrusted(f.Name), err)
-		} else if rewritten != nil {
+			return nil, fmt.Errorf("%v: %w", text.Untrusted(file.Name), err)
+		}
+		if rewritten != nil {
 			redacted.Files = append(redacted.Files, *rewritten)
 		}
 	}
-	redacted.OmittedFields = r.omittedFields
-	redacted.HasSameSteps, err = r.verifySameReport(s, redacted.Files)
+	redacted.OmittedFields = redactor.omittedFields
+	redacted.HasSameSteps, err = redactor.verifySameReport(capture, redacted.Files)
 	if err != nil {
 		return nil, err
 	}
@@ -79,9 +80,9 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 	return redacted, nil
 }
 
-// learnNames records the kind of each cluster, node, host, service and handler name in s, and marks
-// the names of the kinds in keep as kept.
-func (p *pseudonymizer) learnNames(s *evidence.Capture, keep []string) {
+// learnNames records the kind of each cluster, node, host, service and handler name in capture, and
+// marks the names of the kinds in keep as kept.
+func (p *pseudonymizer) learnNames(capture *evidence.Capture, keep []string) {
 	record := func(kind, keepKind string, names ...string) {
 		for _, name := range names {
 			p.kinds[name] = kind
@@ -90,8 +91,8 @@ func (p *pseudonymizer) learnNames(s *evidence.Capture, keep []string) {
 			}
 		}
 	}
-	record("cluster", "", string(s.ClusterName()))
-	if used := s.EffectiveMetadata(); used.Nodes != nil {
+	record("cluster", "", string(capture.ClusterName()))
+	if used := capture.EffectiveMetadata(); used.Nodes != nil {
 		for node := range used.Nodes.All() {
 			if address, err := url.Parse(string(node.Address)); err == nil {
 				record("host", KeepNodes, address.Hostname())
@@ -99,7 +100,7 @@ func (p *pseudonymizer) learnNames(s *evidence.Capture, keep []string) {
 			record("node", KeepNodes, string(node.Name))
 		}
 	}
-	for _, service := range s.Registry.Services() {
+	for _, service := range capture.Registry.Services() {
 		record("service", KeepServices, string(service.Name))
 		for _, deployment := range service.Deployments {
 			for _, handler := range deployment.Handlers {

@@ -61,60 +61,65 @@ func (r *rewriter) chargeWork(work int) bool {
 
 var jsonStartPattern = regexp.MustCompile(`^[{[]`)
 
-// redactFile redacts f according to the kind of file that the parser recognizes. It returns nil and
-// no error for a file that the parser ignores.
-func (r *rewriter) redactFile(f load.File) (*load.File, error) {
-	source := text.FromBytes(f.Name, f.Content)
+// redactFile redacts file according to the kind of file that the parser recognizes. It returns nil
+// and no error for a file that the parser ignores.
+func (r *rewriter) redactFile(file load.File) (*load.File, error) {
+	source := text.FromBytes(file.Name, file.Content)
 	reader := evidence.NewReader("")
 	reader.ReadFile(source, "", false)
-	s := reader.Capture()
-	gaps := slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
-	out := &load.File{Name: r.pseudonymizer.replaceFileName(f.Name)}
+	parsed := reader.Capture()
+	gaps := slices.DeleteFunc(parsed.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
+	out := &load.File{Name: r.pseudonymizer.replaceFileName(file.Name)}
 	r.chargeWork(100)
 	var err error
-	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
-	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Record != nil || f.Name == load.StoreSummaryFile ||
-		len(s.Documents) > 0 && jsonStartPattern.Match(start) && !repository.IsListing(start)
+	start := bytes.TrimLeft(file.Content, " \t\r\n\ufeff")
+	hasJSONDocument := slices.ContainsFunc(parsed.Documents, func(d *documents.Document) bool {
+		return d.Kind != documents.SnapshotRepository
+	})
+	isRepositoryJSON := !hasJSONDocument && len(parsed.Documents) > 0 &&
+		jsonStartPattern.Match(start) && !repository.IsListing(start)
+	isJSON := hasJSONDocument || isRepositoryJSON || parsed.Record != nil || file.Name == load.StoreSummaryFile
+	isToolMessage := len(gaps) > 0 && !gaps[0].IsUnreadable()
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
 	case string(bytes.TrimSpace(start)) == "[]": // a query without rows, which differs from a lost file
 		out.Content = []byte("[]\n")
-	case len(s.ServerLogs) > 0:
-		out.Content, err = r.redactLog(source, s.ServerLogs)
-	case repository.IsJSONListing(f.Content):
+	case len(parsed.ServerLogs) > 0:
+		out.Content, err = r.redactLog(source, parsed.ServerLogs)
+	case repository.IsJSONListing(file.Content):
 		out.Name = strings.TrimSuffix(out.Name, ".json") + ".txt"
-		out.Content = r.redactListing(repository.JSONListingAsText(f.Content))
-	case slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Source != source }):
+		out.Content = r.redactListing(repository.JSONListingAsText(file.Content))
+	case slices.ContainsFunc(parsed.Documents, func(d *documents.Document) bool { return d.Source != source }):
 		// The documents were quoted, or inside a JSON string.
-		for _, d := range s.Documents {
+		for _, d := range parsed.Documents {
 			content, _ := d.Text() // verification notices a document that is lost
 			out.Content = append(out.Content, padToSizeOf(content, r.redactJSONStream(content))...)
 		}
 	case isJSON:
-		out.Content = r.redactJSONStream(f.Content)
-		out.Content = padToSizeOf(f.Content, out.Content)
-	case len(s.DeploymentFiles) > 0:
-		out.Content, err = r.redactManifests(f.Content)
-	case len(s.Configs) > 0:
-		out.Content, err = r.redactTOML(f.Content)
-	case len(s.EnvOverrides) > 0:
-		for _, setting := range s.EnvOverrides {
-			out.Content = fmt.Appendln(out.Content, r.redactVariableName("RESTATE_"+strings.ReplaceAll(setting, ".", "__")))
+		out.Content = r.redactJSONStream(file.Content)
+		out.Content = padToSizeOf(file.Content, out.Content)
+	case len(parsed.DeploymentFiles) > 0:
+		out.Content, err = r.redactManifests(file.Content)
+	case len(parsed.Configs) > 0:
+		out.Content, err = r.redactTOML(file.Content)
+	case len(parsed.EnvOverrides) > 0:
+		for _, setting := range parsed.EnvOverrides {
+			variable := restateEnvPrefix + strings.ReplaceAll(setting, ".", "__")
+			out.Content = fmt.Appendln(out.Content, r.redactVariableName(variable))
 		}
-	case len(s.Listings) > 0 || len(s.Documents) > 0:
-		out.Content = r.redactListing(f.Content)
-		if len(gaps) > 0 && !bytes.HasSuffix(f.Content, []byte("\n")) { // a truncated listing stays truncated
+	case len(parsed.Listings) > 0 || len(parsed.Documents) > 0:
+		out.Content = r.redactListing(file.Content)
+		if len(gaps) > 0 && !bytes.HasSuffix(file.Content, []byte("\n")) { // a truncated listing stays truncated
 			out.Content = bytes.TrimSuffix(out.Content, []byte("\n"))
 		}
-	case len(s.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
-		out.Content = formatNodeTable(s.Observations)
+	case len(parsed.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
+		out.Content = formatNodeTable(parsed.Observations)
 	case len(gaps) > 0 && gaps[0].Cause == documents.Skipped:
 		return nil, nil
 	case len(gaps) > 0 && gaps[0].KeyNotFound:
 		out.Content = []byte("null\n")
-	case len(s.Observations) > 0 || len(gaps) > 0 && !gaps[0].IsUnreadable():
-		out.Content = fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(f.Content)))
+	case len(parsed.Observations) > 0 || isToolMessage:
+		out.Content = fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(file.Content)))
 	case len(gaps) > 0:
 		out.Content = []byte("unreadable\n")
 	default:
@@ -145,9 +150,10 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 		case len(rest) == 0 || !r.chargeWork(10):
 			return out
 		case bytes.IndexByte([]byte(",]}"), rest[0]) >= 0: // punctuation after a damaged row
-			out, rest = append(out, rest[0], '\n'), rest[1:]
+			out = append(out, rest[0], '\n')
+			rest = rest[1:]
 			continue
-		case decoder.Decode(&next) == nil && next[0] != '"' && next[0] != '-' && (next[0] < '0' || next[0] > '9'):
+		case decoder.Decode(&next) == nil && !isStringOrNumber(next):
 			out = append(r.redactJSON(out, gjson.ParseBytes(next), loadAllowlist().fields, denyAll), '\n')
 			rest = rest[decoder.InputOffset():]
 			continue
@@ -160,7 +166,7 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 			out = out[:max(len(out)-len(brackets), 0)]
 			if row, inArray := bytes.CutSuffix(brackets, []byte("]")); inArray && bytes.Contains(rest, []byte("\n{")) {
 				// the next row may be valid
-				out = append(append(append(out, '!'), row...), ",\n"...)
+				out = fmt.Appendf(out, "!%s,\n", row)
 			}
 		}
 		nextStart := bytes.Index(rest, []byte("\n{"))
@@ -169,6 +175,10 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 		}
 		rest = rest[nextStart:]
 	}
+}
+
+func isStringOrNumber(value json.RawMessage) bool {
+	return strings.IndexByte(`"-0123456789`, value[0]) >= 0
 }
 
 // repairJSON completes the valid prefix of a damaged document. It returns the completed document,
@@ -198,9 +208,9 @@ func repairJSON(document []byte) (repaired, brackets []byte, validLen int64) {
 	return repaired, brackets, validLen
 }
 
-// redactJSON appends the redacted form of v to out. rule applies to v itself, and fields has the
-// rules for nested fields.
-func (r *rewriter) redactJSON(out []byte, v gjson.Result, fields ruleSet, rule *fieldRule) []byte {
+// redactJSON appends the redacted form of value to out. rule applies to value itself, and fields
+// has the rules for nested fields.
+func (r *rewriter) redactJSON(out []byte, value gjson.Result, fields ruleSet, rule *fieldRule) []byte {
 	r.depth++
 	defer func() { r.depth-- }()
 	switch {
@@ -208,51 +218,69 @@ func (r *rewriter) redactJSON(out []byte, v gjson.Result, fields ruleSet, rule *
 		return append(out, "null"...)
 	case rule.structure == "SECRET" && rule.keyRule == nil:
 		return append(out, `"secret"`...)
-	case v.IsObject():
-		settingName := sync.OnceValue(func() string { return v.Get("key").Str + v.Get("name").Str })
-		out = append(out, '{')
-		v.ForEach(func(key, inner gjson.Result) bool {
-			name, childRule := key.Str, cmp.Or(fields[rule.name+"."+key.Str], fields[key.Str])
-			switch {
-			case rule.structure == "SECRET" && documents.IsSecretName(name):
-				name, childRule = r.pseudonym("secret", name), rule.forElement(name)
-			case rule.keyRule != nil && (childRule == nil || !strings.HasPrefix(childRule.name, rule.name+".")):
-				name, childRule = r.redactString(rule.keyRule, fields, name), rule.forElement(name)
-			case childRule == nil:
-				r.omittedFields++
-				return true
-			case name == "value": // the sibling "key" or "name" identifies the setting
-				childRule = childRule.forElement(settingName())
-			}
-			if out[len(out)-1] != '{' {
-				out = append(out, ',')
-			}
-			out = r.redactJSON(append(gjson.AppendJSONString(out, name), ':'), inner, fields, childRule)
-			return r.chargeWork(0)
-		})
-		return append(out, '}')
-	case v.IsArray():
-		out, rule = append(out, '['), rule.forElement(rule.name)
-		v.ForEach(func(_, element gjson.Result) bool {
-			if out[len(out)-1] != '[' {
-				out = append(out, ',')
-			}
-			if element.IsObject() {
-				out = append(out, '\n')
-			}
-			out = r.redactJSON(out, element, fields, rule)
-			if rule.structure == "ARGUMENT" {
-				rule = rule.forElement(element.Str)
-			}
-			return r.chargeWork(0)
-		})
-		return append(out, ']')
-	case v.Type == gjson.String:
-		return gjson.AppendJSONString(out, r.redactString(rule, fields, v.Str))
-	case v.Type == gjson.Number && !rule.allowNumbers:
+	case value.IsObject():
+		return r.redactObject(out, value, fields, rule)
+	case value.IsArray():
+		return r.redactArray(out, value, fields, rule)
+	case value.Type == gjson.String:
+		return gjson.AppendJSONString(out, r.redactString(rule, fields, value.Str))
+	case value.Type == gjson.Number && !rule.allowNumbers:
 		return append(out, '0')
 	}
-	return append(out, v.Raw...)
+	return append(out, value.Raw...)
+}
+
+func (r *rewriter) redactObject(out []byte, object gjson.Result, fields ruleSet, rule *fieldRule) []byte {
+	settingName := sync.OnceValue(func() string { return object.Get("key").Str + object.Get("name").Str })
+	out = append(out, '{')
+	object.ForEach(func(key, inner gjson.Result) bool {
+		name := key.Str
+		childRule := cmp.Or(fields[rule.name+"."+key.Str], fields[key.Str])
+		switch {
+		case rule.structure == "SECRET" && documents.IsSecretName(name):
+			name = r.pseudonym("secret", key.Str)
+			childRule = rule.forElement(key.Str)
+		case rule.keyRule != nil && !isFixedFieldOf(rule, childRule):
+			name = r.redactString(rule.keyRule, fields, key.Str)
+			childRule = rule.forElement(key.Str)
+		case childRule == nil:
+			r.omittedFields++
+			return true
+		case name == "value": // the sibling "key" or "name" identifies the setting
+			childRule = childRule.forElement(settingName())
+		}
+		if out[len(out)-1] != '{' {
+			out = append(out, ',')
+		}
+		out = append(gjson.AppendJSONString(out, name), ':')
+		out = r.redactJSON(out, inner, fields, childRule)
+		return r.chargeWork(0)
+	})
+	return append(out, '}')
+}
+
+// isFixedFieldOf reports whether the allowlist has child, which may be nil, as "parent.field".
+func isFixedFieldOf(parent, child *fieldRule) bool {
+	return child != nil && strings.HasPrefix(child.name, parent.name+".")
+}
+
+func (r *rewriter) redactArray(out []byte, array gjson.Result, fields ruleSet, rule *fieldRule) []byte {
+	out = append(out, '[')
+	rule = rule.forElement(rule.name)
+	array.ForEach(func(_, element gjson.Result) bool {
+		if out[len(out)-1] != '[' {
+			out = append(out, ',')
+		}
+		if element.IsObject() {
+			out = append(out, '\n')
+		}
+		out = r.redactJSON(out, element, fields, rule)
+		if rule.structure == "ARGUMENT" {
+			rule = rule.forElement(element.Str)
+		}
+		return r.chargeWork(0)
+	})
+	return append(out, ']')
 }
 
 // redactString returns text if rule allows it, and otherwise its redacted form according to
@@ -331,7 +359,8 @@ func (r *rewriter) redactArguments(rule *fieldRule, text string) string {
 		case strings.HasPrefix(previous, "--"):
 			words[i] = r.redactSettingText(previous[2:], word)
 		case !started && rule.allowed.MatchString(program):
-			words[i], started = program, true
+			words[i] = program
+			started = true
 		default:
 			words[i] = r.replaceName(word)
 		}
@@ -358,18 +387,24 @@ func (r *rewriter) redactMessage(phrases *regexp.Regexp, text string) string {
 		part := text[match[0]:last]
 		for i := 2; i < len(match); i += 2 {
 			if match[i] >= 0 {
-				name, replace := text[match[i]:match[i+1]], r.replaceName
-				if strings.Contains(name, "://") {
-					name, replace = strings.TrimRight(name, "':"), r.replaceAddress
-				} else if _, err := netip.ParseAddr(name); err == nil {
-					replace = r.replaceHost
-				}
-				part = strings.TrimSuffix(text[match[0]:match[i]], `"`) + replace(name)
+				before := strings.TrimSuffix(text[match[0]:match[i]], `"`)
+				part = before + r.replaceMentioned(text[match[i]:match[i+1]])
 			}
 		}
 		out = append(out, part...)
 	}
 	return string(out)
+}
+
+// replaceMentioned redacts a URL, IP address or other name that a message mentions.
+func (p *pseudonymizer) replaceMentioned(name string) string {
+	if strings.Contains(name, "://") {
+		return p.replaceAddress(strings.TrimRight(name, "':"))
+	}
+	if _, err := netip.ParseAddr(name); err == nil {
+		return p.replaceHost(name)
+	}
+	return p.replaceName(name)
 }
 
 // redactLog redacts a server log, and writes it in Restate's compact log format.
@@ -395,7 +430,8 @@ func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []
 			out = fmt.Appendf(out, "%s | ", r.replaceName(line.Labels))
 		}
 		redacted := r.redactLogMessage(line.Text)
-		if reason := failures[line.Time]; reason != "" && redacted != "" && !loadAllowlist().failureReasons.MatchString(redacted) {
+		reason := failures[line.Time]
+		if reason != "" && redacted != "" && !loadAllowlist().failureReasons.MatchString(redacted) {
 			redacted += " failed with: " + r.pseudonym("", reason)
 		}
 		level := "INFO"
@@ -403,7 +439,7 @@ func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []
 			level = "WARN"
 		}
 		out = fmt.Appendf(out, "%s %s restate_server: %s\n",
-			time.Unix(0, int64(line.Time)).UTC().Format(time.RFC3339Nano), level, cmp.Or(redacted, "not shown"))
+			line.Time.UTC().Format(time.RFC3339Nano), level, cmp.Or(redacted, "not shown"))
 	})
 	return out, err
 }
@@ -434,7 +470,6 @@ func formatNodeTable(observations evidence.Observations) (out []byte) {
 	for i := range observations {
 		observation := &observations[i]
 		node := observation.Target.String()
-		uptime := "?"
 		member := "-"
 		role := "-"
 		if observation.Target.Generation == 0 {
@@ -448,10 +483,12 @@ func formatNodeTable(observations evidence.Observations) (out []byte) {
 			out = append(out, "NODE  META    UPTIME\nn/a   Member  now\n"...)
 			continue
 		case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "":
-			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.ErrorFragment())
+			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n",
+				observation.Target.ID, observation.Reason.ErrorFragment())
 			continue
 		case observation.IsUnprovisioned:
-			out = fmt.Appendf(out, "NODE         STATUS        MEMBERS\n%-11v  Provisioning  []\n", observation.Target.ID)
+			out = fmt.Appendf(out, "NODE         STATUS        MEMBERS\n%-11v  Provisioning  []\n",
+				observation.Target.ID)
 			continue
 		case observation.State == evidence.Dead:
 			out = fmt.Appendf(out, "NODE-ID  LAST-SEEN\n%-7v  now\n", node)
@@ -466,17 +503,22 @@ func formatNodeTable(observations evidence.Observations) (out []byte) {
 		} else if observation.IsStandby {
 			member = "Standby"
 		}
-		switch seconds := int(observation.Uptime.Seconds()); {
-		case observation.State == evidence.Offline:
-			uptime = "offline"
-		case observation.State == evidence.Alive && seconds == 0:
-			uptime = "now"
-		case observation.State == evidence.Alive:
-			uptime = fmt.Sprintf("%dd %dh %dm %ds", seconds/86400, seconds/3600%24, seconds/60%60, seconds%60)
-		}
-		out = fmt.Appendf(out, "%-7s  %-8s  %-15s  %s\n", node, member, role, uptime)
+		out = fmt.Appendf(out, "%-7s  %-8s  %-15s  %s\n", node, member, role, formatUptime(observation))
 	}
 	return out
+}
+
+func formatUptime(observation *evidence.Observation) string {
+	seconds := int(observation.Uptime.Seconds())
+	switch {
+	case observation.State == evidence.Offline:
+		return "offline"
+	case observation.State != evidence.Alive:
+		return "?"
+	case seconds == 0:
+		return "now"
+	}
+	return fmt.Sprintf("%dd %dh %dm %ds", seconds/86400, seconds/3600%24, seconds/60%60, seconds%60)
 }
 
 var (
@@ -485,7 +527,8 @@ var (
 	// a number is a partition id only directly before a snapshot path
 	pathElementPattern = regexp.MustCompile(`\d+/(?:latest\.json|lsn_[\w-]+)|[^/:]+`)
 	// rotated logs end in a number
-	extensionPattern = regexp.MustCompile(`(?:\.(?:json|txt|toml|ya?ml|env|log|sst|gz|variables|stderr)(?:\.\d{1,3})?)*$`)
+	extensionPattern = regexp.MustCompile(
+		`(?:\.(?:json|txt|toml|ya?ml|env|log|sst|gz|variables|stderr)(?:\.\d{1,3})?)*$`)
 )
 
 // redactListing reduces a directory or bucket listing to file modes, sizes and redacted paths.
@@ -634,7 +677,9 @@ func settingForVariable(variable string) string {
 func (r *rewriter) redactManifests(content []byte) (out []byte, err error) {
 	documents, err := serverconfig.ManifestJSON(content)
 	for _, document := range documents {
-		out = append(r.redactJSON(append(out, "---\n"...), gjson.ParseBytes(document), loadAllowlist().manifests, denyAll), '\n')
+		out = append(out, "---\n"...)
+		out = r.redactJSON(out, gjson.ParseBytes(document), loadAllowlist().manifests, denyAll)
+		out = append(out, '\n')
 	}
 	return out, err
 }
@@ -655,7 +700,8 @@ func appendAllowedVarints(out, message []byte, paths []string, prefix string) []
 		if size < 0 {
 			break
 		}
-		field, fieldPath := message[:size], fmt.Sprint(prefix, number)
+		field := message[:size]
+		fieldPath := fmt.Sprint(prefix, number)
 		message = message[size:]
 		_, _, tag := protowire.ConsumeTag(field)
 		if kind == protowire.VarintType && slices.Contains(paths, fieldPath) {
@@ -663,7 +709,8 @@ func appendAllowedVarints(out, message []byte, paths []string, prefix string) []
 		} else if kind == protowire.BytesType &&
 			slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, fieldPath+".") }) {
 			inner, _ := protowire.ConsumeBytes(field[tag:])
-			out = protowire.AppendBytes(protowire.AppendTag(out, number, kind), appendAllowedVarints(nil, inner, paths, fieldPath+"."))
+			out = protowire.AppendTag(out, number, kind)
+			out = protowire.AppendBytes(out, appendAllowedVarints(nil, inner, paths, fieldPath+"."))
 		}
 	}
 	return out

@@ -71,21 +71,30 @@ func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []loa
 	rechecked := diagnosis.Check(redacted, rules.All(), analyze.Options{})
 	before := reportLines(checked, strings.NewReplacer(unescapes...))
 	after := reportLines(rechecked, strings.NewReplacer(pairs...))
-	for i := range max(len(before), len(after)) {
-		if i == len(before) || i < len(after) && after[i] < before[i] {
-			return false, fmt.Errorf("redaction would change the report by adding %s", after[i])
-		} else if i == len(after) || after[i] != before[i] {
-			return false, fmt.Errorf("redaction would change the report by removing %s", before[i])
-		}
+	if err := compareReportLines(before, after); err != nil {
+		return false, err
 	}
 	return slices.Equal(plannedActions(checked), plannedActions(rechecked)), nil
 }
 
-// plannedActions returns the sorted kinds of all steps of r.
-func plannedActions(r *diagnosis.Result) []actions.Kind {
-	steps := slices.Concat(r.Steps, r.LaterSteps)
-	for i := range r.Findings {
-		steps = append(steps, r.Findings[i].Steps...)
+// compareReportLines returns an error with the first difference between two sorted reports.
+func compareReportLines(before, after []string) error {
+	for i := range max(len(before), len(after)) {
+		switch {
+		case i == len(before), i < len(after) && after[i] < before[i]:
+			return fmt.Errorf("redaction would change the report by adding %s", after[i])
+		case i == len(after), after[i] != before[i]:
+			return fmt.Errorf("redaction would change the report by removing %s", before[i])
+		}
+	}
+	return nil
+}
+
+// plannedActions returns the sorted kinds of all steps of result.
+func plannedActions(result *diagnosis.Result) []actions.Kind {
+	steps := slices.Concat(result.Steps, result.LaterSteps)
+	for i := range result.Findings {
+		steps = append(steps, result.Findings[i].Steps...)
 	}
 	kinds := lists.Map(steps, func(step actions.Step) actions.Kind { return step.Action })
 	slices.Sort(kinds)
@@ -96,7 +105,9 @@ func plannedActions(r *diagnosis.Result) []actions.Kind {
 // pseudonyms back to the original names.
 func reportLines(report *diagnosis.Result, originals *strings.Replacer) (lines []string) {
 	// input that was not read is not copied either
-	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.ListedGap) bool { return gap.Cause == documents.Skipped })
+	report.Gaps = slices.DeleteFunc(report.Gaps, func(gap analyze.ListedGap) bool {
+		return gap.Cause == documents.Skipped
+	})
 	content, _ := json.Marshal(diagnosis.NewResultJSON(report)) // always encodable
 	var result any
 	_ = json.Unmarshal(content, &result) // just encoded, so it is valid
