@@ -100,35 +100,35 @@ type Suppression struct {
 // one per line. Unknown keys and values of the wrong type do not hide other mistakes; a YAML syntax
 // error does.
 func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
-	f := &File{Name: name}
-	c := &validator{file: f}
-	usable, errs := decode(text, f)
+	file := &File{Name: name}
+	checker := &validator{file: file}
+	usable, errs := decode(text, file)
 	for _, err := range errs {
-		c.mistakes = append(c.mistakes, newDecodeMistake(name, err))
+		checker.mistakes = append(checker.mistakes, newDecodeMistake(name, err))
 	}
 	if !usable {
-		return nil, c.err()
+		return nil, checker.err()
 	}
-	f.customRules = customRules
-	if f.Version != formatVersion {
-		c.addMistake(Position{}, "the file must contain \"version: %d\"", formatVersion)
+	file.customRules = customRules
+	if file.Version != formatVersion {
+		checker.addMistake(Position{}, "the file must contain \"version: %d\"", formatVersion)
 	}
-	for id, rule := range f.Rules {
-		c.checkRule(id, rule)
+	for id, rule := range file.Rules {
+		checker.checkRule(id, rule)
 	}
-	for i := range f.Profiles {
-		c.checkProfile(i)
+	for i := range file.Profiles {
+		checker.checkProfile(i)
 	}
-	for i := range f.Suppressions {
-		c.checkSuppression(&f.Suppressions[i])
+	for i := range file.Suppressions {
+		checker.checkSuppression(&file.Suppressions[i])
 	}
-	if f.Profile.Value != "" && f.FindProfile(f.Profile.Value) == nil {
-		c.checkOneOf(f.Profile.Position, f.Profile.Value, "a profile", f.ProfileNames())
+	if file.Profile.Value != "" && file.FindProfile(file.Profile.Value) == nil {
+		checker.checkOneOf(file.Profile.Position, file.Profile.Value, "a profile", file.ProfileNames())
 	}
-	if len(c.mistakes) > 0 {
-		return nil, c.err()
+	if len(checker.mistakes) > 0 {
+		return nil, checker.err()
 	}
-	return f, nil
+	return file, nil
 }
 
 // A validator collects the mistakes of a decoded configuration file.
@@ -219,22 +219,23 @@ func (c *validator) checkRulePattern(pos Position, pattern string) {
 
 // checkProfile validates the profile at index i and fills in its default thresholds.
 func (c *validator) checkProfile(i int) {
-	pos, p := c.file.Profiles[i].Position, &c.file.Profiles[i].Value
-	c.checkRequired(pos, "name", p.Name)
-	c.checkRequired(pos, "summary", p.Summary)
-	p.Summary = collapseWhitespace(p.Summary)
-	p.FailOn = cmp.Or(p.FailOn, "error")
-	p.Show = cmp.Or(p.Show, "note")
-	c.checkOneOf(pos, p.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
-	c.checkOneOf(pos, p.Show, "a threshold", severityNames[:3])
-	for _, pattern := range slices.Concat(p.Rules, p.Skip) {
+	pos := c.file.Profiles[i].Position
+	profile := &c.file.Profiles[i].Value
+	c.checkRequired(pos, "name", profile.Name)
+	c.checkRequired(pos, "summary", profile.Summary)
+	profile.Summary = collapseWhitespace(profile.Summary)
+	profile.FailOn = cmp.Or(profile.FailOn, "error")
+	profile.Show = cmp.Or(profile.Show, "note")
+	c.checkOneOf(pos, profile.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
+	c.checkOneOf(pos, profile.Show, "a threshold", severityNames[:3])
+	for _, pattern := range slices.Concat(profile.Rules, profile.Skip) {
 		c.checkRulePattern(pos, pattern)
 	}
-	for _, kind := range p.Documents {
+	for _, kind := range profile.Documents {
 		c.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
 	}
-	if slices.Index(c.file.ProfileNames(), p.Name) < len(analyze.Profiles())+i {
-		c.addMistake(pos, "the profile %q is already defined", p.Name)
+	if slices.Index(c.file.ProfileNames(), profile.Name) < len(analyze.Profiles())+i {
+		c.addMistake(pos, "the profile %q is already defined", profile.Name)
 	}
 }
 
@@ -254,20 +255,22 @@ func requiredDocumentKinds() (kinds []string) {
 }
 
 func (c *validator) checkSuppression(entry *Located[Suppression]) {
-	pos, s := entry.Position, &entry.Value
-	c.checkRequired(pos, "rule", s.Rule)
-	c.checkRequired(pos, "reason", s.Reason)
-	s.Reason, s.Owner = collapseWhitespace(s.Reason), collapseWhitespace(s.Owner)
-	if _, isRetired := lint.FindRetired(s.Rule); s.Rule != "" && !isRetired {
-		c.checkRulePattern(pos, s.Rule)
+	pos := entry.Position
+	suppression := &entry.Value
+	c.checkRequired(pos, "rule", suppression.Rule)
+	c.checkRequired(pos, "reason", suppression.Reason)
+	suppression.Reason = collapseWhitespace(suppression.Reason)
+	suppression.Owner = collapseWhitespace(suppression.Owner)
+	if _, isRetired := lint.FindRetired(suppression.Rule); suppression.Rule != "" && !isRetired {
+		c.checkRulePattern(pos, suppression.Rule)
 	}
-	for _, pattern := range []string{s.Entity, s.Capture} {
+	for _, pattern := range []string{suppression.Entity, suppression.Capture} {
 		if err := validatePattern(pattern); err != nil {
 			c.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
 		}
 	}
-	if _, err := time.Parse(time.DateOnly, s.Expires); s.Expires != "" && err != nil {
-		c.addMistake(pos, "%q is not a date such as 2027-01-31", s.Expires)
+	if _, err := time.Parse(time.DateOnly, suppression.Expires); suppression.Expires != "" && err != nil {
+		c.addMistake(pos, "%q is not a date such as 2027-01-31", suppression.Expires)
 	}
 }
 
@@ -292,7 +295,8 @@ func validatePattern(pattern string) error {
 
 // FindProfile returns the user-defined or built-in profile with the given name, or nil.
 func (f *File) FindProfile(name string) *analyze.Profile {
-	if i := slices.IndexFunc(f.Profiles, func(p Located[analyze.Profile]) bool { return p.Value.Name == name }); i >= 0 {
+	hasName := func(p Located[analyze.Profile]) bool { return p.Value.Name == name }
+	if i := slices.IndexFunc(f.Profiles, hasName); i >= 0 {
 		return &f.Profiles[i].Value
 	}
 	return analyze.FindProfile(name)
@@ -328,7 +332,8 @@ func (f *File) IsRuleDisabled(id string) bool { return f.Rules[id].Value.Severit
 // built-in rules sorted by id, followed by the custom rules. A nil profile selects all rules.
 func (f *File) EnabledRules(profile *analyze.Profile) []*lint.Rule {
 	return slices.DeleteFunc(f.knownRules(), func(rule *lint.Rule) bool {
-		return f.IsRuleDisabled(rule.ID) || profile != nil && !profile.Selects(rule)
+		isSelected := profile == nil || profile.Selects(rule)
+		return !isSelected || f.IsRuleDisabled(rule.ID)
 	})
 }
 

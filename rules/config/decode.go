@@ -54,11 +54,11 @@ func newDecodeMistake(file string, err error) *Mistake {
 	if !ok {
 		return &Mistake{File: file, Message: err.Error()}
 	}
-	p := &Mistake{File: file, Position: positionOf(yamlErr.GetToken()), Message: yamlErr.GetMessage()}
+	mistake := &Mistake{File: file, Position: positionOf(yamlErr.GetToken()), Message: yamlErr.GetMessage()}
 	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
-		p.Message = "expected " + describeKind(typeErr.DstType.Kind())
+		mistake.Message = "expected " + describeKind(typeErr.DstType.Kind())
 	}
-	return p
+	return mistake
 }
 
 // describeKind returns the YAML term for a value that decodes into a Go value of the given kind.
@@ -77,10 +77,10 @@ func describeKind(kind reflect.Kind) string {
 	}
 }
 
-// decode strictly decodes the single YAML document in text into f, after checking the size and
-// nesting limits. usable reports whether f was filled in. If it was, errs holds the errors of the
-// entries that were left out.
-func decode(text []byte, f *File) (usable bool, errs []error) {
+// decode strictly decodes the single YAML document in text into file, after checking the size and
+// nesting limits. usable reports whether file was filled in. If it was, errs holds the errors of
+// the entries that were left out.
+func decode(text []byte, file *File) (usable bool, errs []error) {
 	if len(text) > maxFileBytes {
 		return false, []error{fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)}
 	}
@@ -92,7 +92,8 @@ func decode(text []byte, f *File) (usable bool, errs []error) {
 	}
 	defer func() {
 		if recover() != nil {
-			usable, errs = false, []error{errors.New("is not valid YAML")}
+			usable = false
+			errs = []error{errors.New("is not valid YAML")}
 		}
 	}()
 	// the YAML parser miscounts lines that end in CRLF
@@ -107,11 +108,13 @@ func decode(text []byte, f *File) (usable bool, errs []error) {
 	} else if err != nil {
 		return false, []error{err}
 	}
-	usable, errs = pruneInvalid(document, func(root ast.Node) error { return yaml.NodeToValue(root, new(File), yaml.Strict()) })
+	usable, errs = pruneInvalid(document, func(root ast.Node) error {
+		return yaml.NodeToValue(root, new(File), yaml.Strict())
+	})
 	if !usable {
 		return false, errs
 	}
-	if err := yaml.NodeToValue(document, f, yaml.Strict()); err != nil {
+	if err := yaml.NodeToValue(document, file, yaml.Strict()); err != nil {
 		return false, append(errs, err)
 	}
 	var another any
@@ -169,11 +172,12 @@ func pruneInvalid(node ast.Node, tryDecode func(ast.Node) error) (keep bool, err
 // YAML alias, which is usually an unquoted pattern that starts with "*".
 func checkTokenLimits(tokens token.Tokens) (errs []error) {
 	var depth, line, indicators int
-	for _, t := range tokens {
-		if t.Position.Line != line {
-			line, indicators = t.Position.Line, 0
+	for _, current := range tokens {
+		if current.Position.Line != line {
+			line = current.Position.Line
+			indicators = 0
 		}
-		switch t.Type {
+		switch current.Type {
 		case token.SequenceStartType, token.MappingStartType:
 			depth++
 		case token.SequenceEndType, token.MappingEndType:
@@ -181,16 +185,16 @@ func checkTokenLimits(tokens token.Tokens) (errs []error) {
 		case token.SequenceEntryType, token.MappingKeyType, token.MappingValueType:
 			indicators++
 		case token.AliasType:
-			if t.Prev != nil && t.Prev.Type == token.AliasType {
+			if current.Prev != nil && current.Prev.Type == token.AliasType {
 				continue // the second character of "**"
 			}
 			errs = append(errs, &yaml.SyntaxError{
 				Message: "YAML aliases are not supported; quote a value that starts with *",
-				Token:   t,
+				Token:   current,
 			})
 		}
 		if depth > maxFlowDepth || indicators > maxIndicatorsPerLine {
-			return append(errs, &yaml.SyntaxError{Message: "is nested too deeply", Token: t})
+			return append(errs, &yaml.SyntaxError{Message: "is nested too deeply", Token: current})
 		}
 	}
 	return errs

@@ -4,4 +4,8 @@
 //
 // Parsing is strict: unknown keys and invalid values are errors with a source position. A
 // configuration file cannot execute code or include other files.
+//
+// Start with config.go: Parse decodes a File (decode.go), and a validator collects its mistakes. A
+// Resolver (resolver.go) selects the file of each capture, and keeps one Suppressor (suppress.go)
+// per file, so that an entry is reported as unused only if it matches in no capture.
 package config

@@ -53,8 +53,10 @@ type EffectiveSuppression struct {
 // nil. profileSource is the flag that selected the profile, or empty if the file did. today
 // (YYYY-MM-DD) determines which suppressions have expired. Settings that nothing overrides are
 // omitted unless includeDefaults is true. The caller fills in Origin and Captures.
-func NewEffectiveConfig(file *File, profile *analyze.Profile, profileSource string, today string, includeDefaults bool) *EffectiveConfig {
-	e := &EffectiveConfig{
+func NewEffectiveConfig(
+	file *File, profile *analyze.Profile, profileSource string, today string, includeDefaults bool,
+) *EffectiveConfig {
+	effective := &EffectiveConfig{
 		File:         file.Name,
 		Captures:     []string{},
 		Settings:     profileSettings(file, profile, profileSource),
@@ -65,21 +67,28 @@ func NewEffectiveConfig(file *File, profile *analyze.Profile, profileSource stri
 		add := func(name string, defaultValue, value any, set bool) {
 			setting := Setting{rule.ID, name, fmt.Sprint(defaultValue), fmt.Sprint(defaultValue), sourceDefault}
 			if set {
-				setting.Value, setting.Source = fmt.Sprint(value), file.formatPosition(entry.Position)
+				setting.Value = fmt.Sprint(value)
+				setting.Source = file.formatPosition(entry.Position)
 			}
-			e.Settings = append(e.Settings, setting)
+			effective.Settings = append(effective.Settings, setting)
 		}
 		add("severity", rule.Severity, entry.Value.Severity, entry.Value.Severity != "")
-		for _, o := range rule.Options {
-			value, set := entry.Value.Options[o.Name]
-			add(o.Name, o.Default, value, set)
+		for _, option := range rule.Options {
+			value, set := entry.Value.Options[option.Name]
+			add(option.Name, option.Default, value, set)
 		}
 	}
-	e.Settings = slices.DeleteFunc(e.Settings, func(setting Setting) bool { return !includeDefaults && setting.Source == sourceDefault })
-	for _, s := range file.Suppressions {
-		e.Suppressions = append(e.Suppressions, EffectiveSuppression{s.Value, s.Value.isExpired(today), file.formatPosition(s.Position)})
+	effective.Settings = slices.DeleteFunc(effective.Settings, func(setting Setting) bool {
+		return !includeDefaults && setting.Source == sourceDefault
+	})
+	for _, suppression := range file.Suppressions {
+		effective.Suppressions = append(effective.Suppressions, EffectiveSuppression{
+			Suppression: suppression.Value,
+			Expired:     suppression.Value.isExpired(today),
+			Source:      file.formatPosition(suppression.Position),
+		})
 	}
-	return e
+	return effective
 }
 
 func (f *File) formatPosition(p Position) string { return fmt.Sprintf("%s:%d", f.Name, p.Line) }
@@ -90,20 +99,25 @@ const sourceDefault = "default"
 // profileSource is the flag that selected the profile, or empty if the file did.
 func profileSettings(file *File, profile *analyze.Profile, profileSource string) []Setting {
 	all := len(rules.All())
-	enabled, source := all, sourceDefault
+	enabled := all
+	source := sourceDefault
 	if profile == nil {
-		profile, profileSource = &analyze.Profile{Name: "none", FailOn: "error", Show: "note"}, sourceDefault
+		profile = &analyze.Profile{Name: "none", FailOn: "error", Show: "note"}
+		profileSource = sourceDefault
 	} else {
-		enabled, source = len(file.EnabledRules(profile)), "profile "+profile.Name
+		enabled = len(file.EnabledRules(profile))
+		source = "profile " + profile.Name
 	}
 	for _, p := range file.Profiles {
 		if p.Value.Name == profile.Name {
 			source = file.formatPosition(p.Position)
 		}
 	}
+	profileSource = cmp.Or(profileSource, file.formatPosition(file.Profile.Position))
+	ofAll := func(count int) string { return fmt.Sprintf("%d of %d", count, all) }
 	return []Setting{
-		{Name: "profile", Value: profile.Name, Default: "none", Source: cmp.Or(profileSource, file.formatPosition(file.Profile.Position))},
-		{Name: "rules", Value: fmt.Sprintf("%d of %d", enabled, all), Default: fmt.Sprintf("%d of %d", all, all), Source: source},
+		{Name: "profile", Value: profile.Name, Default: "none", Source: profileSource},
+		{Name: "rules", Value: ofAll(enabled), Default: ofAll(all), Source: source},
 		{Name: "fail-on", Value: profile.FailOn, Default: "error", Source: source},
 		{Name: "show", Value: profile.Show, Default: "note", Source: source},
 		{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Default: "false", Source: source},
@@ -118,7 +132,10 @@ var showTemplate string
 // String formats the configuration as a table. An overridden value is followed by its default in
 // parentheses.
 func (e *EffectiveConfig) String() string {
-	functions := template.FuncMap{"clean": escape.Sanitize, "name": func(name string) string { return text.Untrusted(name).String() }}
+	functions := template.FuncMap{
+		"clean": escape.Sanitize,
+		"name":  func(name string) string { return text.Untrusted(name).String() },
+	}
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	// writes to a strings.Builder cannot fail

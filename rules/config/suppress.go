@@ -30,7 +30,8 @@ func (s *Suppression) Matches(capture, rule, entity string) bool {
 func (s *Suppression) entityPattern() string {
 	if s.Entity == "" || s.Entity == "*" {
 		return "**"
-	} else if _, err := cluster.ParseNodeID(s.Entity); err == nil {
+	}
+	if _, err := cluster.ParseNodeID(s.Entity); err == nil {
 		return "**/node/" + s.Entity
 	}
 	return s.Entity
@@ -84,25 +85,36 @@ type trackedSuppression struct {
 }
 
 // Today returns the current UTC date, as YYYY-MM-DD, for NewSuppressor. It ignores
-// SOURCE_DATE_EPOCH: a Nix shell sets that variable to 1980, which would revive expired suppressions.
+// SOURCE_DATE_EPOCH: a Nix shell sets that variable to 1980, which would revive expired
+// suppressions.
 func Today() string { return time.Now().UTC().Format(time.DateOnly) }
 
 // NewSuppressor returns a Suppressor for file. Entries whose expiry date is before today
 // (YYYY-MM-DD) suppress nothing.
 func NewSuppressor(file *File, today string) *Suppressor {
-	a := &Suppressor{file: file}
-	for _, s := range file.Suppressions {
-		e := &trackedSuppression{Suppression: s.Value, line: s.Line, expired: s.Value.isExpired(today), pattern: s.Value.entityPattern()}
-		e.prefix = strings.TrimSuffix(e.pattern[:strings.IndexAny(e.pattern+"*", `*?[{\`)], "/")
-		e.mark = &lint.Suppression{By: lint.ByConfiguration, Reason: e.Reason, Owner: e.Owner, Expires: e.Expires}
-		a.entries = append(a.entries, e)
+	suppressor := &Suppressor{file: file}
+	for _, located := range file.Suppressions {
+		entry := &trackedSuppression{
+			Suppression: located.Value,
+			line:        located.Line,
+			expired:     located.Value.isExpired(today),
+			pattern:     located.Value.entityPattern(),
+		}
+		entry.prefix = strings.TrimSuffix(entry.pattern[:strings.IndexAny(entry.pattern+"*", `*?[{\`)], "/")
+		entry.mark = &lint.Suppression{
+			By:      lint.ByConfiguration,
+			Reason:  entry.Reason,
+			Owner:   entry.Owner,
+			Expires: entry.Expires,
+		}
+		suppressor.entries = append(suppressor.entries, entry)
 	}
-	return a
+	return suppressor
 }
 
-// Check is diagnosis.Check with the rule settings and the unexpired suppressions of the file. An entry
-// that matches only some of the segments, logs or partitions of a finding suppresses only those.
-// target is as in analyze.Options.
+// Check is diagnosis.Check with the rule settings and the unexpired suppressions of the file. An
+// entry that matches only some of the segments, logs or partitions of a finding suppresses only
+// those. target is as in analyze.Options.
 func (a *Suppressor) Check(s *evidence.Capture, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
 	options := analyze.Options{Target: target, Settings: a.file.RuleSettings(), Suppress: a.matcher(string(s.Name))}
 	result := diagnosis.Check(s, selected, options)
@@ -110,15 +122,15 @@ func (a *Suppressor) Check(s *evidence.Capture, selected []*lint.Rule, target cl
 	return result
 }
 
-// Apply applies the severities and the suppressions of the file to f, a finding with a set that an
+// Apply applies the severities and the suppressions of the file to a finding with a set that an
 // earlier check of the named capture reported.
-func (a *Suppressor) Apply(capture string, f *lint.Finding) {
-	if rule := rules.Find(f.Rule); rule != nil {
-		settings := a.file.RuleSettings()[f.Rule]
-		f.SetSeverity(func(reported lint.Severity) lint.Severity { return rule.SeverityFor(reported, settings) })
+func (a *Suppressor) Apply(capture string, finding *lint.Finding) {
+	if rule := rules.Find(finding.Rule); rule != nil {
+		settings := a.file.RuleSettings()[finding.Rule]
+		finding.SetSeverity(func(reported lint.Severity) lint.Severity { return rule.SeverityFor(reported, settings) })
 	}
 	if match := a.matcher(capture); match != nil {
-		match(f)
+		match(finding)
 	}
 }
 
@@ -128,17 +140,17 @@ func (a *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppressi
 		return nil
 	}
 	entriesByRule := make(map[string][]*trackedSuppression)
-	return func(f *lint.Finding) *lint.Suppression {
+	return func(finding *lint.Finding) *lint.Suppression {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		entries, known := entriesByRule[f.Rule]
+		entries, known := entriesByRule[finding.Rule]
 		if !known {
-			entries = slices.DeleteFunc(slices.Clone(a.entries), func(e *trackedSuppression) bool {
-				return !e.coversRuleAndCapture(f.Rule, capture)
+			entries = slices.DeleteFunc(slices.Clone(a.entries), func(entry *trackedSuppression) bool {
+				return !entry.coversRuleAndCapture(finding.Rule, capture)
 			})
-			entriesByRule[f.Rule] = entries
+			entriesByRule[finding.Rule] = entries
 		}
-		return suppress(f, entries)
+		return suppress(finding, entries)
 	}
 }
 
@@ -148,60 +160,63 @@ func (a *Suppressor) recordOutcomes(result *diagnosis.Result) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	rulesByPattern := make(map[string][]*lint.Rule)
-	for _, e := range a.entries {
-		covered, known := rulesByPattern[e.Rule]
+	for _, entry := range a.entries {
+		covered, known := rulesByPattern[entry.Rule]
 		if !known {
-			covered, _ = rules.Matching(a.file.knownRules(), e.Rule) // empty for an unknown custom rule
-			rulesByPattern[e.Rule] = covered
+			covered, _ = rules.Matching(a.file.knownRules(), entry.Rule) // empty for an unknown custom rule
+			rulesByPattern[entry.Rule] = covered
 		}
 		for _, rule := range covered {
-			if e.coversRuleAndCapture(rule.ID, string(result.Name)) {
-				e.captureChecked = true
-				e.inconclusive = e.inconclusive ||
-					!slices.ContainsFunc(result.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == rule.ID && isDecided(o.State) })
+			if entry.coversRuleAndCapture(rule.ID, string(result.Name)) {
+				entry.captureChecked = true
+				decidesRule := func(r analyze.RuleResult) bool { return r.Rule == rule.ID && isDecided(r.State) }
+				entry.inconclusive = entry.inconclusive || !slices.ContainsFunc(result.RuleResults, decidesRule)
 			}
 		}
 	}
 }
 
-// suppress applies entries, which cover the rule of f, to the elements of f, and counts their use.
+// suppress applies entries, which cover the rule of finding, to its elements, and counts their use.
 // It returns the suppression of the whole finding, or nil.
-func suppress(f *lint.Finding, entries []*trackedSuppression) *lint.Suppression {
+func suppress(finding *lint.Finding, entries []*trackedSuppression) *lint.Suppression {
 	if len(entries) == 0 {
 		return nil
 	}
 	matched := make(map[*trackedSuppression]bool) // also shadowed entries, which are not unused
 	// match returns the first unexpired entry for the entity, and the expired ones.
 	match := func(entity string) (mark *lint.Suppression, expired []*trackedSuppression) {
-		for _, e := range entries {
-			if !strings.HasPrefix(entity, e.prefix) || !matchGlob(e.pattern, entity) {
+		for _, entry := range entries {
+			if !strings.HasPrefix(entity, entry.prefix) || !matchGlob(entry.pattern, entity) {
 				continue
 			}
-			if matched[e] = true; e.expired {
-				expired = append(expired, e)
+			matched[entry] = true
+			if entry.expired {
+				expired = append(expired, entry)
 			} else if mark == nil {
-				mark = e.mark
+				mark = entry.mark
 			}
 		}
 		return mark, expired
 	}
 	reactivated := make(map[*trackedSuppression]bool)
-	whole, expiredForWhole := match(f.Entity())
-	f.Suppress(func(element lint.Subject) *lint.Suppression {
+	whole, expiredForWhole := match(finding.Entity())
+	finding.Suppress(func(element lint.Subject) *lint.Suppression {
 		mark, expired := match(element.Key())
-		if mark = cmp.Or(whole, mark); mark == nil {
-			for _, e := range expired {
-				reactivated[e] = true
+		mark = cmp.Or(whole, mark)
+		if mark == nil {
+			for _, entry := range expired {
+				reactivated[entry] = true
 			}
 		}
 		return mark
 	})
-	for _, e := range expiredForWhole {
-		reactivated[e] = whole == nil && f.Suppressed == nil
+	for _, entry := range expiredForWhole {
+		reactivated[entry] = whole == nil && finding.Suppressed == nil
 	}
-	for e := range matched {
-		if e.matchedFindings++; reactivated[e] {
-			e.reactivatedFindings++
+	for entry := range matched {
+		entry.matchedFindings++
+		if reactivated[entry] {
+			entry.reactivatedFindings++
 		}
 	}
 	return whole
@@ -217,9 +232,9 @@ func isDecided(state analyze.RuleState) bool {
 func (a *Suppressor) MarkUnreadable(capture string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, e := range a.entries {
-		if e.Capture == "" || matchGlob(e.Capture, capture) {
-			e.inconclusive = true
+	for _, entry := range a.entries {
+		if entry.Capture == "" || matchGlob(entry.Capture, capture) {
+			entry.inconclusive = true
 		}
 	}
 }
@@ -227,33 +242,37 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 // Remarks returns a remark for each entry that has expired, names a retired rule, or matched no
 // finding although all rules that it covers were decided. Call it after the last Check.
 func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
-	for _, e := range a.entries {
-		if strings.HasPrefix(e.Rule, lint.CustomRulePrefix) && len(a.file.customRules) == 0 {
+	for _, entry := range a.entries {
+		if strings.HasPrefix(entry.Rule, lint.CustomRulePrefix) && len(a.file.customRules) == 0 {
 			continue // the rule did not run
 		}
-		kind, what := analyze.ExpiredEntry, "matches no finding in the checked captures"
-		retired, isRetired := lint.FindRetired(e.Rule)
+		kind := analyze.ExpiredEntry
+		problem := "matches no finding in the checked captures"
+		retired, isRetired := lint.FindRetired(entry.Rule)
 		switch {
-		case e.expired && e.reactivatedFindings == 0:
-			what = fmt.Sprintf("expired on %s and can be removed", e.Expires)
-		case e.expired:
-			what = fmt.Sprintf("expired on %s, so %s no longer suppressed", e.Expires,
-				wording.CountWithVerb(e.reactivatedFindings, "finding", "is", "are"))
+		case entry.expired && entry.reactivatedFindings == 0:
+			problem = fmt.Sprintf("expired on %s and can be removed", entry.Expires)
+		case entry.expired:
+			problem = fmt.Sprintf("expired on %s, so %s no longer suppressed", entry.Expires,
+				wording.CountWithVerb(entry.reactivatedFindings, "finding", "is", "are"))
 		case isRetired && retired.IsMerged:
-			kind, what = analyze.RetiredEntry, "still applies, but "+retired.String()
+			kind = analyze.RetiredEntry
+			problem = "still applies, but " + retired.String()
 		case isRetired:
-			kind, what = analyze.RetiredEntry, "has no effect: "+retired.String()
-		case e.matchedFindings > 0 || !e.captureChecked || e.inconclusive:
+			kind = analyze.RetiredEntry
+			problem = "has no effect: " + retired.String()
+		case entry.matchedFindings > 0 || !entry.captureChecked || entry.inconclusive:
 			continue
 		default:
 			kind = analyze.UnusedEntry
 		}
 		remark := analyze.NewConfigNotice(kind, a.file.Name)
-		remark.Line, remark.Entry = e.line, e.Rule+"@"+cmp.Or(e.Entity, "*")
-		if e.Entity != "" {
-			what = "for " + e.Entity + " " + what
+		remark.Line = entry.line
+		remark.Entry = entry.Rule + "@" + cmp.Or(entry.Entity, "*")
+		if entry.Entity != "" {
+			problem = "for " + entry.Entity + " " + problem
 		}
-		remark.Message = "the suppression of " + e.Rule + " " + what
+		remark.Message = "the suppression of " + entry.Rule + " " + problem
 		remarks = append(remarks, remark)
 	}
 	return remarks
