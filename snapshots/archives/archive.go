@@ -48,11 +48,11 @@ func (n *memberNode) Sys() any           { return nil }
 // openArchive makes one pass over the archive file name in fsys. It indexes the members, and adds
 // those that cannot be read in place to kept. It never fails: an unreadable archive is empty and
 // has a ReadError that gives the reason.
-func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, kept *storage) *archive {
+func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget, kept *storage) *archive {
 	a := &archive{fsys: fsys, path: name, budget: budget, nodes: make(map[string]*memberNode)}
 	a.nodes["."] = &memberNode{name: ".", mode: fs.ModeDir, children: make(map[string]*memberNode)}
-	err := walkMembers(fsys, name, f, budget, func(h memberHeader, r io.Reader) error {
-		return a.readMember(h, r, kept)
+	err := walkMembers(fsys, name, kind, budget, func(header memberHeader, body io.Reader) error {
+		return a.readMember(header, body, kept)
 	})
 	if err != nil {
 		a.addReadError(".", describeError(err))
@@ -60,30 +60,30 @@ func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, ke
 	return a
 }
 
-// readMember adds the member with the header h and the content r to the archive. It returns an
+// readMember adds the member with the given header and body to the archive. It returns an
 // error if no further member can be read.
-func (a *archive) readMember(h memberHeader, r io.Reader, kept *storage) error {
-	n := &memberNode{mode: h.mode, content: content{offset: h.offset, size: h.size}}
+func (a *archive) readMember(header memberHeader, body io.Reader, kept *storage) error {
+	node := &memberNode{mode: header.mode, content: content{offset: header.offset, size: header.size}}
 	var damage error
-	needsCopy := h.mode.IsRegular() && h.linkTarget == "" && h.offset == 0
+	needsCopy := header.mode.IsRegular() && header.linkTarget == "" && header.offset == 0
 	if needsCopy {
-		n.content, damage = kept.add(r)
-		if damage == nil && n.size < h.size {
+		node.content, damage = kept.add(body)
+		if damage == nil && node.size < header.size {
 			damage = io.ErrUnexpectedEOF
 		}
 	}
-	if err := a.addMember(h, n, damage); err != nil {
+	if err := a.addMember(header, node, damage); err != nil {
 		return err
 	}
-	isOnlyMember := h.size < 0
+	isOnlyMember := header.size < 0
 	if isOnlyMember || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
 		return damage
 	}
 	return nil // zip members are independent; a damaged tar fails again on the next header
 }
 
-// addReadError records a read error with the member name, or with the archive itself if name is ".".
-// ReadErrors beyond maxReadErrors are dropped, except for a limit that ends the pass.
+// addReadError records a read error with the member name, or with the archive itself if name is
+// ".". ReadErrors beyond maxReadErrors are dropped, except for a limit that ends the pass.
 func (a *archive) addReadError(name string, err error) {
 	endsPass := name == "." && errors.Is(err, errors.ErrUnsupported)
 	if len(a.readErrors) < maxReadErrors || endsPass {
@@ -91,29 +91,29 @@ func (a *archive) addReadError(name string, err error) {
 	}
 }
 
-// addMember inserts n into the archive's tree under the cleaned name of h. It resolves hard links,
-// and records invalid names, name conflicts and damage as read errors.
-func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
-	name := cleanMemberName(h.name)
+// addMember inserts node into the archive's tree under the cleaned name of header. It resolves hard
+// links, and records invalid names, name conflicts and damage as read errors.
+func (a *archive) addMember(header memberHeader, node *memberNode, damage error) error {
+	name := cleanMemberName(header.name)
 	switch {
-	case len(h.name) > maxNameLength:
+	case len(header.name) > maxNameLength:
 		a.addReadError(".", fmt.Errorf("skipped a member whose name is longer than %d bytes: %q", maxNameLength,
-			text.Truncate(h.name, 80)))
+			text.Truncate(header.name, 80)))
 		return nil
-	case n.mode.IsDir():
+	case node.mode.IsDir():
 		_, err := a.ensureDir(name)
 		return err
 	case name == ".":
-		a.addReadError(".", fmt.Errorf("skipped a member without a name: %q", text.Truncate(h.name, 80)))
+		a.addReadError(".", fmt.Errorf("skipped a member without a name: %q", text.Truncate(header.name, 80)))
 		return nil
-	case h.linkTarget != "":
-		target := a.nodes[cleanMemberName(h.linkTarget)]
+	case header.linkTarget != "":
+		target := a.nodes[cleanMemberName(header.linkTarget)]
 		if target == nil || !target.mode.IsRegular() {
 			a.addReadError(".", fmt.Errorf("%q is a link to %q, which does not precede it in the archive",
-				text.Truncate(h.name, 80), text.Truncate(h.linkTarget, 80)))
+				text.Truncate(header.name, 80), text.Truncate(header.linkTarget, 80)))
 			return nil
 		}
-		n.content = target.content
+		node.content = target.content
 	}
 	parent, err := a.ensureParent(name)
 	if err != nil {
@@ -126,15 +126,16 @@ func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
 		a.addReadError(name, errors.New("occurs more than once in the archive: the last occurrence is used"))
 	}
 	switch {
-	case damage != nil && n.size < h.size:
-		a.addReadError(name, fmt.Errorf("only %d of %d bytes can be read: %w", n.size, h.size, describeError(damage)))
+	case damage != nil && node.size < header.size:
+		a.addReadError(name, fmt.Errorf("only %d of %d bytes can be read: %w",
+			node.size, header.size, describeError(damage)))
 	// a size of -1 means a compressed file, whose damage is reported for the archive
-	case damage != nil && h.size >= 0:
+	case damage != nil && header.size >= 0:
 		a.addReadError(name, describeError(damage))
 	}
-	n.name = name
-	a.nodes[name] = n
-	parent.children[path.Base(name)] = n
+	node.name = name
+	a.nodes[name] = node
+	parent.children[path.Base(name)] = node
 	return nil
 }
 
@@ -148,21 +149,21 @@ func (a *archive) ensureParent(name string) (*memberNode, error) {
 // ensureDir returns the directory name, creating it and its parents if the archive has no entry for
 // them.
 func (a *archive) ensureDir(name string) (*memberNode, error) {
-	n := a.nodes[name]
-	if n != nil && n.mode.IsDir() {
-		return n, nil
+	node := a.nodes[name]
+	if node != nil && node.mode.IsDir() {
+		return node, nil
 	}
 	parent, err := a.ensureParent(name)
 	if err != nil {
 		return nil, err
 	}
-	if n != nil {
+	if node != nil {
 		a.addReadError(name, errFileAndDirectory)
 	}
-	n = &memberNode{name: name, mode: fs.ModeDir, children: make(map[string]*memberNode)}
-	a.nodes[name] = n
-	parent.children[path.Base(name)] = n
-	return n, nil
+	node = &memberNode{name: name, mode: fs.ModeDir, children: make(map[string]*memberNode)}
+	a.nodes[name] = node
+	parent.children[path.Base(name)] = node
+	return node, nil
 }
 
 // cleanMemberName converts any member name into a valid fs.FS path that stays inside the archive.
@@ -176,41 +177,41 @@ func (a *archive) Open(name string) (fs.File, error) {
 	if _, err := text.RegularSize(a.Stat(name)); err != nil {
 		return nil, err
 	}
-	n := a.nodes[name]
+	node := a.nodes[name]
 	switch {
-	case n.memory != nil:
-		return memFile{bytes.NewReader(n.memory), n.memory, n}, nil
-	case n.file != nil:
-		return sectionFile{io.NewSectionReader(n.file, n.offset, n.size), nil, n}, nil
+	case node.memory != nil:
+		return memFile{bytes.NewReader(node.memory), node.memory, node}, nil
+	case node.file != nil:
+		return sectionFile{io.NewSectionReader(node.file, node.offset, node.size), nil, node}, nil
 	}
-	f, err := a.fsys.Open(a.path)
+	file, err := a.fsys.Open(a.path)
 	if err != nil {
 		return nil, err
 	}
-	whole, ok := f.(io.ReaderAt)
+	whole, ok := file.(io.ReaderAt)
 	if !ok {
-		return nil, errors.Join(errSequential, f.Close())
+		return nil, errors.Join(errSequential, file.Close())
 	}
-	return sectionFile{io.NewSectionReader(whole, n.offset, n.size), f, n}, nil
+	return sectionFile{io.NewSectionReader(whole, node.offset, node.size), file, node}, nil
 }
 
 // Stat implements fs.StatFS for members and directories. Links are not followed.
 func (a *archive) Stat(name string) (fs.FileInfo, error) {
-	if n := a.nodes[name]; n != nil {
-		return n, nil
+	if node := a.nodes[name]; node != nil {
+		return node, nil
 	}
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 }
 
 // ReadDir implements fs.ReadDirFS. The entries are sorted by name.
 func (a *archive) ReadDir(name string) ([]fs.DirEntry, error) {
-	n := a.nodes[name]
-	if n == nil || !n.mode.IsDir() {
+	node := a.nodes[name]
+	if node == nil || !node.mode.IsDir() {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: fs.ErrNotExist}
 	}
-	entries := make([]fs.DirEntry, 0, len(n.children))
-	for _, name := range slices.Sorted(maps.Keys(n.children)) {
-		entries = append(entries, fs.FileInfoToDirEntry(n.children[name]))
+	entries := make([]fs.DirEntry, 0, len(node.children))
+	for _, name := range slices.Sorted(maps.Keys(node.children)) {
+		entries = append(entries, fs.FileInfoToDirEntry(node.children[name]))
 	}
 	return entries, nil
 }

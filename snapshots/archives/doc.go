@@ -7,6 +7,9 @@
 // the damage. The unreadable remainder, and every member that is skipped on purpose, is reported as
 // a ReadError.
 //
+// Start with fs.go: an FS asks its index (index.go) which elements of a path are archives, and
+// opens each in one pass over its members (archive.go, walk.go).
+//
 // # Members
 //
 // Member names are never used as paths on disk. Backslashes count as slashes, and no name can

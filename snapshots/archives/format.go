@@ -66,19 +66,19 @@ const tarBlockSize = 512 // bytes
 // detectFormat determines the format of the file name from its first block. A compressed file is
 // partly decompressed, at the expense of budget, to see whether it contains a tar archive.
 func detectFormat(fsys fs.FS, name string, budget *extractionBudget) (format, error) {
-	f, err := fsys.Open(name)
+	file, err := fsys.Open(name)
 	if err != nil {
 		return format{}, err
 	}
-	defer f.Close()
-	head, err := io.ReadAll(io.LimitReader(f, tarBlockSize))
+	defer file.Close()
+	head, err := io.ReadAll(io.LimitReader(file, tarBlockSize))
 	if err != nil {
 		return format{}, err
 	}
 	found := matchMagic(head)
-	rest := io.Reader(f)
+	rest := io.Reader(file)
 	if found.compression != "" {
-		unpacked, err := decompress(found.compression, io.MultiReader(bytes.NewReader(head), f), budget)
+		unpacked, err := decompress(found.compression, io.MultiReader(bytes.NewReader(head), file), budget)
 		if err != nil {
 			return found, nil //nolint:nilerr // openArchive reports the error
 		}

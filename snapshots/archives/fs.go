@@ -37,8 +37,8 @@ func (t *FS) View() *FS { return &FS{index: t.index, root: t.root} }
 func (t *FS) Release() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for m, contents := range t.opened {
-		t.index.rememberReadErrors(m, contents.ReadErrors())
+	for mounted, contents := range t.opened {
+		t.index.rememberReadErrors(mounted, contents.ReadErrors())
 	}
 	if t.storage != nil {
 		t.storage.close()
@@ -75,11 +75,11 @@ func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 	return contents, file.format.container == noContainer, nil
 }
 
-// contents returns the members of the archive m, and opens it if necessary.
-func (t *FS) contents(m *mount) *FS {
+// contents returns the members of a mounted archive, and opens it if necessary.
+func (t *FS) contents(mounted *mount) *FS {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if contents := t.opened[m]; contents != nil {
+	if contents := t.opened[mounted]; contents != nil {
 		return contents
 	}
 	if t.opened == nil {
@@ -90,15 +90,15 @@ func (t *FS) contents(m *mount) *FS {
 	}
 	budget := t.index.budget
 	if budget == nil { // each opening of an outermost archive starts with the same budget
-		budget = m.budget.clone()
+		budget = mounted.budget.clone()
 	}
-	members := openArchive(t.index.base, m.name, m.format, budget, t.storage)
-	t.opened[m] = &FS{index: newIndex(members, t.index.depth+1, budget), storage: t.storage}
-	return t.opened[m]
+	members := openArchive(t.index.base, mounted.name, mounted.format, budget, t.storage)
+	t.opened[mounted] = &FS{index: newIndex(members, t.index.depth+1, budget), storage: t.storage}
+	return t.opened[mounted]
 }
 
 // resolve is index.resolve for a path in t.
-func (t *FS) resolve(name string) (m *mount, rest string) {
+func (t *FS) resolve(name string) (mounted *mount, rest string) {
 	if t.root != nil {
 		return t.root, name
 	}
@@ -111,15 +111,15 @@ func (t *FS) locate(operation, name string) (fs.FS, string, error) {
 	if !fs.ValidPath(name) {
 		return nil, "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
 	}
-	m, rest := t.resolve(name)
+	mounted, rest := t.resolve(name)
 	switch {
-	case m == nil:
+	case mounted == nil:
 		return t.index.base, name, nil
-	case m.isDir:
-		return t.contents(m), rest, nil
+	case mounted.isDir:
+		return t.contents(mounted), rest, nil
 	}
 	// A compressed file is an archive with one member.
-	members := t.contents(m).index.base
+	members := t.contents(mounted).index.base
 	entries, err := fs.ReadDir(members, ".")
 	if err != nil || len(entries) != 1 || rest != "." {
 		return nil, "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
@@ -129,29 +129,29 @@ func (t *FS) locate(operation, name string) (fs.FS, string, error) {
 
 // IsArchive reports whether the directory name is a tar or zip archive.
 func (t *FS) IsArchive(name string) bool {
-	m, rest := t.resolve(name)
-	if m == nil || !m.isDir {
+	mounted, rest := t.resolve(name)
+	if mounted == nil || !mounted.isDir {
 		return false
 	}
-	return rest == "." || t.contents(m).IsArchive(rest)
+	return rest == "." || t.contents(mounted).IsArchive(rest)
 }
 
 // FirstFile returns the path of the first regular file in the outermost archive name, without
 // opening the archive. It returns "" unless name is a tar archive whose first 8 KiB name such a
 // file.
 func (t *FS) FirstFile(name string) string {
-	m, rest := t.resolve(name)
-	if m == nil || rest != "." {
+	mounted, rest := t.resolve(name)
+	if mounted == nil || rest != "." {
 		return ""
 	}
-	return m.format.firstFile
+	return mounted.format.firstFile
 }
 
 // Open implements fs.FS. It opens only regular files and directories.
 func (t *FS) Open(name string) (fs.File, error) {
-	f, _, err := t.OpenRegular(name)
+	file, _, err := t.OpenRegular(name)
 	if err == nil {
-		return f, nil
+		return file, nil
 	}
 	if info, _ := t.Stat(name); info != nil && info.IsDir() {
 		entries, err := t.ReadDir(name)
@@ -161,21 +161,21 @@ func (t *FS) Open(name string) (fs.File, error) {
 }
 
 // OpenRegular opens a regular file and returns its size in bytes; see text.OpenRegular.
-func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
+func (t *FS) OpenRegular(name string) (file fs.File, size int64, err error) {
 	fsys, inner, err := t.locate("open", name)
 	if err != nil {
 		return nil, 0, err
 	}
 	if t.index.hasNoSpecialFiles(path.Dir(name)) {
-		f, size, err = openThenStat(fsys, inner)
+		file, size, err = openThenStat(fsys, inner)
 	} else {
-		f, size, err = text.OpenRegular(fsys, inner)
+		file, size, err = text.OpenRegular(fsys, inner)
 	}
 	// An empty file is never read: a link may point to /proc/kmsg, which has size 0 but never ends.
 	if err == nil && size == 0 {
-		return NewMemFile(name, []byte{}), 0, f.Close()
+		return NewMemFile(name, []byte{}), 0, file.Close()
 	}
-	return f, size, err
+	return file, size, err
 }
 
 // openThenStat is a faster text.OpenRegular for a file that is known to be no pipe or device: it
@@ -186,16 +186,16 @@ func openThenStat(fsys fs.FS, name string) (fs.File, int64, error) {
 			return NewMemFile(name, content), int64(len(content)), nil
 		}
 	}
-	f, err := fsys.Open(name)
+	file, err := fsys.Open(name)
 	if err != nil {
 		return nil, 0, err
 	}
-	size, err := text.RegularSize(f.Stat())
+	size, err := text.RegularSize(file.Stat())
 	if err != nil {
-		_ = f.Close() // nothing was read, so the error does not matter
+		_ = file.Close() // nothing was read, so the error does not matter
 		return nil, 0, err
 	}
-	return f, size, nil
+	return file, size, nil
 }
 
 // Stat implements fs.StatFS. If name is an archive or lies in one, the archive is opened.
@@ -214,17 +214,17 @@ func (t *FS) Stat(name string) (fs.FileInfo, error) {
 // ReadDir lists a directory or an archive. It probes the format of every regular file that does not
 // have one of the usual extensions of text files.
 func (t *FS) ReadDir(name string) ([]fs.DirEntry, error) {
-	if m, rest := t.resolve(name); m != nil {
-		if !m.isDir {
+	if mounted, rest := t.resolve(name); mounted != nil {
+		if !mounted.isDir {
 			return nil, &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
 		}
-		return t.contents(m).ReadDir(rest)
+		return t.contents(mounted).ReadDir(rest)
 	}
 	t.index.mu.Lock()
 	defer t.index.mu.Unlock()
 	entries, mounts, err := t.index.scan(name)
-	for _, m := range mounts {
-		entries = append(entries, mountEntry{t, m})
+	for _, mounted := range mounts {
+		entries = append(entries, mountEntry{t, mounted})
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	return entries, err

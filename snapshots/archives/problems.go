@@ -46,12 +46,12 @@ func (t *FS) ReadErrors() []ReadError { return t.ReadErrorsAround(".") }
 // lie below it.
 func (t *FS) ReadErrorsAround(dir string) []ReadError {
 	var readErrors []ReadError
-	for m, inArchive := range t.readErrorsByMount(dir) {
+	for mounted, inArchive := range t.readErrorsByMount(dir) {
 		for _, readErr := range inArchive {
-			if !m.isDir {
+			if !mounted.isDir {
 				readErr.Path = "." // report the content under the name of the compressed file
 			}
-			readErrors = append(readErrors, ReadError{path.Join(m.path, readErr.Path), readErr.Err})
+			readErrors = append(readErrors, ReadError{path.Join(mounted.path, readErr.Path), readErr.Err})
 		}
 	}
 	readErrors = append(readErrors, t.index.ownReadErrors()...)
@@ -59,18 +59,18 @@ func (t *FS) ReadErrorsAround(dir string) []ReadError {
 	return readErrors
 }
 
-// readErrorsByMount returns the read errors of each archive that contains dir or lies below it, with
-// paths that are relative to the archive.
+// readErrorsByMount returns the read errors of each archive that contains dir or lies below it,
+// with paths that are relative to the archive.
 func (t *FS) readErrorsByMount(dir string) map[*mount][]ReadError {
-	if m, rest := t.resolve(dir); m != nil {
-		return map[*mount][]ReadError{m: t.contents(m).ReadErrorsAround(rest)}
+	if mounted, rest := t.resolve(dir); mounted != nil {
+		return map[*mount][]ReadError{mounted: t.contents(mounted).ReadErrorsAround(rest)}
 	}
 	byMount := t.index.releasedReadErrors(dir)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for m, contents := range t.opened {
-		if m.isBelow(dir) {
-			byMount[m] = contents.ReadErrors()
+	for mounted, contents := range t.opened {
+		if mounted.isBelow(dir) {
+			byMount[mounted] = contents.ReadErrors()
 		}
 	}
 	return byMount
@@ -82,12 +82,12 @@ func (m *mount) isBelow(dir string) bool {
 	return dir == "." || hasAncestor
 }
 
-// rememberReadErrors records the read errors of the archive m, which is being released.
-func (x *index) rememberReadErrors(m *mount, readErrors []ReadError) {
+// rememberReadErrors records the read errors of a mounted archive, which is being released.
+func (x *index) rememberReadErrors(mounted *mount, readErrors []ReadError) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if len(readErrors) > 0 {
-		x.released[m] = readErrors
+		x.released[mounted] = readErrors
 	}
 }
 
@@ -96,9 +96,9 @@ func (x *index) releasedReadErrors(dir string) map[*mount][]ReadError {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	byMount := make(map[*mount][]ReadError)
-	for m, readErrors := range x.released {
-		if m.isBelow(dir) {
-			byMount[m] = readErrors
+	for mounted, readErrors := range x.released {
+		if mounted.isBelow(dir) {
+			byMount[mounted] = readErrors
 		}
 	}
 	return byMount
@@ -118,12 +118,12 @@ func (x *index) ownReadErrors() []ReadError {
 // Err returns the reason why name, which is an archive or a compressed file by its content or its
 // extension, cannot be read completely. It returns nil if name is intact or is an ordinary file.
 func (t *FS) Err(name string) error {
-	m, rest := t.resolve(name)
-	if m != nil && m.isDir {
-		return t.contents(m).Err(rest)
+	mounted, rest := t.resolve(name)
+	if mounted != nil && mounted.isDir {
+		return t.contents(mounted).Err(rest)
 	}
-	if m != nil {
-		if readErrors := t.contents(m).ReadErrors(); len(readErrors) > 0 {
+	if mounted != nil {
+		if readErrors := t.contents(mounted).ReadErrors(); len(readErrors) > 0 {
 			return readErrors[0].Err
 		}
 	}
@@ -135,7 +135,7 @@ func (t *FS) Err(name string) error {
 	if file := t.index.probed[name]; file != nil && file.format.unsupported != "" {
 		return file.format.unsupportedError()
 	}
-	isOnlyNamedCompressed := m == nil && trimCompressionExt(name) != name
+	isOnlyNamedCompressed := mounted == nil && trimCompressionExt(name) != name
 	if hasArchiveExtension(name) || isOnlyNamedCompressed {
 		return cmp.Or(findReadError(t.index.tooDeep, name), errOnlyExtension)
 	}

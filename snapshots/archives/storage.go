@@ -46,16 +46,16 @@ type content struct {
 // memberBuffers holds the *bytes.Buffer values into which members are decompressed.
 var memberBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// add reads r to its end, and stores the bytes. After an error, the result has those that were read
-// before it.
-func (s *storage) add(r io.Reader) (content, error) {
+// add reads source to its end, and stores the bytes. After an error, the result has those that were
+// read before it.
+func (s *storage) add(source io.Reader) (content, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	buffer := memberBuffers.Get().(*bytes.Buffer)
 	defer memberBuffers.Put(buffer)
 	buffer.Reset()
 
-	ended, err := fill(buffer, r, min(maxSmallMemberBytes, maxMemoryBytes-s.memoryBytes))
+	ended, err := fill(buffer, source, min(maxSmallMemberBytes, maxMemoryBytes-s.memoryBytes))
 	if ended {
 		return s.keepInMemory(buffer), err
 	}
@@ -63,20 +63,20 @@ func (s *storage) add(r io.Reader) (content, error) {
 		s.file, s.fileErr = createTemporaryFile()
 	}
 	if s.file != nil {
-		return s.appendToFile(buffer, r)
+		return s.appendToFile(buffer, source)
 	}
-	ended, err = fill(buffer, r, maxMemoryWithoutFile-s.memoryBytes)
+	ended, err = fill(buffer, source, maxMemoryWithoutFile-s.memoryBytes)
 	if !ended {
 		err = noRoomError(s.fileErr)
 	}
 	return s.keepInMemory(buffer), err
 }
 
-// fill appends r to buffer until that has more than limit bytes. It reports whether r ended or
-// failed before that.
-func fill(buffer *bytes.Buffer, r io.Reader, limit int64) (ended bool, err error) {
+// fill appends source to buffer until that has more than limit bytes. It reports whether source
+// ended or failed before that.
+func fill(buffer *bytes.Buffer, source io.Reader, limit int64) (ended bool, err error) {
 	limit = max(limit, 0)
-	_, err = buffer.ReadFrom(io.LimitReader(r, limit+1-int64(buffer.Len())))
+	_, err = buffer.ReadFrom(io.LimitReader(source, limit+1-int64(buffer.Len())))
 	return err != nil || int64(buffer.Len()) <= limit, err
 }
 
@@ -86,8 +86,8 @@ func (s *storage) keepInMemory(buffer *bytes.Buffer) content {
 	return content{memory: kept, size: int64(len(kept))}
 }
 
-// appendToFile writes buffer and the rest of r to the end of the file.
-func (s *storage) appendToFile(buffer *bytes.Buffer, r io.Reader) (content, error) {
+// appendToFile writes buffer and the rest of source to the end of the file.
+func (s *storage) appendToFile(buffer *bytes.Buffer, source io.Reader) (content, error) {
 	stored := content{file: s.file, offset: s.fileBytes}
 	var ended bool
 	var readErr error
@@ -102,7 +102,7 @@ func (s *storage) appendToFile(buffer *bytes.Buffer, r io.Reader) (content, erro
 			return stored, readErr
 		}
 		buffer.Reset()
-		ended, readErr = fill(buffer, r, maxSmallMemberBytes)
+		ended, readErr = fill(buffer, source, maxSmallMemberBytes)
 	}
 }
 

@@ -32,19 +32,19 @@ type memberVisitor func(h memberHeader, content io.Reader) error
 
 // walkMembers calls visit for each member of the archive name in fsys, in stored order.
 // Decompressed bytes are charged to budget.
-func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, visit memberVisitor) error {
+func walkMembers(fsys fs.FS, name string, kind format, budget *extractionBudget, visit memberVisitor) error {
 	file, err := fsys.Open(name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if f.compression != "" {
-		unpacked, err := decompress(f.compression, file, budget)
+	if kind.compression != "" {
+		unpacked, err := decompress(kind.compression, file, budget)
 		if err != nil {
 			unpacked = errReader{err}
 		}
 		defer unpacked.Close()
-		if f.container == tarContainer {
+		if kind.container == tarContainer {
 			return walkTar(unpacked, budget, visit)
 		}
 		return visit(memberHeader{name: trimCompressionExt(path.Base(name)), size: -1}, unpacked)
@@ -56,7 +56,7 @@ func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, vi
 		return err
 	case !ok:
 		return errSequential
-	case f.container == zipContainer:
+	case kind.container == zipContainer:
 		return walkZip(readerAt, info.Size(), budget, visit)
 	}
 	if err := walkTar(io.NewSectionReader(readerAt, 0, info.Size()), budget, visit); err != nil {
@@ -97,30 +97,30 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 		if !known {
 			continue
 		}
-		h := memberHeader{name: tarHeader.Name, mode: mode, size: tarHeader.Size}
+		header := memberHeader{name: tarHeader.Name, mode: mode, size: tarHeader.Size}
 		content := io.Reader(members)
 		if tarHeader.Typeflag == tar.TypeLink {
-			h.linkTarget = tarHeader.Linkname
+			header.linkTarget = tarHeader.Linkname
 		} else if isSparse(tarHeader) { // holes expand like compressed data
 			content = &meteredReader{members, budget}
 		} else if file, ok := stream.(*io.SectionReader); ok {
-			if offset, _ := file.Seek(0, io.SeekCurrent); h.size <= file.Size()-offset {
-				h.offset = offset
+			if offset, _ := file.Seek(0, io.SeekCurrent); header.size <= file.Size()-offset {
+				header.offset = offset
 			}
 		}
-		if err := visit(h, content); err != nil {
+		if err := visit(header, content); err != nil {
 			return err
 		}
 	}
 }
 
-func isSparse(h *tar.Header) bool {
-	for key := range h.PAXRecords {
+func isSparse(header *tar.Header) bool {
+	for key := range header.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse.") {
 			return true
 		}
 	}
-	return h.Typeflag == tar.TypeGNUSparse
+	return header.Typeflag == tar.TypeGNUSparse
 }
 
 func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit memberVisitor) error {
@@ -137,9 +137,13 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 		return unpacked
 	})
 	for _, file := range reader.File {
-		h := memberHeader{name: file.Name, mode: file.Mode().Type(), size: int64(min(file.UncompressedSize64, 1<<62))}
+		header := memberHeader{
+			name: file.Name,
+			mode: file.Mode().Type(),
+			size: int64(min(file.UncompressedSize64, 1<<62)),
+		}
 		if strings.HasSuffix(file.Name, `\`) {
-			h.mode = fs.ModeDir
+			header.mode = fs.ModeDir
 		}
 		content, err := file.Open()
 		if file.Flags&1 != 0 {
@@ -148,7 +152,7 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 		if err != nil {
 			content = errReader{err}
 		}
-		err = visit(h, &meteredReader{content, budget})
+		err = visit(header, &meteredReader{content, budget})
 		_ = content.Close() // read-only, so the error does not matter
 		if err != nil {
 			return err
