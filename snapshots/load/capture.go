@@ -134,21 +134,21 @@ func (c Capture) siblingFS() fs.FS {
 // open returns the role of the file name, and its content unless the file is part of a store or is
 // not read at all. It keeps a small file in memory, and subtracts its size from bufferBudget.
 func (c Capture) open(name string, bufferBudget *int64) (*text.Source, fileRole) {
-	r := cmp.Or(c.roles[name], roleByPath(name))
-	if r.isStored() || r == roleSnapshotData || r == roleMinIO {
-		return nil, r
+	role := cmp.Or(c.roles[name], roleByPath(name))
+	if role.isStored() || role == roleSnapshotData || role == roleMinIO {
+		return nil, role
 	}
 	source := text.NewSource(c.FS, name)
 	buffered, _ := source.Load(min(*bufferBudget, 1<<20)) // the parser reports any error when it reads the file
 	*bufferBudget -= int64(len(buffered))
 	source, head := sniff(c.FS, source)
-	if r == unclassified {
-		r = roleBySignature(c.FS, source, head)
+	if role == unclassified {
+		role = roleBySignature(c.FS, source, head)
 	}
-	if r.isStored() {
-		return nil, r
+	if role.isStored() {
+		return nil, role
 	}
-	return source, r
+	return source, role
 }
 
 // possibleOrigins returns the names of the files from which the capture was or may have been read,
@@ -162,8 +162,8 @@ func (c Capture) possibleOrigins() []string {
 	return names
 }
 
-// archiveGaps returns a gap for each read error found so far in the archives that contain the capture
-// at loc or one of its files.
+// archiveGaps returns a gap for each read error found so far in the archives that contain the
+// capture at loc or one of its files.
 func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 	for _, readErr := range archiveReadErrors(loc) {
 		source := loc.relative(readErr.Path)

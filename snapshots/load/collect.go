@@ -19,18 +19,18 @@ import (
 // The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
 // Everything that could be read is returned along with it.
 func (l Loader) Collect(paths ...string) ([]*serverlog.Log, []Capture, error) {
-	c := &collection{finder: l.newFinder()}
-	c.beforeRelease = c.readLogsBelow
+	collected := &collection{finder: l.newFinder()}
+	collected.beforeRelease = collected.readLogsBelow
 	for _, arg := range paths {
-		if err := c.readPath(arg); err != nil {
-			c.reportError(arg, err)
+		if err := collected.readPath(arg); err != nil {
+			collected.reportError(arg, err)
 		}
 	}
-	loc, capture, ok := c.looseCapture()
+	loc, capture, ok := collected.looseCapture()
 	if ok {
-		c.addCapture(loc, capture, 1)
+		collected.addCapture(loc, capture, 1)
 	}
-	return c.logs, c.sortedCaptures(), c.errs.ErrorOrNil()
+	return collected.logs, collected.sortedCaptures(), collected.errs.ErrorOrNil()
 }
 
 // A collection is the state of one call of Loader.Collect.
@@ -122,21 +122,21 @@ func (c *collection) readDir(loc location) error {
 	return nil
 }
 
-// readIfLog reads f, a file below the directory loc, if it is a server log. It returns ErrSkipped
-// for any other text file with the extension .log.
-func (c *collection) readIfLog(loc location, f *file) error {
-	if f.err != nil || f.role == roleStore || f.role == roleDatabase || f.role.isSnapshot() {
-		return nil //nolint:nilerr // the search reports f.err
+// readIfLog reads entry, a file below the directory loc, if it is a server log. It returns
+// ErrSkipped for any other text file with the extension .log.
+func (c *collection) readIfLog(loc location, entry *file) error {
+	if entry.err != nil || entry.role == roleStore || entry.role == roleDatabase || entry.role.isSnapshot() {
+		return nil //nolint:nilerr // the search reports entry.err
 	}
-	name := loc.relative(f.path)
-	source, _ := sniff(loc.fsys, text.NewSource(loc.fsys, f.path))
+	name := loc.relative(entry.path)
+	source, _ := sniff(loc.fsys, text.NewSource(loc.fsys, entry.path))
 	source.Name = text.Untrusted(name)
-	isLog, err := c.readLogFile(classifiedFile{name, f.role, source})
+	isLog, err := c.readLogFile(classifiedFile{name, entry.role, source})
 	if isLog {
 		c.logFileCount++
 		return err
 	}
-	if path.Ext(f.path) == ".log" && !isStoreFileName(f.path) {
+	if path.Ext(entry.path) == ".log" && !isStoreFileName(entry.path) {
 		return ErrSkipped
 	}
 	return nil
@@ -145,15 +145,15 @@ func (c *collection) readIfLog(loc location, f *file) error {
 // readLogsBelow reads the server logs in and below top that it has not read before.
 func (c *collection) readLogsBelow(s *search, top *folder) {
 	root := s.root.location
-	s.walk(top, func(d *folder) bool {
-		for _, f := range d.files {
-			isDocument := f.isTaken && isJSONOfCapture(f)
-			if isDocument || c.isTried[f.path] {
+	s.walk(top, func(dir *folder) bool {
+		for _, entry := range dir.files {
+			isDocument := entry.isTaken && isJSONOfCapture(entry)
+			if isDocument || c.isTried[entry.path] {
 				continue
 			}
-			c.isTried[f.path] = true
-			if err := c.readIfLog(root, f); err != nil {
-				c.reportError(root.child(root.relative(f.path)).displayPath, err)
+			c.isTried[entry.path] = true
+			if err := c.readIfLog(root, entry); err != nil {
+				c.reportError(root.child(root.relative(entry.path)).displayPath, err)
 			}
 		}
 		return true

@@ -29,9 +29,9 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 // StoreSummaryFile, so their other content is omitted. storeCount is the number of stores.
 //
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
-func Extract(c Capture) (files []File, storeCount int, err error) {
+func Extract(capture Capture) (files []File, storeCount int, err error) {
 	var sources []*text.Source
-	s, err := read(c, func(source *text.Source) { sources = append(sources, source) })
+	parsed, err := read(capture, func(source *text.Source) { sources = append(sources, source) })
 	if err != nil {
 		return nil, 0, err
 	}
@@ -41,37 +41,39 @@ func Extract(c Capture) (files []File, storeCount int, err error) {
 		if !added[name] && err == nil {
 			var content []byte
 			content, err = source.Load(remaining)
-			added[name], remaining = true, remaining-int64(len(content))
+			added[name] = true
+			remaining -= int64(len(content))
 			files = append(files, File{name, content})
 		}
 	}
 	for _, source := range sources {
 		add(string(source.Name), source)
 	}
-	if s.Repository != nil && s.Repository.IsCopy { // a listing replaces the data files
-		files = append(files, File{"snapshots/copied-files.txt", repository.ListCopies(c.FS, c.Files)})
+	if parsed.Repository != nil && parsed.Repository.IsCopy { // a listing replaces the data files
+		files = append(files, File{"snapshots/copied-files.txt", repository.ListCopies(capture.FS, capture.Files)})
 	}
-	if len(s.Stores) > 0 {
-		files = append(files, File{StoreSummaryFile, encodeStoreSummary(s.Stores)})
+	if len(parsed.Stores) > 0 {
+		files = append(files, File{StoreSummaryFile, encodeStoreSummary(parsed.Stores)})
 	}
-	for _, d := range s.Documents {
-		name := string(d.Source.Name)
-		if d.Kind == documents.LogStore { // included in the store summary
+	for _, document := range parsed.Documents {
+		name := string(document.Source.Name)
+		if document.Kind == documents.LogStore { // included in the store summary
 			continue
-		} else if s.StoreOf(d.Source) != nil {
-			name = "metadata/" + d.Key() + ".json"
+		}
+		if parsed.StoreOf(document.Source) != nil {
+			name = "metadata/" + document.Key() + ".json"
 			// the capture has a file with the same document, or with an error message in its place
 			if added[name] {
-				name = "metadata/stored/" + d.Key() + ".json"
+				name = "metadata/stored/" + document.Key() + ".json"
 			}
 		}
-		add(name, d.Source)
+		add(name, document.Source)
 	}
-	for _, config := range s.Configs { // files that a compose file mounts may not be in c.Files
+	for _, config := range parsed.Configs { // files that a compose file mounts may not be in capture.Files
 		add(string(config.Source.Name), config.Source)
 	}
 	if errors.Is(err, text.ErrSourceTooLarge) {
 		err = errCaptureTooLarge
 	}
-	return files, len(s.Stores), err
+	return files, len(parsed.Stores), err
 }

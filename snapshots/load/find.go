@@ -134,32 +134,32 @@ func (f *finder) addPath(arg string) error {
 // searchDir adds the capture that the directory or archive at loc is. If recursive is set, it adds
 // every capture at or below loc.
 func (f *finder) searchDir(loc location, recursive bool) (err error) {
-	s, found := f.search(loc, recursive)
+	searched, found := f.search(loc, recursive)
 	var only *candidate
 	if len(found) == 0 {
-		if len(s.withRole(s.freeFiles(s.root), roleMinIO)) > 0 {
+		if len(searched.withRole(searched.freeFiles(searched.root), roleMinIO)) > 0 {
 			return errMinIOFormat
 		}
-		found = s.capturesWithoutMetadata()
+		found = searched.capturesWithoutMetadata()
 	} else if !recursive {
-		only, err = s.onlyCapture(found)
+		only, err = searched.onlyCapture(found)
 		if err != nil {
 			return err
 		}
 		found = []*candidate{only}
 	}
-	hasErrors := s.reportUnreadable(only)
-	s.addCaptures(found)
+	hasErrors := searched.reportUnreadable(only)
+	searched.addCaptures(found)
 	switch {
 	case len(found) > 0 || hasErrors:
 		return nil
-	case len(s.withRole(s.root.files, roleLog)) > 0:
+	case len(searched.withRole(searched.root.files, roleLog)) > 0:
 		return &PathError{
 			Err:  errors.New("contains server logs but no capture"),
 			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
 		}
-	case s.root.damage != nil:
-		return fmt.Errorf("%w: %w", errNoDocument, s.root.damage)
+	case searched.root.damage != nil:
+		return fmt.Errorf("%w: %w", errNoDocument, searched.root.damage)
 	}
 	return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
 }

@@ -109,11 +109,11 @@ func (s *search) countPlace(found ...*candidate) {
 	}
 }
 
-// visitArchives searches the archives in d, a directory on disk, one after another, unless they
-// may be a part of a capture at d. Whether d is a capture depends on all of them, so isCapture is
-// an assumption; see ownCapture. isInCapture is as for visit.
-func (s *search) visitArchives(d *folder, isCapture, isInCapture bool) {
-	for _, sub := range d.folders {
+// visitArchives searches the archives in dir, a directory on disk, one after another, unless they
+// may be a part of a capture at dir. Whether dir is a capture depends on all of them, so isCapture
+// is an assumption; see ownCapture. isInCapture is as for visit.
+func (s *search) visitArchives(dir *folder, isCapture, isInCapture bool) {
+	for _, sub := range dir.folders {
 		if !sub.isArchive || sub.isNamedLikePart() {
 			continue
 		}
@@ -122,14 +122,14 @@ func (s *search) visitArchives(d *folder, isCapture, isInCapture bool) {
 			sub.isVisited = true
 			sub.empty()
 		} else if !s.isDataDir(sub) && !s.isUnreadDatabase(sub) {
-			s.visitSubfolder(d, sub, isCapture, isInCapture)
+			s.visitSubfolder(dir, sub, isCapture, isInCapture)
 		}
 	}
 }
 
 // forgetArchives undoes visitArchives.
-func forgetArchives(d *folder) {
-	for _, sub := range d.folders {
+func forgetArchives(dir *folder) {
+	for _, sub := range dir.folders {
 		if sub.isVisited {
 			*sub = folder{location: sub.location, link: sub.link, isArchive: true}
 		}
@@ -149,22 +149,22 @@ func (s *search) canDefer(archive *folder) bool {
 		path.Base(first) == "capture.json" || path.Base(path.Dir(first)) == "restatectl"
 }
 
-// release frees what the search no longer needs of d, a directory or archive on disk that has been
-// visited.
-func (s *search) release(d *folder) {
-	for _, f := range s.freeFiles(d) {
+// release frees what the search no longer needs of dir, a directory or archive on disk that has
+// been visited.
+func (s *search) release(dir *folder) {
+	for _, f := range s.freeFiles(dir) {
 		s.role(f) // for reportUnreadable, while the archive is still open
 	}
 	if s.beforeRelease != nil {
-		s.beforeRelease(s, d)
+		s.beforeRelease(s, dir)
 	}
-	for _, c := range d.found {
+	for _, c := range dir.found {
 		if c.isFinal() {
 			s.settle(c)
 		}
 	}
-	d.prune()
-	releaseArchives(d.fsys)
+	dir.prune()
+	releaseArchives(dir.fsys)
 }
 
 // prune empties the folders in and below d whose files all belong to captures, and about which

@@ -43,23 +43,23 @@ func ReadFS(name string, fsys fs.FS, files ...string) (*evidence.Capture, error)
 // Read returns an error only if it finds no document, no server configuration, no pasted evidence
 // and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
 // the name of the capture, nor that of its only file if the two are equal.
-func Read(c Capture) (*evidence.Capture, error) { return read(c, func(*text.Source) {}) }
+func Read(capture Capture) (*evidence.Capture, error) { return read(capture, func(*text.Source) {}) }
 
 const reasonBadSummary = "damaged, or written by an older restate-lint: " +
 	"run `restate-lint redact` on the original capture again"
 
 // read is Read, and calls onText with each file that is neither part of a store nor snapshot data.
-func read(c Capture, onText func(*text.Source)) (*evidence.Capture, error) {
-	r := evidence.NewReader(c.Name)
-	metadata := r.Metadata()
-	if c.isLoose {
-		r.ListInputs()
+func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error) {
+	reader := evidence.NewReader(capture.Name)
+	metadata := reader.Metadata()
+	if capture.isLoose {
+		reader.ListInputs()
 	}
-	onlyFile := len(c.Files) == 1
-	named := c.isLoose || onlyFile
+	onlyFile := len(capture.Files) == 1
+	named := capture.isLoose || onlyFile
 	var storeFiles []string
 	var summarized []*stores.Store // stores that are known only from a store summary
-	for file := range c.contents(metadata) {
+	for file := range capture.contents(metadata) {
 		if file.role.isStored() {
 			storeFiles = append(storeFiles, file.Name)
 			continue
@@ -74,30 +74,34 @@ func read(c Capture, onText func(*text.Source)) (*evidence.Capture, error) {
 			}
 			summarized = append(summarized, databases...)
 		default:
-			r.ReadFile(file.Source, "", named)
+			reader.ReadFile(file.Source, "", named)
 		}
 	}
-	r.ReadMounts(c.siblingFS())
-	if c.hasIncompleteArchive(storeFiles) {
+	reader.ReadMounts(capture.siblingFS())
+	if capture.hasIncompleteArchive(storeFiles) {
 		storeFiles = nil // the stores would seem damaged, and yield outdated values
 	}
-	scanned := storescan.Read(c.FS, storeFiles...)
+	scanned := storescan.Read(capture.FS, storeFiles...)
 	for _, name := range scanned.OtherFiles {
-		r.ReadFile(text.NewSource(c.FS, name), "", named)
+		reader.ReadFile(text.NewSource(capture.FS, name), "", named)
 	}
 	for _, readErr := range scanned.Unreadable {
-		metadata.AddGap(documents.Gap{Source: text.Untrusted(readErr.Source), Cause: readErr.Cause, Reason: readErr.Reason})
+		metadata.AddGap(documents.Gap{
+			Source: text.Untrusted(readErr.Source),
+			Cause:  readErr.Cause,
+			Reason: readErr.Reason,
+		})
 	}
-	r.ReadStores(scanned.Stores, summarized)
-	r.AddRepositoryCopies(repository.ListCopies(c.FS, c.Files))
-	for _, gap := range c.Gaps() {
+	reader.ReadStores(scanned.Stores, summarized)
+	reader.AddRepositoryCopies(repository.ListCopies(capture.FS, capture.Files))
+	for _, gap := range capture.Gaps() {
 		metadata.AddGap(gap)
 	}
-	s := r.Capture()
+	parsed := reader.Capture()
 	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
 	// error output of a cluster that did not respond, and pasted tables.
-	if len(s.Documents) == 0 && s.Origin.ExpectsMetadata() && !s.HasPastedEvidence() {
-		return s, s.NoDocumentsError(onlyFile, "")
+	if len(parsed.Documents) == 0 && parsed.Origin.ExpectsMetadata() && !parsed.HasPastedEvidence() {
+		return parsed, parsed.NoDocumentsError(onlyFile, "")
 	}
-	return s, nil
+	return parsed, nil
 }

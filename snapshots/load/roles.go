@@ -128,31 +128,31 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		return classification{role: roleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
-	c := classification{role: roleBySignature(fsys, source, head)}
-	c.isFailedOutput = isFailedOutput(name, head)
-	if mayBeText(c.role, name, named) {
-		c.role, c.keys = identifyText(source, head, named)
+	class := classification{role: roleBySignature(fsys, source, head)}
+	class.isFailedOutput = isFailedOutput(name, head)
+	if mayBeText(class.role, name, named) {
+		class.role, class.keys = identifyText(source, head, named)
 	}
 	switch base := path.Base(name); {
-	case c.role == roleStore && named:
+	case class.role == roleStore && named:
 		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)
-		c.isSingleValue = ok
+		class.isSingleValue = ok
 		if ok && key != "" {
-			c.keys = []string{key}
+			class.keys = []string{key}
 		}
-	case c.role == roleLFSPointer:
-		c.err = errLFSPointer
-	case c.role < roleStore && documents.IsRepositoryPath(name):
-		c.role = roleRepository
-	case c.role == roleOther && !rotatedLogPattern().MatchString(base):
+	case class.role == roleLFSPointer:
+		class.err = errLFSPointer
+	case class.role < roleStore && documents.IsRepositoryPath(name):
+		class.role = roleRepository
+	case class.role == roleOther && !rotatedLogPattern().MatchString(base):
 		hasDumpName := strings.HasPrefix(base, dumpFilePrefix) && path.Ext(base) == ".json"
-		c.err = archiveError(fsys, name)
+		class.err = archiveError(fsys, name)
 		// Other JSON under such a name is no error, because it may be a report on the dump.
-		if c.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
-			c.err = errFailedDump
+		if class.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
+			class.err = errFailedDump
 		}
 	}
-	return c
+	return class
 }
 
 // isFailedOutput reports whether the file name, which starts with head, is named like JSON and has

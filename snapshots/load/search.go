@@ -48,21 +48,21 @@ func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) 
 	return s, s.visit(s.root, false)
 }
 
-// role returns the role of f, which it classifies on the first call.
-func (s *search) role(f *file) fileRole {
-	if f.role != unclassified {
-		return f.role
+// role returns the role of entry, which it classifies on the first call.
+func (s *search) role(entry *file) fileRole {
+	if entry.role != unclassified {
+		return entry.role
 	}
-	f.classification = s.classify(s.root.fsys, f.path, false)
-	if f.isOnDisk && f.role == roleDump {
+	entry.classification = s.classify(s.root.fsys, entry.path, false)
+	if entry.isOnDisk && entry.role == roleDump {
 		s.dumps++
 	}
 	// A fleet may also be one directory of compressed status dumps.
 	isAmongMany := s.isFleet() || s.dumps > 1
-	if f.isOnDisk && isAmongMany {
+	if entry.isOnDisk && isAmongMany {
 		releaseArchives(s.root.fsys)
 	}
-	return f.role
+	return entry.role
 }
 
 // withRole returns those of files that have one of roles.
@@ -70,45 +70,46 @@ func (s *search) withRole(files []*file, roles ...fileRole) []*file {
 	return lists.Filter(files, func(f *file) bool { return slices.Contains(roles, s.role(f)) })
 }
 
-// visit returns the captures at and below d. isInCapture is set if a folder above d is a capture.
-func (s *search) visit(d *folder, isInCapture bool) []*candidate {
-	own := s.ownCapture(d, isInCapture)
+// visit returns the captures at and below dir. isInCapture is set if a folder above dir is a
+// capture.
+func (s *search) visit(dir *folder, isInCapture bool) []*candidate {
+	own := s.ownCapture(dir, isInCapture)
 	if own != nil || isInCapture {
-		s.dropUnreadDatabases(d)
+		s.dropUnreadDatabases(dir)
 	}
 	var below []*candidate
-	for _, sub := range d.folders {
+	for _, sub := range dir.folders {
 		if sub.isTaken {
 			continue
 		}
 		if !sub.isVisited {
-			s.visitSubfolder(d, sub, own != nil, isInCapture)
+			s.visitSubfolder(dir, sub, own != nil, isInCapture)
 		}
 		below = append(below, sub.found...)
 	}
-	found := s.combine(d, own, below)
+	found := s.combine(dir, own, below)
 	// The only capture in an archive is named after the archive, not after its top-level directory.
-	if d.isArchive && len(found) == 1 {
-		found[0].loc.namePath = d.namePath
+	if dir.isArchive && len(found) == 1 {
+		found[0].loc.namePath = dir.namePath
 	}
 	return found
 }
 
-// ownCapture returns the capture that d is, or nil. That depends on the content of every archive in
-// d, and how an archive is searched depends on whether d is a capture. To open each archive only
-// once, ownCapture guesses the answer from the file names, and discards the searches if it was
+// ownCapture returns the capture that dir is, or nil. That depends on the content of every archive
+// in dir, and how an archive is searched depends on whether dir is a capture. To open each archive
+// only once, ownCapture guesses the answer from the file names, and discards the searches if it was
 // wrong.
-func (s *search) ownCapture(d *folder, isInCapture bool) *candidate {
-	if !d.isOnDisk() {
-		return s.captureAt(d)
+func (s *search) ownCapture(dir *folder, isInCapture bool) *candidate {
+	if !dir.isOnDisk() {
+		return s.captureAt(dir)
 	}
-	seemsCapture := s.hasExports(d)
+	seemsCapture := s.hasExports(dir)
 	placesBefore := s.places
 	linkedBefore := s.linkedEntries
-	s.visitArchives(d, seemsCapture, isInCapture)
-	own := s.captureAt(d)
-	if isCapture := own != nil; isCapture != seemsCapture && slices.ContainsFunc(d.folders, isVisited) {
-		forgetArchives(d)
+	s.visitArchives(dir, seemsCapture, isInCapture)
+	own := s.captureAt(dir)
+	if isCapture := own != nil; isCapture != seemsCapture && slices.ContainsFunc(dir.folders, isVisited) {
+		forgetArchives(dir)
 		s.places = placesBefore
 		s.linkedEntries = linkedBefore
 	}
@@ -118,17 +119,17 @@ func (s *search) ownCapture(d *folder, isInCapture bool) *candidate {
 	return own
 }
 
-func isVisited(d *folder) bool { return d.isVisited }
+func isVisited(dir *folder) bool { return dir.isVisited }
 
-// visitSubfolder visits sub, a folder in d, and records the result in sub. isCapture is set if d is
-// a capture, and isInCapture if a folder above d is one.
-func (s *search) visitSubfolder(d, sub *folder, isCapture, isInCapture bool) {
+// visitSubfolder visits sub, a folder in dir, and records the result in sub. isCapture is set if
+// dir is a capture, and isInCapture if a folder above dir is one.
+func (s *search) visitSubfolder(dir, sub *folder, isCapture, isInCapture bool) {
 	if isCapture && !isInCapture && !s.isRecursive {
 		s.dropIfTooLarge(sub)
 	}
 	sub.found = s.visit(sub, isCapture || isInCapture)
 	sub.isVisited = true
-	if !d.isOnDisk() {
+	if !dir.isOnDisk() {
 		return
 	}
 	if sub.isArchive {
@@ -139,39 +140,39 @@ func (s *search) visitSubfolder(d, sub *folder, isCapture, isInCapture bool) {
 	}
 }
 
-// isDataDir reports whether d is the data directory of one Restate node or etcd member, and
+// isDataDir reports whether dir is the data directory of one Restate node or etcd member, and
 // therefore a part of a capture at its parent.
-func (s *search) isDataDir(d *folder) bool {
-	hasDatabase := len(s.subfolders(d, nodeDatabaseDirs...)) > 0 || len(s.etcdDatabase(d)) > 0
-	return hasDatabase && !s.hasExports(d)
+func (s *search) isDataDir(dir *folder) bool {
+	hasDatabase := len(s.subfolders(dir, nodeDatabaseDirs...)) > 0 || len(s.etcdDatabase(dir)) > 0
+	return hasDatabase && !s.hasExports(dir)
 }
 
-// captureAt returns the capture that d is, with the files that their paths assign to it, or nil.
-func (s *search) captureAt(d *folder) *candidate {
-	folders := s.subfolders(d, definingDirs...)
-	files := s.etcdDatabase(d)
-	for _, sub := range d.folders {
+// captureAt returns the capture that dir is, with the files that their paths assign to it, or nil.
+func (s *search) captureAt(dir *folder) *candidate {
+	folders := s.subfolders(dir, definingDirs...)
+	files := s.etcdDatabase(dir)
+	for _, sub := range dir.folders {
 		if !sub.isVisited && s.isDataDir(sub) {
 			folders = append(folders, s.subfolders(sub, nodeDatabaseDirs...)...)
 			files = slices.Concat(files, s.etcdDatabase(sub), s.filesNamed(sub, documents.MarkerFile))
 		}
 	}
-	defining := lists.Filter(slices.Concat(d.files, files, s.freeFiles(folders...)), isFree)
-	c := &candidate{loc: d.location, kind: s.kindOf(defining)}
-	if c.kind < roleStore {
+	defining := lists.Filter(slices.Concat(dir.files, files, s.freeFiles(folders...)), isFree)
+	capture := &candidate{loc: dir.location, kind: s.kindOf(defining)}
+	if capture.kind < roleStore {
 		return nil
 	}
-	c.take(files)
-	s.takeFolders(c, append(folders, s.subfolders(d, exportDirs...)...)...)
-	for _, f := range c.files {
+	capture.take(files)
+	s.takeFolders(capture, append(folders, s.subfolders(dir, exportDirs...)...)...)
+	for _, f := range capture.files {
 		if path.Base(f.path) == "CURRENT" {
-			database := path.Dir(d.relative(f.path))
-			walDir := rocksdb.WALDir(subFS(d.fsys, d.dir), database)
-			s.takeFolders(c, s.folderAt(d, walDir))
+			database := path.Dir(dir.relative(f.path))
+			walDir := rocksdb.WALDir(subFS(dir.fsys, dir.dir), database)
+			s.takeFolders(capture, s.folderAt(dir, walDir))
 		}
 	}
-	s.takeFiles(c, d)
-	return c
+	s.takeFiles(capture, dir)
+	return capture
 }
 
 // kindOf returns the role with the highest precedence among files. It checks the names first,
@@ -196,20 +197,21 @@ func (s *search) kindOf(files []*file) (kind fileRole) {
 // bucket.
 func isExport(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
 
-// hasExports reports whether the names in d show that it has exported documents of its own.
-func (s *search) hasExports(d *folder) bool {
-	return len(s.subfolders(d, metadataDir)) > 0 || slices.ContainsFunc(d.files, isExport)
+// hasExports reports whether the names in dir show that it has exported documents of its own.
+func (s *search) hasExports(dir *folder) bool {
+	return len(s.subfolders(dir, metadataDir)) > 0 || slices.ContainsFunc(dir.files, isExport)
 }
 
-// etcdDatabase returns the database of the etcd member whose data directory is d, or nothing.
-func (s *search) etcdDatabase(d *folder) []*file {
-	return s.filesNamed(s.folderAt(d, "member/snap"), "db")
+// etcdDatabase returns the database of the etcd member whose data directory is dir, or nothing.
+func (s *search) etcdDatabase(dir *folder) []*file {
+	return s.filesNamed(s.folderAt(dir, "member/snap"), "db")
 }
 
-// dropUnreadDatabases removes those folders from d that are databases of a node, and are not read.
-func (s *search) dropUnreadDatabases(d *folder) {
-	belongsToNode := len(s.filesNamed(d, documents.MarkerFile)) > 0 || len(s.subfolders(d, nodeDatabaseDirs...)) > 0
-	d.folders = slices.DeleteFunc(d.folders, func(sub *folder) bool {
+// dropUnreadDatabases removes those folders from dir that are databases of a node, and are not
+// read.
+func (s *search) dropUnreadDatabases(dir *folder) {
+	belongsToNode := len(s.filesNamed(dir, documents.MarkerFile)) > 0 || len(s.subfolders(dir, nodeDatabaseDirs...)) > 0
+	dir.folders = slices.DeleteFunc(dir.folders, func(sub *folder) bool {
 		if belongsToNode {
 			return isUnreadDatabaseName(sub.name())
 		}
@@ -217,9 +219,9 @@ func (s *search) dropUnreadDatabases(d *folder) {
 	})
 }
 
-// isUnreadDatabase reports whether d is a RocksDB database of a kind that is not read.
-func (s *search) isUnreadDatabase(d *folder) bool {
-	return isUnreadDatabaseName(d.name()) && len(s.filesNamed(d, "CURRENT")) > 0
+// isUnreadDatabase reports whether dir is a RocksDB database of a kind that is not read.
+func (s *search) isUnreadDatabase(dir *folder) bool {
+	return isUnreadDatabaseName(dir.name()) && len(s.filesNamed(dir, "CURRENT")) > 0
 }
 
 // take adds those of files to c that belong to no capture yet.
@@ -232,21 +234,21 @@ func (c *candidate) take(files []*file) {
 	}
 }
 
-// takeFolders adds everything in and below folders to c, without opening any file.
-func (s *search) takeFolders(c *candidate, folders ...*folder) {
+// takeFolders adds everything in and below folders to capture, without opening any file.
+func (s *search) takeFolders(capture *candidate, folders ...*folder) {
 	for _, top := range folders {
-		s.walk(top, func(d *folder) bool {
-			c.take(d.files)
-			d.isTaken = true
+		s.walk(top, func(dir *folder) bool {
+			capture.take(dir.files)
+			dir.isTaken = true
 			return true
 		})
 	}
 }
 
-// takeFiles adds the files directly in d to c. An unreadable file whose name does not tie it to c
-// may be another capture, and is left for reportUnreadable.
-func (s *search) takeFiles(c *candidate, d *folder) {
-	c.take(lists.Filter(d.files, func(f *file) bool {
+// takeFiles adds the files directly in dir to capture. An unreadable file whose name does not tie
+// it to capture may be another capture, and is left for reportUnreadable.
+func (s *search) takeFiles(capture *candidate, dir *folder) {
+	capture.take(lists.Filter(dir.files, func(f *file) bool {
 		if documents.IsDocumentFileName(f.path) || documents.TableForFile(f.path) != "" {
 			return true
 		}
@@ -278,15 +280,15 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 		s.reportError(loc.displayPath, &PathError{Err: err, Depth: s.depth(loc)})
 		hasErrors = true
 	}
-	s.walk(s.root, func(d *folder) bool {
-		if d.err != nil {
-			report(d.dir, d.err, d.isTaken)
-		} else if d.damage != nil && d != s.root && !d.isTaken && !d.hasTakenFile() {
+	s.walk(s.root, func(dir *folder) bool {
+		if dir.err != nil {
+			report(dir.dir, dir.err, dir.isTaken)
+		} else if dir.damage != nil && dir != s.root && !dir.isTaken && !dir.hasTakenFile() {
 			// A capture reports the damage of the archives from which it has files.
-			report(d.dir, d.damage, false)
+			report(dir.dir, dir.damage, false)
 			return false
 		}
-		for _, f := range lists.Filter(d.files, isFree) {
+		for _, f := range lists.Filter(dir.files, isFree) {
 			if s.role(f) == roleMinIO {
 				report(path.Join(s.root.dir, s.root.entryToward(f.path)), errMinIOFormat, false)
 			} else if f.err != nil {
@@ -294,9 +296,9 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			}
 		}
 		// An export has two documents. One empty file may be the redirected output of this very run.
-		failed := lists.Filter(d.files, func(f *file) bool { return isFree(f) && f.isFailedOutput })
+		failed := lists.Filter(dir.files, func(f *file) bool { return isFree(f) && f.isFailedOutput })
 		if len(failed) >= 2 && only == nil {
-			report(d.dir, errFailedExport, false)
+			report(dir.dir, errFailedExport, false)
 		}
 		return true
 	})
@@ -315,24 +317,25 @@ func (s *search) depth(loc location) int {
 	return strings.Count(strings.TrimPrefix(loc.namePath, strings.TrimSuffix(s.root.namePath, "/")), "/")
 }
 
-// settle replaces the files of c by their names, in lexical order, and by the roles that are known.
-func (s *search) settle(c *candidate) {
-	c.names = slices.Grow(c.names, len(c.files))
-	for _, f := range c.files {
-		name := c.loc.relative(f.path)
+// settle replaces the files of capture by their names, in lexical order, and by the roles that are
+// known.
+func (s *search) settle(capture *candidate) {
+	capture.names = slices.Grow(capture.names, len(capture.files))
+	for _, entry := range capture.files {
+		name := capture.loc.relative(entry.path)
 		name = cmp.Or(s.fileNames[name], name)
 		s.fileNames[name] = name
-		c.names = append(c.names, name)
-		if f.role == unclassified {
+		capture.names = append(capture.names, name)
+		if entry.role == unclassified {
 			continue
 		}
-		if c.roles == nil {
-			c.roles = make(map[string]fileRole)
+		if capture.roles == nil {
+			capture.roles = make(map[string]fileRole)
 		}
-		c.roles[name] = f.role
+		capture.roles[name] = entry.role
 	}
-	slices.Sort(c.names)
-	c.files = nil
+	slices.Sort(capture.names)
+	capture.files = nil
 }
 
 // capture settles c and returns it as a Capture.

@@ -29,15 +29,15 @@ func isStoreSummary(head []byte) bool {
 // encodeStoreSummary returns the JSON summary of databases. It omits the history and truncates each
 // value to its codec byte.
 func encodeStoreSummary(databases []*stores.Store) []byte {
-	d := storeSummary{SchemaVersion: 2}
+	summary := storeSummary{SchemaVersion: 2}
 	for _, store := range databases {
 		stripped := *store
 		stripped.Values = truncatePayloads(store.Values)
 		stripped.Deleted = truncatePayloads(store.Deleted)
 		stripped.History = nil
-		d.Databases = append(d.Databases, &stripped)
+		summary.Databases = append(summary.Databases, &stripped)
 	}
-	printed, _ := json.Marshal(d) // cannot fail: only strings and numbers
+	printed, _ := json.Marshal(summary) // cannot fail: only strings and numbers
 	return printed
 }
 
@@ -45,7 +45,8 @@ func encodeStoreSummary(databases []*stores.Store) []byte {
 // identifies the codec.
 func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
 	for _, v := range values {
-		v.Size, v.Payload = v.PayloadSize(), v.Payload[:min(len(v.Payload), 1)]
+		v.Size = v.PayloadSize()
+		v.Payload = v.Payload[:min(len(v.Payload), 1)]
 		truncated = append(truncated, v)
 	}
 	return truncated
@@ -54,13 +55,13 @@ func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
 // parseStoreSummary returns the stores that source describes, or nil if source is not a valid store
 // summary.
 func parseStoreSummary(source *text.Source) []*stores.Store {
-	var d storeSummary
+	var summary storeSummary
 	if source.Size > maxStoreSummarySize ||
 		!bytes.HasPrefix(source.Head(int64(len(storeSummaryPrefix))), []byte(storeSummaryPrefix)) ||
-		json.Unmarshal(source.Head(maxStoreSummarySize), &d) != nil {
+		json.Unmarshal(source.Head(maxStoreSummarySize), &summary) != nil {
 		return nil
 	}
-	for _, store := range d.Databases {
+	for _, store := range summary.Databases {
 		if store == nil {
 			return nil
 		}
@@ -68,7 +69,7 @@ func parseStoreSummary(source *text.Source) []*stores.Store {
 			return nil
 		}
 	}
-	return d.Databases
+	return summary.Databases
 }
 
 // maxStoreSummarySize is the largest store summary that is parsed, in bytes.

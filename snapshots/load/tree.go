@@ -56,63 +56,63 @@ func (d *folder) name() string { return path.Base(d.dir) }
 // isOnDisk reports whether d is a directory that is in no archive.
 func (d *folder) isOnDisk() bool { return d.archivePath == "" }
 
-// list reads the entries of d, unless it has done so before, and returns d. It omits hidden entries
-// other than the cluster marker. A special file, such as a named pipe, is listed only if it is
-// named like a document, so that it becomes a gap. It is never opened.
-func (s *search) list(d *folder) *folder {
-	if d.isListed {
-		return d
+// list reads the entries of dir, unless it has done so before, and returns dir. It omits hidden
+// entries other than the cluster marker. A special file, such as a named pipe, is listed only if it
+// is named like a document, so that it becomes a gap. It is never opened.
+func (s *search) list(dir *folder) *folder {
+	if dir.isListed {
+		return dir
 	}
-	d.isListed = true
-	if d.link != nil && s.linkedEntries > maxLinkedEntries {
-		d.link.err = errLinkTooLarge
-		return d
+	dir.isListed = true
+	if dir.link != nil && s.linkedEntries > maxLinkedEntries {
+		dir.link.err = errLinkTooLarge
+		return dir
 	}
-	entries, err := fs.ReadDir(d.fsys, d.dir)
-	d.err = text.UnwrapPathError(err)
-	if d.isArchive {
-		d.damage = archiveError(d.fsys, d.dir)
+	entries, err := fs.ReadDir(dir.fsys, dir.dir)
+	dir.err = text.UnwrapPathError(err)
+	if dir.isArchive {
+		dir.damage = archiveError(dir.fsys, dir.dir)
 	}
-	if d.link != nil {
+	if dir.link != nil {
 		s.linkedEntries += len(entries)
 	}
 	for _, entry := range entries {
 		if name := entry.Name(); !strings.HasPrefix(name, ".") || name == documents.MarkerFile {
-			s.addEntry(d, name, entry.Type())
+			s.addEntry(dir, name, entry.Type())
 		}
 	}
-	return d
+	return dir
 }
 
-// addEntry adds the directory entry with the given name and type to d.
-func (s *search) addEntry(d *folder, name string, mode fs.FileMode) {
-	entryPath := path.Join(d.dir, name)
+// addEntry adds the directory entry with the given name and type to dir.
+func (s *search) addEntry(dir *folder, name string, mode fs.FileMode) {
+	entryPath := path.Join(dir.dir, name)
 	isLink := mode&fs.ModeSymlink != 0
 	if isLink {
 		mode = 0 // a broken link is a file that cannot be read
-		if info, err := fs.Stat(d.fsys, entryPath); err == nil {
+		if info, err := fs.Stat(dir.fsys, entryPath); err == nil {
 			mode = info.Mode()
 		}
 	}
 	if !mode.IsDir() {
 		if mode.IsRegular() || documents.IsDocumentFileName(name) {
-			d.files = append(d.files, &file{path: entryPath, isOnDisk: d.isOnDisk()})
+			dir.files = append(dir.files, &file{path: entryPath, isOnDisk: dir.isOnDisk()})
 		}
 		return
 	}
-	sub := &folder{location: d.child(name), link: d.link}
+	sub := &folder{location: dir.child(name), link: dir.link}
 	if isLink && s.isSearchedAnyway(sub) {
 		return
 	}
 	if isLink && sub.link == nil {
 		sub.link = sub
 	}
-	tree, ok := d.fsys.(*archives.FS)
+	tree, ok := dir.fsys.(*archives.FS)
 	sub.isArchive = ok && tree.IsArchive(sub.dir)
 	if sub.isArchive && sub.archivePath == "" {
 		sub.archivePath = sub.absPath
 	}
-	d.folders = append(d.folders, sub)
+	dir.folders = append(dir.folders, sub)
 }
 
 // isSearchedAnyway reports whether link, a symbolic link to a directory, forms a cycle or is only a
@@ -151,9 +151,9 @@ func (d *folder) isNamed(names []string) bool {
 // isNamedLikePart reports whether the name of d makes it a part of a capture at its parent.
 func (d *folder) isNamedLikePart() bool { return d.isNamed(exportDirs) || d.isNamed(definingDirs) }
 
-// subfolders returns the folders in d that have one of names.
-func (s *search) subfolders(d *folder, names ...string) []*folder {
-	return lists.Filter(s.list(d).folders, func(sub *folder) bool { return sub.isNamed(names) })
+// subfolders returns the folders in dir that have one of names.
+func (s *search) subfolders(dir *folder, names ...string) []*folder {
+	return lists.Filter(s.list(dir).folders, func(sub *folder) bool { return sub.isNamed(names) })
 }
 
 // folderAt returns the folder at the path dir relative to d, or an empty folder if there is none.
@@ -168,17 +168,17 @@ func (s *search) folderAt(d *folder, dir string) *folder {
 	return d
 }
 
-// filesNamed returns the file in d that has the given name, or nothing.
-func (s *search) filesNamed(d *folder, name string) []*file {
-	return lists.Filter(s.list(d).files, func(f *file) bool { return path.Base(f.path) == name })
+// filesNamed returns the file in dir that has the given name, or nothing.
+func (s *search) filesNamed(dir *folder, name string) []*file {
+	return lists.Filter(s.list(dir).files, func(f *file) bool { return path.Base(f.path) == name })
 }
 
-// walk calls visit for d and each folder below it, apart from those below a folder for which visit
-// returns false.
-func (s *search) walk(d *folder, visit func(*folder) bool) {
-	descends := visit(s.list(d))
+// walk calls visit for dir and each folder below it, apart from those below a folder for which
+// visit returns false.
+func (s *search) walk(dir *folder, visit func(*folder) bool) {
+	descends := visit(s.list(dir))
 	if descends {
-		for _, sub := range d.folders {
+		for _, sub := range dir.folders {
 			s.walk(sub, visit)
 		}
 	}
@@ -197,11 +197,11 @@ func (s *search) freeFiles(folders ...*folder) (files []*file) {
 
 func isFree(f *file) bool { return !f.isTaken }
 
-// dropIfTooLarge empties d if it has more than maxUnrelatedEntries entries. Those of databases and
-// buckets do not count, because their number grows with the cluster.
-func (s *search) dropIfTooLarge(d *folder) {
+// dropIfTooLarge empties dir if it has more than maxUnrelatedEntries entries. Those of databases
+// and buckets do not count, because their number grows with the cluster.
+func (s *search) dropIfTooLarge(dir *folder) {
 	count := 0
-	for queue := []*folder{d}; len(queue) > 0 && count <= maxUnrelatedEntries; queue = queue[1:] {
+	for queue := []*folder{dir}; len(queue) > 0 && count <= maxUnrelatedEntries; queue = queue[1:] {
 		next := s.list(queue[0])
 		queue = append(queue, next.folders...)
 		if !documents.IsRepositoryPath(next.dir+"/latest.json") && !documents.IsRepositoryPath(next.dir) {
@@ -214,8 +214,8 @@ func (s *search) dropIfTooLarge(d *folder) {
 		}
 	}
 	if count > maxUnrelatedEntries {
-		d.files = nil
-		d.folders = nil
-		d.err = errTooLarge
+		dir.files = nil
+		dir.folders = nil
+		dir.err = errTooLarge
 	}
 }
