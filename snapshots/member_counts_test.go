@@ -1,0 +1,44 @@
+package snapshots_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots/cluster"
+)
+
+// N1 is ordinary, N2 unknown, N3 disabled and N4 removed. N9 lies beyond the highest id.
+func TestMemberCounts_CountEachMemberOnce(t *testing.T) {
+	const node = `[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"address":"http://n%[1]d/",` +
+		`"roles":["log-server"],"log_server_config":{"storage_state":%q}}}]`
+	const segment = `[%d,{"index":%[1]d,"kind":"replicated","params":` +
+		`"{\"loglet_id\":%[1]d,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[%s]}"}]`
+	tests := []struct {
+		nodeset string
+		want    cluster.MemberCounts
+	}{
+		{"1,1", cluster.MemberCounts{Distinct: 1}},
+		{"9,1,5,9", cluster.MemberCounts{Distinct: 3, Unknown: 2, Lost: 2}},
+		{"4,1,4", cluster.MemberCounts{Distinct: 2, Removed: 1, Lost: 1}},
+		{"2,3,4", cluster.MemberCounts{Distinct: 3, Unknown: 1, Disabled: 1, Removed: 1, Lost: 3}},
+	}
+	var chain []string
+	for i, test := range tests {
+		chain = append(chain, fmt.Sprintf(segment, i+1, test.nodeset))
+	}
+	files := map[string]string{"logs.json": `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`}
+	withoutNodes := readFiles(files).Logs.Get(0)
+	files["nodes.json"] = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` +
+		fmt.Sprintf(node, 1, "read-write") + "," + fmt.Sprintf(node, 3, "disabled") + `,[4,"Tombstone"]]}`
+	withNodes := readFiles(files).Logs.Get(0)
+
+	for i, test := range tests {
+		if got := *withNodes.Segments[i].Placement.MemberCounts; got != test.want {
+			t.Errorf("[%s]: got %+v, want %+v", test.nodeset, got, test.want)
+		}
+		if got := *withoutNodes.Segments[i].Placement.MemberCounts; got != (cluster.MemberCounts{Distinct: test.want.Distinct}) {
+			t.Errorf("[%s] without nodes: got %+v", test.nodeset, got)
+		}
+	}
+}

@@ -1,0 +1,18 @@
+package text
+
+import "testing"
+
+func TestCutDuration(t *testing.T) {
+	for _, test := range []struct{ input, want, rest string }{
+		{"4s 706ms ago", "4s 706ms", "ago"},
+		{"1.5 minutes", "1m 30s", ""},
+		{"1w 25h", "8d 1h", ""},
+		{"1s 5 nodes", "1s", "5 nodes"},
+		{"40000d 40000d", "40000d", "40000d"},
+		{"soon", "0s", "soon"},
+	} {
+		if got, rest := CutDuration(test.input); FormatDuration(got) != test.want || rest != test.rest {
+			t.Errorf("%+v: got %s and %q", test, FormatDuration(got), rest)
+		}
+	}
+}
