@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -36,7 +37,8 @@ func collectExplanations(rules []*lint.Rule) (shared []sharedExplanation) {
 				return e.Link == declared.Link && slices.Equal(e.Effects, declared.Effects)
 			})
 			if i < 0 {
-				i, shared = len(shared), append(shared, sharedExplanation{Explanation: declared})
+				i = len(shared)
+				shared = append(shared, sharedExplanation{Explanation: declared})
 			}
 			shared[i].causes = append(shared[i].causes, rule.ID)
 		}
@@ -65,74 +67,85 @@ func linkCauses(e *sim.ClusterEvidence, rules []*lint.Rule, findings []*lint.Fin
 		}
 		return causes
 	}
-	withFindings := slices.DeleteFunc(slices.Clone(rules), func(rule *lint.Rule) bool { return byRule[rule.ID] == nil })
+	withFindings := lists.Filter(rules, func(rule *lint.Rule) bool { return byRule[rule.ID] != nil })
 	for _, explanation := range collectExplanations(withFindings) {
-		causes, effects := slices.DeleteFunc(findingsOf(explanation.causes), isHarmlessMember), findingsOf(explanation.Effects)
+		causes := slices.DeleteFunc(findingsOf(explanation.causes), isHarmlessMember)
+		effects := findingsOf(explanation.Effects)
 		if len(causes) == 0 || len(effects) == 0 {
 			continue
 		}
 		if explanation.Link == lint.FixedByRepair {
 			linked.linkByRepair(scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
-			continue
-		}
-		causesByKey := make(map[any][]*lint.Finding)
-		for _, f := range causes {
-			for _, key := range linkKeys(scenarios, f, explanation.Link) {
-				if len(causesByKey[key]) < maxCauses {
-					causesByKey[key] = append(causesByKey[key], f)
-				}
-			}
-		}
-		for _, f := range effects {
-			for _, key := range linkKeys(scenarios, f, explanation.Link) {
-				linked[f] = append(linked[f], causesByKey[key]...)
-			}
+		} else {
+			linked.linkByKey(scenarios, explanation.Link, causes, effects)
 		}
 	}
 	return linked
 }
 
-// isHarmlessMember reports whether f is about a nodeset member of segments that are all below the trim
-// point. No node reads them, so f explains nothing.
+// linkByKey adds to each effect the causes with which it shares one of its linkKeys.
+func (linked causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes, effects []*lint.Finding) {
+	causesByKey := make(map[any][]*lint.Finding)
+	for _, cause := range causes {
+		for _, key := range linkKeys(scenarios, cause, link) {
+			if len(causesByKey[key]) < maxCauses {
+				causesByKey[key] = append(causesByKey[key], cause)
+			}
+		}
+	}
+	for _, effect := range effects {
+		for _, key := range linkKeys(scenarios, effect, link) {
+			linked[effect] = append(linked[effect], causesByKey[key]...)
+		}
+	}
+}
+
+// isHarmlessMember reports whether f is about a nodeset member of segments that are all below the
+// trim point. No node reads them, so f explains nothing.
 func isHarmlessMember(f *lint.Finding) bool { return f.IsAboutMember() && f.Severity == lint.Note }
 
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
-// finding f. A cause explains an effect if the two share a key.
-func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []any) {
-	s, subject := scenarios[0].Evidence().Capture, &f.Subject
+// finding. A cause explains an effect if the two share a key.
+func linkKeys(scenarios sim.Scenarios, finding *lint.Finding, link lint.Link) (keys []any) {
+	capture := scenarios[0].Evidence().Capture
+	subject := &finding.Subject
+	isAboutLogs := subject.Log != nil || finding.Affected.Unit == lint.SegmentUnit
 	log := subject.Log
-	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
-		log = &s.Partitions.Get(*subject.Partition).Log
+	if subject.Partition != nil && capture.Partitions.Get(*subject.Partition) != nil {
+		log = &capture.Partitions.Get(*subject.Partition).Log
 	}
 	switch {
 	case link == lint.SameCluster:
 		return []any{lint.SameCluster}
 	case link == lint.SamePosition:
-		for _, related := range slices.Concat(f.Evidence, []lint.Evidence{{Pos: f.Pos}}) {
+		for _, related := range slices.Concat(finding.Evidence, []lint.Evidence{{Pos: finding.Pos}}) {
 			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
 		}
 	case link == lint.SameNode && subject.Node != nil:
 		return []any{*subject.Node}
-	case link == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
-		return []any{s.Nodes.Get(*subject.Node).Address}
-	case link == lint.SameNode && f.Affected.Unit == lint.SegmentUnit:
-		for _, id := range nodesetMembers(s.Logs, f.Affected) {
+	case link == lint.SameAddress && subject.Node != nil && capture.Nodes.Get(*subject.Node) != nil:
+		return []any{capture.Nodes.Get(*subject.Node).Address}
+	case link == lint.SameNode && finding.Affected.Unit == lint.SegmentUnit:
+		for _, id := range nodesetMembers(capture.Logs, finding.Affected) {
 			keys = append(keys, id)
 		}
-	case link == lint.SameLog && f.Affected.Unit == lint.SegmentUnit:
-		for log := range f.Affected.Logs().Elements {
+	case link == lint.SameLog && finding.Affected.Unit == lint.SegmentUnit:
+		for log := range finding.Affected.Logs().Elements {
 			keys = append(keys, cluster.LogID(log.First))
 		}
 	case link == lint.SameDocument && subject.Document != "":
 		return []any{documents.Kind(subject.Document)}
-	case link == lint.SameDocument && (subject.Log != nil || f.Affected.Unit == lint.SegmentUnit):
+	case link == lint.SameDocument && isAboutLogs:
 		return []any{documents.BifrostConfig}
 	case link == lint.SameDocument && subject.Partition != nil:
 		return []any{documents.PartitionTable}
 	case link == lint.SameDocument && subject.Node != nil:
 		return []any{documents.NodesConfig}
-	case log != nil && (link == lint.SameLog || link == lint.SameUnwritableLog && !mayBeWritable(scenarios, *log) ||
-		link == lint.SameWritableLog && mayBeWritable(scenarios, *log)):
+	case log == nil:
+		return nil
+	case link == lint.SameLog,
+		link == lint.SameUnwritableLog && !mayBeWritable(scenarios, *log),
+		link == lint.SameWritableLog && mayBeWritable(scenarios, *log):
 		return []any{*log}
 	}
 	return keys
@@ -144,8 +157,9 @@ func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
 	members := make(map[cluster.NodeID]bool)
 	for log := range logs.All() {
 		for i := range log.Segments {
-			if s := &log.Segments[i]; s.Placement != nil && segments.Find(&lint.Subject{Log: &log.ID, Segment: &s.Index}) != nil {
-				for _, id := range s.Placement.Nodeset {
+			segment := &log.Segments[i]
+			if segment.Placement != nil && segments.Find(&lint.Subject{Log: &log.ID, Segment: &segment.Index}) != nil {
+				for _, id := range segment.Placement.Nodeset {
 					members[id] = true
 				}
 			}
@@ -163,7 +177,8 @@ func (linked causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule,
 	var onlyRepaired, othersRepaired []sim.Scenarios
 	for i := range causes {
 		onlyRepaired = append(onlyRepaired, scenarios.AfterRepair(combinedRepair(rules, causes[i])))
-		othersRepaired = append(othersRepaired, scenarios.AfterRepair(combinedRepair(rules, slices.Concat(causes[:i], causes[i+1:])...)))
+		others := slices.Concat(causes[:i], causes[i+1:])
+		othersRepaired = append(othersRepaired, scenarios.AfterRepair(combinedRepair(rules, others...)))
 	}
 	for _, effect := range effects {
 		if mayBeAvailable(scenarios, effect) || !mayBeAvailable(allRepaired, effect) {
@@ -200,23 +215,23 @@ func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *lint.Repair 
 // the scenarios. For a whole document, it tests whether new segments or replicas can be placed, and
 // for any other subject the metadata quorum.
 func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
-	return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate {
-		switch s := &f.Subject; {
-		case s.Log != nil:
-			return w.LogWritable(*s.Log)
-		case s.Partition != nil && s.Node != nil: // a replica
-			if w.Evidence().PartitionState(*s.Partition).StrandedOn(*s.Node) != nil {
+	return scenarios.Unanimous(func(scenario *sim.Scenario) sim.Tristate {
+		switch subject := &f.Subject; {
+		case subject.Log != nil:
+			return scenario.LogWritable(*subject.Log)
+		case subject.Partition != nil && subject.Node != nil: // a replica
+			if scenario.Evidence().PartitionState(*subject.Partition).StrandedOn(*subject.Node) != nil {
 				return sim.No
 			}
 			return sim.Unknown
-		case s.Partition != nil:
-			return w.PartitionAvailable(*s.Partition)
-		case s.Document == string(documents.BifrostConfig):
-			return w.CanPlaceSegment()
-		case s.Document == string(documents.PartitionTable):
-			return w.CanPlaceReplicas()
+		case subject.Partition != nil:
+			return scenario.PartitionAvailable(*subject.Partition)
+		case subject.Document == string(documents.BifrostConfig):
+			return scenario.CanPlaceSegment()
+		case subject.Document == string(documents.PartitionTable):
+			return scenario.CanPlaceReplicas()
 		}
-		return w.HasMetadataQuorum()
+		return scenario.HasMetadataQuorum()
 	}) != sim.No
 }
 

@@ -96,17 +96,17 @@ func replicasHaveLostRecords(status *health.Status) bool {
 
 // possibleRecordHolders returns ids without the nodes that are known to be in no nodeset of an
 // untrimmed segment.
-func possibleRecordHolders(s *snapshots.Snapshot, ids []cluster.NodeID) []cluster.NodeID {
-	if !s.IsFullyCaptured(documents.BifrostConfig) {
+func possibleRecordHolders(snapshot *snapshots.Snapshot, ids []cluster.NodeID) []cluster.NodeID {
+	if !snapshot.IsFullyCaptured(documents.BifrostConfig) {
 		return ids
 	}
 	isLocal := func(segment snapshots.Segment) bool { return segment.Kind == snapshots.Local }
-	for log := range s.Logs.All() {
+	for log := range snapshot.Logs.All() {
 		if slices.ContainsFunc(log.Segments, isLocal) { // the metadata does not say where it is stored
 			return ids
 		}
 	}
-	index := noderefs.Find(s, func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
+	index := noderefs.Find(snapshot, func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
 	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
 		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
 	})

@@ -17,8 +17,8 @@ import (
 // Criteria extend those of the engine by demands on the health of the cluster.
 type Criteria struct {
 	analyze.Criteria
-	// RequireFaultTolerance fails a cluster that does not tolerate the loss of any one node right now,
-	// and leaves it unchecked if that was not observed.
+	// RequireFaultTolerance fails a cluster that does not tolerate the loss of any one node right
+	// now, and leaves it unchecked if that was not observed.
 	RequireFaultTolerance bool
 }
 
@@ -82,8 +82,8 @@ func (r *Result) healthOutcome() outcome.Outcome {
 	return outcome.Pass()
 }
 
-// asksAboutHealth reports whether unknown health may hide a finding of the selected rules, which had
-// the given results: a rule reports faults of the cluster, or needs the diagnosis and lacked
+// asksAboutHealth reports whether unknown health may hide a finding of the selected rules, which
+// had the given results: a rule reports faults of the cluster, or needs the diagnosis and lacked
 // evidence. Without any rule, the health is all that a check asks about.
 func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 	for _, result := range results {
@@ -110,14 +110,15 @@ func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	return failed
 }
 
-// addOutcome adds the outcome of r, unless the verdict or the notice of a crash already states it.
-func addOutcome(p *page.Page, r *Result) {
-	isStated := r.Verdict.Severity == lint.Error && r.Criteria.Fails(lint.Error)
-	if r.Outcome.State == outcome.NotChecked {
-		isStated = r.Verdict.isNotChecked || r.Outcome.Cause == outcome.Crashed
+// addOutcome adds the outcome of result, unless the verdict or the notice of a crash already states
+// it.
+func addOutcome(p *page.Page, result *Result) {
+	isStated := result.Verdict.Severity == lint.Error && result.Criteria.Fails(lint.Error)
+	if result.Outcome.State == outcome.NotChecked {
+		isStated = result.Verdict.isNotChecked || result.Outcome.Cause == outcome.Crashed
 	}
-	shown := r.Outcome
-	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable) {
+	shown := result.Outcome
+	if shown.Cause == outcome.Unreadable && slices.ContainsFunc(result.Gaps, analyze.ListedGap.IsUnreadable) {
 		shown.Reason = "a part of the input is unreadable" // the report has listed the files
 	}
 	if !isStated {

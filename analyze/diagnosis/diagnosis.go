@@ -18,7 +18,8 @@ type Result struct {
 	Health  *health.Status
 	// Steps and LaterSteps are those of the remediation.Plan for the faults and the findings.
 	Steps, LaterSteps []actions.Step
-	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report that.
+	// IsDataRiskSuppressed is true if data is at risk or lost, and only suppressed findings report
+	// that.
 	IsDataRiskSuppressed bool
 	// Verdict summarizes Health and Findings.
 	Verdict Verdict
@@ -28,13 +29,14 @@ type Result struct {
 	// without server logs.
 	Timeline *timeline.Timeline
 
-	// asksAboutHealth is false if the selected rules were decided whatever the health of the cluster.
+	// asksAboutHealth is false if the selected rules were decided whatever the health of the
+	// cluster.
 	asksAboutHealth bool
 }
 
 // Check assesses the cluster's health, runs the selected rules, and plans the remediation.
-func Check(s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Result {
-	return NewChecker(s, selected, options).Check(options.Target)
+func Check(capture *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Result {
+	return NewChecker(capture, selected, options).Check(options.Target)
 }
 
 // A Checker checks one capture against several target releases, and assesses the cluster once.
@@ -45,9 +47,9 @@ type Checker struct {
 }
 
 // NewChecker assesses the captured cluster. It ignores options.Target.
-func NewChecker(s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Checker {
-	status := health.Assess(s)
-	return &Checker{status, analyze.NewChecker(s.Snapshot, model{status}, selected, options), selected}
+func NewChecker(capture *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Checker {
+	status := health.Assess(capture)
+	return &Checker{status, analyze.NewChecker(capture.Snapshot, model{status}, selected, options), selected}
 }
 
 // Check is like the function Check, with target as Options.Target.

@@ -22,27 +22,29 @@ import (
 // AddFacts adds the health of the cluster, its live state, its settings and its services. Golden
 // files store the names and values of these facts, so neither may change.
 func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
-	s := m.Evidence().Capture
-	diagnosed := &Result{Result: *result, Capture: s, Health: m.Status}
-	diagnosed.addHealthFacts(table.Of(statediff.Health), s)
+	capture := m.Evidence().Capture
+	diagnosed := &Result{Result: *result, Capture: capture, Health: m.Status}
+	diagnosed.addHealthFacts(table.Of(statediff.Health), capture)
 	diagnosed.markTransientSeals(table)
-	if nodes := s.EffectiveMetadata().Nodes; nodes != nil {
+	if nodes := capture.EffectiveMetadata().Nodes; nodes != nil {
 		m.addNodeFacts(table, nodes)
-		addSettingFacts(table, s.Live)
+		addSettingFacts(table, capture.Live)
 	}
-	addProgressFacts(table, s.Live)
-	if s.HasNoSchema() {
+	addProgressFacts(table, capture.Live)
+	if capture.HasNoSchema() {
 		markSchemaComplete(table)
 	}
-	if s.Registry != nil {
-		addServiceFacts(table, s.Registry)
+	if capture.Registry != nil {
+		addServiceFacts(table, capture.Registry)
 	}
 }
 
 // These tables have the stored form of each known state of health.
 var (
 	serviceValues = map[health.Service]statediff.HealthValue{
-		health.ServiceAvailable: statediff.Available, health.Degraded: statediff.Degraded, health.Outage: statediff.Outage,
+		health.ServiceAvailable: statediff.Available,
+		health.Degraded:         statediff.Degraded,
+		health.Outage:           statediff.Outage,
 	}
 	dataValues = map[health.Data]statediff.HealthValue{
 		health.AtRisk: statediff.DataAtRisk, health.Lost: statediff.DataLost,
@@ -51,7 +53,7 @@ var (
 
 // addHealthFacts adds availability, data safety and fault tolerance. Fault tolerance is a fact only
 // where the nodes were observed.
-func (r *Result) addHealthFacts(facts analyze.Facts, s *evidence.Capture) {
+func (r *Result) addHealthFacts(facts analyze.Facts, capture *evidence.Capture) {
 	add := func(name string, value statediff.HealthValue, isSuppressed bool) {
 		facts[name] = analyze.FactValue{Text: string(statediff.Unknown)}
 		if value != "" {
@@ -60,7 +62,7 @@ func (r *Result) addHealthFacts(facts analyze.Facts, s *evidence.Capture) {
 	}
 	status := r.Health
 	serviceFact := statediff.ServiceFact
-	if status.Basis == health.MetadataOnly && s.NoResponseReason() == "" { // no response is an observation
+	if status.Basis == health.MetadataOnly && capture.NoResponseReason() == "" { // no response is an observation
 		serviceFact = statediff.ConfiguredServiceFact
 	}
 	isDegradationSuppressed := r.suppressesAll(func(k health.Kind) bool {
@@ -109,7 +111,8 @@ func (r *Result) markTransientSeals(table analyze.FactTable) {
 	}
 }
 
-// suppressesAll reports whether r.Health has conditions of the selected kinds, and all are suppressed.
+// suppressesAll reports whether r.Health has conditions of the selected kinds, and all are
+// suppressed.
 func (r *Result) suppressesAll(selects func(health.Kind) bool) bool {
 	hasCondition := false
 	for i := range r.Health.Conditions {
@@ -130,12 +133,12 @@ const restartSettleTime = 2 * time.Minute
 // addNodeFacts adds the liveness of each node, and marks the replica sets as transient if a node
 // has just restarted.
 func (m model) addNodeFacts(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
-	s := m.Evidence().Capture
+	capture := m.Evidence().Capture
 	hasRecentRestart := false
 	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Unreadable }) {
-		liveness := nodeLiveness(s, m.Status, node.ID)
+		liveness := nodeLiveness(capture, m.Status, node.ID)
 		table.Of(analyze.NumberedEntity("node", node.ID)).AddIfNotEmpty("liveness", string(liveness))
-		if uptime := s.Observations.Uptime(node.ID); uptime > 0 && uptime < restartSettleTime {
+		if uptime := capture.Observations.Uptime(node.ID); uptime > 0 && uptime < restartSettleTime {
 			hasRecentRestart = true
 		}
 	}
@@ -197,7 +200,8 @@ func addSettingFacts(table analyze.FactTable, live *evidence.LiveState) {
 		}
 		table[analyze.NamedEntity("setting", key)] = facts
 	}
-	table.Of(analyze.WholeCluster)[statediff.ReportingNodesFact] = analyze.NodeSetValue(slices.Collect(maps.Keys(releases)))
+	reporting := slices.Collect(maps.Keys(releases))
+	table.Of(analyze.WholeCluster)[statediff.ReportingNodesFact] = analyze.NodeSetValue(reporting)
 }
 
 // secretText stands for a value that is secret as a whole.

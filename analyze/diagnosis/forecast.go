@@ -14,32 +14,33 @@ import (
 // FillLayout computes r.Layout if the capture has a nodes configuration, and r.Timeline if the
 // capture has server logs. Fields that are already set stay unchanged.
 func (r *Result) FillLayout() {
-	s := r.Capture
-	if s != nil && len(s.ServerLogs) > 0 && r.Timeline == nil {
-		r.Timeline = timeline.New(s.ServerLogs)
+	capture := r.Capture
+	if capture != nil && len(capture.ServerLogs) > 0 && r.Timeline == nil {
+		r.Timeline = timeline.New(capture.ServerLogs)
 		if r.Verdict.Severity == lint.Error {
 			r.Timeline.MarkClusterFaulty()
 		}
 	}
-	if s == nil || s.Nodes == nil || r.Layout != nil {
+	if capture == nil || capture.Nodes == nil || r.Layout != nil {
 		return
 	}
-	r.Layout = &Layout{Nodes: LayoutNodes(s, r.Health), Partitions: partitionPlacements(s, r.Health)}
+	r.Layout = &Layout{Nodes: LayoutNodes(capture, r.Health), Partitions: partitionPlacements(capture, r.Health)}
 	// The map offers a forecast for every node, or for none.
 	r.Layout.Incomplete = true
 	if new(sim.Budget).Reserve(r.Health.Evidence(), len(r.Layout.Nodes)) {
-		r.Layout.Failures, r.Layout.Incomplete = forecastFailures(s, r.Health)
-		r.Layout.Restarts = forecastRestarts(s, r.Health)
+		r.Layout.Failures, r.Layout.Incomplete = forecastFailures(capture, r.Health)
+		r.Layout.Restarts = forecastRestarts(capture, r.Health)
 	}
 }
 
 // partitionPlacements returns the state, leader, replicas and nodeset of every partition. Without a
 // partition table, it assumes one partition per log.
-func partitionPlacements(s *evidence.Capture, status *health.Status) []PartitionPlacement {
-	list, metadata := []PartitionPlacement{}, s.EffectiveMetadata()
+func partitionPlacements(capture *evidence.Capture, status *health.Status) []PartitionPlacement {
+	metadata := capture.EffectiveMetadata()
+	list := []PartitionPlacement{}
 	if metadata.Partitions != nil {
-		for p := range metadata.Partitions.All() {
-			list = append(list, PartitionPlacement{Partition: p.ID, Log: p.Log})
+		for entry := range metadata.Partitions.All() {
+			list = append(list, PartitionPlacement{Partition: entry.ID, Log: entry.Log})
 		}
 	} else {
 		for log := range metadata.Logs.All() {
@@ -47,19 +48,20 @@ func partitionPlacements(s *evidence.Capture, status *health.Status) []Partition
 		}
 	}
 	for i := range list {
-		p := &list[i]
-		p.State = status.Logs.State(p.Log)
+		entry := &list[i]
+		entry.State = status.Logs.State(entry.Log)
 		if status.Partitions.Total > 0 {
-			p.State = status.Partitions.State(p.Partition)
+			entry.State = status.Partitions.State(entry.Partition)
 		}
-		assignment := status.Evidence().PartitionState(p.Partition)
+		assignment := status.Evidence().PartitionState(entry.Partition)
 		if assignment.Leader != sim.NoNode {
-			p.Leader = assignment.Leader
+			entry.Leader = assignment.Leader
 		}
-		p.Replicas = assignment.Replicas
-		if log := metadata.Logs.Get(p.Log); log != nil && log.Tail() != nil && log.Tail().Placement != nil {
+		entry.Replicas = assignment.Replicas
+		if log := metadata.Logs.Get(entry.Log); log != nil && log.Tail() != nil && log.Tail().Placement != nil {
 			placement := log.Tail().Placement
-			p.Nodeset, p.Replication = placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)], placement.FormatReplication()
+			entry.Nodeset = placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)]
+			entry.Replication = placement.FormatReplication()
 		}
 	}
 	return list
@@ -68,13 +70,13 @@ func partitionPlacements(s *evidence.Capture, status *health.Status) []Partition
 // forecastFailures simulates the failure of each responsive node, of each zone and region, and of
 // each pair of nodes. A pair is listed only with what neither node causes alone. incomplete is true
 // if the search reached its limit.
-func forecastFailures(s *evidence.Capture, status *health.Status) (list []Forecast, incomplete bool) {
+func forecastFailures(capture *evidence.Capture, status *health.Status) (list []Forecast, incomplete bool) {
 	var budget sim.Budget
-	responsive := ResponsiveNodes(s, status)
+	responsive := ResponsiveNodes(capture, status)
 	for _, id := range responsive {
 		list = append(list, Forecast{Nodes: NodeList{id}, Loss: status.LossWithout(&budget, id)})
 	}
-	for domain, nodes := range responsive.Domains(s.Nodes) {
+	for domain, nodes := range responsive.Domains(capture.Nodes) {
 		list = append(list, Forecast{domain, nodes, status.LossWithout(&budget, nodes...)})
 	}
 	for i := range responsive {
@@ -98,18 +100,22 @@ func lossBeyond(loss, other sim.Loss) sim.Loss {
 		_, found := slices.BinarySearch(other.Partitions, id)
 		return found
 	})
-	return sim.Loss{Metadata: loss.Metadata && !other.Metadata, Partitions: partitions, Uncertain: loss.Uncertain && !other.Uncertain}
+	return sim.Loss{
+		Metadata:   loss.Metadata && !other.Metadata,
+		Partitions: partitions,
+		Uncertain:  loss.Uncertain && !other.Uncertain,
+	}
 }
 
 // forecastRestarts simulates restarting each unresponsive node with its data intact, and reports
 // which partitions become available and whether the metadata quorum is restored. It uses only the
 // first scenario, which is the view of the nodes that responded.
-func forecastRestarts(s *evidence.Capture, status *health.Status) (list []Forecast) {
+func forecastRestarts(capture *evidence.Capture, status *health.Status) (list []Forecast) {
 	current := status.Evidence().Scenarios()[:1]
 	isUnavailable := func(scenarios sim.Scenarios, id cluster.PartitionID) bool {
 		return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(id) }) == sim.No
 	}
-	for node := range s.EffectiveMetadata().Nodes.All() {
+	for node := range capture.EffectiveMetadata().Nodes.All() {
 		if node.Removed || !status.IsUnresponsive(node.ID) {
 			continue
 		}

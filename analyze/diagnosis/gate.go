@@ -19,11 +19,12 @@ func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decis
 		health.Objections{IsForbidden: r.forbidsRestart(ids...), IsUnchecked: isUnchecked})
 }
 
-// forbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of the
-// nodes ids. Suppressing a finding does not make the restart safe.
+// forbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of
+// the nodes ids. Suppressing a finding does not make the restart safe.
 func (r *Result) forbidsRestart(ids ...cluster.NodeID) bool {
 	byFinding := func(f lint.Finding) bool {
-		return (f.Subject.Node == nil || slices.Contains(ids, *f.Subject.Node)) && slices.ContainsFunc(f.Actions, remediation.ForbidsRestarts)
+		concernsNodes := f.Subject.Node == nil || slices.Contains(ids, *f.Subject.Node)
+		return concernsNodes && slices.ContainsFunc(f.Actions, remediation.ForbidsRestarts)
 	}
 	byStep := func(step actions.Step) bool {
 		return slices.ContainsFunc(ids, func(id cluster.NodeID) bool {

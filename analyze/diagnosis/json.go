@@ -8,7 +8,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// HealthJSON is the availability and the data safety of a cluster. health.Status documents the fields.
+// HealthJSON is the availability and the data safety of a cluster. health.Status documents the
+// fields.
 type HealthJSON struct {
 	Service              health.Service                    `json:"service"`
 	Data                 health.Data                       `json:"data"`
@@ -41,34 +42,53 @@ type Impairment struct {
 	Fault health.Kind    `json:"fault"`
 }
 
-// NewResultJSON returns r as the JSON report has it, and shares slices with r. Lines, columns and
-// hashes are absent unless Prepare has been called.
-func NewResultJSON(r *Result) ResultJSON {
+// NewResultJSON returns result as the JSON report has it, and shares slices with result. Lines,
+// columns and hashes are absent unless Prepare has been called.
+func NewResultJSON(result *Result) ResultJSON {
 	return ResultJSON{
-		Identity: report.NewIdentity(&r.Result),
-		Verdict:  VerdictJSON{Severity: r.Verdict.Severity, Text: r.Verdict.Text(), Caveats: r.Verdict.Caveats},
-		Health:   NewHealthJSON(r.Health),
-		Content:  report.NewContent(&r.Result, report.NewPlan(r.Steps, r.LaterSteps)),
+		Identity: report.NewIdentity(&result.Result),
+		Verdict: VerdictJSON{
+			Severity: result.Verdict.Severity,
+			Text:     result.Verdict.Text(),
+			Caveats:  result.Verdict.Caveats,
+		},
+		Health:  NewHealthJSON(result.Health),
+		Content: report.NewContent(&result.Result, report.NewPlan(result.Steps, result.LaterSteps)),
 	}
 }
 
-// NewHealthJSON returns st in the form that JSON reports have.
-func NewHealthJSON(st *health.Status) HealthJSON {
+// NewHealthJSON returns status in the form that JSON reports have.
+func NewHealthJSON(status *health.Status) HealthJSON {
 	impaired := []Impairment{}
-	for _, id := range st.Impaired {
-		for _, kind := range st.ImpairmentsOf(id) {
+	for _, id := range status.Impaired {
+		for _, kind := range status.ImpairmentsOf(id) {
 			impaired = append(impaired, Impairment{Node: id, Fault: kind})
 		}
 	}
 	return HealthJSON{
-		Service: st.Availability, Data: st.Data, Basis: st.Basis,
-		Observer: st.Observer, FaultTolerance: st.ObservedFaultTolerance(), Inconclusive: st.Inconclusive,
-		Conditions: st.Conditions, Unresponsive: st.Unresponsive, PossiblyRunning: st.PossiblyRunning,
-		Impaired: impaired, Metadata: st.Metadata, Logs: st.Logs,
-		Partitions: st.Partitions, PartitionsUnobserved: st.PartitionsUnobserved, RedundancyIncomplete: st.RedundancyIncomplete,
-		Observed: st.Observed, Ingresses: st.Ingresses, SnapshotCoverage: st.SnapshotCoverage,
-		DataRisks: st.DataRisks, LostDisks: st.LostDisks, UnknownReasons: st.UnknownReasons,
-		StoreDefects: st.StoreDefects, LostEvidence: st.LostEvidence,
+		Service:              status.Availability,
+		Data:                 status.Data,
+		Basis:                status.Basis,
+		Observer:             status.Observer,
+		FaultTolerance:       status.ObservedFaultTolerance(),
+		Inconclusive:         status.Inconclusive,
+		Conditions:           status.Conditions,
+		Unresponsive:         status.Unresponsive,
+		PossiblyRunning:      status.PossiblyRunning,
+		Impaired:             impaired,
+		Metadata:             status.Metadata,
+		Logs:                 status.Logs,
+		Partitions:           status.Partitions,
+		PartitionsUnobserved: status.PartitionsUnobserved,
+		RedundancyIncomplete: status.RedundancyIncomplete,
+		Observed:             status.Observed,
+		Ingresses:            status.Ingresses,
+		SnapshotCoverage:     status.SnapshotCoverage,
+		DataRisks:            status.DataRisks,
+		LostDisks:            status.LostDisks,
+		UnknownReasons:       status.UnknownReasons,
+		StoreDefects:         status.StoreDefects,
+		LostEvidence:         status.LostEvidence,
 	}
 }
 

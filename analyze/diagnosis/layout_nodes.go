@@ -13,26 +13,26 @@ import (
 )
 
 // LayoutNodes describes the entries of the nodes configuration, followed by the unknown nodes
-// that logs reference. s must have a nodes configuration.
-func LayoutNodes(s *evidence.Capture, status *health.Status) []NodeDescription {
-	usages := countNodeUsages(s.Logs)
+// that logs reference. capture must have a nodes configuration.
+func LayoutNodes(capture *evidence.Capture, status *health.Status) []NodeDescription {
+	usages := countNodeUsages(capture.Logs)
 	described := []NodeDescription{}
 	add := func(node NodeDescription, id cluster.NodeID) {
-		if s.Logs != nil {
+		if capture.Logs != nil {
 			node.Usage = cmp.Or(usages[id], new(NodeUsage))
 		}
 		described = append(described, node)
 	}
-	for node := range s.Nodes.All() {
-		described := describeNode(node, s.Nodes.Class(node.ID))
+	for node := range capture.Nodes.All() {
+		described := describeNode(node, capture.Nodes.Class(node.ID))
 		if !node.Removed {
-			described.Liveness = nodeLiveness(s, status, node.ID)
+			described.Liveness = nodeLiveness(capture, status, node.ID)
 		}
 		add(described, node.ID)
 	}
 	for _, id := range slices.Sorted(maps.Keys(usages)) {
-		if s.Nodes.Get(id) == nil {
-			add(NodeDescription{Node: id, Class: LookupMember(s, id).Class}, id)
+		if capture.Nodes.Get(id) == nil {
+			add(NodeDescription{Node: id, Class: LookupMember(capture, id).Class}, id)
 		}
 	}
 	return described
@@ -46,7 +46,8 @@ func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
 		placement    *snapshots.Placement
 		open, sealed int
 	}
-	usages, current := make(map[cluster.NodeID]*NodeUsage), run{}
+	var current run
+	usages := make(map[cluster.NodeID]*NodeUsage)
 	var byID cluster.IDMap[cluster.NodeID, *NodeUsage] // the same as usages, and faster to look up
 	usageOf := func(id cluster.NodeID) *NodeUsage {
 		usage := byID.Get(id)
@@ -67,7 +68,8 @@ func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
 		}
 		for _, id := range nodeset {
 			usage := usageOf(id)
-			usage.Open, usage.Sealed = usage.Open+current.open, usage.Sealed+current.sealed
+			usage.Open += current.open
+			usage.Sealed += current.sealed
 		}
 	}
 	for log := range logs.All() {
@@ -91,9 +93,9 @@ func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
 
 // nodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""
 // if the capture has no liveness data for the node.
-func nodeLiveness(s *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
+func nodeLiveness(capture *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
 	switch {
-	case status.Basis == health.MetadataOnly || s.Live.Node(id) == nil:
+	case status.Basis == health.MetadataOnly || capture.Live.Node(id) == nil:
 		return ""
 	case status.IsUnresponsive(id):
 		return evidence.Dead
@@ -121,9 +123,12 @@ func describeNode(node *snapshots.Node, class cluster.Class) NodeDescription {
 
 // LookupMember returns the nodeset member with the given id. Its class is undetermined if the node
 // has no entry and the nodes configuration is missing or incomplete.
-func LookupMember(s *evidence.Capture, id cluster.NodeID) cluster.Member {
-	nodes := s.Nodes
-	if nodes == nil || nodes.Get(id) == nil && !s.IsFullyCaptured(documents.NodesConfig) {
+func LookupMember(capture *evidence.Capture, id cluster.NodeID) cluster.Member {
+	nodes := capture.Nodes
+	if nodes == nil {
+		return cluster.Member{Node: id}
+	}
+	if nodes.Get(id) == nil && !capture.IsFullyCaptured(documents.NodesConfig) {
 		return cluster.Member{Node: id}
 	}
 	return nodes.Member(id)

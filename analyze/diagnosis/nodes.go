@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -22,8 +23,8 @@ var ErrNoNodes = errors.New("this command needs the complete nodes_config")
 
 // CheckNodesReadable returns an error that wraps ErrNoNodes if any entry of the nodes configuration
 // is unreadable.
-func CheckNodesReadable(s *evidence.Capture) error {
-	if ids, _ := s.Nodes.UnreadableIDs(); len(ids) > 0 {
+func CheckNodesReadable(capture *evidence.Capture) error {
+	if ids, _ := capture.Nodes.UnreadableIDs(); len(ids) > 0 {
 		return fmt.Errorf("%w: %s", ErrNoNodes, UnreadableNodesMessage(ids))
 	}
 	return nil
@@ -32,7 +33,8 @@ func CheckNodesReadable(s *evidence.Capture) error {
 // UnreadableNodesMessage returns the message that reports the nodes_config entries of ids as
 // unreadable.
 func UnreadableNodesMessage(ids []cluster.NodeID) string {
-	return "the nodes_config " + wording.Plural(len(ids), "entry", "entries") + " of " + wording.JoinAnd(ids) + " cannot be read"
+	entries := wording.Plural(len(ids), "entry", "entries")
+	return "the nodes_config " + entries + " of " + wording.JoinAnd(ids) + " cannot be read"
 }
 
 // A NodeList is a list of node ids in ascending order.
@@ -54,7 +56,9 @@ func NodeIDs(nodes []*snapshots.Node) (ids NodeList) {
 
 // ConfiguredNodes returns the ids of all entries in the nodes configuration, including removed
 // nodes.
-func ConfiguredNodes(s *evidence.Capture) NodeList { return NodeIDs(slices.Collect(s.Nodes.All())) }
+func ConfiguredNodes(capture *evidence.Capture) NodeList {
+	return NodeIDs(slices.Collect(capture.Nodes.All()))
+}
 
 // selectorScopes are the location scopes that a node selector can name.
 var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
@@ -64,10 +68,10 @@ var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 //
 // The error wraps ErrNoNodes if the nodes configuration is missing, or if a zone or region is
 // selected and an entry is unreadable. Any other error lists the selectors that match no node.
-func ResolveNodeSelectors(s *evidence.Capture, selectors []string) ([]cluster.NodeID, error) {
+func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]cluster.NodeID, error) {
 	listed := false
-	if s.Nodes != nil {
-		_, listed = s.Nodes.UnreadableIDs()
+	if capture.Nodes != nil {
+		_, listed = capture.Nodes.UnreadableIDs()
 	}
 	if !listed {
 		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
@@ -76,20 +80,20 @@ func ResolveNodeSelectors(s *evidence.Capture, selectors []string) ([]cluster.No
 	var problems []string
 	knownNodesHint := ""
 	for _, selector := range selectors {
-		scope, name, isDomain := parseDomainSelector(s.Nodes, selector)
+		scope, name, isDomain := parseDomainSelector(capture.Nodes, selector)
 		if !isDomain {
-			id, err := resolveNode(s.Nodes, selector)
+			id, err := resolveNode(capture.Nodes, selector)
 			if err != nil {
 				problems = append(problems, err.Error())
-				knownNodesHint = "; known nodes: " + listRegisteredNodes(s)
+				knownNodesHint = "; known nodes: " + listRegisteredNodes(capture)
 			}
 			ids = append(ids, id)
 			continue
 		}
-		if err := CheckNodesReadable(s); err != nil {
+		if err := CheckNodesReadable(capture); err != nil {
 			return nil, err
 		}
-		domains := nodesByDomain(s.Nodes, scope)
+		domains := nodesByDomain(capture.Nodes, scope)
 		if len(domains) == 0 {
 			problems = append(problems, fmt.Sprintf("%s: no node has a %v", selector, scope))
 		} else if len(domains[name]) == 0 {
@@ -104,18 +108,18 @@ func ResolveNodeSelectors(s *evidence.Capture, selectors []string) ([]cluster.No
 	}
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
-	if unknown := unreferencedUnknownNodes(s, ids); len(unknown) > 0 {
+	if unknown := unreferencedUnknownNodes(capture, ids); len(unknown) > 0 {
 		return nil, fmt.Errorf("%s: not in the nodes configuration or in any nodeset; known nodes: %s",
-			wording.JoinAnd(unknown), listRegisteredNodes(s))
+			wording.JoinAnd(unknown), listRegisteredNodes(capture))
 	}
 	return ids, nil
 }
 
 // listRegisteredNodes returns the names and ids that select a registered node. Unlike a report, it
 // also has the name "n3" of N3, because the user may have mistyped just that.
-func listRegisteredNodes(s *evidence.Capture) string {
+func listRegisteredNodes(capture *evidence.Capture) string {
 	var entries []string
-	for node := range s.Nodes.All() {
+	for node := range capture.Nodes.All() {
 		switch {
 		case node.Removed:
 		case node.Name == "":
@@ -129,11 +133,14 @@ func listRegisteredNodes(s *evidence.Capture) string {
 
 // parseDomainSelector returns the zone or region that selector names, either with a prefix, as in
 // "zone:eu.a", or as a bare name that matches no node. ok is false for any other selector.
-func parseDomainSelector(nodes *snapshots.NodesConfiguration, selector string) (scope cluster.Scope, name string, ok bool) {
+func parseDomainSelector(
+	nodes *snapshots.NodesConfiguration, selector string,
+) (scope cluster.Scope, name string, ok bool) {
 	_, nodeErr := resolveNode(nodes, selector)
 	for _, scope := range selectorScopes {
-		if name, hasPrefix := strings.CutPrefix(selector, scope.String()+":"); hasPrefix ||
-			nodeErr != nil && len(nodesByDomain(nodes, scope)[name]) > 0 {
+		name, hasPrefix := strings.CutPrefix(selector, scope.String()+":")
+		isBareName := !hasPrefix && nodeErr != nil && len(nodesByDomain(nodes, scope)[name]) > 0
+		if hasPrefix || isBareName {
 			return scope, name, true
 		}
 	}
@@ -147,12 +154,15 @@ func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.
 		return id, nil
 	}
 	if process, err := cluster.ParseGenerationalNodeID(selector); err == nil {
-		if node := nodes.Get(process.ID); node != nil && !node.Removed && process.Generation > node.Generation.Generation {
-			return 0, fmt.Errorf("%s does not exist: the latest generation of %v is %v", selector, process.ID, node.Generation)
+		node := nodes.Get(process.ID)
+		if node != nil && !node.Removed && process.Generation > node.Generation.Generation {
+			return 0, fmt.Errorf("%s does not exist: the latest generation of %v is %v",
+				selector, process.ID, node.Generation)
 		}
 		return process.ID, nil
 	}
-	named := NodeIDs(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }))
+	hasName := func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }
+	named := NodeIDs(nodes.Registered(hasName))
 	switch len(named) {
 	case 0:
 		return 0, fmt.Errorf("%q is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE", selector)
@@ -175,8 +185,9 @@ func nodesByDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map
 }
 
 // ResponsiveNodes returns the registered nodes that status does not consider unresponsive.
-func ResponsiveNodes(s *evidence.Capture, status *health.Status) NodeList {
-	return NodeIDs(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
+func ResponsiveNodes(capture *evidence.Capture, status *health.Status) NodeList {
+	isResponsive := func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }
+	return NodeIDs(capture.EffectiveMetadata().Nodes.Registered(isResponsive))
 }
 
 // Domains yields the nodes of the list by zone and then by region, with keys such as "zone:eu.a".
@@ -197,11 +208,11 @@ func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[stri
 
 // unreferencedUnknownNodes returns those of ids that have no entry in the nodes configuration and
 // that no other metadata uses.
-func unreferencedUnknownNodes(s *evidence.Capture, ids NodeList) NodeList {
-	unregistered := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return s.Nodes.Get(id) != nil })
+func unreferencedUnknownNodes(capture *evidence.Capture, ids NodeList) NodeList {
+	unregistered := lists.Filter(ids, func(id cluster.NodeID) bool { return capture.Nodes.Get(id) == nil })
 	if len(unregistered) == 0 {
 		return nil
 	}
-	index := noderefs.ForNodes(s.Snapshot, unregistered...)
+	index := noderefs.ForNodes(capture.Snapshot, unregistered...)
 	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Lookup(id).IsInUse() })
 }

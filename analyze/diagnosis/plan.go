@@ -41,8 +41,9 @@ func (list *GoalList) Plan(status *health.Status) *remediation.Plan {
 // plan replaces the remediation plan of r with one for its conditions and findings, and gives each
 // finding its part.
 //
-// Errors are planned together with the conditions, and warnings after them. The steps for notes, and
-// those that can be done at any time, stay with their findings. A suppressed finding has no steps.
+// Errors are planned together with the conditions, and warnings after them. The steps for notes,
+// and those that can be done at any time, stay with their findings. A suppressed finding has no
+// steps.
 func (r *Result) plan() {
 	index := newGoalIndex(r)
 	plan := index.Plan(r.Health)
@@ -54,15 +55,16 @@ func (r *Result) plan() {
 
 // addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the
 // next plan says that the error remains. It reports whether it added one.
-func (index *goalIndex) addUnrepaired(r *Result) bool {
+func (index *goalIndex) addUnrepaired(result *Result) bool {
 	byRule := make(map[string]int)
-	for f := range r.Unsuppressed {
+	for f := range result.Unsuppressed {
 		if f.Severity < lint.Error || len(f.Steps) > 0 || strings.HasPrefix(f.Rule, lint.CustomRulePrefix) {
 			continue
 		}
 		if _, known := byRule[f.Rule]; !known {
 			remains := actions.NoKnownRepair.Described("No step repairs the error {}.", f.Rule)
-			byRule[f.Rule], index.goals = len(index.goals), append(index.goals, remediation.Goal{Actions: actions.List{remains}})
+			byRule[f.Rule] = len(index.goals)
+			index.goals = append(index.goals, remediation.Goal{Actions: actions.List{remains}})
 		}
 		index.byFinding[f] = []int{byRule[f.Rule]}
 	}
@@ -71,7 +73,8 @@ func (index *goalIndex) addUnrepaired(r *Result) bool {
 
 // Goals returns what the planner is asked for on behalf of each of r.Problems.
 func (r *Result) Goals() [][]remediation.Goal {
-	index, goals := newGoalIndex(r), make([][]remediation.Goal, len(r.Problems))
+	index := newGoalIndex(r)
+	goals := make([][]remediation.Goal, len(r.Problems))
 	for i, problem := range r.Problems {
 		var own []int
 		for _, f := range problem.Causes {
@@ -97,65 +100,77 @@ type goalIndex struct {
 	mixesClusters bool
 }
 
-func newGoalIndex(r *Result) *goalIndex {
+func newGoalIndex(result *Result) *goalIndex {
 	index := &goalIndex{
-		GoalList:     GoalList{remediation.Goals(r.Health), make(map[*lint.Finding][]int, len(r.Findings))},
-		unsuppressed: make(map[string]*lint.Finding, len(r.Findings)), severities: make(map[*lint.Finding]lint.Severity, len(r.Findings)),
-		result:        r,
-		mixesClusters: integrity.ClusterMismatch(r.Capture) != nil,
+		GoalList:      GoalList{remediation.Goals(result.Health), make(map[*lint.Finding][]int, len(result.Findings))},
+		unsuppressed:  make(map[string]*lint.Finding, len(result.Findings)),
+		severities:    make(map[*lint.Finding]lint.Severity, len(result.Findings)),
+		result:        result,
+		mixesClusters: integrity.ClusterMismatch(result.Capture) != nil,
 	}
-	for f := range r.Unsuppressed {
+	for f := range result.Unsuppressed {
 		index.unsuppressed[f.Fingerprint] = f
 	}
-	for _, problem := range r.Problems {
+	for _, problem := range result.Problems {
 		for _, f := range problem.Findings() {
 			index.severities[f] = max(index.severities[f], problem.Severity)
 		}
 	}
 	for i := range index.goals {
-		if fault := index.goals[i].Fault; r.suppresses(fault) || r.isSilentAbout(fault) {
+		if fault := index.goals[i].Fault; result.suppresses(fault) || result.isSilentAbout(fault) {
 			index.goals[i].Actions = nil
 		}
 	}
-	for f := range r.Unsuppressed {
+	for f := range result.Unsuppressed {
 		index.of(f)
 	}
 	return index
 }
 
-// of returns the indexes of the goals that resolve f: those of its causes or, if they have none,
-// those of its condition and its own. Advice that is independent of the cluster yields to the
+// of returns the indexes of the goals that resolve finding: those of its causes or, if they have
+// none, those of its condition and its own. Advice that is independent of the cluster yields to the
 // steps for the condition.
-func (index *goalIndex) of(f *lint.Finding) (own []int) {
-	if known, isKnown := index.byFinding[f]; isKnown {
+func (index *goalIndex) of(finding *lint.Finding) (own []int) {
+	if known, isKnown := index.byFinding[finding]; isKnown {
 		return known
 	}
-	index.byFinding[f] = nil // ends the recursion if custom rules declare a cycle
-	for _, fingerprint := range f.CausedBy {
+	index.byFinding[finding] = nil // ends the recursion if custom rules declare a cycle
+	for _, fingerprint := range finding.CausedBy {
 		if cause := index.unsuppressed[fingerprint]; cause != nil {
 			own = append(own, index.of(cause)...)
 		}
 	}
 	if len(own) == 0 {
-		list := f.Actions
+		list := finding.Actions
 		if index.mixesClusters { // a command could change the wrong one
 			list = actions.List{{Kind: actions.CaptureSeparately}}
 		}
-		if own = index.ofFault(index.result.FaultOf(f)); len(list) > 0 && (len(own) == 0 || !remediation.AreIndependent(list)) {
+		own = index.ofFault(index.result.FaultOf(finding))
+		yieldsToFault := len(own) > 0 && remediation.AreIndependent(list)
+		if len(list) > 0 && !yieldsToFault {
+			goal := remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[finding])}
 			own = append(own, len(index.goals))
-			index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[f])})
+			index.goals = append(index.goals, goal)
 		}
 	}
 	slices.Sort(own)
-	index.byFinding[f] = slices.Compact(own)
-	return index.byFinding[f]
+	index.byFinding[finding] = slices.Compact(own)
+	return index.byFinding[finding]
 }
 
-// ofFault returns the index of the goal for a fault, which may be nil, if that has actions. Any fault may
-// be the cause of an outage, so for an outage it returns those of all faults.
+// ofFault returns the index of the goal for a fault, which may be nil, if that has actions. Any
+// fault may be the cause of an outage, so for an outage it returns those of all faults.
 func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
-	for i := 0; fault != nil && i < len(index.goals) && index.goals[i].Fault != nil; i++ {
-		if goal := &index.goals[i]; goal.Fault == fault && len(goal.Actions) > 0 || fault.Kind.Topic() == lint.TopicOutage {
+	if fault == nil {
+		return nil
+	}
+	for i := range index.goals {
+		goal := &index.goals[i]
+		if goal.Fault == nil { // the goals of faults come first
+			break
+		}
+		repairsFault := goal.Fault == fault && len(goal.Actions) > 0
+		if repairsFault || fault.Kind.Topic() == lint.TopicOutage {
 			own = append(own, i)
 		}
 	}

@@ -23,57 +23,67 @@ import (
 
 // AddResult adds the report on one capture: the verdict, the findings, the remediation plan, and
 // what could not be checked. An urgent plan precedes the findings.
-func AddResult(p *page.Page, r *Result) {
-	p.AddLine(CaptureSummary(r.ClusterName, r)).NoWrap = p.Width == 0
-	report.AddNewerRelease(p, &r.Inventory)
-	report.AddInputs(p, r.Coverage.Inputs)
-	problems, suppressed := report.VisibleProblems(p.Options, &r.Result), report.VisibleSuppressed(p.Options, r.Findings)
+func AddResult(p *page.Page, result *Result) {
+	p.AddLine(CaptureSummary(result.ClusterName, result)).NoWrap = p.Width == 0
+	report.AddNewerRelease(p, &result.Inventory)
+	report.AddInputs(p, result.Coverage.Inputs)
+	problems := report.VisibleProblems(p.Options, &result.Result)
+	suppressed := report.VisibleSuppressed(p.Options, result.Findings)
 	var postponed []*analyze.Problem
-	if r.Health.Service == health.Outage && !p.ShowAll {
-		postponed = lists.Filter(problems, r.canWait)
-		problems = slices.DeleteFunc(problems, r.canWait)
+	if result.Health.Service == health.Outage && !p.ShowAll {
+		postponed = lists.Filter(problems, result.canWait)
+		problems = slices.DeleteFunc(problems, result.canWait)
 	}
-	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, StatusRank(r.Health)+len(r.Steps) > 0
-	if needsAttention || hasFindings || p.ShowAll || len(r.Health.CriticalNodes()) > 0 && r.Inventory.Nodes > 1 {
-		report.AddLegend(p, r.NodeNames, report.InvolvedNodes(&r.Result))
+	hasFindings := len(problems)+len(suppressed) > 0
+	needsAttention := StatusRank(result.Health) > 0 || len(result.Steps) > 0
+	namesCriticalNodes := len(result.Health.CriticalNodes()) > 0 && result.Inventory.Nodes > 1
+	if needsAttention || hasFindings || p.ShowAll || namesCriticalNodes {
+		report.AddLegend(p, result.NodeNames, report.InvolvedNodes(&result.Result))
 	}
 	if needsAttention || hasFindings {
 		p.AddBlankLine()
 	}
-	AddVerdict(p, r)
-	list := &report.ProblemList{Page: p, HasPlan: len(r.Steps) > 0}
-	if IsUrgent(r) {
-		AddPlan(p, r)
+	AddVerdict(p, result)
+	list := &report.ProblemList{Page: p, HasPlan: len(result.Steps) > 0}
+	if IsUrgent(result) {
+		AddPlan(p, result)
 		list.AddFindings(problems, suppressed)
 	} else {
 		list.AddFindings(problems, suppressed)
-		AddPlan(p, r)
+		AddPlan(p, result)
 	}
 	if len(postponed) > 0 {
-		p.AddIndented(2, "Not shown: ", wording.Count(len(postponed), "warning"), " that can wait until the outage is over.")
+		warnings := wording.Count(len(postponed), "warning")
+		p.AddIndented(2, "Not shown: ", warnings, " that can wait until the outage is over.")
 	}
-	report.AddRuleCrashes(p, &r.Result)
+	addResultFooter(p, result, hasFindings, needsAttention)
+}
+
+// addResultFooter adds what could not be checked, the number of problems, and the outcome.
+func addResultFooter(p *page.Page, result *Result, hasFindings, needsAttention bool) {
+	report.AddRuleCrashes(p, &result.Result)
 	if p.ShowAll {
-		report.AddGaps(p, r.Gaps)
-		report.AddUndecidedRules(p, &r.Result)
+		report.AddGaps(p, result.Gaps)
+		report.AddUndecidedRules(p, &result.Result)
 	}
-	noNodeResponded := r.Health.Service == health.Outage && r.Inventory.Nodes <= 0
-	if (len(r.Documents) == 0 || noNodeResponded) && r.Health.Basis != health.ConfigFilesOnly && !hasFindings {
-		if r.IsPartialExport() && !p.ShowAll {
-			addUnreadableSummary(p, r)
+	noNodeResponded := result.Health.Service == health.Outage && result.Inventory.Nodes <= 0
+	lacksMetadata := len(result.Documents) == 0 || noNodeResponded
+	if lacksMetadata && result.Health.Basis != health.ConfigFilesOnly && !hasFindings {
+		if result.IsPartialExport() && !p.ShowAll {
+			addUnreadableSummary(p, result)
 		}
-		addOutcome(p, r)
+		addOutcome(p, result)
 		return // there was nothing to check, so a count of findings would mislead
 	}
 	if hasFindings || p.ShowAll || needsAttention {
 		p.AddBlankLine()
 	}
-	addFindingCounts(p, r)
+	addFindingCounts(p, result)
 	if !p.ShowAll {
-		addUnreadableSummary(p, r)
-		addUndecidedSummary(p, r)
+		addUnreadableSummary(p, result)
+		addUndecidedSummary(p, result)
 	}
-	addOutcome(p, r)
+	addOutcome(p, result)
 }
 
 // canWait reports whether a problem is advice that is never urgent, which distracts from an outage.
@@ -81,21 +91,24 @@ func (r *Result) canWait(problem *analyze.Problem) bool {
 	return problem.Severity == lint.Warning && r.UrgencyOf(problem.Causes[0]).Priority < 0
 }
 
-// IsUrgent reports whether the plan of r comes before anything else: there is an outage, or a
+// IsUrgent reports whether the plan of result comes before anything else: there is an outage, or a
 // restart would cause harm until its first step is done.
-func IsUrgent(r *Result) bool {
-	return len(r.Steps) > 0 && (r.Health.Service == health.Outage || r.Steps[0].Risk == actions.RiskRestart)
+func IsUrgent(result *Result) bool {
+	if len(result.Steps) == 0 {
+		return false
+	}
+	return result.Health.Service == health.Outage || result.Steps[0].Risk == actions.RiskRestart
 }
 
-// AddPlan adds the numbered steps of r.
-func AddPlan(p *page.Page, r *Result) {
-	p.AddStepsSection("Remediation", r.Steps)
-	p.AddStepsSection(LaterTitle(r), r.LaterSteps)
+// AddPlan adds the numbered steps of result.
+func AddPlan(p *page.Page, result *Result) {
+	p.AddStepsSection("Remediation", result.Steps)
+	p.AddStepsSection(LaterTitle(result), result.LaterSteps)
 }
 
 // LaterTitle returns the title of the steps that only warnings need.
-func LaterTitle(r *Result) string {
-	if len(r.Steps) == 0 {
+func LaterTitle(result *Result) string {
+	if len(result.Steps) == 0 {
 		return "Remediation"
 	}
 	return "Later, for the warnings"
@@ -107,66 +120,91 @@ const maxDocumentsShown = 6
 // addFindingCounts adds the summary line with the number of problems. It adds nothing where the
 // line would only repeat the all-clear on a capture without liveness data, or suggest one for
 // nodesets that were not checked.
-func addFindingCounts(p *page.Page, r *Result) {
+func addFindingCounts(p *page.Page, result *Result) {
 	var tally report.Tally
-	tally.Add(&r.Result)
+	tally.Add(&result.Result)
+	repeatsAllClear := result.Verdict.Severity == 0 && lacksLiveState(result)
 	switch found := tally.FormatFindings(lint.Note); {
 	case p.ShowAll:
-		p.AddLine(tally.FormatFindings(p.MinSeverity), " · ", wording.JoinWithDots(tally.FormatGrouping(), tally.FormatRuleStates()))
+		details := wording.JoinWithDots(tally.FormatGrouping(), tally.FormatRuleStates())
+		p.AddLine(tally.FormatFindings(p.MinSeverity), " · ", details)
 	case tally.Error+tally.Warning+tally.Note > 0:
-		p.AddLine(found, " · details: ", page.Code.Span("--all"), ", ", page.Code.Span("restate-lint explain RULE"))
-	case len(r.Findings) > 0, !r.Verdict.isNotChecked && (r.Verdict.Severity > 0 || !lacksLiveState(r)):
+		p.AddLine(found, " · details: ", page.Code.Span("--all"), ", ",
+			page.Code.Span("restate-lint explain RULE"))
+	case len(result.Findings) > 0, !result.Verdict.isNotChecked && !repeatsAllClear:
 		p.AddLine(found)
 	}
 }
 
-// addUnreadableSummary lists the documents that could not be read: each damaged file with its
-// first error, and the others grouped by reason where a request failed.
-func addUnreadableSummary(p *page.Page, r *Result) {
-	var unread, skipped, damagedSources, damaged []string
-	incompleteByReason := make(map[string][]string)
-	// document kinds, keyed by the reason for their gap
-	cacheNotice, kindsByReason := cachedMetadataNotice(r), make(map[string][]string)
-	for _, gap := range r.Gaps {
+// A gapSummary holds the gaps of a result, grouped as the short report lists them.
+type gapSummary struct {
+	damaged, skipped []string // each is a source and its reason
+	unread           []string // sources
+	// incompleteByReason and missingByReason hold kinds of document.
+	incompleteByReason, missingByReason map[string][]string
+}
+
+// summarizeGaps groups the gaps of result. If usesCache is set, it omits the missing documents of
+// the metadata store, which cachedMetadataNotice covers.
+func summarizeGaps(result *Result, usesCache bool) gapSummary {
+	summary := gapSummary{incompleteByReason: make(map[string][]string), missingByReason: make(map[string][]string)}
+	var damagedSources []string
+	for _, gap := range result.Gaps {
+		source := report.FormatGapSource(gap)
 		reason := gap.Reason
 		if !strings.HasPrefix(reason, "restatectl") {
 			reason = wording.Capitalize(reason)
 		}
 		switch {
-		case gap.IsUnreadable() && !slices.Contains(damagedSources, report.FormatGapSource(gap)):
-			damagedSources, damaged = append(damagedSources, report.FormatGapSource(gap)), append(damaged, report.FormatGapSource(gap)+": "+gap.Reason)
+		case gap.IsUnreadable() && !slices.Contains(damagedSources, source):
+			damagedSources = append(damagedSources, source)
+			summary.damaged = append(summary.damaged, source+": "+gap.Reason)
 		case gap.Cause == documents.Skipped:
-			skipped = append(skipped, report.FormatGapSource(gap)+": "+gap.Reason)
-		case gap.IsUnreadable() || !report.IsUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).IsStored():
-		case isPartialResponse(&r.Result, gap) && explainsPartialResponses(r.Health):
-		case isPartialResponse(&r.Result, gap):
-			incompleteByReason[reason] = append(incompleteByReason[reason], gap.Kind)
+			summary.skipped = append(summary.skipped, source+": "+gap.Reason)
+		case gap.IsUnreadable(): // a further error in a damaged file
+		case !report.IsUnreadable(gap):
+		case usesCache && documents.Kind(gap.Kind).IsStored():
+		case isPartialResponse(&result.Result, gap):
+			if !explainsPartialResponses(result.Health) {
+				summary.incompleteByReason[reason] = append(summary.incompleteByReason[reason], gap.Kind)
+			}
 		case gap.Kind == "status":
-			kindsByReason[reason] = nil
-		case gap.Cause == documents.StoreUnresponsive, gap.Cause == documents.FailedRequest && documents.KindOf(gap.Kind) == "":
+			summary.missingByReason[reason] = nil
+		case gap.Cause == documents.StoreUnresponsive,
+			gap.Cause == documents.FailedRequest && documents.KindOf(gap.Kind) == "":
 			reason += ". These documents could not be read: "
-			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
+			summary.missingByReason[reason] = append(summary.missingByReason[reason], gap.Kind)
 		default:
-			unread = append(unread, report.FormatGapSource(gap))
+			summary.unread = append(summary.unread, source)
 		}
 	}
-	for _, description := range p.TruncateList(damaged, maxDocumentsShown) {
+	return summary
+}
+
+// addUnreadableSummary lists the documents that could not be read: each damaged file with its
+// first error, and the others grouped by reason where a request failed.
+func addUnreadableSummary(p *page.Page, result *Result) {
+	truncate := func(list []string) []string { return p.TruncateList(list, maxDocumentsShown) }
+	cacheNotice := cachedMetadataNotice(result)
+	gaps := summarizeGaps(result, cacheNotice != "")
+	for _, description := range truncate(gaps.damaged) {
 		p.AddLine("Could not be read: ", description)
 	}
-	for _, reason := range p.TruncateList(slices.Sorted(maps.Keys(incompleteByReason)), maxDocumentsShown) {
-		if tables := incompleteByReason[reason]; len(tables) > 0 {
-			reason = strings.TrimSuffix(reason, ".") + ", so " + wording.CountWithVerb(len(tables), "captured table", "is", "are") +
-				" incomplete (" + strings.Join(p.TruncateList(tables, maxDocumentsShown), ", ") + ")."
+	for _, reason := range truncate(slices.Sorted(maps.Keys(gaps.incompleteByReason))) {
+		if tables := gaps.incompleteByReason[reason]; len(tables) > 0 {
+			count := wording.CountWithVerb(len(tables), "captured table", "is", "are")
+			names := strings.Join(truncate(tables), ", ")
+			reason = strings.TrimSuffix(reason, ".") + ", so " + count + " incomplete (" + names + ")."
 		}
 		p.AddLine(reason)
 	}
-	if len(unread) > 0 {
-		p.AddLine("Could not be read: ", strings.Join(p.TruncateList(unread, maxDocumentsShown), ", "))
+	if len(gaps.unread) > 0 {
+		p.AddLine("Could not be read: ", strings.Join(truncate(gaps.unread), ", "))
 	}
-	for _, reason := range p.TruncateList(slices.Sorted(maps.Keys(kindsByReason)), maxDocumentsShown) {
-		p.AddLine(reason, strings.Join(p.TruncateList(kindsByReason[reason], maxDocumentsShown), ", "))
+	for _, reason := range truncate(slices.Sorted(maps.Keys(gaps.missingByReason))) {
+		p.AddLine(reason, strings.Join(truncate(gaps.missingByReason[reason]), ", "))
 	}
-	for _, line := range p.TruncateList(skipped, maxDocumentsShown) {
+	for _, line := range truncate(gaps.skipped) {
 		p.AddLine("Not read: ", line)
 	}
 	if cacheNotice != "" {
@@ -176,84 +214,91 @@ func addUnreadableSummary(p *page.Page, r *Result) {
 
 // explainsPartialResponses reports whether the verdict already names the nodes that did not respond
 // to a query, or what is unknown without their rows.
-func explainsPartialResponses(c *health.Status) bool {
-	return len(c.Unresponsive)+len(c.LostEvidence) > 0
+func explainsPartialResponses(status *health.Status) bool {
+	return len(status.Unresponsive)+len(status.LostEvidence) > 0
 }
 
 // lacksLiveState reports whether the capture has metadata, but no liveness data.
-func lacksLiveState(r *Result) bool {
-	return r.Health.Basis == health.MetadataOnly && !r.Health.Has(health.OnlyDataDirs)
+func lacksLiveState(result *Result) bool {
+	return result.Health.Basis == health.MetadataOnly && !result.Health.Has(health.OnlyDataDirs)
 }
 
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
 // and how to capture it. With ShowAllMissingDocuments it names all missing evidence.
-func addUndecidedSummary(p *page.Page, r *Result) {
-	if r.IsPartialExport() && !p.ShowAllMissingDocuments {
+func addUndecidedSummary(p *page.Page, result *Result) {
+	if result.IsPartialExport() && !p.ShowAllMissingDocuments {
 		return // report.AddMissingMetadata names what matters most
 	}
 	// For a cluster, the verdict has said what is unknown.
-	if p.ShowAllMissingDocuments || r.Health.Basis == health.ConfigFilesOnly {
-		report.AddUndecidedReasons(p, &r.Result)
+	if p.ShowAllMissingDocuments || result.Health.Basis == health.ConfigFilesOnly {
+		report.AddUndecidedReasons(p, &result.Result)
 	}
 	var missing, flags []string
-	for _, absent := range report.MissingDocuments(&r.Result) {
-		if kind := documents.Kind(absent.Document); p.ShowAllMissingDocuments || couldChangeVerdict(r, kind) {
-			missing, flags = append(missing, cmp.Or(optionalDocumentNames[kind], absent.Document)), append(flags, captureFlags[kind])
+	for _, absent := range report.MissingDocuments(&result.Result) {
+		kind := documents.Kind(absent.Document)
+		if p.ShowAllMissingDocuments || couldChangeVerdict(result, kind) {
+			missing = append(missing, cmp.Or(optionalDocumentNames[kind], absent.Document))
+			flags = append(flags, captureFlags[kind])
 		}
 	}
 	slices.Sort(flags)
 	capture := message.Verbatim("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh")
-	command := page.Code.Span(capture.RedirectTo(r.CaptureFile()).String())
-	if unknown := r.Health.SnapshotCoverage.Unknown; StatusRank(r.Health) == 0 && len(unknown) > 0 {
-		p.AddLine("Not checked: whether a usable snapshot exists for "+wording.NounWithIDs("partition", unknown)+". To create new snapshots, run: ",
-			page.Code.Span("restatectl snapshots create"+message.RangeArgs(" ", unknown))).NoWrap = p.Width == 0
+	command := page.Code.Span(capture.RedirectTo(result.CaptureFile()).String())
+	if unknown := result.Health.SnapshotCoverage.Unknown; StatusRank(result.Health) == 0 && len(unknown) > 0 {
+		notice := "Not checked: whether a usable snapshot exists for " + wording.NounWithIDs("partition", unknown)
+		create := page.Code.Span("restatectl snapshots create" + message.RangeArgs(" ", unknown))
+		p.AddLine(notice+". To create new snapshots, run: ", create).NoWrap = p.Width == 0
 	}
 	switch {
 	case len(missing) > 0:
-		if !r.Verdict.namesMissingInput {
+		if !result.Verdict.namesMissingInput {
 			names := strings.Join(p.TruncateList(missing, maxDocumentsShown), ", ")
 			p.AddLine("Not checked: rules that need ", names, ".")
 		}
 		p.AddLine("To capture the missing input, run: ", command).NoWrap = p.Width == 0
-	case health.HasUnparsedTopology(r.Capture): // live state would not help
-	case lacksLiveState(r) && len(r.Documents) > 0:
+	case health.HasUnparsedTopology(result.Capture): // live state would not help
+	case lacksLiveState(result) && len(result.Documents) > 0:
 		p.AddLine("Checked the metadata only. For live state, run: ", command).NoWrap = p.Width == 0
 	}
 }
 
 // couldChangeVerdict reports whether a missing document is worth capturing: it could reveal a
 // problem with the nodesets, or the cause of a failure that the report cannot explain otherwise.
-func couldChangeVerdict(r *Result, kind documents.Kind) bool {
-	c := r.Health
+func couldChangeVerdict(result *Result, kind documents.Kind) bool {
+	status := result.Health
+	wasRequested := func(gap analyze.ListedGap) bool { return gap.Kind == string(kind) && gap.Source != "" }
+	isNodeTable := kind == documents.LiveConfig || kind == documents.LiveLoglets
 	switch {
-	case slices.ContainsFunc(r.Gaps, func(gap analyze.ListedGap) bool { return gap.Kind == string(kind) && gap.Source != "" }),
-		slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == string(kind) }):
+	case slices.ContainsFunc(result.Gaps, wasRequested), result.hasDocument(kind):
 		return false // it was requested, and the report already shows what is wrong with it
 	case kind == documents.NodesConfig, kind == documents.BifrostConfig:
-		return cachedMetadataNotice(r) == ""
-	case c.Basis != health.Observed:
+		return cachedMetadataNotice(result) == ""
+	case status.Basis != health.Observed:
 		return false
-	case (kind == documents.LiveConfig || kind == documents.LiveLoglets) && !r.Inventory.Release.MayHave(cluster.NodeTables):
+	case isNodeTable && !result.Inventory.Release.MayHave(cluster.NodeTables):
 		return false // no capture of this release has the table
 	case kind == documents.SnapshotRepository:
-		return StatusRank(c) > 0 && len(c.SnapshotCoverage.Unknown) > 0 && len(c.Logs.Unavailable) == 0
+		return StatusRank(status) > 0 && len(status.SnapshotCoverage.Unknown) > 0 && len(status.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:
-		return c.Has(health.FaultCrashLoop)
+		return status.Has(health.FaultCrashLoop)
 	}
-	return c.Service == health.ServiceUnknown && captureFlags[kind] == ""
+	return status.Service == health.ServiceUnknown && captureFlags[kind] == ""
+}
+
+func (r *Result) hasDocument(kind documents.Kind) bool {
+	return slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == string(kind) })
 }
 
 // cachedMetadataNotice returns a notice that the report rests on the nodes' cached metadata instead
 // of the metadata store, or "" if it does not.
-func cachedMetadataNotice(r *Result) string {
-	stored := slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == string(documents.NodesConfig) })
-	if stored || r.Health.Basis != health.Observed {
+func cachedMetadataNotice(result *Result) string {
+	if result.hasDocument(documents.NodesConfig) || result.Health.Basis != health.Observed {
 		return ""
 	}
 	missing := "was not captured"
-	if r.Health.HasStoreDefect(integrity.StoreLostEncoding) {
+	if result.Health.HasStoreDefect(integrity.StoreLostEncoding) {
 		missing = "could not be read"
-	} else if r.Health.Metadata.State == health.Unavailable {
+	} else if result.Health.Metadata.State == health.Unavailable {
 		missing = "did not respond"
 	}
 	return "The metadata store " + missing + ". This report uses the nodes' cached metadata."
@@ -261,16 +306,16 @@ func cachedMetadataNotice(r *Result) string {
 
 // UndecidedBlocks returns the blocks that list all undecided rules, and the command that captures
 // the documents that they need.
-func UndecidedBlocks(r *Result) []*page.Block {
+func UndecidedBlocks(result *Result) []*page.Block {
 	p := &page.Page{Options: page.Options{ShowAll: true}}
-	report.AddUndecidedRules(p, &r.Result)
+	report.AddUndecidedRules(p, &result.Result)
 	var flags []string
-	for _, absent := range report.MissingDocuments(&r.Result) {
+	for _, absent := range report.MissingDocuments(&result.Result) {
 		flags = append(flags, captureFlags[documents.Kind(absent.Document)])
 	}
 	if len(flags) > 0 {
 		slices.Sort(flags)
-		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + r.CaptureFile()
+		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + result.CaptureFile()
 		p.AddBlock(page.Block{
 			Kind: page.StepsBlock,
 			Steps: []actions.Step{{
@@ -284,38 +329,39 @@ func UndecidedBlocks(r *Result) []*page.Block {
 
 // CaveatBlocks returns the blocks that limit the verdict: crashed rules, unreadable documents, and
 // missing evidence that could change the verdict.
-func CaveatBlocks(r *Result) []*page.Block {
+func CaveatBlocks(result *Result) []*page.Block {
 	p := &page.Page{Options: page.Options{ShowAll: true}}
-	report.AddNewerRelease(p, &r.Inventory)
-	addOutcome(p, r)
-	report.AddRuleCrashes(p, &r.Result)
-	addUnreadableSummary(p, r)
-	addUndecidedSummary(p, r)
-	report.AddGaps(p, slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.ListedGap) bool { return !report.IsUnreadable(gap) }))
+	report.AddNewerRelease(p, &result.Inventory)
+	addOutcome(p, result)
+	report.AddRuleCrashes(p, &result.Result)
+	addUnreadableSummary(p, result)
+	addUndecidedSummary(p, result)
+	report.AddGaps(p, lists.Filter(result.Gaps, report.IsUnreadable))
 	return p.Blocks
 }
 
 // CaptureSummary returns a line with the cluster's name, releases and size, and the time of the
 // capture.
-func CaptureSummary(name text.Untrusted, r *Result) string {
-	if r.Health.Basis == health.ConfigFilesOnly {
-		return wording.JoinWithDots(name.String(), r.Name.String())
+func CaptureSummary(name text.Untrusted, result *Result) string {
+	if result.Health.Basis == health.ConfigFilesOnly {
+		return wording.JoinWithDots(name.String(), result.Name.String())
 	}
 	var damaged []documents.Kind
-	for _, gap := range r.Gaps {
+	for _, gap := range result.Gaps {
 		if gap.IsUnreadable() {
 			damaged = append(damaged, documents.Kind(gap.Kind))
 		}
 	}
-	text := report.FormatInventory(name, &r.Inventory, damaged...)
-	if len(r.Documents) == 0 {
+	text := report.FormatInventory(name, &result.Inventory, damaged...)
+	if len(result.Documents) == 0 {
 		text = "no metadata captured"
 	}
-	if slices.ContainsFunc(r.Gaps, func(gap analyze.ListedGap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }) {
+	isNullSchema := func(gap analyze.ListedGap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }
+	if slices.ContainsFunc(result.Gaps, isNullSchema) {
 		text += ", no services" // a node that started on an empty volume has no schema registry
 	}
-	if !r.CapturedAt.IsZero() {
-		text += " · captured " + wording.DateTime(r.CapturedAt)
+	if !result.CapturedAt.IsZero() {
+		text += " · captured " + wording.DateTime(result.CapturedAt)
 	}
 	return text
 }
@@ -323,8 +369,8 @@ func CaptureSummary(name text.Untrusted, r *Result) string {
 // isPartialResponse reports whether gap affects only some nodes of a live table, because another
 // file has the rows of the nodes that responded.
 func isPartialResponse(r *analyze.Result, gap analyze.ListedGap) bool {
-	return documents.Kind(gap.Kind).IsLive() &&
-		slices.ContainsFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
+	hasOtherRows := func(d analyze.ListedDocument) bool { return d.Kind == gap.Kind && d.Source != gap.Source }
+	return documents.Kind(gap.Kind).IsLive() && slices.ContainsFunc(r.Documents, hasOtherRows)
 }
 
 // optionalDocumentNames holds the names in prose of the documents that a capture includes only on

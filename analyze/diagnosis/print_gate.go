@@ -23,8 +23,8 @@ func AddGateAnswer(p *page.Page, answer health.Answer, reason string) {
 	p.AddLine(answerStyles[answer].Span(strings.ToUpper(string(answer))), ": ", reason).IsHeadline = true
 }
 
-// AddGateFooter adds the unreadable input, the inventory with the time of the capture, and the names
-// of the involved nodes. The answer of a gate holds only for that moment.
+// AddGateFooter adds the unreadable input, the inventory with the time of the capture, and the
+// names of the involved nodes. The answer of a gate holds only for that moment.
 func AddGateFooter(p *page.Page, h *analyze.Header, gaps []analyze.ListedGap, involved []cluster.NodeID) {
 	report.AddGaps(p, slices.DeleteFunc(slices.Clone(gaps), func(gap analyze.ListedGap) bool {
 		return !p.ShowAll && !gap.IsUnreadable() && gap.Cause != documents.Skipped

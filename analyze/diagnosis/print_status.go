@@ -15,12 +15,12 @@ import (
 )
 
 // StatusLine returns the name of the capture and its verdict on one line.
-func StatusLine(r *Result) string {
-	return escape.Sanitize(r.Name.String() + ": " + r.Verdict.Text())
+func StatusLine(result *Result) string {
+	return escape.Sanitize(result.Name.String() + ": " + result.Verdict.Text())
 }
 
 // StatusRank is StatusSeverity as a number: 0 for a healthy cluster, up to 3.
-func StatusRank(c *health.Status) int { return int(StatusSeverity(c)) }
+func StatusRank(status *health.Status) int { return int(StatusSeverity(status)) }
 
 // VerdictStyles is indexed by the severity of a verdict.
 var VerdictStyles = [...]page.Style{page.Green, page.Amber, page.Amber, page.Red}
@@ -46,7 +46,8 @@ func StyledVerdict(v Verdict) page.RichText {
 // AddLabelledVerdict adds v after a label. A period replaces the verdict's own colon.
 func AddLabelledVerdict(p *page.Page, label string, v Verdict) *page.Block {
 	if v.Punctuation == ':' {
-		v.Punctuation, v.Explanation = '.', wording.Capitalize(v.Explanation)
+		v.Punctuation = '.'
+		v.Explanation = wording.Capitalize(v.Explanation)
 	}
 	return p.AddLabelled(0, label+":", StyledVerdict(v), " ", v.Caveats)
 }
@@ -54,40 +55,62 @@ func AddLabelledVerdict(p *page.Page, label string, v Verdict) *page.Block {
 // AddVerdict adds the verdict and its caveats. The status rows follow if the cluster is unhealthy,
 // and the capture shows more about its logs or partitions than the verdict does. With ShowAll they
 // also follow for a healthy cluster, if they can tell observed states from inferred ones.
-func AddVerdict(p *page.Page, r *Result) {
-	p.AddLine(StyledVerdict(r.Verdict))
-	if more := wording.JoinNonEmpty(" ", r.Verdict.Caveats, wording.If(p.ShowAll, r.Verdict.Details)); more != "" {
+func AddVerdict(p *page.Page, result *Result) {
+	p.AddLine(StyledVerdict(result.Verdict))
+	more := wording.JoinNonEmpty(" ", result.Verdict.Caveats, wording.If(p.ShowAll, result.Verdict.Details))
+	if more != "" {
 		p.AddLine(more)
 	}
-	c := r.Health
-	informative := c.Basis != health.MetadataOnly || c.Service == health.Degraded || c.Service == health.Outage ||
-		c.Has(health.OnlyDataDirs) && c.Service == health.ServiceAvailable ||
-		c.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
-	triedToObserve := c.Observed != nil || c.IngressReadsFailed
-	if (StatusRank(c) > 0 || p.ShowAll && triedToObserve) && c.Logs.Total+c.Partitions.Total != 0 && informative {
-		AddStatusRows(p, selectStatusRows(p.Options, c))
-		AddUnknownReasons(p, c.UnknownReasons)
-		if c.IngressReadsFailed {
-			p.AddBlankLine()
-			p.AddItem(2, 0, "", "Not checked: all test requests to the ingresses failed. They need curl 7.52 or later, "+
-				"and the right port. To set the port, use `restate-lint capture --ingress-port PORT`.")
-		}
+	status := result.Health
+	triedToObserve := status.Observed != nil || status.IngressReadsFailed
+	showsBasis := p.ShowAll && triedToObserve
+	wantsRows := StatusRank(status) > 0 || showsBasis
+	if !wantsRows || !result.hasInformativeRows() {
+		return
+	}
+	AddStatusRows(p, selectStatusRows(p.Options, status))
+	AddUnknownReasons(p, status.UnknownReasons)
+	if status.IngressReadsFailed {
+		p.AddBlankLine()
+		p.AddItem(2, 0, "", "Not checked: all test requests to the ingresses failed. They need curl 7.52 or later, "+
+			"and the right port. To set the port, use `restate-lint capture --ingress-port PORT`.")
 	}
 }
 
-// selectStatusRows returns the rows that add to the verdict on c. While the cluster serves requests,
-// those are the partitions of a degraded cluster, and data whose safety is unknown.
-func selectStatusRows(t page.Options, c *health.Status) (rows []page.StatusRow) {
-	all := CurrentStatusRows(c, t.ShowAll)
-	if t.ShowAll || c.Service == health.Outage || c.Service == health.ServiceUnknown {
+// hasInformativeRows reports whether the status rows show more than the verdict does.
+func (r *Result) hasInformativeRows() bool {
+	switch status := r.Health; {
+	case status.Logs.Total+status.Partitions.Total == 0:
+		return false
+	case status.Basis != health.MetadataOnly, status.Service == health.Degraded, status.Service == health.Outage:
+		return true
+	case status.Service == health.ServiceAvailable:
+		return status.Has(health.OnlyDataDirs)
+	default:
+		return status.Service == health.ServiceUnknown && r.Verdict.Severity < lint.Error
+	}
+}
+
+// These are the indexes of the rows that CurrentStatusRows returns.
+const (
+	metadataRow = iota
+	logsRow
+	partitionsRow
+	dataRow
+)
+
+// selectStatusRows returns the rows that add to the verdict on status. While the cluster serves
+// requests, those are the partitions of a degraded cluster, and data whose safety is unknown.
+func selectStatusRows(options page.Options, status *health.Status) (rows []page.StatusRow) {
+	all := CurrentStatusRows(status, options.ShowAll)
+	if options.ShowAll || status.Service == health.Outage || status.Service == health.ServiceUnknown {
 		return all
 	}
-	partitions, data := all[2], all[3]
-	if c.Service == health.Degraded && c.Basis == health.Observed {
-		rows = append(rows, partitions)
+	if status.Service == health.Degraded && status.Basis == health.Observed {
+		rows = append(rows, all[partitionsRow])
 	}
-	if c.Data == health.DataUnknown && !c.Has(health.ClaimsUnknown) {
-		rows = append(rows, data)
+	if status.Data == health.DataUnknown && !status.Has(health.ClaimsUnknown) {
+		rows = append(rows, all[dataRow])
 	}
 	return rows
 }
@@ -109,50 +132,56 @@ func AddUnknownReasons(p *page.Page, reasons []health.UnknownReason) {
 			wording.NounWithIDs("partition", r.Partitions), wording.If(r.Data, "data"))
 	}
 	if !p.ShowAll {
-		reasons = slices.CompactFunc(slices.Clone(reasons), func(a, b health.UnknownReason) bool { return partsOf(a) == partsOf(b) })
+		hasSameParts := func(a, b health.UnknownReason) bool { return partsOf(a) == partsOf(b) }
+		reasons = slices.CompactFunc(slices.Clone(reasons), hasSameParts)
 	}
 	if len(reasons) > 0 {
 		p.AddBlankLine()
 	}
 	for _, r := range reasons {
-		p.AddItem(2, 0, "", "Why unknown"+wording.If(len(reasons) > 1 || len(r.Logs)+len(r.Partitions) == 1 && !r.Metadata, " ("+partsOf(r)+")")+": "+r.Reason.String())
+		isAboutOnePart := len(r.Logs)+len(r.Partitions) == 1 && !r.Metadata
+		parts := wording.If(len(reasons) > 1 || isAboutOnePart, " ("+partsOf(r)+")")
+		p.AddItem(2, 0, "", "Why unknown"+parts+": "+r.Reason.String())
 	}
 }
 
 // CurrentStatusRows returns the status rows for the metadata store, logs, partitions and data. A
 // subsystem that was not observed running shows only its configured size. withBasis adds whether
 // each state was observed or inferred.
-func CurrentStatusRows(c *health.Status, withBasis bool) []page.StatusRow {
-	facts := AvailabilityRows(&health.Status{}, c)
-	for i, configured := range []int{c.Metadata.Members, c.Logs.Total, c.Partitions.Total} {
-		unseen := i == 2 && c.PartitionsUnobserved && len(c.Partitions.Unavailable) == 0
-		if c.Basis != health.MetadataOnly && !unseen || configured == 0 {
+func CurrentStatusRows(status *health.Status, withBasis bool) []page.StatusRow {
+	rows := AvailabilityRows(&health.Status{}, status)
+	for i, configured := range []int{status.Metadata.Members, status.Logs.Total, status.Partitions.Total} {
+		unseen := i == partitionsRow && status.PartitionsUnobserved && len(status.Partitions.Unavailable) == 0
+		isObserved := status.Basis != health.MetadataOnly && !unseen
+		if isObserved || configured == 0 {
 			continue
 		}
-		facts[i].State = fmt.Sprint(configured, " configured")
-		if facts[i].Alert == "" {
-			facts[i].Detail = "not observed"
+		rows[i].State = fmt.Sprint(configured, " configured")
+		if rows[i].Alert == "" {
+			rows[i].Detail = "not observed"
 		}
 	}
-	reopening := slices.DeleteFunc(slices.Clone(c.SealedLogs), func(id cluster.LogID) bool {
-		return c.Logs.State(id) == health.Unavailable || c.Logs.State(id) == health.Unknown
+	reopening := slices.DeleteFunc(slices.Clone(status.SealedLogs), func(id cluster.LogID) bool {
+		return status.Logs.State(id) == health.Unavailable || status.Logs.State(id) == health.Unknown
 	})
 	if len(reopening) > 0 {
-		facts[1].Detail = wording.JoinNonEmpty("; ", wording.NounWithIDs("log", reopening)+" will open a new segment at the next write", facts[1].Detail)
+		notice := wording.NounWithIDs("log", reopening) + " will open a new segment at the next write"
+		rows[logsRow].Detail = wording.JoinNonEmpty("; ", notice, rows[logsRow].Detail)
 	}
-	if seen := c.Observed; seen != nil && withBasis {
+	if seen := status.Observed; seen != nil && withBasis {
 		metadata := "observed"
 		if !seen.Metadata {
-			metadata = wording.If(c.Metadata.State != health.Unknown, "inferred")
+			metadata = wording.If(status.Metadata.State != health.Unknown, "inferred")
 		}
 		for i, basis := range []string{
-			metadata,
-			describeBasis("log", &c.Logs, seen.Logs), describeBasis("partition", &c.Partitions, seen.Partitions),
+			metadataRow:   metadata,
+			logsRow:       describeBasis("log", &status.Logs, seen.Logs),
+			partitionsRow: describeBasis("partition", &status.Partitions, seen.Partitions),
 		} {
-			facts[i].Detail = wording.JoinNonEmpty("; ", facts[i].Detail, basis)
+			rows[i].Detail = wording.JoinNonEmpty("; ", rows[i].Detail, basis)
 		}
 	}
-	return append(facts, dataSafetyRow(c))
+	return append(rows, dataSafetyRow(status))
 }
 
 // describeBasis returns whether the known states in g were observed or inferred, or "" if no state
@@ -170,14 +199,14 @@ func describeBasis[ID ~uint32](noun string, g *health.Group[ID], observed []ID) 
 	return subject + "observed for " + wording.NounWithIDs(noun, observed) + ", otherwise inferred"
 }
 
-// AvailabilityRows returns the status rows for the metadata store, logs and partitions in c. Logs
-// and partitions that were already unavailable in before are listed separately.
-func AvailabilityRows(before, c *health.Status) []page.StatusRow {
-	state, detail := describeMetadataStore(c)
+// AvailabilityRows returns the status rows for the metadata store, logs and partitions in status.
+// Logs and partitions that were already unavailable in before are listed separately.
+func AvailabilityRows(before, status *health.Status) []page.StatusRow {
+	state, detail := describeMetadataStore(status)
 	return []page.StatusRow{
-		{Name: "metadata", State: state, Detail: detail, Alert: AlertOf(c.Metadata.State)},
-		groupStatusRow("log", "writable", "not writable", &before.Logs, &c.Logs),
-		groupStatusRow("partition", "available", "unavailable", &before.Partitions, &c.Partitions),
+		{Name: "metadata", State: state, Detail: detail, Alert: AlertOf(status.Metadata.State)},
+		groupStatusRow("log", "writable", "not writable", &before.Logs, &status.Logs),
+		groupStatusRow("partition", "available", "unavailable", &before.Partitions, &status.Partitions),
 	}
 }
 
@@ -191,46 +220,59 @@ var dataStates = map[health.Data]string{
 // DescribeData returns the words with which reports and tables state data safety, or "" for "".
 func DescribeData(data health.Data) string { return dataStates[data] }
 
-func dataSafetyRow(c *health.Status) page.StatusRow {
-	state := DescribeData(c.Data)
-	switch {
-	case c.Data == health.AtRisk:
-		return page.StatusRow{Name: "data", State: state, Detail: summarizeDataRisks(c), Alert: page.AlertNoRedundancy}
-	case c.Data == health.Lost:
-		return page.StatusRow{Name: "data", State: state, Detail: summarizeDataRisks(c), Alert: page.AlertUnavailable}
-	case c.Data == health.DataUnknown:
-		detail := c.DescribeLostEvidence(health.ClaimDataSafe)
-		if unknown := c.SnapshotCoverage.Unknown; detail == "" && len(unknown) > 0 {
-			detail = "snapshots not checked: " + wording.NounWithIDs("partition", unknown)
+func dataSafetyRow(status *health.Status) page.StatusRow {
+	row := page.StatusRow{Name: "data", State: DescribeData(status.Data)}
+	switch status.Data {
+	case health.AtRisk:
+		row.Detail = summarizeDataRisks(status)
+		row.Alert = page.AlertNoRedundancy
+	case health.Lost:
+		row.Detail = summarizeDataRisks(status)
+		row.Alert = page.AlertUnavailable
+	case health.DataUnknown:
+		row.Detail = status.DescribeLostEvidence(health.ClaimDataSafe)
+		if unknown := status.SnapshotCoverage.Unknown; row.Detail == "" && len(unknown) > 0 {
+			row.Detail = "snapshots not checked: " + wording.NounWithIDs("partition", unknown)
 		}
-		return page.StatusRow{Name: "data", State: state, Detail: detail}
-	}
-	row := page.StatusRow{Name: "data", State: DescribeData(health.Safe)}
-	assumed := slices.DeleteFunc(slices.Clone(c.Unresponsive), func(id cluster.NodeID) bool { return slices.Contains(c.LostDisks, id) })
-	assumed = lists.SortedUnion(assumed, c.NodesWith(health.FaultNoLogServerRole))
-	if n := len(assumed); n > 0 {
-		row.Detail = "provided the " + wording.Plural(n, "disk of ", "disks of ") + wording.JoinAnd(assumed) +
-			wording.Plural(n, " is intact", " are intact")
-	} else if len(c.LostDisks) > 0 {
-		row.Detail = wording.JoinAnd(c.LostDisks) + " held no records that the logs still need"
+	default:
+		row.State = DescribeData(health.Safe)
+		row.Detail = describeUnseenDisks(status)
 	}
 	return row
 }
 
-func describeMetadataStore(c *health.Status) (state, detail string) {
-	m, detail := &c.Metadata, c.DescribeQuorum()
-	switch m.State {
+// describeUnseenDisks returns which disks safe data depends on, or why lost disks do no harm, or
+// "".
+func describeUnseenDisks(status *health.Status) string {
+	assumed := lists.Filter(status.Unresponsive, func(id cluster.NodeID) bool {
+		return !slices.Contains(status.LostDisks, id)
+	})
+	assumed = lists.SortedUnion(assumed, status.NodesWith(health.FaultNoLogServerRole))
+	if n := len(assumed); n > 0 {
+		return "provided the " + wording.Plural(n, "disk of ", "disks of ") + wording.JoinAnd(assumed) +
+			wording.Plural(n, " is intact", " are intact")
+	}
+	if len(status.LostDisks) > 0 {
+		return wording.JoinAnd(status.LostDisks) + " held no records that the logs still need"
+	}
+	return ""
+}
+
+func describeMetadataStore(status *health.Status) (state, detail string) {
+	store := &status.Metadata
+	detail = status.DescribeQuorum()
+	switch store.State {
 	case health.Available:
-		if c.Basis == health.MetadataOnly && m.Members == 0 {
+		if status.Basis == health.MetadataOnly && store.Members == 0 {
 			return "not observed", ""
 		}
 		return "available", detail
 	case health.NoRedundancy:
 		return "available", wording.JoinNonEmpty(": ", detail, "no redundancy")
 	case health.Unavailable:
-		if c.HasStoreDefect(integrity.StoreLostEncoding) {
+		if status.HasStoreDefect(integrity.StoreLostEncoding) {
 			return "unreadable", "metadata cannot be changed"
-		} else if m.Members == 0 {
+		} else if store.Members == 0 {
 			return "unresponsive", "metadata cannot be changed"
 		}
 		return "no quorum", detail
@@ -238,36 +280,39 @@ func describeMetadataStore(c *health.Status) (state, detail string) {
 	return "unknown", detail
 }
 
-// groupStatusRow returns a row that counts the available logs or partitions in g and lists the
+// groupStatusRow returns a row that counts the available logs or partitions in group and lists the
 // others by state. noun is "log" or "partition"; available and unavailable are the words for the
 // two states, as in "3 of 4 writable".
-func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, g *health.Group[ID]) page.StatusRow {
-	f := page.StatusRow{Name: noun + "s", State: "unknown"}
+func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, group *health.Group[ID]) page.StatusRow {
+	row := page.StatusRow{Name: noun + "s", State: "unknown"}
 	switch {
-	case len(g.Unavailable) > 0:
-		f.Alert = page.AlertUnavailable
-	case len(g.Unknown) > 0:
-		f.Alert = page.AlertUnknown
-	case len(g.NoRedundancy) > 0:
-		f.Alert = page.AlertNoRedundancy
+	case len(group.Unavailable) > 0:
+		row.Alert = page.AlertUnavailable
+	case len(group.Unknown) > 0:
+		row.Alert = page.AlertUnknown
+	case len(group.NoRedundancy) > 0:
+		row.Alert = page.AlertNoRedundancy
 	}
-	if len(g.Unknown) != g.Total {
-		stopped := slices.DeleteFunc(slices.Clone(g.Unavailable), func(id ID) bool { return before.State(id) == health.Unavailable })
-		part := func(state string, ids []ID) string {
-			return wording.If(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
-		}
-		working := g.Total - len(g.Unavailable) - len(g.Unknown)
-		f.State = fmt.Sprintf("%d of %d %s", working, g.Total, available)
-		if len(g.Unknown) > 0 && working == 0 {
-			// "0 of 4 available" would claim too much
-			f.State = fmt.Sprintf("at most %d of %d %s", len(g.Unknown), g.Total, available)
-		} else if len(g.Unknown) > 0 && len(g.Unavailable) > 0 {
-			f.State = fmt.Sprintf("%d %s, %d %s, %d unknown", working, available, len(g.Unavailable), unavailable, len(g.Unknown))
-		} else if len(g.Unknown) > 0 {
-			f.State += fmt.Sprintf(" (%d unknown)", len(g.Unknown))
-		}
-		f.Detail = wording.JoinNonEmpty("; ", part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
-			part("no redundancy", g.NoRedundancy), part("unknown", g.Unknown))
+	if len(group.Unknown) == group.Total {
+		return row
 	}
-	return f
+	stopped := lists.Filter(group.Unavailable, func(id ID) bool { return before.State(id) != health.Unavailable })
+	part := func(state string, ids []ID) string {
+		return wording.If(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
+	}
+	working := group.Total - len(group.Unavailable) - len(group.Unknown)
+	row.State = fmt.Sprintf("%d of %d %s", working, group.Total, available)
+	if len(group.Unknown) > 0 && working == 0 {
+		// "0 of 4 available" would claim too much
+		row.State = fmt.Sprintf("at most %d of %d %s", len(group.Unknown), group.Total, available)
+	} else if len(group.Unknown) > 0 && len(group.Unavailable) > 0 {
+		row.State = fmt.Sprintf("%d %s, %d %s, %d unknown",
+			working, available, len(group.Unavailable), unavailable, len(group.Unknown))
+	} else if len(group.Unknown) > 0 {
+		row.State += fmt.Sprintf(" (%d unknown)", len(group.Unknown))
+	}
+	row.Detail = wording.JoinNonEmpty("; ",
+		part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
+		part("no redundancy", group.NoRedundancy), part("unknown", group.Unknown))
+	return row
 }

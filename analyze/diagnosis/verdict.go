@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -30,8 +31,8 @@ type Verdict struct {
 	// down". It stands alone, and has no final period. It has no meaning if Severity is 0.
 	Cause string
 	// Caveats are the other sentences that a reader must not miss: whether data is lost, what would
-	// cause harm, what the capture does not show, and faults that no error or warning reports. It may
-	// be empty.
+	// cause harm, what the capture does not show, and faults that no error or warning reports. It
+	// may be empty.
 	Caveats string
 	// Details are the sentences that only repeat a finding, or follow from one. It may be empty.
 	Details string
@@ -64,23 +65,27 @@ func (v Verdict) AfterLabel() string {
 // one.
 func StatusVerdict(status *health.Status) Verdict {
 	conditions := headlineConditions(status)
-	v := composeVerdict(status, statusLabel(status), conditionSentences(conditions))
-	v.Severity = StatusSeverity(status)
+	verdict := composeVerdict(status, statusLabel(status), conditionSentences(conditions))
+	verdict.Severity = StatusSeverity(status)
 	switch {
 	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
-		conditions[0].Kind == health.FaultTolerant, conditions[0].Kind == health.AllAvailable, conditions[0].Kind == health.OnlyDataDirs:
+		conditions[0].Kind == health.FaultTolerant,
+		conditions[0].Kind == health.AllAvailable,
+		conditions[0].Kind == health.OnlyDataDirs:
 	case len(conditions) == 1 && conditions[0].Kind == health.SingleNode:
-		v.Punctuation, v.Explanation = 0, "on its only node."
+		verdict.Punctuation = 0
+		verdict.Explanation = "on its only node."
 	default:
-		v.Punctuation, v.Explanation = ',', "but "+wording.Uncapitalize(v.Explanation)
+		verdict.Punctuation = ','
+		verdict.Explanation = "but " + wording.Uncapitalize(verdict.Explanation)
 	}
-	return v
+	return verdict
 }
 
 // headlineConditions returns the conditions that the headline of status states. There is at least
 // one.
 func headlineConditions(status *health.Status) []health.Condition {
-	return slices.DeleteFunc(slices.Clone(status.Conditions), func(c health.Condition) bool { return !c.IsInHeadline() })
+	return lists.Filter(status.Conditions, func(c health.Condition) bool { return c.IsInHeadline() })
 }
 
 // statusLabel returns the label for the availability and the data of a cluster.
@@ -123,7 +128,11 @@ func StatusSeverity(status *health.Status) lint.Severity {
 		health.Degraded:       lint.Warning,
 		health.Outage:         lint.Error,
 	}
-	data := map[health.Data]lint.Severity{health.DataUnknown: lint.Note, health.AtRisk: lint.Warning, health.Lost: lint.Error}
+	data := map[health.Data]lint.Severity{
+		health.DataUnknown: lint.Note,
+		health.AtRisk:      lint.Warning,
+		health.Lost:        lint.Error,
+	}
 	switch {
 	case status.Basis == health.ConfigFilesOnly:
 		return 0 // only configuration files were checked, so there is no cluster to rank
@@ -137,7 +146,10 @@ func StatusSeverity(status *health.Status) lint.Severity {
 
 var (
 	serviceLabels = map[health.Service]string{
-		health.ServiceAvailable: "AVAILABLE", health.Degraded: "DEGRADED", health.ServiceUnknown: "UNKNOWN", health.Outage: "OUTAGE",
+		health.ServiceAvailable: "AVAILABLE",
+		health.Degraded:         "DEGRADED",
+		health.ServiceUnknown:   "UNKNOWN",
+		health.Outage:           "OUTAGE",
 	}
 	dataLabels = map[health.Data]string{health.AtRisk: "DATA AT RISK", health.Lost: "DATA LOST"}
 )
@@ -165,8 +177,10 @@ func serviceLabel(status *health.Status) string {
 // reduces the availability of a cluster whose nodes are all up. Data directories do not
 // count, because they usually come from a stopped cluster.
 func isAssumedAvailable(status *health.Status) bool {
-	return status.Basis == health.ConfigFilesOnly ||
-		status.Basis == health.MetadataOnly && status.Service == health.ServiceAvailable && !status.Has(health.OnlyDataDirs)
+	if status.Basis == health.MetadataOnly {
+		return status.Service == health.ServiceAvailable && !status.Has(health.OnlyDataDirs)
+	}
+	return status.Basis == health.ConfigFilesOnly
 }
 
 // noProblemsLabel is the all-clear on a capture without liveness data.
@@ -182,66 +196,83 @@ const partlyCheckedLabel = "PARTLY CHECKED"
 // conclude returns the verdict on the status and the problems of r.
 func (r *Result) conclude() Verdict {
 	status := r.Health
-	problems := slices.DeleteFunc(slices.Clone(r.Problems), func(p *analyze.Problem) bool { return p.Severity < lint.Warning })
-	incomplete := slices.ContainsFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.State == analyze.Crashed }) ||
+	problems := lists.Filter(r.Problems, func(p *analyze.Problem) bool { return p.Severity >= lint.Warning })
+	hasCrashed := func(rule analyze.RuleResult) bool { return rule.State == analyze.Crashed }
+	incomplete := slices.ContainsFunc(r.RuleResults, hasCrashed) ||
 		slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable)
-	v := StatusVerdict(status)
-	v.Label = r.statusLabel()
+	verdict := StatusVerdict(status)
+	verdict.Label = r.statusLabel()
 	switch {
 	case len(problems) > 0:
-		v = r.verdictWithProblems(problems)
-	case status.Service == health.ServiceUnknown && v.Severity == lint.Note && r.IsPartialExport() && !incomplete,
-		v.Severity == lint.Note && len(r.Snapshot.UnknownValues) > 0 && !incomplete,
+		verdict = r.verdictWithProblems(problems)
+	case status.Service == health.ServiceUnknown && verdict.Severity == lint.Note && r.IsPartialExport() && !incomplete,
+		verdict.Severity == lint.Note && len(r.Snapshot.UnknownValues) > 0 && !incomplete,
 		showsNoFault(status) && r.Coverage.Unchecked != nil && !incomplete:
-		v = coverageVerdict(r.Coverage)
+		verdict = coverageVerdict(r.Coverage)
 	case incomplete && showsNoFault(status):
-		v = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
-		v.Severity, v.Caveats = lint.Note, joinSentences(conditionSentences(headlineConditions(status)))
-	case v.Severity > 0:
+		verdict = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
+		verdict.Severity = lint.Note
+		verdict.Caveats = joinSentences(conditionSentences(headlineConditions(status)))
+	case verdict.Severity > 0:
 	case status.Basis == health.ConfigFilesOnly && len(report.UndecidedByReason(&r.Result)) > 0:
-		v.Label = partlyCheckedLabel
-		v.Severity = lint.Note
+		verdict.Label = partlyCheckedLabel
+		verdict.Severity = lint.Note
 	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
-		v = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
+		verdict = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
-			v.Explanation += " " + c.Text.String()
+			verdict.Explanation += " " + c.Text.String()
 		}
 	case isAssumedAvailable(status) && len(r.Steps) == 0:
-		v.Label = noProblemsLabel
+		verdict.Label = noProblemsLabel
 	}
-	return v
+	return verdict
+}
+
+// sentencesBesideProblems returns the sentences about conditions, ranked for a verdict that also
+// states the problem worst.
+func (r *Result) sentencesBesideProblems(worst *analyze.Problem) []sentence {
+	status := r.Health
+	sentences := conditionSentences(conditionsBesideProblems(status))
+	for i := range sentences {
+		candidate := &sentences[i]
+		switch {
+		case candidate.kind == health.SinglePointOfFailure: // the reason for the critical nodes
+			candidate.rank = rankConsequence
+		case candidate.kind == health.NotAssessed && r.Capture.Pasted != nil && worst.Severity == lint.Error:
+			candidate.rank = rankConsequence // after "1 ERROR:", it would read as that error
+		case candidate.kind == health.FaultTolerant && worst.Severity == lint.Error:
+			candidate.rank = rankConsequence
+			candidate.isDetail = true
+		}
+		isNodeFault := candidate.kind == health.NodesDown || candidate.kind.IsImpairment()
+		if isNodeFault && status.Service == health.Outage {
+			continue // the plan names these nodes, and precedes their findings
+		}
+		for f := range r.Unsuppressed {
+			repeatsFinding := health.Kind(f.Fault.Kind) == candidate.kind && f.Severity >= lint.Warning
+			if repeatsFinding && candidate.topic != lint.TopicRedundancy {
+				candidate.isDetail = true
+			}
+		}
+	}
+	return sentences
 }
 
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
 // the order of Result.Problems, and must not be empty.
 func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
-	status, worst := r.Health, problems[0]
-	sentences := conditionSentences(conditionsBesideProblems(status))
-	for i := range sentences {
-		s := &sentences[i]
-		switch {
-		case s.kind == health.SinglePointOfFailure: // the reason for the critical nodes
-			s.rank = rankConsequence
-		case s.kind == health.NotAssessed && r.Capture.Pasted != nil && worst.Severity == lint.Error:
-			s.rank = rankConsequence // after "1 ERROR:", it would read as that error
-		case s.kind == health.FaultTolerant && worst.Severity == lint.Error:
-			s.rank = rankConsequence
-			s.isDetail = true
-		}
-		isNodeFault := s.kind == health.NodesDown || s.kind.IsImpairment()
-		if isNodeFault && status.Service == health.Outage {
-			continue // the plan names these nodes, and precedes their findings
-		}
-		for f := range r.Unsuppressed {
-			s.isDetail = s.isDetail || s.topic != lint.TopicRedundancy && health.Kind(f.Fault.Kind) == s.kind && f.Severity >= lint.Warning
-		}
-	}
-	label, sentences := r.problemLabel(problems), r.withFindings(problems, sentences)
+	status := r.Health
+	worst := problems[0]
+	label := r.problemLabel(problems)
+	sentences := r.withFindings(problems, r.sentencesBesideProblems(worst))
+	sentences = r.withAbsentMembers(sentences)
 	switch unchecked := r.Coverage.Unchecked; {
 	case unchecked == nil || worst.Severity == lint.Error:
 	case showsNoFault(status):
-		label, sentences = notCheckedLabel+", "+countWorst(problems), append(sentences, sentence{text: unchecked.Reason, rank: rankState})
-	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly && unchecked.Cause == outcome.Unreadable:
+		label = notCheckedLabel + ", " + countWorst(problems)
+		sentences = append(sentences, sentence{text: unchecked.Reason, rank: rankState})
+	case StatusSeverity(status) == lint.Note && status.Basis == health.MetadataOnly &&
+		unchecked.Cause == outcome.Unreadable:
 		label = notCheckedLabel + ", " + countWorst(problems)
 	}
 	v := composeVerdict(status, label, sentences)
@@ -252,14 +283,16 @@ func (r *Result) verdictWithProblems(problems []*analyze.Problem) Verdict {
 // countWorst returns the number of the most severe of problems, such as "2 ERRORS".
 func countWorst(problems []*analyze.Problem) string {
 	worst := problems[0].Severity
-	equallySevere := slices.DeleteFunc(slices.Clone(problems), func(p *analyze.Problem) bool { return p.Severity != worst })
+	equallySevere := lists.Filter(problems, func(p *analyze.Problem) bool { return p.Severity == worst })
 	return strings.ToUpper(wording.Count(len(equallySevere), worst.String()))
 }
 
 // problemLabel returns the label of the status, and the number of the worst problems if they are
 // more severe than the status. Without liveness data, that number replaces the availability.
 func (r *Result) problemLabel(problems []*analyze.Problem) string {
-	status, worst, count := r.Health, problems[0].Severity, countWorst(problems)
+	status := r.Health
+	worst := problems[0].Severity
+	count := countWorst(problems)
 	switch {
 	case isAssumedAvailable(status) && dataLabels[status.Data] == "",
 		status.Basis == health.MetadataOnly && status.Service == health.ServiceUnknown && worst == lint.Error:
@@ -289,44 +322,57 @@ func needsLiveState(kind health.Kind) bool {
 	return kind != health.ExternalStoreAssumed && kind != health.LastCopiesMissing
 }
 
-// withFindings adds the worst of problems to the sentences about conditions, unless one of them
-// stands for it, and one sentence with all absent nodeset members.
-func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence) []sentence {
-	// An error is often the cause of the faults, so only an outage precedes it.
-	topicOf := func(severity lint.Severity, f *lint.Finding) lint.Topic {
-		if severity == lint.Error {
-			return lint.TopicUnknown
-		}
-		return max(cmp.Or(r.UrgencyOf(f).Topic, lint.TopicHousekeeping), lint.TopicFault)
+// topicOf returns the topic of the sentence about f, as part of a problem with the given severity.
+// An error is often the cause of the faults, so only an outage precedes it.
+func (r *Result) topicOf(severity lint.Severity, f *lint.Finding) lint.Topic {
+	if severity == lint.Error {
+		return lint.TopicUnknown
 	}
-	isAbsent := func(f *lint.Finding) bool { return absenceOf(r.Capture, f) != "" }
+	return max(cmp.Or(r.UrgencyOf(f).Topic, lint.TopicHousekeeping), lint.TopicFault)
+}
+
+// withFindings adds the worst of problems to the sentences about conditions, unless one of them
+// stands for it. It leaves absent nodeset members to withAbsentMembers.
+func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence) []sentence {
+	isOutageWithCause := func(f *lint.Finding) bool {
+		return health.Kind(f.Fault.Kind) == health.PartitionsUnavailable && r.FaultOf(f).Cause != ""
+	}
 	rank := rankCause // that of the next problem
-	for _, p := range problems {
-		own := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == health.Kind(p.Causes[0].Fault.Kind) })
+	for _, problem := range problems {
+		cause := problem.Causes[0]
+		faultKind := health.Kind(cause.Fault.Kind)
+		own := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == faultKind })
 		switch {
 		case own >= 0 && sentences[own].rank == rankState:
 			continue // a state is not its own cause
-		case isAbsent(p.Causes[0]):
+		case absenceOf(r.Capture, cause) != "":
 		case own >= 0:
 			sentences[own].rank = min(sentences[own].rank, rank)
-		case p.Causes[0].Subject.Node == nil && slices.ContainsFunc(p.Findings(), func(f *lint.Finding) bool {
-			return health.Kind(f.Fault.Kind) == health.PartitionsUnavailable && r.FaultOf(f).Cause != "" // its sentence has the cause
-		}):
-		case p == problems[0], rank == rankCause && p.Severity == lint.Error,
+		case cause.Subject.Node == nil && slices.ContainsFunc(problem.Findings(), isOutageWithCause):
+			// The sentence about the outage has the cause.
+		case problem == problems[0], rank == rankCause && problem.Severity == lint.Error,
 			r.Capture.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
-			emptied := r.nodesWithoutCopies(p.Causes)
+			emptied := r.nodesWithoutCopies(problem.Causes)
 			sentences = append(sentences, sentence{
-				topic: topicOf(p.Severity, p.Causes[0]), text: r.TitleOf(p.Causes), rank: rank, isDetail: true,
+				topic: r.topicOf(problem.Severity, cause), text: r.TitleOf(problem.Causes), rank: rank, isDetail: true,
 				isEssential: len(emptied) > 0, nodes: emptied,
 			})
 		}
 		rank = rankOther
 	}
-	absent := slices.DeleteFunc(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool { return f.Severity < lint.Warning || !isAbsent(f) })
+	return sentences
+}
+
+// withAbsentMembers adds one sentence with all absent nodeset members that errors and warnings
+// report.
+func (r *Result) withAbsentMembers(sentences []sentence) []sentence {
+	absent := lists.Filter(slices.Collect(r.Unsuppressed), func(f *lint.Finding) bool {
+		return f.Severity >= lint.Warning && absenceOf(r.Capture, f) != ""
+	})
 	if len(absent) == 0 {
 		return sentences
 	}
-	topic := topicOf(absent[0].Severity, absent[0]) // the most severe one
+	topic := r.topicOf(absent[0].Severity, absent[0]) // the most severe one
 	slices.SortStableFunc(absent, func(a, b *lint.Finding) int { return cmp.Compare(*a.Subject.Node, *b.Subject.Node) })
 	members := make([]lint.Member, len(absent))
 	for i, f := range absent {
@@ -352,20 +398,22 @@ func (r *Result) nodesWithoutCopies(findings []*lint.Finding) (nodes []cluster.N
 
 // absenceOf returns how the nodeset member that f is about is absent, such as "removed". It returns
 // "" for any other finding.
-func absenceOf(s *evidence.Capture, f *lint.Finding) string {
+func absenceOf(capture *evidence.Capture, f *lint.Finding) string {
 	if !f.IsAboutMember() {
 		return ""
 	}
 	id := *f.Subject.Node
 	switch {
-	case s.Pasted != nil && s.Presence(id) == snapshots.Unknown, s.Pasted == nil && s.Nodes.Class(id) == cluster.Unknown:
+	case capture.Pasted != nil && capture.Presence(id) == snapshots.Unknown,
+		capture.Pasted == nil && capture.Nodes.Class(id) == cluster.Unknown:
 		return "not in the nodes configuration"
-	case s.Pasted != nil && s.Presence(id).IsAbsent():
-		return string(s.Presence(id))
-	case s.Nodes == nil:
+	case capture.Pasted != nil && capture.Presence(id).IsAbsent():
+		return string(capture.Presence(id))
+	case capture.Nodes == nil:
 		return ""
 	}
-	if member := s.Nodes.Member(id); member.Class.MayBeRemoved() || member.State.HoldsNoData() || member.WasNeverLogServer() {
+	member := capture.Nodes.Member(id)
+	if member.Class.MayBeRemoved() || member.State.HoldsNoData() || member.WasNeverLogServer() {
 		return member.Label()
 	}
 	return ""
@@ -378,8 +426,8 @@ func showsNoFault(status *health.Status) bool {
 	return StatusSeverity(status) == 0 || onlyDataIsUnknown
 }
 
-// coverageVerdict returns the verdict on a partial export or an unchecked capture that shows no problem. It
-// is never an all-clear.
+// coverageVerdict returns the verdict on a partial export or an unchecked capture that shows no
+// problem. It is never an all-clear.
 func coverageVerdict(c analyze.Coverage) Verdict {
 	v := newVerdict(partlyCheckedLabel, "the nodesets that were read reference only registered nodes")
 	if c.Unchecked != nil {

@@ -16,8 +16,8 @@ import (
 // the state of the cluster, and one for its cause.
 const leadingSentences = 2
 
-// A sentence is a candidate for a verdict. Its rank decides whether the explanation has room for it,
-// and its topic gives its place there.
+// A sentence is a candidate for a verdict. Its rank decides whether the explanation has room for
+// it, and its topic gives its place there.
 type sentence struct {
 	text  string
 	kind  health.Kind // empty for a finding
@@ -46,42 +46,50 @@ const (
 // conditionSentences returns a sentence for each of conditions, which are in the order of a status.
 func conditionSentences(conditions []health.Condition) (sentences []sentence) {
 	hasState := false
-	for i, c := range conditions {
-		s := sentence{text: c.Text.String(), kind: c.Kind, topic: c.Kind.Topic(), rank: rankOther, nodes: c.Nodes}
-		_, s.isEssential = dataRisks[c.Kind]
-		switch {
-		case s.topic <= lint.TopicUnknown && !hasState:
-			s.rank, hasState = rankState, true
-		case c.Kind == health.LogsUnwritable:
-			s.rank, s.isDetail = rankConsequence, true
-		case c.Kind == health.ReplicasUnready:
-			s.rank = rankConsequence
-		case c.Kind == health.SinglePointOfFailure && i > 0:
-			// CriticalNodes has the warning. A sentence without a cause only restates it.
-			s.isDetail = c.Cause == ""
+	for i, condition := range conditions {
+		candidate := sentence{
+			text:  condition.Text.String(),
+			kind:  condition.Kind,
+			topic: condition.Kind.Topic(),
+			rank:  rankOther,
+			nodes: condition.Nodes,
 		}
-		sentences = append(sentences, s)
+		_, candidate.isEssential = dataRisks[condition.Kind]
+		switch {
+		case candidate.topic <= lint.TopicUnknown && !hasState:
+			candidate.rank = rankState
+			hasState = true
+		case condition.Kind == health.LogsUnwritable:
+			candidate.rank = rankConsequence
+			candidate.isDetail = true
+		case condition.Kind == health.ReplicasUnready:
+			candidate.rank = rankConsequence
+		case condition.Kind == health.SinglePointOfFailure && i > 0:
+			// CriticalNodes has the warning. A sentence without a cause only restates it.
+			candidate.isDetail = condition.Cause == ""
+		}
+		sentences = append(sentences, candidate)
 	}
 	return sentences
 }
 
-// composeVerdict divides sentences among the explanation, the caveats and the details of the verdict
-// on status.
+// composeVerdict divides sentences among the explanation, the caveats and the details of the
+// verdict on status.
 func composeVerdict(status *health.Status, label string, sentences []sentence) Verdict {
 	demoteRepeatedRisk(sentences)
 	slices.SortStableFunc(sentences, func(a, b sentence) int { return cmp.Compare(a.rank, b.rank) })
 	var explanation, caveats, details []sentence
-	for i, s := range sentences {
+	for i, candidate := range sentences {
 		// Whether data is lost matters more than the next failure, and is the first of the caveats.
-		followsDataRisk := status.Data == health.AtRisk && s.topic == lint.TopicRedundancy
-		isLeading := i < leadingSentences && s.rank < rankConsequence && !followsDataRisk
+		followsDataRisk := status.Data == health.AtRisk && candidate.topic == lint.TopicRedundancy
+		isLeading := i < leadingSentences && candidate.rank < rankConsequence && !followsDataRisk
 		switch {
-		case i == 0, s.isEssential, isLeading:
-			explanation = append(explanation, s)
-		case s.isDetail:
-			details = append(details, s)
+		case i == 0, candidate.isEssential, isLeading:
+			explanation = append(explanation, candidate)
+		case candidate.isDetail:
+			details = append(details, candidate)
 		default:
-			caveats = append(caveats, s)
+			caveats = append(caveats, candidate)
 		}
 	}
 	if answer := describeDataLoss(status); answer != "" {
@@ -89,7 +97,8 @@ func composeVerdict(status *health.Status, label string, sentences []sentence) V
 	}
 	v := newVerdict(label, joinSentences(explanation))
 	v.Cause = strings.TrimSuffix(causeAmong(sentences), ".")
-	v.Caveats, v.Details = wording.Capitalize(joinSentences(caveats)), wording.Capitalize(joinSentences(details))
+	v.Caveats = wording.Capitalize(joinSentences(caveats))
+	v.Details = wording.Capitalize(joinSentences(details))
 	return v
 }
 
