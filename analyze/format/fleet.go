@@ -47,25 +47,25 @@ type fleetRow struct {
 	cause            string
 }
 
-func newFleetRow(r *diagnosis.Result) fleetRow {
+func newFleetRow(result *diagnosis.Result) fleetRow {
 	row := fleetRow{
-		name:             r.Name.String(),
-		clusterName:      r.ClusterName.String(),
-		outcome:          r.Outcome,
+		name:             result.Name.String(),
+		clusterName:      result.ClusterName.String(),
+		outcome:          result.Outcome,
 		isRead:           true,
-		isRiskSuppressed: r.IsDataRiskSuppressed,
-		severity:         r.Verdict.Severity,
-		cause:            describeCause(r),
+		isRiskSuppressed: result.IsDataRiskSuppressed,
+		severity:         result.Verdict.Severity,
+		cause:            describeCause(result),
 	}
-	if r.Snapshot != nil {
-		row.fingerprint = r.Snapshot.Fingerprint()
-		row.versions = statediff.VersionsOf(r.Snapshot)
+	if result.Snapshot != nil {
+		row.fingerprint = result.Snapshot.Fingerprint()
+		row.versions = statediff.VersionsOf(result.Snapshot)
 	}
-	if r.Health.Basis != health.ConfigFilesOnly {
-		row.availability = r.Health.Availability
-		row.data = r.Health.Data
+	if result.Health.Basis != health.ConfigFilesOnly {
+		row.availability = result.Health.Availability
+		row.data = result.Health.Data
 	}
-	for _, problem := range r.Problems {
+	for _, problem := range result.Problems {
 		switch problem.Severity {
 		case lint.Error:
 			row.errors++
@@ -76,18 +76,18 @@ func newFleetRow(r *diagnosis.Result) fleetRow {
 	return row
 }
 
-// describeCause returns what is wrong with r, or "" for an all-clear. It adds the outcome and its
-// reason unless the other columns imply them.
-func describeCause(r *diagnosis.Result) string {
-	cause := wording.If(r.Verdict.Severity > 0, r.Verdict.Cause)
-	failedOnError := r.Outcome.State == outcome.Failed && r.Verdict.Severity == lint.Error
+// describeCause returns what is wrong with result, or "" for an all-clear. It adds the outcome and
+// its reason unless the other columns imply them.
+func describeCause(result *diagnosis.Result) string {
+	cause := wording.If(result.Verdict.Severity > 0, result.Verdict.Cause)
+	failedOnError := result.Outcome.State == outcome.Failed && result.Verdict.Severity == lint.Error
 	switch {
-	case r.Outcome.State == outcome.Passed, failedOnError && r.Outcome.IsComplete():
+	case result.Outcome.State == outcome.Passed, failedOnError && result.Outcome.IsComplete():
 		return cause
-	case r.Verdict.Severity == lint.Note: // the verdict only says that something is unknown
-		return r.Outcome.String()
+	case result.Verdict.Severity == lint.Note: // the verdict only says that something is unknown
+		return result.Outcome.String()
 	}
-	return wording.JoinNonEmpty("; ", cause, r.Outcome.String())
+	return wording.JoinNonEmpty("; ", cause, result.Outcome.String())
 }
 
 // newFailureRow returns the row of an input on which no rule was run.

@@ -49,69 +49,72 @@ var (
 	githubPropertyEscaper = strings.NewReplacer("%", "%25", ":", "%3A", ",", "%2C")
 )
 
-// githubCommand returns a workflow command with a message of one or more lines. place is empty, or
-// escaped location properties with a trailing comma.
+// githubCommand returns a workflow command with a message of one or more lines. location is empty,
+// or escaped location properties with a trailing comma.
 func githubCommand(name, location, title string, lines ...string) string {
 	return "::" + name + " " + location + "title=" + githubPropertyEscaper.Replace(title) + "::" +
 		githubMessageEscaper.Replace(strings.Join(lines, "\n")) + "\n"
 }
 
-func githubLines(options Options, r *diagnosis.Result, notes []captureNote) (all []githubLine) {
+func githubLines(options Options, result *diagnosis.Result, notes []captureNote) (all []githubLine) {
 	annotate := func(severity lint.Severity, urgency int, at text.Position, title string, lines ...string) {
 		place := ""
-		if at.File != "" || r.Archive != "" {
-			place = "file=" + githubPropertyEscaper.Replace(reportedPath(r, at.File)) + ","
+		if at.File != "" || result.Archive != "" {
+			place = "file=" + githubPropertyEscaper.Replace(reportedPath(result, at.File)) + ","
 		}
-		if line, column := reportedLine(r, at); line > 0 {
+		if line, column := reportedLine(result, at); line > 0 {
 			place += fmt.Sprintf("line=%d,col=%d,", line, column)
 		}
-		all = append(all, githubLine{severity, urgency, githubCommand(githubCommands[severity], place, title, lines...)})
+		command := githubCommand(githubCommands[severity], place, title, lines...)
+		all = append(all, githubLine{severity, urgency, command})
 	}
 	for _, n := range notes {
-		if message := r.Name.String() + ": " + n.text; n.severity == 0 {
+		message := result.Name.String() + ": " + n.text
+		if n.severity == 0 {
 			all = append(all, githubLine{text: "capture " + message + "\n"})
 		} else {
 			annotate(n.severity, githubUrgencies[n.kind], text.Position{File: n.file}, n.kind.title(), message)
 		}
 	}
-	for _, problem := range report.VisibleProblems(options.Text, &r.Result) {
-		f, urgency := problem.Causes[0], 0
+	for _, problem := range report.VisibleProblems(options.Text, &result.Result) {
+		cause := problem.Causes[0]
+		urgency := 0
 		if problem.Outage {
 			urgency = outageUrgency
 		}
-		lines := []string{problem.Title + archivePosSuffix(r, f)}
-		for _, detail := range report.FindingDetails(f, " ") {
+		lines := []string{problem.Title + archivePosSuffix(result, cause)}
+		for _, detail := range report.FindingDetails(cause, " ") {
 			lines = append(lines, detail[0]+": "+detail[1])
 		}
 		for _, line := range report.EffectLines(problem) {
 			lines = append(lines, "effect: "+line)
 		}
-		annotate(problem.Severity, urgency, f.Pos, f.Rule, lines...)
+		annotate(problem.Severity, urgency, cause.Pos, cause.Rule, lines...)
 	}
 	return all
 }
 
 // writeGitHub writes the annotations by descending severity, followed by a summary line.
 func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report.Tally) error {
-	slices.SortStableFunc(lines, func(a, b githubLine) int {
-		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
+	slices.SortStableFunc(lines, func(a, out githubLine) int {
+		return cmp.Or(cmp.Compare(out.severity, a.severity), cmp.Compare(out.urgency, a.urgency))
 	})
-	var b strings.Builder
+	var out strings.Builder
 	for _, line := range lines {
-		b.WriteString(line.text)
+		out.WriteString(line.text)
 	}
 	for _, remark := range total.Remarks {
-		fmt.Fprintf(&b, "configuration %s\n", remark)
+		fmt.Fprintf(&out, "configuration %s\n", remark)
 	}
 	if total.Undecided > 0 {
-		b.WriteString(githubCommand("notice", "", "restate-lint",
+		out.WriteString(githubCommand("notice", "", "restate-lint",
 			wording.Count(total.Undecided, "check")+
 				" could not run, because input is missing. The log names the missing documents"))
 	}
 	if total.Captures > 0 {
-		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),
+		fmt.Fprintf(&out, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),
 			total.FormatFindings(options.Text.MinSeverity), total.FormatRuleStates())
 	}
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, out.String())
 	return err
 }

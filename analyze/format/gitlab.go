@@ -15,7 +15,11 @@ import (
 // gitlabFormat writes a GitLab code quality report. GitLab compares fingerprints with the target
 // branch and considers absent issues fixed, so a capture that was not checked is an issue. The
 // effects of a problem are part of the issue of its cause.
-var gitlabFormat = Format{Name: "gitlab", Usage: "GitLab's code quality report", makePrinter: collectingPrinter(gitlabIssues, writeGitLab)}
+var gitlabFormat = Format{
+	Name:        "gitlab",
+	Usage:       "GitLab's code quality report",
+	makePrinter: collectingPrinter(gitlabIssues, writeGitLab),
+}
 
 type gitlabIssue struct {
 	Description string `json:"description"`
@@ -33,30 +37,34 @@ type gitlabIssue struct {
 // gitlabSeverities are GitLab's severity levels in ascending order.
 var gitlabSeverities = []string{"info", "minor", "major", "critical", "blocker"}
 
-func gitlabIssues(_ Options, r *diagnosis.Result, notes []captureNote) (issues []gitlabIssue) {
+func gitlabIssues(_ Options, result *diagnosis.Result, notes []captureNote) (issues []gitlabIssue) {
 	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at text.Position, text string) {
 		issue := gitlabIssue{
 			Description: text,
 			Check:       check,
-			Fingerprint: fingerprintHash(r.Name, fingerprint),
+			Fingerprint: fingerprintHash(result.Name, fingerprint),
 			Severity:    []string{"info", "info", "major", "critical"}[severity],
 		}
 		if urgent {
 			issue.Severity = "blocker"
 		}
-		line, _ := reportedLine(r, at)
-		issue.Location.Path, issue.Location.Lines.Begin = reportedPath(r, at.File), max(line, 1)
+		line, _ := reportedLine(result, at)
+		issue.Location.Path = reportedPath(result, at.File)
+		issue.Location.Lines.Begin = max(line, 1)
 		issues = append(issues, issue)
 	}
 	for _, n := range notes {
 		if n.severity > 0 {
-			add(string(n.kind), n.fingerprint, n.severity, n.severity == lint.Error, text.Position{File: n.file}, n.text)
+			isUrgent := n.severity == lint.Error
+			add(string(n.kind), n.fingerprint, n.severity, isUrgent, text.Position{File: n.file}, n.text)
 		}
 	}
-	for _, problem := range r.Problems {
+	for _, problem := range result.Problems {
 		for _, f := range problem.Causes {
-			text := strings.Join(append([]string{report.FindingParagraph(f) + archivePosSuffix(r, f)}, report.EffectLines(problem)...), "; effect: ")
-			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(r, f), appendStep(text, firstStepText(f.Steps)))
+			parts := []string{report.FindingParagraph(f) + archivePosSuffix(result, f)}
+			parts = append(parts, report.EffectLines(problem)...)
+			description := appendStep(strings.Join(parts, "; effect: "), firstStepText(f.Steps))
+			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(result, f), description)
 		}
 	}
 	return issues

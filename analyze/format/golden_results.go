@@ -39,8 +39,8 @@ var GoldenResultFormats = map[string]func(page.Options, io.Writer, []GoldenResul
 
 // writeGoldenMarkdown writes a section for each mismatch, and nothing if all captures match their
 // golden files.
-func writeGoldenMarkdown(t page.Options, w io.Writer, verdicts []GoldenResult) error {
-	p := &page.Page{Options: t}
+func writeGoldenMarkdown(options page.Options, w io.Writer, verdicts []GoldenResult) error {
+	p := &page.Page{Options: options}
 	for _, v := range *page.SanitizedCopy(&verdicts) {
 		if v.problem() == "" {
 			continue
@@ -55,28 +55,30 @@ func writeGoldenMarkdown(t page.Options, w io.Writer, verdicts []GoldenResult) e
 }
 
 // writeGoldenGitHub writes an error annotation for each mismatch, followed by a summary line.
-func writeGoldenGitHub(t page.Options, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenGitHub(options page.Options, w io.Writer, verdicts []GoldenResult) error {
 	var lines []string
 	for _, v := range verdicts {
 		if v.problem() != "" {
 			lines = append(lines, githubCommand("error", "", "golden",
-				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.problem())+"\n"+plainDifference(t, v))))
+				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.problem())+"\n"+plainDifference(options, v))))
 		}
 	}
 	summary := wording.CountWithVerb(len(verdicts), "capture", "matches its golden file", "match their golden files")
 	if len(lines) > 0 {
-		summary = wording.GroupDigits(len(lines)) + " of " + wording.Count(len(verdicts), "golden file comparison") + " failed"
+		comparisons := wording.Count(len(verdicts), "golden file comparison")
+		summary = wording.GroupDigits(len(lines)) + " of " + comparisons + " failed"
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "")+summary)
 	return err
 }
 
 // writeGoldenJUnit writes a JUnit test case for each capture, which fails on a mismatch.
-func writeGoldenJUnit(t page.Options, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenJUnit(options page.Options, w io.Writer, verdicts []GoldenResult) error {
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
 		test := junitCase{Class: "golden", Name: escape.Sanitize(v.Capture)}
-		message, details := escape.Sanitize(v.Outcome.Reason), junitText{plainDifference(t, v)}
+		message := escape.Sanitize(v.Outcome.Reason)
+		details := junitText{plainDifference(options, v)}
 		if !v.Outcome.IsComplete() {
 			test.Error = &junitProblem{notCheckedNote.title(), message, details}
 		} else if v.Outcome.State == outcome.Failed {
@@ -92,9 +94,9 @@ func writeGoldenJUnit(t page.Options, w io.Writer, verdicts []GoldenResult) erro
 }
 
 // plainDifference renders the difference in v as text without colours, or returns "" if v has none.
-func plainDifference(t page.Options, v GoldenResult) string {
+func plainDifference(options page.Options, v GoldenResult) string {
 	if v.Difference == nil {
 		return ""
 	}
-	return strings.TrimSpace(page.Options{Width: t.Width}.Render(statediff.Printable(v.Difference)))
+	return strings.TrimSpace(page.Options{Width: options.Width}.Render(statediff.Printable(v.Difference)))
 }

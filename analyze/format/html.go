@@ -90,8 +90,8 @@ func splitCodeSpans(text string) []string {
 	return parts
 }
 
-// An htmlDocument is the template data of a self-contained HTML page: the blocks of a page.Answer, or
-// the clusters of a report.
+// An htmlDocument is the template data of a self-contained HTML page: the blocks of a page.Answer,
+// or the clusters of a report.
 type htmlDocument struct {
 	Tool     analyze.Tool
 	Title    string
@@ -143,12 +143,7 @@ type htmlCluster struct {
 func (c *htmlCluster) RemediationComesFirst() bool { return diagnosis.IsUrgent(c.Result) }
 
 // FindRule returns the rule with the given id, or nil.
-func (c *htmlCluster) FindRule(id string) *lint.Rule {
-	if i := slices.IndexFunc(c.rules, func(r *lint.Rule) bool { return r.ID == id }); i >= 0 {
-		return c.rules[i]
-	}
-	return nil
-}
+func (c *htmlCluster) FindRule(id string) *lint.Rule { return analyze.FindRule(c.rules, id) }
 
 // An htmlProblem is the template data of one problem: its causes, its effects and their source
 // excerpts.
@@ -163,47 +158,57 @@ type htmlProblem struct {
 	OmittedNodesets int
 }
 
-func (p *htmlPrinter) printResult(r *diagnosis.Result) error {
-	r = page.SanitizedCopy(r)
-	c := &htmlCluster{
-		Result:     r,
+func (p *htmlPrinter) printResult(result *diagnosis.Result) error {
+	result = page.SanitizedCopy(result)
+	article := &htmlCluster{
+		Result:     result,
 		rules:      p.rules,
-		Subtitle:   diagnosis.CaptureSummary(cmp.Or(r.ClusterName, r.Name), r),
-		StatusRows: diagnosis.CurrentStatusRows(r.Health, true),
-		Map:        newHTMLMap(r),
+		Subtitle:   diagnosis.CaptureSummary(cmp.Or(result.ClusterName, result.Name), result),
+		StatusRows: diagnosis.CurrentStatusRows(result.Health, true),
+		Map:        newHTMLMap(result),
 	}
-	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
-	c.row = newFleetRow(r)
-	c.row.anchor = c.Anchor
-	c.Verdict, c.Colour = sentenceCase(r.Verdict.Label), diagnosis.VerdictStyles[r.Verdict.Severity]
-	c.Headline = page.Join(colourLabel(c.Verdict, c.Colour), wording.JoinNonEmpty(" ", r.Verdict.AfterLabel(), r.Verdict.Caveats))
-	for i := range c.StatusRows {
-		// a single node has no redundancy by design, so do not warn about it
-		if diagnosis.StatusRank(r.Health) == 0 && r.Inventory.Nodes == 1 {
-			c.StatusRows[i].Alert, c.StatusRows[i].Detail = "", ""
+	article.Name = result.Name.String()
+	article.Anchor = fmt.Sprintf("capture-%d", len(p.Clusters)+1)
+	article.row = newFleetRow(result)
+	article.row.anchor = article.Anchor
+	article.Verdict = sentenceCase(result.Verdict.Label)
+	article.Colour = diagnosis.VerdictStyles[result.Verdict.Severity]
+	explanation := wording.JoinNonEmpty(" ", result.Verdict.AfterLabel(), result.Verdict.Caveats)
+	article.Headline = page.Join(colourLabel(article.Verdict, article.Colour), explanation)
+	// A single node has no redundancy by design, so do not warn about it.
+	if diagnosis.StatusRank(result.Health) == 0 && result.Inventory.Nodes == 1 {
+		for i := range article.StatusRows {
+			article.StatusRows[i].Alert = ""
+			article.StatusRows[i].Detail = ""
 		}
 	}
-	text := &page.Page{}
-	text.AddLine(c.Subtitle).NoWrap = true
-	report.AddLegend(text, r.NodeNames, report.InvolvedNodes(&r.Result))
-	diagnosis.AddVerdict(text, r)
-	diagnosis.AddPlan(text, r)
-	c.PlainText = string(page.RenderText(text))
-	if r.Timeline != nil {
-		c.Chart = newTimelineChart(r.Timeline, r.Timeline.CondensedEvents(timeline.MaxEventsShown))
+	article.PlainText = plainSummary(article.Subtitle, result)
+	if result.Timeline != nil {
+		article.Chart = newTimelineChart(result.Timeline, result.Timeline.CondensedEvents(timeline.MaxEventsShown))
 	}
 	var tally report.Tally
-	tally.Add(&r.Result)
-	for _, problem := range report.VisibleProblems((page.Options{}), &r.Result) {
-		c.Problems = append(c.Problems, newHTMLProblem(problem))
+	tally.Add(&result.Result)
+	for _, problem := range report.VisibleProblems(page.Options{}, &result.Result) {
+		article.Problems = append(article.Problems, newHTMLProblem(problem))
 	}
-	c.FindingCounts = tally.FormatFindings(lint.Note).String()
-	c.CaveatBlocks, c.UndecidedBlocks = diagnosis.CaveatBlocks(r), diagnosis.UndecidedBlocks(r)
+	article.FindingCounts = tally.FormatFindings(lint.Note).String()
+	article.CaveatBlocks = diagnosis.CaveatBlocks(result)
+	article.UndecidedBlocks = diagnosis.UndecidedBlocks(result)
 	var b strings.Builder
-	err := htmlTemplate().ExecuteTemplate(&b, "cluster", c)
-	c.HTML = template.HTML(b.String()) //nolint:gosec // by a template
-	p.Clusters = append(p.Clusters, c.htmlArticle)
+	err := htmlTemplate().ExecuteTemplate(&b, "cluster", article)
+	article.HTML = template.HTML(b.String()) //nolint:gosec // by a template
+	p.Clusters = append(p.Clusters, article.htmlArticle)
 	return err
+}
+
+// plainSummary returns subtitle, the verdict and the plan of result as text without colours.
+func plainSummary(subtitle string, result *diagnosis.Result) string {
+	summary := &page.Page{}
+	summary.AddLine(subtitle).NoWrap = true
+	report.AddLegend(summary, result.NodeNames, report.InvolvedNodes(&result.Result))
+	diagnosis.AddVerdict(summary, result)
+	diagnosis.AddPlan(summary, result)
+	return string(page.RenderText(summary))
 }
 
 // colourLabel colours a label in sentence case. The good news in "Available, 1 error" is not shown
@@ -228,24 +233,25 @@ func sentenceCase(label string) string {
 const maxHTMLFindingsPerProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
-	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
-	withNodesets := slices.DeleteFunc(slices.Clone(h.Findings), func(f *lint.Finding) bool { return !report.HasNodeset(f) })
+	view := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
+	withNodesets := lists.Filter(view.Findings, report.HasNodeset)
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
 		rows, rest := new(report.NodesetLister).Next(withNodesets, unit, lint.Note)
-		shown := min(len(rows), report.MaxNodesetsShown-len(h.Nodesets))
-		h.Nodesets, h.OmittedNodesets = append(h.Nodesets, rows[:shown]...), h.OmittedNodesets+len(rows)-shown+rest.Len()
+		shown := min(len(rows), report.MaxNodesetsShown-len(view.Nodesets))
+		view.Nodesets = append(view.Nodesets, rows[:shown]...)
+		view.OmittedNodesets += len(rows) - shown + rest.Len()
 	}
-	h.OmittedFindings = max(len(h.Findings)-maxHTMLFindingsPerProblem, 0)
-	h.Findings = h.Findings[:len(h.Findings)-h.OmittedFindings]
-	lines := report.SourceLines(h.Findings)
-	for _, f := range h.Findings {
+	view.OmittedFindings = max(len(view.Findings)-maxHTMLFindingsPerProblem, 0)
+	view.Findings = view.Findings[:len(view.Findings)-view.OmittedFindings]
+	lines := report.SourceLines(view.Findings)
+	for _, f := range view.Findings {
 		if text, caret := report.CutExcerpt(lines[f.Pos]); strings.ContainsFunc(text, unicode.IsLetter) {
 			before := page.TerminalWidths.Truncate(text, caret, "")
 			value := leadingValuePattern().FindString(text[len(before):])
-			h.Excerpts[f] = []string{before, value, text[len(before)+len(value):]}
+			view.Excerpts[f] = []string{before, value, text[len(before)+len(value):]}
 		}
 	}
-	return h
+	return view
 }
 
 // leadingValuePattern matches the JSON value at the start of a string, which an excerpt highlights.

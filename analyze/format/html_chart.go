@@ -40,7 +40,7 @@ func (b *timelineChart) HasUnavailablePartition() bool {
 
 // Legend returns a sample mark for each class that occurs in the chart.
 func (b *timelineChart) Legend() (legend []laneMark) {
-	for _, m := range []laneMark{
+	for _, mark := range []laneMark{
 		{Class: "checked", Title: "checked captures"},
 		{Class: "at-risk", Title: "data at risk"},
 		{Class: "faulty", Title: "error"},
@@ -52,9 +52,9 @@ func (b *timelineChart) Legend() (legend []laneMark) {
 		{Class: "unresponsive", Title: "paused or isolated"},
 		{Class: "unknown", Title: "unknown"},
 	} {
-		same := func(drawn laneMark) bool { return drawn.Class == m.Class }
+		same := func(drawn laneMark) bool { return drawn.Class == mark.Class }
 		if slices.ContainsFunc(b.Lanes, func(l chartLane) bool { return slices.ContainsFunc(l.Marks, same) }) {
-			legend = append(legend, m)
+			legend = append(legend, mark)
 		}
 	}
 	return legend
@@ -118,21 +118,21 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 	if span.Latest <= span.Earliest {
 		return nil
 	}
-	b := &timelineChart{Timeline: t, TimeRange: t.FormatSpan(), span: span}
+	chart := &timelineChart{Timeline: t, TimeRange: t.FormatSpan(), span: span}
 	if t.Captures.Count > 0 {
-		b.addHeading("Captures")
-		b.addCaptureLanes()
+		chart.addHeading("Captures")
+		chart.addCaptureLanes()
 	}
 	if t.From < t.To {
-		b.addLogLanes()
+		chart.addLogLanes()
 	}
-	for i := range b.Lanes {
-		b.Lanes[i].CenterY = b.Height + laneHeight/2
-		b.Height += b.Lanes[i].Height
+	for i := range chart.Lanes {
+		chart.Lanes[i].CenterY = chart.Height + laneHeight/2
+		chart.Height += chart.Lanes[i].Height
 	}
-	b.addEvents(events)
-	b.addTicks()
-	return b
+	chart.addEvents(events)
+	chart.addTicks()
+	return chart
 }
 
 // addLogLanes adds the lanes that the server logs yield.
@@ -160,20 +160,21 @@ func (b *timelineChart) offsetOf(t timeline.Time) float64 {
 // newMark returns a mark with a duration label. A zero to means that the interval has not ended.
 // atLeast means that the duration is a lower bound.
 func (b *timelineChart) newMark(class, description string, from, to timeline.Time, atLeast bool) laneMark {
-	m := laneMark{
+	mark := laneMark{
 		Class:         class,
 		From:          b.offsetOf(from),
 		Width:         b.offsetOf(cmp.Or(to, b.To)) - b.offsetOf(from),
 		DurationLabel: wording.Duration(cmp.Or(to, b.To) - from),
 	}
-	m.Title = fmt.Sprintf("%s from %s to %s (%s)", description, b.FormatTime(from), b.FormatTime(to), m.DurationLabel)
+	mark.Title = fmt.Sprintf("%s from %s to %s (%s)",
+		description, b.FormatTime(from), b.FormatTime(to), mark.DurationLabel)
 	if to == 0 {
-		m.Title = fmt.Sprintf("%s since %s", description, b.FormatTime(from))
-		m.DurationLabel += ", ongoing"
+		mark.Title = fmt.Sprintf("%s since %s", description, b.FormatTime(from))
+		mark.DurationLabel += ", ongoing"
 	} else if atLeast {
-		m.DurationLabel = "≥ " + m.DurationLabel
+		mark.DurationLabel = "≥ " + mark.DurationLabel
 	}
-	return m
+	return mark
 }
 
 // placeLabel chooses a placement for the duration label that fits between the offsets previousEnd
@@ -196,84 +197,95 @@ func (b *timelineChart) newMarks(class, description string, intervals []timeline
 	return marks
 }
 
-// addLane appends l with the given marks, and fills the gaps between them with the lane's
+// addLane appends lane with the given marks, and fills the gaps between them with the lane's
 // background class, starting at since.
-func (b *timelineChart) addLane(l chartLane, since timeline.Time, marks []laneMark) {
-	l.Height = laneHeight
+func (b *timelineChart) addLane(lane chartLane, since timeline.Time, marks []laneMark) {
+	lane.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
 	at := b.offsetOf(since)
-	for i, m := range append(marks, laneMark{From: b.offsetOf(b.To)}) {
-		if m.DurationLabel != "" {
+	for i, mark := range append(marks, laneMark{From: b.offsetOf(b.To)}) {
+		if mark.DurationLabel != "" {
 			next := 100.0
-			if k := slices.IndexFunc(marks[i+1:], func(m laneMark) bool { return m.DurationLabel != "" }); k >= 0 {
+			hasLabel := func(later laneMark) bool { return later.DurationLabel != "" }
+			if k := slices.IndexFunc(marks[i+1:], hasLabel); k >= 0 {
 				next = marks[i+1+k].From
 			}
-			m.placeLabel(at, next)
+			mark.placeLabel(at, next)
 		}
-		if m.From > at {
-			l.Marks = append(l.Marks, laneMark{Class: cmp.Or(l.backgroundClass, "available"), From: at, Width: m.From - at})
+		if mark.From > at {
+			background := cmp.Or(lane.backgroundClass, "available")
+			lane.Marks = append(lane.Marks, laneMark{Class: background, From: at, Width: mark.From - at})
 		}
-		at = max(at, m.End())
-		if m.Class != "" {
-			l.Marks = append(l.Marks, m)
+		at = max(at, mark.End())
+		if mark.Class != "" {
+			lane.Marks = append(lane.Marks, mark)
 		}
 	}
 	const uncovered = "Unknown: the server logs do not cover this time"
-	l.Marks = append(l.Marks, b.between("unknown", uncovered, b.span.Earliest, b.From)...)
-	l.Marks = append(l.Marks, b.between("unknown", uncovered, b.To, b.span.Latest)...)
-	b.Lanes = append(b.Lanes, l)
+	lane.Marks = append(lane.Marks, b.between("unknown", uncovered, b.span.Earliest, b.From)...)
+	lane.Marks = append(lane.Marks, b.between("unknown", uncovered, b.To, b.span.Latest)...)
+	b.Lanes = append(b.Lanes, lane)
 }
 
-// addPartitionLanes adds a lane for each partition. Above maxPartitionLanes, partitions that were
-// unavailable at the same times share a lane.
-func (b *timelineChart) addPartitionLanes() {
-	type group struct {
-		ids     []cluster.PartitionID
-		first   *timeline.Partition
-		longest timeline.Time
-	}
-	var groups []*group
-	known := make(map[string]*group)
+// A partitionGroup holds the partitions that share a lane, which shows the first of them.
+type partitionGroup struct {
+	ids     []cluster.PartitionID
+	first   *timeline.Partition
+	longest timeline.Time // the duration of the longest outage
+}
+
+// groupPartitions returns a group for each partition. Above maxPartitionLanes, partitions that were
+// unavailable at the same times share a group, and the last group takes all that remain.
+func (b *timelineChart) groupPartitions() []*partitionGroup {
+	var groups []*partitionGroup
+	known := make(map[string]*partitionGroup)
 	for i := range b.Partitions {
-		p := &b.Partitions[i]
-		key := fmt.Sprint(p.ID)
+		partition := &b.Partitions[i]
+		key := fmt.Sprint(partition.ID)
 		if len(b.Partitions) > maxPartitionLanes {
 			key = ""
-			for _, s := range slices.Concat(p.Outages, p.Unknown) {
+			for _, s := range slices.Concat(partition.Outages, partition.Unknown) {
 				key += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(s.From), b.offsetOf(cmp.Or(s.To, b.To)))
 			}
 		}
-		g := known[key]
-		if g == nil {
-			g = &group{first: p}
-			for _, s := range p.Outages {
-				g.longest = max(g.longest, cmp.Or(s.To, b.To)-s.From)
+		group := known[key]
+		if group == nil {
+			group = &partitionGroup{first: partition}
+			for _, s := range partition.Outages {
+				group.longest = max(group.longest, cmp.Or(s.To, b.To)-s.From)
 			}
-			known[key] = g
-			groups = append(groups, g)
+			known[key] = group
+			groups = append(groups, group)
 		}
-		g.ids = append(g.ids, p.ID)
+		group.ids = append(group.ids, partition.ID)
 	}
 	if len(b.Partitions) > maxPartitionLanes {
-		slices.SortStableFunc(groups, func(x, y *group) int {
+		slices.SortStableFunc(groups, func(x, y *partitionGroup) int {
 			return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.first.Unknown), len(y.first.Unknown)))
 		})
 	}
-	for i, g := range groups {
-		// the last lane takes all remaining partitions
-		if i == maxPartitionLanes-1 && len(groups) > maxPartitionLanes {
-			for _, rest := range groups[i+1:] {
-				g.ids = append(g.ids, rest.ids...)
-			}
-			slices.Sort(g.ids)
+	if len(groups) <= maxPartitionLanes {
+		return groups
+	}
+	last := groups[maxPartitionLanes-1]
+	for _, rest := range groups[maxPartitionLanes:] {
+		last.ids = append(last.ids, rest.ids...)
+	}
+	slices.Sort(last.ids)
+	return groups[:maxPartitionLanes]
+}
+
+func (b *timelineChart) addPartitionLanes() {
+	for _, group := range b.groupPartitions() {
+		lane := chartLane{Label: wording.IDRanges(group.ids), Title: wording.NounWithIDs("partition", group.ids)}
+		if len(lane.Label) > 14 {
+			lane.Detail = lane.Label
+			lane.Label = fmt.Sprintf("%d of %d", len(group.ids), len(b.Partitions))
 		}
-		l := chartLane{Label: wording.IDRanges(g.ids), Title: wording.NounWithIDs("partition", g.ids)}
-		if len(l.Label) > 14 {
-			l.Label, l.Detail = fmt.Sprintf("%d of %d", len(g.ids), len(b.Partitions)), l.Label
-		}
-		description := wording.Capitalize(l.Title) + wording.Plural(len(g.ids), " was unavailable", " were unavailable")
-		marks := b.newMarks("unavailable", description, g.first.Outages)
-		for _, u := range g.first.Unknown {
+		description := wording.Capitalize(lane.Title) +
+			wording.Plural(len(group.ids), " was unavailable", " were unavailable")
+		marks := b.newMarks("unavailable", description, group.first.Outages)
+		for _, u := range group.first.Unknown {
 			marks = append(marks, laneMark{
 				Class: "unknown",
 				From:  b.offsetOf(u.From),
@@ -281,10 +293,7 @@ func (b *timelineChart) addPartitionLanes() {
 				Title: "Unknown: the leader's server log is missing",
 			})
 		}
-		b.addLane(l, cmp.Or(g.first.Since, b.From), marks)
-		if i == maxPartitionLanes-1 {
-			break
-		}
+		b.addLane(lane, cmp.Or(group.first.Since, b.From), marks)
 	}
 }
 
@@ -306,7 +315,8 @@ func (b *timelineChart) addNodeLanes() {
 	if len(alwaysUp) > 0 {
 		lane := chartLane{Label: wording.JoinAnd(alwaysUp), Title: wording.JoinAnd(alwaysUp)}
 		if len(alwaysUp) > 3 {
-			lane.Label, lane.Detail = wording.Join(alwaysUp[:3], ", "), fmt.Sprintf("and %d more", len(alwaysUp)-3)
+			lane.Label = wording.Join(alwaysUp[:3], ", ")
+			lane.Detail = fmt.Sprintf("and %d more", len(alwaysUp)-3)
 		}
 		b.addLane(lane, b.From, nil)
 	}
@@ -315,11 +325,11 @@ func (b *timelineChart) addNodeLanes() {
 	}
 }
 
-func (b *timelineChart) addNodeLane(n timeline.Node) {
-	id := n.ID.String()
-	l := chartLane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
+func (b *timelineChart) addNodeLane(node timeline.Node) {
+	id := node.ID.String()
+	lane := chartLane{Label: id, Detail: node.Name, Title: strings.TrimSpace(id + " " + node.Name)}
 	var marks []laneMark
-	for _, downtime := range n.Downtimes {
+	for _, downtime := range node.Downtimes {
 		class, description := "down", id+" was down"
 		if downtime.Cause.ProcessSurvives() {
 			class, description = "unresponsive", id+" was unresponsive"
@@ -334,10 +344,11 @@ func (b *timelineChart) addNodeLane(n timeline.Node) {
 			})
 		}
 	}
-	if !n.HasLog {
-		l.backgroundClass, l.Detail = "unknown", "no server log"
+	if !node.HasLog {
+		lane.backgroundClass = "unknown"
+		lane.Detail = "no server log"
 	}
-	b.addLane(l, n.Since, marks)
+	b.addLane(lane, node.Since, marks)
 }
 
 // addEvents numbers the maxEventPins most important events and spaces their labels so that they do
@@ -368,11 +379,19 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 			b.OtherEvents = append(b.OtherEvents, event)
 		}
 	}
-	// Resolve overlapping labels twice, once by pushing right and once by pushing left. Both
-	// layouts keep the minimum distance, so their average does too.
-	right, left := make([]float64, len(b.Pins)), make([]float64, len(b.Pins))
+	b.spacePinLabels()
+}
+
+// spacePinLabels resolves overlapping labels twice, once by pushing right and once by pushing left.
+// Both layouts keep the minimum distance, so their average does too.
+func (b *timelineChart) spacePinLabels() {
+	if len(b.Pins) == 0 {
+		return
+	}
+	right := make([]float64, len(b.Pins))
+	left := make([]float64, len(b.Pins))
 	distance := func(i int) float64 {
-		if i >= 9 {
+		if i >= 9 { // the number has two digits
 			return 6.2
 		}
 		return 4.2
@@ -390,8 +409,8 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 		}
 		b.Pins[i].LabelOffset = (right[i] + left[i]) / 2
 	}
-	if n := len(b.Pins); n > 0 {
-		for i, overflow := 0, b.Pins[n-1].LabelOffset-maxPinOffset; i < n && overflow > 0; i++ {
+	if overflow := b.Pins[len(b.Pins)-1].LabelOffset - maxPinOffset; overflow > 0 {
+		for i := range b.Pins {
 			b.Pins[i].LabelOffset -= overflow
 		}
 	}
@@ -400,8 +419,9 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 const maxPinOffset = 98.0
 
 var tickIntervals = []time.Duration{
-	5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute,
-	15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour,
+	5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second,
+	time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute,
+	time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour,
 	7 * 24 * time.Hour, 30 * 24 * time.Hour, 91 * 24 * time.Hour, 365 * 24 * time.Hour,
 }
 

@@ -27,7 +27,8 @@ func splitHeadline(headline page.RichText) (split htmlHeadline) {
 	for _, span := range spans {
 		head, rest := span, span
 		cut := min(remaining, len(span.Text))
-		head.Text, rest.Text, remaining = span.Text[:cut], span.Text[cut:], remaining-cut
+		head.Text, rest.Text = span.Text[:cut], span.Text[cut:]
+		remaining -= cut
 		if head.Text != "" {
 			split.Heading = append(split.Heading, head)
 		}

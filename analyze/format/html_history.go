@@ -33,20 +33,20 @@ func (b *timelineChart) addCaptureLanes() {
 
 // errorMarks returns a bar for the time between the captures that have an error, on top of a pale
 // one for the time in which it may have existed.
-func (b *timelineChart) errorMarks(p *timeline.ErrorPeriod, isLabelled bool) []laneMark {
-	title := b.DescribeError(p)
-	marks := b.between("possible", title, p.Began.Earliest, cmp.Or(p.Ended.Latest, b.span.Latest))
-	from := cmp.Or(p.Began.Latest, p.LastSeen)
+func (b *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool) []laneMark {
+	title := b.DescribeError(period)
+	marks := b.between("possible", title, period.Began.Earliest, cmp.Or(period.Ended.Latest, b.span.Latest))
+	from := cmp.Or(period.Began.Latest, period.LastSeen)
 	if from == 0 {
 		return marks
 	}
-	to := max(from, p.LastSeen, p.Ended.Earliest)
+	to := max(from, period.LastSeen, period.Ended.Earliest)
 	certain := laneMark{Class: "faulty", Title: title, From: b.offsetOf(from), Width: b.offsetOf(to) - b.offsetOf(from)}
-	if p.Impact == timeline.ImpactData {
+	if period.Impact == timeline.ImpactData {
 		certain.Class = "at-risk"
 	}
 	if isLabelled && to > from {
-		isExact := p.Began.IsExact() && p.Ended.IsExact()
+		isExact := period.Began.IsExact() && period.Ended.IsExact()
 		certain.DurationLabel = wording.If(!isExact, "≥ ") + wording.Duration(to-from)
 		certain.placeLabel(0, 100)
 	}

@@ -44,10 +44,11 @@ type htmlNode struct {
 	NeededBy map[cluster.LogID]bool
 }
 
-// logsByAbsentMember returns the logs that the findings of r list for each absent nodeset member.
-func logsByAbsentMember(r *diagnosis.Result) map[cluster.NodeID]map[cluster.LogID]bool {
+// logsByAbsentMember returns the logs that the findings of result list for each absent nodeset
+// member.
+func logsByAbsentMember(result *diagnosis.Result) map[cluster.NodeID]map[cluster.LogID]bool {
 	logs := make(map[cluster.NodeID]map[cluster.LogID]bool)
-	for f := range r.Unsuppressed {
+	for f := range result.Unsuppressed {
 		if !f.IsAboutMember() {
 			continue
 		}
@@ -67,7 +68,8 @@ func (m *htmlMap) ScriptData() *diagnosis.Layout {
 	layout.Nodes = slices.Clone(layout.Nodes)
 	for i := range layout.Nodes {
 		n := &layout.Nodes[i]
-		n.Name, n.Address = text.Untrusted(n.Name.String()), text.Untrusted(n.Address.String())
+		n.Name = text.Untrusted(n.Name.String())
+		n.Address = text.Untrusted(n.Address.String())
 	}
 	return &layout
 }
@@ -77,31 +79,38 @@ func (m *htmlMap) IsWide() bool { return len(m.Partitions) > 6 }
 
 const maxPartitionColumns = 24
 
-// newHTMLMap builds the cluster map of r. It returns nil if the layout is unknown or has fewer than
-// two nodes.
-func newHTMLMap(r *diagnosis.Result) *htmlMap {
-	if r.Layout == nil || len(r.Layout.Nodes) < 2 {
+// newHTMLMap builds the cluster map of result. It returns nil if the layout is unknown or has fewer
+// than two nodes.
+func newHTMLMap(result *diagnosis.Result) *htmlMap {
+	if result.Layout == nil || len(result.Layout.Nodes) < 2 {
 		return nil
 	}
-	m := &htmlMap{
-		Layout:            r.Layout,
-		Metadata:          r.Health.Metadata.State,
-		HasManyPartitions: len(r.Layout.Partitions) > maxPartitionColumns,
-		Unresponsive:      r.Health.Unresponsive,
+	clusterMap := &htmlMap{
+		Layout:            result.Layout,
+		Metadata:          result.Health.Metadata.State,
+		HasManyPartitions: len(result.Layout.Partitions) > maxPartitionColumns,
+		Unresponsive:      result.Health.Unresponsive,
 	}
+	critical := clusterMap.addNodes(result)
+	clusterMap.setSummary(result, critical)
+	return clusterMap
+}
+
+// addNodes fills m.FailureDomains, and returns the nodes whose failure would cause an outage.
+func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID) {
 	forecasts := make(map[string]*diagnosis.Forecast)
-	for _, f := range slices.Concat(r.Layout.Restarts, r.Layout.Failures) {
+	for _, f := range slices.Concat(result.Layout.Restarts, result.Layout.Failures) {
 		if len(f.Nodes) == 1 || f.Domain != "" {
 			forecasts[cmp.Or(f.Domain, f.Nodes[0].String())] = &f
 		}
 	}
-	var critical []cluster.NodeID
-	neededBy := logsByAbsentMember(r)
-	for _, described := range r.Layout.Nodes {
+	neededBy := logsByAbsentMember(result)
+	for _, described := range result.Layout.Nodes {
 		node := htmlNode{NodeDescription: described, NeededBy: neededBy[described.Node]}
-		node.setState(r.Health)
-		if described.Class != cluster.Registered && (described.Usage == nil || described.Usage.Open+described.Usage.Sealed == 0) {
-			continue // the node left the cluster and no segment references it
+		node.setState(result.Health)
+		isReferenced := described.Usage != nil && described.Usage.Open+described.Usage.Sealed > 0
+		if described.Class != cluster.Registered && !isReferenced {
+			continue
 		}
 		forecast := forecasts[described.Node.String()]
 		node.Impact, node.IsCritical = m.describeImpact(&node, forecast)
@@ -116,21 +125,28 @@ func newHTMLMap(r *diagnosis.Result) *htmlMap {
 		i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.Domain == group.Domain })
 		if i < 0 {
 			group.Impact, group.IsCritical = m.describeImpact(&htmlNode{}, forecasts[group.Domain])
-			i, m.FailureDomains = len(m.FailureDomains), append(m.FailureDomains, group)
+			i = len(m.FailureDomains)
+			m.FailureDomains = append(m.FailureDomains, group)
 		}
 		m.FailureDomains[i].Nodes = append(m.FailureDomains[i].Nodes, node)
 	}
 	slices.SortFunc(m.FailureDomains, func(a, b htmlDomain) int { return cmp.Compare(a.Domain, b.Domain) })
-	switch domain := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical }); {
-	case r.Layout.Failures == nil:
+	return critical
+}
+
+// setSummary states which failures the cluster tolerates. critical is the result of addNodes.
+func (m *htmlMap) setSummary(result *diagnosis.Result, critical []cluster.NodeID) {
+	domain := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical })
+	switch {
+	case result.Layout.Failures == nil:
 		m.Summary = "The cluster is too large to simulate the failure of every node."
 	case len(critical) == 0 && domain >= 0:
 		m.Summary = "Losing the whole " + m.FailureDomains[domain].Title + " would cause an outage."
 	// the headline already reports the problem
-	case len(critical) == 0 && r.Health.FaultTolerance != health.ToleratesAnyNode:
+	case len(critical) == 0 && result.Health.FaultTolerance != health.ToleratesAnyNode:
 	case len(critical) == 0:
 		m.Summary = "The cluster tolerates the failure of any one node."
-	case len(critical) == len(r.Layout.Nodes)-len(r.Health.Unresponsive):
+	case len(critical) == len(result.Layout.Nodes)-len(result.Health.Unresponsive):
 		m.Summary = "Every node that is up is a single point of failure."
 	case len(critical) > maxPartitionColumns/4:
 		m.Summary = fmt.Sprintf("%d nodes are single points of failure.", len(critical))
@@ -138,7 +154,6 @@ func newHTMLMap(r *diagnosis.Result) *htmlMap {
 		m.Summary = wording.JoinAnd(critical) +
 			wording.Plural(len(critical), " is a single point of failure.", " are single points of failure.")
 	}
-	return m
 }
 
 // failureDomainOf returns the zone of a location, its region if it has no zone, or the zero value.
@@ -152,57 +167,64 @@ func failureDomainOf(location cluster.Location) htmlDomain {
 }
 
 // setState sets State, IsDown and IsWarning from the cluster status and the node's configuration.
-func (n *htmlNode) setState(c *health.Status) {
-	n.IsDown = n.Class != cluster.Registered || slices.Contains(c.Unresponsive, n.Node)
+func (n *htmlNode) setState(status *health.Status) {
+	n.IsDown = n.Class != cluster.Registered || slices.Contains(status.Unresponsive, n.Node)
 	switch storage, worker := n.StorageState, n.WorkerState; {
-	case c.IsImpaired(n.Node):
-		n.State = c.ImpairmentsOf(n.Node)[0].Label()
+	case status.IsImpaired(n.Node):
+		n.State = status.ImpairmentsOf(n.Node)[0].Label()
 	case n.Class != cluster.Registered:
 		n.State = n.Class.String()
 	case storage.AwaitsRepair():
 		n.State = "data loss"
-	case slices.Contains(c.PossiblyRunning, n.Node):
-		n.State, n.IsWarning = "unresponsive", true
+	case slices.Contains(status.PossiblyRunning, n.Node):
+		n.State = "unresponsive"
+		n.IsWarning = true
 	case n.IsDown:
 		n.State = "down"
 	case storage.IsDraining(), storage.IsRetired(), worker.IsLeaving():
 		n.State = "draining"
 	}
-	n.IsWarning = n.IsWarning || n.State != "" && !n.IsDown
+	if n.State != "" && !n.IsDown {
+		n.IsWarning = true
+	}
 }
 
-// describeImpact describes what becomes unavailable if n fails or, if n is down, what recovers when
-// it returns. critical reports whether the failure causes an outage. f is nil if there is no
-// forecast for n.
-func (m *htmlMap) describeImpact(n *htmlNode, f *diagnosis.Forecast) (text string, critical bool) {
-	if f == nil {
-		if n.Usage != nil && n.Class != cluster.Registered {
-			return "still referenced by " + wording.Count(n.Usage.Open+n.Usage.Sealed, "log segment"), false
+// describeImpact describes what becomes unavailable if node fails or, if node is down, what
+// recovers when it returns. critical reports whether the failure causes an outage. forecast is nil
+// if there is no forecast for node.
+func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (text string, critical bool) {
+	if forecast == nil {
+		if node.Usage != nil && node.Class != cluster.Registered {
+			return "still referenced by " + wording.Count(node.Usage.Open+node.Usage.Sealed, "log segment"), false
 		}
 		return "", false
 	}
-	partitions := wording.Count(len(f.Partitions), "partition")
-	if count := len(f.Partitions); count <= 3 || count <= 6 && !m.IsWide() {
-		partitions = wording.Plural(count, "partition ", "partitions ") + wording.JoinAnd(f.Partitions)
+	partitions := wording.Count(len(forecast.Partitions), "partition")
+	maxListed := 6
+	if m.IsWide() {
+		maxListed = 3
+	}
+	if count := len(forecast.Partitions); count <= maxListed {
+		partitions = wording.Plural(count, "partition ", "partitions ") + wording.JoinAnd(forecast.Partitions)
 	}
 	switch {
-	case n.IsDown && len(f.Partitions) > 0:
+	case node.IsDown && len(forecast.Partitions) > 0:
 		return "a restart restores " + partitions, false
-	case n.IsDown && f.Metadata:
+	case node.IsDown && forecast.Metadata:
 		return "a restart restores the metadata quorum", false
-	case n.IsDown:
+	case node.IsDown:
 		return "", false
-	case len(f.Partitions) > 0 && len(f.Partitions) == len(m.Partitions):
+	case len(forecast.Partitions) > 0 && len(forecast.Partitions) == len(m.Partitions):
 		return "all partitions", true
-	case len(f.Partitions) > 0 && f.Metadata:
+	case len(forecast.Partitions) > 0 && forecast.Metadata:
 		return partitions + "; metadata", true
-	case len(f.Partitions) > 0:
+	case len(forecast.Partitions) > 0:
 		return partitions, true
-	case f.Metadata:
+	case forecast.Metadata:
 		return "metadata", true
-	case len(f.Logs) > 0:
-		return "writes to " + wording.Count(len(f.Logs), "log"), true
-	case f.Uncertain || f.LeavesUnknown():
+	case len(forecast.Logs) > 0:
+		return "writes to " + wording.Count(len(forecast.Logs), "log"), true
+	case forecast.Uncertain || forecast.LeavesUnknown():
 		return "unknown", false
 	}
 	return "nothing", false

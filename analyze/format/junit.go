@@ -48,29 +48,29 @@ type (
 	}
 )
 
-func newJUnitSuite(r *diagnosis.Result, notes []captureNote) junitSuite {
-	suite := junitSuite{Name: r.Name.String()}
-	for _, n := range notes {
-		test := junitCase{Class: junitClassEscaper.Replace(suite.Name), Name: n.name}
+func newJUnitSuite(result *diagnosis.Result, notes []captureNote) junitSuite {
+	suite := junitSuite{Name: result.Name.String()}
+	for _, note := range notes {
+		test := junitCase{Class: junitClassEscaper.Replace(suite.Name), Name: note.name}
 		switch {
-		case n.kind == unreadableNote, n.kind == notCheckedNote:
-			test.Error = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
-		case n.kind == failedNote:
-			test.Failure = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
-		case n.kind == ruleCrashNote, n.kind == undecidedNote:
+		case note.kind == unreadableNote, note.kind == notCheckedNote:
+			test.Error = &junitProblem{note.kind.title(), note.text, junitText{note.text}}
+		case note.kind == failedNote:
+			test.Failure = &junitProblem{note.kind.title(), note.text, junitText{note.text}}
+		case note.kind == ruleCrashNote, note.kind == undecidedNote:
 			continue // reported by the rule's own test case
-		case n.kind == gapNote, r.Health.Service == health.ServiceUnknown && n.severity > 0:
-			test.Skipped = &junitProblem{Message: n.text}
-		case r.HasFailingOutage():
-			test.Failure = &junitProblem{string(health.Outage), r.Verdict.Text(), junitText{n.text}}
+		case note.kind == gapNote, result.Health.Service == health.ServiceUnknown && note.severity > 0:
+			test.Skipped = &junitProblem{Message: note.text}
+		case result.HasFailingOutage():
+			test.Failure = &junitProblem{string(health.Outage), result.Verdict.Text(), junitText{note.text}}
 		default:
-			test.Out = &junitText{n.text}
+			test.Out = &junitText{note.text}
 		}
 		suite.add(test)
 	}
-	problems := r.Problems
-	for i := range r.RuleResults {
-		suite.add(junitRuleCase(r, &r.RuleResults[i], problems))
+	problems := result.Problems
+	for i := range result.RuleResults {
+		suite.add(junitRuleCase(result, &result.RuleResults[i], problems))
 	}
 	return suite
 }
@@ -94,13 +94,15 @@ func (s *junitSuite) add(test junitCase) {
 
 // junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
 // problem that fails the capture. The rule's other findings go to system-out.
-func junitRuleCase(r *diagnosis.Result, o *analyze.RuleResult, problems []*analyze.Problem) junitCase {
-	test := junitCase{Class: junitClassEscaper.Replace(r.Name.String()), Name: o.Rule}
-	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == o.Rule })
-	failing := i >= 0 && r.Criteria.Fails(problems[i].Severity)
+func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult, problems []*analyze.Problem) junitCase {
+	test := junitCase{Class: junitClassEscaper.Replace(result.Name.String()), Name: rule.Rule}
+	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == rule.Rule })
+	failing := i >= 0 && result.Criteria.Fails(problems[i].Severity)
 	var others []*lint.Finding
-	for k := range r.Findings {
-		if f := &r.Findings[k]; f.Rule == o.Rule && (!failing || f.Suppressed != nil || len(f.CausedBy) > 0) {
+	for k := range result.Findings {
+		f := &result.Findings[k]
+		isInFailure := failing && f.Suppressed == nil && len(f.CausedBy) == 0
+		if f.Rule == rule.Rule && !isInFailure {
 			others = append(others, f)
 		}
 	}
@@ -115,17 +117,18 @@ func junitRuleCase(r *diagnosis.Result, o *analyze.RuleResult, problems []*analy
 		}
 	}
 	switch {
-	case o.State == analyze.Crashed:
-		test.Error = &junitProblem{"crashed", o.Crash, junitText{"this is a bug in restate-lint: please report it\n" + text}}
+	case rule.State == analyze.Crashed:
+		details := junitText{"this is a bug in restate-lint: please report it\n" + text}
+		test.Error = &junitProblem{"crashed", rule.Crash, details}
 	case failing:
 		test.Failure = &junitProblem{problems[i].Severity.String(), problems[i].Title, junitText{text}}
-	case o.State == analyze.Undecided:
-		test.Skipped = &junitProblem{Message: "undecided, " + o.WhyUndecided()}
-	case o.State == analyze.NotApplicable:
+	case rule.State == analyze.Undecided:
+		test.Skipped = &junitProblem{Message: "undecided, " + rule.WhyUndecided()}
+	case rule.State == analyze.NotApplicable:
 		test.Skipped = &junitProblem{Message: "does not apply to this release of Restate, or to this cluster"}
-	case o.State == analyze.Suppressed:
-		test.Skipped = &junitProblem{Message: wording.Count(o.Suppressed, "finding") + " suppressed"}
-	case i < 0 && o.State == analyze.Found:
+	case rule.State == analyze.Suppressed:
+		test.Skipped = &junitProblem{Message: wording.Count(rule.Suppressed, "finding") + " suppressed"}
+	case i < 0 && rule.State == analyze.Found:
 		test.Skipped = &junitProblem{Message: "see the rules that found the cause"}
 	}
 	return test
@@ -154,7 +157,7 @@ func junitFindings(findings []*lint.Finding) string {
 func newJUnitPrinter(w io.Writer, _ Options) Printer {
 	out := &junitWriter{w: w}
 	return Printer{
-		Result: func(r *diagnosis.Result) error { return out.add(newJUnitSuite(r, captureNotes(r))) },
+		Result: func(result *diagnosis.Result) error { return out.add(newJUnitSuite(result, captureNotes(result))) },
 		End: func(total *report.Tally) error {
 			for _, f := range total.Failures {
 				r := failureResult(f)

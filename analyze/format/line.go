@@ -26,38 +26,39 @@ var lineFormat = Format{
 	makePrinter: collectingPrinter(findingLines, writeFindingLines),
 }
 
-func findingLines(options Options, r *diagnosis.Result, notes []captureNote) (lines []string) {
+func findingLines(options Options, result *diagnosis.Result, notes []captureNote) (lines []string) {
 	add := func(at text.Position, severity lint.Severity, message, rule string) {
-		place := editorPath(r, at.File)
-		if line, column := reportedLine(r, at); line > 0 {
+		place := editorPath(result, at.File)
+		if line, column := reportedLine(result, at); line > 0 {
 			place += fmt.Sprintf(":%d:%d", line, column)
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s: %s [%s]\n", place, severity.String(), message, rule))
 	}
 	for _, n := range notes {
 		switch {
-		case !n.isResult(r):
+		case !n.isResult(result):
 		case n.kind == statusNote:
-			add(text.Position{}, n.severity, r.Verdict.WithCaveats(), string(n.kind))
+			add(text.Position{}, n.severity, result.Verdict.WithCaveats(), string(n.kind))
 		default:
 			add(text.Position{File: n.file}, n.severity, n.text, string(n.kind))
 		}
 	}
-	for _, f := range splitBySegment(r) {
+	for _, f := range splitBySegment(result) {
 		if f.Severity >= options.Text.MinSeverity {
-			add(findingPos(r, f), f.Severity, escape.Sanitize(f.Title)+archivePosSuffix(r, f), f.Rule)
+			add(findingPos(result, f), f.Severity, escape.Sanitize(f.Title)+archivePosSuffix(result, f), f.Rule)
 		}
 	}
 	return lines
 }
 
-// splitBySegment returns the unsuppressed findings of r, with one finding for each affected segment.
-// Their positions have lines and columns unless their source is unreadable.
-func splitBySegment(r *diagnosis.Result) (findings []*lint.Finding) {
-	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(r.Snapshot, r.Model) })
-	for f := range r.Unsuppressed {
+// splitBySegment returns the unsuppressed findings of result, with one finding for each affected
+// segment. Their positions have lines and columns unless their source is unreadable.
+func splitBySegment(result *diagnosis.Result) (findings []*lint.Finding) {
+	locator := sync.OnceValue(func() *analyze.Locator { return analyze.NewLocator(result.Snapshot, result.Model) })
+	for f := range result.Unsuppressed {
 		if f.Affected.Unit != lint.SegmentUnit {
-			findings = append(findings, &lint.Finding{Rule: f.Rule, Severity: f.Severity, Subject: f.Subject, Title: f.Title, Pos: f.Pos})
+			whole := &lint.Finding{Rule: f.Rule, Severity: f.Severity, Subject: f.Subject, Title: f.Title, Pos: f.Pos}
+			findings = append(findings, whole)
 			continue
 		}
 		for e := range locator().Examples(f, f.Active()) {
@@ -73,16 +74,16 @@ func splitBySegment(r *diagnosis.Result) (findings []*lint.Finding) {
 
 // editorPath returns the path of a file of the capture relative to the working directory, or its
 // reportedPath if that is unknown.
-func editorPath(r *diagnosis.Result, file text.Untrusted) string {
+func editorPath(result *diagnosis.Result, file text.Untrusted) string {
 	switch {
-	case r.LocalPath == "":
-		return reportedPath(r, file)
-	case r.Archive != "":
-		return escape.Sanitize(r.LocalPath)
-	case file == "" && len(r.Documents) > 0:
-		file = r.Documents[0].Source
+	case result.LocalPath == "":
+		return reportedPath(result, file)
+	case result.Archive != "":
+		return escape.Sanitize(result.LocalPath)
+	case file == "" && len(result.Documents) > 0:
+		file = result.Documents[0].Source
 	}
-	return path.Join(escape.Sanitize(r.LocalPath), confinePath(string(file)))
+	return path.Join(escape.Sanitize(result.LocalPath), confinePath(string(file)))
 }
 
 func writeFindingLines(w io.Writer, _ Options, lines []string, _ *report.Tally) error {

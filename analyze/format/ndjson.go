@@ -20,7 +20,7 @@ var ndjsonFormat = Format{
 	escapesItself: true,
 	makePrinter: func(w io.Writer, _ Options) Printer {
 		return Printer{
-			Result: func(r *diagnosis.Result) error { return writeRows(w, resultRows(r)) },
+			Result: func(result *diagnosis.Result) error { return writeRows(w, resultRows(result)) },
 			End:    func(total *report.Tally) error { return writeRows(w, failureRows(total.Failures)) },
 		}
 	},
@@ -52,24 +52,42 @@ type NDJSONRow struct {
 	Step string `json:"step"`
 }
 
-func resultRows(r *diagnosis.Result) []NDJSONRow {
-	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Verdict.WithCaveats(), Step: firstStepText(r.Steps)}}
-	for i := range r.Findings {
-		f, kind := &r.Findings[i], "finding"
-		if f.Suppressed != nil {
+func resultRows(result *diagnosis.Result) []NDJSONRow {
+	rows := []NDJSONRow{{
+		Kind:  string(statusNote),
+		Title: result.Verdict.WithCaveats(),
+		Step:  firstStepText(result.Steps),
+	}}
+	for i := range result.Findings {
+		finding := &result.Findings[i]
+		kind := "finding"
+		if finding.Suppressed != nil {
 			kind = "suppressed"
 		}
 		rows = append(rows, NDJSONRow{
-			Kind: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Entity(), Fingerprint: f.Fingerprint,
-			Title: f.Title, Affected: f.Active().Len(), File: string(f.Pos.File), Line: f.Pos.Line, Step: firstStepText(f.Steps),
+			Kind:        kind,
+			Rule:        finding.Rule,
+			Severity:    finding.Severity.String(),
+			Entity:      finding.Entity(),
+			Fingerprint: finding.Fingerprint,
+			Title:       finding.Title,
+			Affected:    finding.Active().Len(),
+			File:        string(finding.Pos.File),
+			Line:        finding.Pos.Line,
+			Step:        firstStepText(finding.Steps),
 		})
 	}
-	for _, n := range captureNotes(r) {
+	for _, n := range captureNotes(result) {
 		if n.kind != statusNote && n.kind != undecidedNote {
-			rows = append(rows, NDJSONRow{Kind: string(n.kind), Severity: wording.NonZero(n.severity), Title: n.text, File: string(n.file)})
+			rows = append(rows, NDJSONRow{
+				Kind:     string(n.kind),
+				Severity: wording.NonZero(n.severity),
+				Title:    n.text,
+				File:     string(n.file),
+			})
 		}
 	}
-	for _, o := range r.RuleResults {
+	for _, o := range result.RuleResults {
 		if o.State == analyze.Undecided {
 			rows = append(rows, NDJSONRow{
 				Kind:     string(undecidedNote),
@@ -81,11 +99,13 @@ func resultRows(r *diagnosis.Result) []NDJSONRow {
 	}
 	for i := range rows {
 		row := &rows[i]
-		row.Capture, row.Cluster = string(r.Name), string(r.ClusterName)
-		row.Service, row.Data = string(r.Health.Availability), string(r.Health.Data)
-		row.Outcome = r.Outcome.State
-		if !r.CapturedAt.IsZero() {
-			row.CapturedAt = &r.CapturedAt
+		row.Capture = string(result.Name)
+		row.Cluster = string(result.ClusterName)
+		row.Service = string(result.Health.Availability)
+		row.Data = string(result.Health.Data)
+		row.Outcome = result.Outcome.State
+		if !result.CapturedAt.IsZero() {
+			row.CapturedAt = &result.CapturedAt
 		}
 	}
 	return rows

@@ -45,27 +45,35 @@ type captureNote struct {
 	text     string
 }
 
-// isResult reports whether the note belongs among the findings of r. Of the verdicts, only those on
-// an outage or an unknown status do, because findings already cover the other cases.
-func (n captureNote) isResult(r *diagnosis.Result) bool {
-	return n.severity > 0 && (n.kind != statusNote || r.Health.Service == health.Outage || r.Health.Service == health.ServiceUnknown)
+// isResult reports whether the note belongs among the findings of result. Of the verdicts, only
+// those on an outage or an unknown status do, because findings already cover the other cases.
+func (n captureNote) isResult(result *diagnosis.Result) bool {
+	if n.severity == 0 {
+		return false
+	}
+	if n.kind != statusNote {
+		return true
+	}
+	return result.Health.Service == health.Outage || result.Health.Service == health.ServiceUnknown
 }
 
-// captureNotes returns the notes for r: the verdict first, then the outcome, crashed rules, gaps
-// and undecided rules.
-func captureNotes(r *diagnosis.Result) []captureNote {
+// captureNotes returns the notes for result: the verdict first, then the outcome, crashed rules,
+// gaps and undecided rules.
+func captureNotes(result *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
-	severity := diagnosis.StatusSeverity(r.Health)
-	verdict := appendStep(r.Verdict.WithCaveats(), wording.If(r.Verdict.Severity > 0, report.Legend(page.Options{}, r.NodeNames, report.InvolvedNodes(&r.Result))))
-	notes := []captureNote{{statusNote, "health", "health", severity, "", appendStep(verdict, firstStepText(r.Steps))}}
-	notes = append(notes, outcomeNotes(r)...)
-	for _, o := range r.RuleResults {
+	severity := diagnosis.StatusSeverity(result.Health)
+	legend := report.Legend(page.Options{}, result.NodeNames, report.InvolvedNodes(&result.Result))
+	verdict := appendStep(result.Verdict.WithCaveats(), wording.If(result.Verdict.Severity > 0, legend))
+	verdict = appendStep(verdict, firstStepText(result.Steps))
+	notes := []captureNote{{statusNote, "health", "health", severity, "", verdict}}
+	notes = append(notes, outcomeNotes(result)...)
+	for _, o := range result.RuleResults {
 		if o.State == analyze.Crashed {
 			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",
 				"the rule " + o.Rule + " crashed, so its findings may be incomplete: " + o.Crash})
 		}
 	}
-	for _, gap := range r.Gaps {
+	for _, gap := range result.Gaps {
 		name := report.FormatGapSource(gap)
 		switch last := &notes[len(notes)-1]; {
 		case last.fingerprint == "gap/"+name:
@@ -78,25 +86,28 @@ func captureNotes(r *diagnosis.Result) []captureNote {
 			notes = append(notes, captureNote{gapNote, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
 		}
 	}
-	for _, absent := range report.MissingDocuments(&r.Result) {
+	for _, absent := range report.MissingDocuments(&result.Result) {
 		notes = append(notes, captureNote{undecidedNote, "undecided/" + absent.Document, absent.Document, 0, "",
 			"not checked, because " + absent.Document + " is missing: " + strings.Join(absent.Rules, ", ")})
 	}
 	return notes
 }
 
-// outcomeNotes returns an error for the outcome of r, unless the capture passed, or the errors for its
-// problems state the whole outcome.
-func outcomeNotes(r *diagnosis.Result) []captureNote {
+// outcomeNotes returns an error for the outcome of result, unless the capture passed, or the errors
+// for its problems state the whole outcome.
+func outcomeNotes(result *diagnosis.Result) []captureNote {
 	kind := notCheckedNote
-	if r.Outcome.IsComplete() {
-		fails := func(p *analyze.Problem) bool { return r.Criteria.Fails(p.Severity) }
-		if r.Outcome.State != outcome.Failed || r.HasFailingOutage() || slices.ContainsFunc(r.Problems, fails) {
+	if result.Outcome.IsComplete() {
+		fails := func(p *analyze.Problem) bool { return result.Criteria.Fails(p.Severity) }
+		if result.Outcome.State != outcome.Failed {
+			return nil
+		}
+		if result.HasFailingOutage() || slices.ContainsFunc(result.Problems, fails) {
 			return nil
 		}
 		kind = failedNote
 	}
-	return []captureNote{{kind, string(kind), "capture", lint.Error, "", r.Outcome.Reason}}
+	return []captureNote{{kind, string(kind), "capture", lint.Error, "", result.Outcome.Reason}}
 }
 
 // appendStep appends a remediation step to text as a new sentence. An empty step leaves text

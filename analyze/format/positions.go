@@ -19,16 +19,16 @@ import (
 // reportedPath returns the path under which CI systems can find a file of the capture: relative to
 // the repository root if that is known, otherwise under the capture's name. A file in an archive
 // maps to the archive. An empty file maps to the capture's first document.
-func reportedPath(r *diagnosis.Result, file text.Untrusted) string {
-	if file == "" && len(r.Documents) > 0 {
-		file = r.Documents[0].Source
+func reportedPath(result *diagnosis.Result, file text.Untrusted) string {
+	if file == "" && len(result.Documents) > 0 {
+		file = result.Documents[0].Source
 	}
-	source, name := string(file), string(r.Name)
+	source, name := string(file), string(result.Name)
 	switch {
-	case r.Archive != "":
-		source = r.Archive
-	case r.Path != "":
-		source = path.Join(r.Path, confinePath(source))
+	case result.Archive != "":
+		source = result.Archive
+	case result.Path != "":
+		source = path.Join(result.Path, confinePath(source))
 	case name == source || strings.HasSuffix(name, "/"+source): // the capture is this single file
 		source = name
 	default:
@@ -39,8 +39,8 @@ func reportedPath(r *diagnosis.Result, file text.Untrusted) string {
 
 // reportedLine returns the line and column of a position in the file that reportedPath names, or
 // zeros if that file is an archive.
-func reportedLine(r *diagnosis.Result, at text.Position) (line, column int64) {
-	if r.Archive != "" {
+func reportedLine(result *diagnosis.Result, at text.Position) (line, column int64) {
+	if result.Archive != "" {
 		return 0, 0
 	}
 	return at.Line, at.Column
@@ -48,8 +48,8 @@ func reportedLine(r *diagnosis.Result, at text.Position) (line, column int64) {
 
 // archivePosSuffix returns " (in FILE:LINE:COLUMN)" for a finding inside an archive, where an
 // annotation can only point at the archive. Otherwise it returns "".
-func archivePosSuffix(r *diagnosis.Result, f *lint.Finding) string {
-	return wording.If(r.Archive != "" && f.Pos.File != "", " (in "+report.FormatPos(&f.Pos)+")")
+func archivePosSuffix(result *diagnosis.Result, f *lint.Finding) string {
+	return wording.If(result.Archive != "" && f.Pos.File != "", " (in "+report.FormatPos(&f.Pos)+")")
 }
 
 // confinePath returns file as a sanitized relative path without ".." elements.
@@ -59,12 +59,12 @@ func confinePath(file string) string {
 
 // findingPos returns the position of f. If f has none, it falls back to the file of the subject's
 // document, or of the capture's first document.
-func findingPos(r *diagnosis.Result, f *lint.Finding) text.Position {
-	if f.Pos.File != "" || len(r.Documents) == 0 {
+func findingPos(result *diagnosis.Result, f *lint.Finding) text.Position {
+	if f.Pos.File != "" || len(result.Documents) == 0 {
 		return f.Pos
 	}
-	i := slices.IndexFunc(r.Documents, func(d analyze.ListedDocument) bool { return d.Kind == f.Subject.Document })
-	return text.Position{File: r.Documents[max(i, 0)].Source}
+	i := slices.IndexFunc(result.Documents, func(d analyze.ListedDocument) bool { return d.Kind == f.Subject.Document })
+	return text.Position{File: result.Documents[max(i, 0)].Source}
 }
 
 // fingerprintHash returns a SHA-256 hex digest that identifies a finding across all captures of a

@@ -55,11 +55,11 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 	options.Tool = *page.SanitizedCopy(&options.Tool)
 	p := f.makePrinter(w, options)
 	return Printer{
-		Result: func(r *diagnosis.Result) error {
-			if !page.IsSanitized(reflect.ValueOf(r)) { // rare, and a result can be large
-				r = page.SanitizedCopy(r)
+		Result: func(result *diagnosis.Result) error {
+			if !page.IsSanitized(reflect.ValueOf(result)) { // rare, and a result can be large
+				result = page.SanitizedCopy(result)
 			}
-			return p.Result(r)
+			return p.Result(result)
 		},
 		End: func(total *report.Tally) error { return p.End(page.SanitizedCopy(total)) },
 	}
@@ -69,22 +69,23 @@ func (f Format) NewPrinter(w io.Writer, options Options) Printer {
 // itemsOf, and pass all items to write at the end. For a capture that could not be checked, itemsOf
 // receives a result with only a name, a path and an outcome.
 func collectingPrinter[T any](
-	itemsOf func(Options, *diagnosis.Result, []captureNote) []T, write func(io.Writer, Options, []T, *report.Tally) error,
+	itemsOf func(Options, *diagnosis.Result, []captureNote) []T,
+	write func(io.Writer, Options, []T, *report.Tally) error,
 ) func(io.Writer, Options) Printer {
-	return func(w io.Writer, options Options) (p Printer) {
+	return func(w io.Writer, options Options) (printer Printer) {
 		items := []T{}
-		p.Result = func(r *diagnosis.Result) error {
-			items = append(items, itemsOf(options, r, captureNotes(r))...)
+		printer.Result = func(result *diagnosis.Result) error {
+			items = append(items, itemsOf(options, result, captureNotes(result))...)
 			return nil
 		}
-		p.End = func(total *report.Tally) error {
+		printer.End = func(total *report.Tally) error {
 			for _, f := range total.Failures {
 				r := failureResult(f)
 				items = append(items, itemsOf(options, r, outcomeNotes(r))...)
 			}
 			return write(w, options, items, total)
 		}
-		return p
+		return printer
 	}
 }
 

@@ -21,7 +21,9 @@ import (
 // of node_exporter or a Pushgateway. Both reject timestamps on samples, so the time of the capture
 // is a gauge too. A count that the capture does not show is omitted.
 var prometheusFormat = Format{
-	Name: "prometheus", Usage: "gauges for Prometheus", makePrinter: collectingPrinter(prometheusSamples, writePrometheus),
+	Name:        "prometheus",
+	Usage:       "gauges for Prometheus",
+	makePrinter: collectingPrinter(prometheusSamples, writePrometheus),
 }
 
 // A gauge is a metric family. samples returns its samples for one capture.
@@ -40,51 +42,55 @@ type sample struct {
 const outcomeGauges = 2
 
 var gauges = []gauge{
-	{"outcome", "1 for the outcome of the check, as in the exit code.", func(r *diagnosis.Result) []sample {
-		return stateSamples(r.Outcome.State, outcome.Passed, outcome.Failed, outcome.NotChecked)
+	{"outcome", "1 for the outcome of the check, as in the exit code.", func(result *diagnosis.Result) []sample {
+		return stateSamples(result.Outcome.State, outcome.Passed, outcome.Failed, outcome.NotChecked)
 	}},
-	{"complete", "1 if the capture was checked, whether it passed or failed.", func(r *diagnosis.Result) []sample {
-		if !r.Outcome.IsComplete() {
+	{"complete", "1 if the capture was checked, whether it passed or failed.", func(result *diagnosis.Result) []sample {
+		if !result.Outcome.IsComplete() {
 			return []sample{{value: 0}}
 		}
 		return []sample{{value: 1}}
 	}},
-	{"capture_timestamp_seconds", "When the capture was taken, in Unix time.", func(r *diagnosis.Result) []sample {
-		if r.CapturedAt.IsZero() {
+	{"capture_timestamp_seconds", "When the capture was taken, in Unix time.", func(result *diagnosis.Result) []sample {
+		if result.CapturedAt.IsZero() {
 			return nil
 		}
-		return []sample{{value: r.CapturedAt.Unix()}}
+		return []sample{{value: result.CapturedAt.Unix()}}
 	}},
-	{"service", "1 for the current availability of the cluster.", func(r *diagnosis.Result) []sample {
-		return stateSamples(r.Health.Availability,
+	{"service", "1 for the current availability of the cluster.", func(result *diagnosis.Result) []sample {
+		return stateSamples(result.Health.Availability,
 			health.ServiceAvailable, health.Degraded, health.Outage, health.ServiceUnknown)
 	}},
-	{"data", "1 for the current safety of the data.", func(r *diagnosis.Result) []sample {
+	{"data", "1 for the current safety of the data.", func(result *diagnosis.Result) []sample {
 		const suppressed health.Data = "suppressed"
-		data := r.Health.Data
-		if r.IsDataRiskSuppressed {
+		data := result.Health.Data
+		if result.IsDataRiskSuppressed {
 			data = suppressed
 		}
 		return stateSamples(data, health.Safe, health.AtRisk, health.Lost, health.DataUnknown, suppressed)
 	}},
-	{"fault_tolerance", "1 for the node failures that the cluster currently tolerates.", func(r *diagnosis.Result) []sample {
-		return stateSamples(r.Health.ObservedFaultTolerance(),
-			health.ToleratesAnyNode, health.ToleratesNone, health.TolerancePending, health.ToleranceUnknown)
-	}},
-	{"partitions", "Partitions that are unavailable, have no redundancy, or are in an unknown state.", partitionSamples},
+	{"fault_tolerance", "1 for the node failures that the cluster currently tolerates.", toleranceSamples},
+	{"partitions", "Partitions that are unavailable, have no redundancy, or are in an unknown state.",
+		partitionSamples},
 	{"findings", "Findings that are not suppressed, for each rule that could be decided.", findingSamples},
 	{"node_findings", "Errors and warnings that are not suppressed, for each node that has any.", nodeSamples},
 }
 
+func toleranceSamples(result *diagnosis.Result) []sample {
+	return stateSamples(result.Health.ObservedFaultTolerance(),
+		health.ToleratesAnyNode, health.ToleratesNone, health.TolerancePending, health.ToleranceUnknown)
+}
+
 // nodeSamples counts the errors and warnings about each node, so that an alert can name the nodes.
-func nodeSamples(r *diagnosis.Result) (samples []sample) {
-	counts, names := make(map[cluster.NodeID]int64), make(map[cluster.NodeID]string)
-	for f := range r.Unsuppressed {
+func nodeSamples(result *diagnosis.Result) (samples []sample) {
+	counts := make(map[cluster.NodeID]int64)
+	names := make(map[cluster.NodeID]string)
+	for f := range result.Unsuppressed {
 		if f.Subject.Node != nil && f.Severity >= lint.Warning {
 			counts[*f.Subject.Node]++
 		}
 	}
-	for _, n := range r.NodeNames {
+	for _, n := range result.NodeNames {
 		names[n.Node] = n.Name.String()
 	}
 	for _, id := range slices.Sorted(maps.Keys(counts)) {
@@ -105,14 +111,17 @@ func stateSamples[State ~string](current State, states ...State) (samples []samp
 	return samples
 }
 
-func partitionSamples(r *diagnosis.Result) []sample {
-	partitions := &r.Health.Partitions
-	if partitions.Total == 0 || r.Health.Basis == health.MetadataOnly {
+func partitionSamples(result *diagnosis.Result) []sample {
+	partitions := &result.Health.Partitions
+	if partitions.Total == 0 || result.Health.Basis == health.MetadataOnly {
 		return nil
 	}
 	count := func(state health.State, n int) sample { return sample{[]string{"state", string(state)}, int64(n)} }
-	samples := []sample{count(health.Unavailable, len(partitions.Unavailable)), count(health.Unknown, len(partitions.Unknown))}
-	if !r.Health.RedundancyIncomplete && !r.Health.LacksEvidence(health.ClaimFaultTolerant) {
+	samples := []sample{
+		count(health.Unavailable, len(partitions.Unavailable)),
+		count(health.Unknown, len(partitions.Unknown)),
+	}
+	if !result.Health.RedundancyIncomplete && !result.Health.LacksEvidence(health.ClaimFaultTolerant) {
 		samples = append(samples, count(health.NoRedundancy, len(partitions.NoRedundancy)))
 	}
 	return samples
@@ -120,18 +129,19 @@ func partitionSamples(r *diagnosis.Result) []sample {
 
 // findingSamples counts the findings of each rule by level. A rule that passed has a count of 0 at
 // its default level.
-func findingSamples(r *diagnosis.Result) (samples []sample) {
+func findingSamples(result *diagnosis.Result) (samples []sample) {
 	counts := make(map[string][lint.Error + 1]int64)
-	for f := range r.Unsuppressed {
+	for f := range result.Unsuppressed {
 		byLevel := counts[f.Rule]
 		byLevel[f.Severity]++
 		counts[f.Rule] = byLevel
 	}
-	for _, rule := range r.RuleResults {
-		isComplete := (rule.State == analyze.Passed || rule.State == analyze.Found || rule.State == analyze.Suppressed) &&
-			len(rule.Missing) == 0
+	for _, rule := range result.RuleResults {
+		isDecided := rule.State == analyze.Passed || rule.State == analyze.Found || rule.State == analyze.Suppressed
+		isComplete := isDecided && len(rule.Missing) == 0
 		for level := lint.Error; level >= lint.Note; level-- {
-			if n := counts[rule.Rule][level]; n > 0 || isComplete && level == rule.Severity {
+			showsZero := isComplete && level == rule.Severity
+			if n := counts[rule.Rule][level]; n > 0 || showsZero {
 				samples = append(samples, sample{[]string{"rule", rule.Rule, "level", level.String()}, n})
 			}
 		}
@@ -145,11 +155,15 @@ type captureSamples struct {
 	byGauge          [][]sample
 }
 
-func prometheusSamples(_ Options, r *diagnosis.Result, _ []captureNote) []captureSamples {
-	all := captureSamples{capture: r.Name.String(), cluster: r.ClusterName.String(), byGauge: make([][]sample, len(gauges))}
+func prometheusSamples(_ Options, result *diagnosis.Result, _ []captureNote) []captureSamples {
+	all := captureSamples{
+		capture: result.Name.String(),
+		cluster: result.ClusterName.String(),
+		byGauge: make([][]sample, len(gauges)),
+	}
 	for i, g := range gauges {
-		if i < outcomeGauges || r.Health != nil {
-			all.byGauge[i] = g.samples(r)
+		if i < outcomeGauges || result.Health != nil {
+			all.byGauge[i] = g.samples(result)
 		}
 	}
 	return []captureSamples{all}
@@ -162,8 +176,9 @@ func writePrometheus(w io.Writer, _ Options, captures []captureSamples, _ *repor
 	for i, g := range gauges {
 		header := fmt.Sprintf("# HELP restate_lint_%s %s\n# TYPE restate_lint_%[1]s gauge\n", g.name, g.help)
 		for _, c := range captures {
+			name := wording.If(len(captures) > 1, c.capture)
 			for _, s := range c.byGauge[i] {
-				labels := append([]string{"cluster_name", c.cluster, "capture", wording.If(len(captures) > 1, c.capture)}, s.labels...)
+				labels := append([]string{"cluster_name", c.cluster, "capture", name}, s.labels...)
 				fmt.Fprintf(&out, "%srestate_lint_%s%s %d\n", header, g.name, formatLabels(labels), s.value)
 				header = ""
 			}

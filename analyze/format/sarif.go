@@ -25,7 +25,11 @@ import (
 // later, successful run of the same category lacks it, so the run is successful only if every
 // capture was checked. It has no automationDetails: its category is that of the workflow, whichever
 // captures there are. Columns count bytes, which equals SARIF's counting for ASCII text.
-var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", makePrinter: collectingPrinter(newSARIFPart, writeSARIF)}
+var sarifFormat = Format{
+	Name:        "sarif",
+	Usage:       "SARIF 2.1.0, for code scanning",
+	makePrinter: collectingPrinter(newSARIFPart, writeSARIF),
+}
 
 // A sarifPart is what one capture contributes to the run.
 type sarifPart struct {
@@ -43,78 +47,86 @@ func sarifText(text string) sarifObject { return sarifObject{"text": text} }
 // needs escaping.
 func sarifRule(rule *lint.Rule) sarifObject {
 	explained := ruledocs.Printable(rule).ToPage(page.Options{})
+	help := sarifObject{"text": string(page.RenderText(explained)), "markdown": string(page.RenderMarkdown(explained))}
 	return sarifObject{
 		"id":                   rule.ID,
 		"shortDescription":     sarifText(wording.Capitalize(rule.Summary)),
 		"fullDescription":      sarifText(rule.Doc.Why),
-		"help":                 sarifObject{"text": string(page.RenderText(explained)), "markdown": string(page.RenderMarkdown(explained))},
+		"help":                 help,
 		"defaultConfiguration": sarifObject{"level": rule.Severity},
 		"properties":           sarifObject{"tags": []string{string(rule.Category)}},
 	}
 }
 
-// newSARIFPart returns the part for one capture. Every note becomes a notification, and also a result
-// if captureNote.isResult says so.
-func newSARIFPart(options Options, r *diagnosis.Result, notes []captureNote) []*sarifPart {
-	part := &sarifPart{isComplete: r.Outcome.IsComplete()}
+// newSARIFPart returns the part for one capture. Every note becomes a notification, and also a
+// result if captureNote.isResult says so.
+func newSARIFPart(options Options, result *diagnosis.Result, notes []captureNote) []*sarifPart {
+	part := &sarifPart{isComplete: result.Outcome.IsComplete()}
 	for _, n := range notes {
 		level := cmp.Or(wording.NonZero(n.severity), "none")
-		if n.isResult(r) {
+		if n.isResult(result) {
 			part.results = append(part.results,
-				sarifResult(r, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
-					sarifLocation(r, text.Position{File: n.file})))
+				sarifResult(result, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
+					sarifLocation(result, text.Position{File: n.file})))
 		}
-		part.notifications = append(part.notifications, sarifNotification(n.kind, level, r.Name.String()+": "+n.text))
+		notification := sarifNotification(n.kind, level, result.Name.String()+": "+n.text)
+		part.notifications = append(part.notifications, notification)
 	}
-	for i := range r.Findings {
-		if f := &r.Findings[i]; f.Suppressed == nil || options.Text.ShowSuppressed {
-			part.results = append(part.results, sarifFinding(r, f))
+	for i := range result.Findings {
+		if f := &result.Findings[i]; f.Suppressed == nil || options.Text.ShowSuppressed {
+			part.results = append(part.results, sarifFinding(result, f))
 		}
 	}
 	return []*sarifPart{part}
 }
 
 func sarifNotification(id noteKind, level, text string) sarifObject {
-	return sarifObject{"descriptor": sarifObject{"id": id}, "level": level, "message": sarifText(escapeSARIFMessage(text))}
+	message := sarifText(escapeSARIFMessage(text))
+	return sarifObject{"descriptor": sarifObject{"id": id}, "level": level, "message": message}
 }
 
-func sarifResult(r *diagnosis.Result, rule, fingerprint, level, message string, place sarifObject) sarifObject {
+func sarifResult(result *diagnosis.Result, rule, fingerprint, level, message string, place sarifObject) sarifObject {
 	return sarifObject{
 		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarifObject{place},
 		"partialFingerprints": sarifObject{
 			"restateLintEntity/v1": fingerprint,
 			// Code scanning matches alerts across runs by this fingerprint. By default it hashes
 			// the source line, which changes with every capture.
-			"primaryLocationLineHash": fingerprintHash(r.Name, fingerprint)[:16] + ":1",
+			"primaryLocationLineHash": fingerprintHash(result.Name, fingerprint)[:16] + ":1",
 		},
 	}
 }
 
-func sarifFinding(r *diagnosis.Result, f *lint.Finding) sarifObject {
-	properties := sarifObject{ // fields that have no standard SARIF property
-		"capture": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.Pos.Pointer,
-		"observed": f.Observed, "expected": f.Expected, "why": f.Why,
+// sarifProperties returns the fields of finding that have no standard SARIF property.
+func sarifProperties(result *diagnosis.Result, finding *lint.Finding) sarifObject {
+	properties := sarifObject{
+		"capture": result.Name.String(), "fingerprint": finding.Fingerprint, "pointer": finding.Pos.Pointer,
+		"observed": finding.Observed, "expected": finding.Expected, "why": finding.Why,
 	}
 	maps.DeleteFunc(properties, func(_ string, value any) bool { return value == "" })
-	if len(f.Steps) > 0 {
-		steps := lists.Map(f.Steps, report.NewStep)
+	if len(finding.Steps) > 0 {
+		steps := lists.Map(finding.Steps, report.NewStep)
 		for i := range steps { // the arguments can list thousands of logs, which the command has as ranges
 			steps[i].Args = message.Args{}
 		}
 		properties["steps"] = steps
 	}
-	if !f.Affected.IsZero() {
-		properties["affected"] = sarifObject{"unit": f.Affected.Unit, "count": f.Active().Len()}
+	if !finding.Affected.IsZero() {
+		properties["affected"] = sarifObject{"unit": finding.Affected.Unit, "count": finding.Active().Len()}
 	}
-	if len(f.CausedBy) > 0 {
-		properties["causedBy"] = f.CausedBy
+	if len(finding.CausedBy) > 0 {
+		properties["causedBy"] = finding.CausedBy
 	}
-	message := escapeSARIFMessage(report.FindingParagraph(f) + archivePosSuffix(r, f))
+	if report.HasNodeset(finding) {
+		properties["nodeset"] = finding.Evidence[0].Nodeset.String()
+	}
+	return properties
+}
+
+func sarifFinding(checked *diagnosis.Result, finding *lint.Finding) sarifObject {
+	message := escapeSARIFMessage(report.FindingParagraph(finding) + archivePosSuffix(checked, finding))
 	var places []sarifObject
-	evidence := f.Evidence
-	if report.HasNodeset(f) {
-		properties["nodeset"] = evidence[0].Nodeset.String()
-	}
+	evidence := finding.Evidence
 	if len(evidence) > 0 && evidence[0].IsExample() { // the first example is the finding's own location
 		evidence = evidence[1:]
 	}
@@ -126,21 +138,22 @@ func sarifFinding(r *diagnosis.Result, f *lint.Finding) sarifObject {
 			message += "; " + escapeSARIFMessage(related.Message)
 			continue
 		}
-		place := sarifLocation(r, related.Pos)
-		place["id"], place["message"] = i+1, sarifText(escapeSARIFMessage(related.Message))
+		place := sarifLocation(checked, related.Pos)
+		place["id"] = i + 1
+		place["message"] = sarifText(escapeSARIFMessage(related.Message))
 		places = append(places, place)
-		message += fmt.Sprintf("; [%s](%d)",
-			sarifPlaceholderPattern().ReplaceAllString(sarifBracketEscaper.Replace(related.Message), "{$0}"), i+1)
+		linkText := sarifPlaceholderPattern().ReplaceAllString(sarifBracketEscaper.Replace(related.Message), "{$0}")
+		message += fmt.Sprintf("; [%s](%d)", linkText, i+1)
 	}
-	location := sarifLocation(r, findingPos(r, f))
-	location["logicalLocations"] = sarifLogicalLocations(&f.Subject)
-	result := sarifResult(r, f.Rule, f.Fingerprint, f.Severity.String(),
-		appendStep(message, escapeSARIFMessage(firstStepText(f.Steps))), location)
-	result["properties"] = properties
+	message = appendStep(message, escapeSARIFMessage(firstStepText(finding.Steps)))
+	location := sarifLocation(checked, findingPos(checked, finding))
+	location["logicalLocations"] = sarifLogicalLocations(&finding.Subject)
+	result := sarifResult(checked, finding.Rule, finding.Fingerprint, finding.Severity.String(), message, location)
+	result["properties"] = sarifProperties(checked, finding)
 	if len(places) > 0 {
 		result["relatedLocations"] = places
 	}
-	if s := f.Suppressed; s != nil {
+	if s := finding.Suppressed; s != nil {
 		result["suppressions"] = []sarifObject{{
 			"kind": "external", "status": "accepted", "justification": s.Reason,
 			"properties": sarifObject{"by": s.By, "owner": s.Owner, "expires": s.Expires},
@@ -165,10 +178,10 @@ func escapeSARIFMessage(text string) string {
 
 // sarifLocation returns the SARIF location of a position. The file is a relative URI reference (RFC
 // 3986).
-func sarifLocation(r *diagnosis.Result, at text.Position) sarifObject {
-	file := url.URL{Path: reportedPath(r, at.File)}
+func sarifLocation(result *diagnosis.Result, at text.Position) sarifObject {
+	file := url.URL{Path: reportedPath(result, at.File)}
 	place := sarifObject{"artifactLocation": sarifObject{"uri": file.String()}}
-	line, column := reportedLine(r, at)
+	line, column := reportedLine(result, at)
 	if line > 0 {
 		place["region"] = sarifObject{"startLine": line, "startColumn": column}
 	}
@@ -189,7 +202,6 @@ func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 	return list
 }
 
-// writeSARIF writes the SARIF log.
 func writeSARIF(w io.Writer, options Options, parts []*sarifPart, total *report.Tally) error {
 	results, notifications := []sarifObject{}, []sarifObject{}
 	isSuccessful := true
@@ -252,5 +264,10 @@ func sarifDriver(options Options, results []sarifObject) sarifObject {
 			described = append(described, sarifRule(rule))
 		}
 	}
-	return sarifObject{"name": options.Tool.Name, "version": options.Tool.Version, "rules": described, "notifications": notifications}
+	return sarifObject{
+		"name":          options.Tool.Name,
+		"version":       options.Tool.Version,
+		"rules":         described,
+		"notifications": notifications,
+	}
 }

@@ -54,7 +54,13 @@ type pagePrinter struct {
 
 func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) Printer {
-		p := &pagePrinter{Options: options.Text, w: w, render: write, isComment: comment, isStandardOutput: options.IsStandardOutput}
+		p := &pagePrinter{
+			Options:          options.Text,
+			w:                w,
+			render:           write,
+			isComment:        comment,
+			isStandardOutput: options.IsStandardOutput,
+		}
 		return Printer{p.printResult, p.finish}
 	}
 }
@@ -77,20 +83,20 @@ type captureReport struct {
 	rendered []byte
 }
 
-func (p *pagePrinter) printResult(r *diagnosis.Result) error {
+func (p *pagePrinter) printResult(result *diagnosis.Result) error {
 	if !p.MultipleCaptures && !p.isComment {
-		content := p.resultPage(r)
+		content := p.resultPage(result)
 		if p.Width > 0 && bytes.Count(p.render(content), []byte("\n")) > screenLines {
 			// the first verdict has scrolled out of view
-			content.AddParagraph(diagnosis.StyledVerdict(r.Verdict))
+			content.AddParagraph(diagnosis.StyledVerdict(result.Verdict))
 		}
 		_, err := p.w.Write(p.render(content))
 		return err
 	}
-	row := newFleetRow(r)
-	hasDetails := row.cause != "" || len(report.VisibleProblems(p.Options, &r.Result)) > 0
-	if p.showsReport(r, hasDetails) {
-		p.reports = append(p.reports, captureReport{row, p.render(p.resultPage(r))})
+	row := newFleetRow(result)
+	hasDetails := row.cause != "" || len(report.VisibleProblems(p.Options, &result.Result)) > 0
+	if p.showsReport(result, hasDetails) {
+		p.reports = append(p.reports, captureReport{row, p.render(p.resultPage(result))})
 	} else if hasDetails {
 		p.hidesDetails = true
 	}
@@ -98,33 +104,33 @@ func (p *pagePrinter) printResult(r *diagnosis.Result) error {
 	return nil
 }
 
-// showsReport reports whether the whole report of r is printed, and not only its row.
+// showsReport reports whether the whole report of result is printed, and not only its row.
 // hasDetails is false for an all-clear without visible findings.
-func (p *pagePrinter) showsReport(r *diagnosis.Result, hasDetails bool) bool {
+func (p *pagePrinter) showsReport(result *diagnosis.Result, hasDetails bool) bool {
 	if p.ShowAll || !p.MultipleCaptures {
 		return true
 	}
 	isSuppressed := func(f lint.Finding) bool { return f.Suppressed != nil }
-	if p.ShowSuppressed && slices.ContainsFunc(r.Findings, isSuppressed) {
+	if p.ShowSuppressed && slices.ContainsFunc(result.Findings, isSuppressed) {
 		return true
 	}
 	// The reader of a comment cannot run the command again. The findings in a configuration file
 	// are lines to edit, for which the table has no column.
-	needsDetails := p.isComment || r.Health.Basis == health.ConfigFilesOnly
+	needsDetails := p.isComment || result.Health.Basis == health.ConfigFilesOnly
 	return needsDetails && hasDetails
 }
 
-func (p *pagePrinter) resultPage(r *diagnosis.Result) *page.Page {
+func (p *pagePrinter) resultPage(result *diagnosis.Result) *page.Page {
 	content := &page.Page{Options: p.Options, IsComment: p.isComment}
 	if p.MultipleCaptures || p.isComment {
 		content.AddBlankLine()
 	}
 	if p.MultipleCaptures {
-		name := page.Bold.Span(r.Name.String())
+		name := page.Bold.Span(result.Name.String())
 		content.AddHeading(2, page.Bold.TerminalSpan("== "), name, page.Bold.TerminalSpan(" =="))
 	}
-	diagnosis.AddResult(content, r)
-	report.AddMissingMetadata(content, r.Coverage)
+	diagnosis.AddResult(content, result)
+	report.AddMissingMetadata(content, result.Coverage)
 	return content
 }
 
