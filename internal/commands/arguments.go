@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/spelling"
 )
 
@@ -29,7 +30,8 @@ var flagAliases = map[string]string{
 func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
 	var path, commandsAndFlags, positional []string
 	var errs *multierror.Error
-	command, help := root, false
+	command := root
+	help := false
 	isCompletion := len(words) > 0 && words[len(words)-1] == completionFlag && !slices.Contains(words, "--")
 	for len(words) > 0 {
 		word := words[0]
@@ -37,18 +39,23 @@ func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, e
 		if canonical := flagAliases[word]; canonical != "" && findFlag(command, canonical) != nil {
 			word = canonical
 		}
-		if command == root && positional == nil && root.Command(word) == nil && word != "help" &&
-			isCaptureArgument(word) && !(isCompletion && word == "-") {
-			word, words = "check", slices.Insert(slices.Clone(words), 0, word)
+		expectsCommand := command == root && positional == nil
+		namesCommand := root.Command(word) != nil || word == "help"
+		completesFlag := isCompletion && word == "-"
+		if expectsCommand && !namesCommand && !completesFlag && isCaptureArgument(word) {
+			words = append([]string{word}, words...)
+			word = "check"
 		}
 		switch flag := findFlag(command, word); {
 		case word == "--":
-			positional, words = append(positional, words...), nil
-		case word == "--help" || word == "-h" || word == "help" && command == root:
+			positional = append(positional, words...)
+			words = nil
+		case word == "--help", word == "-h", word == "help" && command == root:
 			help = true
 		case positional == nil && command.Command(word) != nil:
 			command = command.Command(word)
-			path, commandsAndFlags = append(path, word), append(commandsAndFlags, word)
+			path = append(path, word)
+			commandsAndFlags = append(commandsAndFlags, word)
 		case !looksLikeFlag(word) || isCompletion:
 			positional = append(positional, word)
 		case flag == nil && command.Subcommands != nil:
@@ -64,15 +71,17 @@ func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, e
 		case len(words) == 0 || looksLikeFlag(words[0]):
 			errs = multierror.Append(errs, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, path...)))
 		default:
-			commandsAndFlags, words = appendFlag(commandsAndFlags, flag, word, words[0]), words[1:]
+			commandsAndFlags = appendFlag(commandsAndFlags, flag, word, words[0])
+			words = words[1:]
 		}
 	}
+	hasUnknownCommand := positional != nil && command.Subcommands != nil
 	switch {
 	case errs != nil:
 		return nil, errs
 	case isCompletion: // drop all other arguments, so that completion never runs the command
 		return append(path, completionFlag), nil
-	case help && (positional == nil || command.Subcommands == nil):
+	case help && !hasUnknownCommand:
 		return append(path, "--help"), nil
 	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, command.Name):
 		positional = []string{defaultCaptures}
@@ -101,7 +110,10 @@ func appendFlag(arguments []string, flag cli.Flag, name, value string) []string 
 // isCaptureArgument reports whether argument is "-" or an existing path, optionally followed by
 // "/...".
 func isCaptureArgument(argument string) bool {
-	return argument == "-" || !looksLikeFlag(argument) && pathExists(strings.TrimSuffix(argument, "/..."))
+	if argument == "-" {
+		return true
+	}
+	return !looksLikeFlag(argument) && pathExists(strings.TrimSuffix(argument, "/..."))
 }
 
 // looksLikeFlag reports whether argument starts with "-". The exceptions are "-" and "-/PATH",
@@ -148,10 +160,11 @@ func unknownCommandError(parent *cli.Command, words []string) error {
 	if slices.Contains(strings.Fields(strings.Join(words, " ")), "restart") {
 		return usageErrorf("to check whether a node can be restarted, run: %s whatif --without NODE CAPTURE", Name)
 	}
-	suggestion, name := "", cmp.Or(commandSynonyms[words[0]], words[0])
-	near := slices.DeleteFunc(slices.Clone(parent.Subcommands), func(c *cli.Command) bool {
-		return spelling.Nearest(name, c.Names()) == ""
+	name := cmp.Or(commandSynonyms[words[0]], words[0])
+	near := lists.Filter(parent.Subcommands, func(c *cli.Command) bool {
+		return spelling.Nearest(name, c.Names()) != ""
 	})
+	suggestion := ""
 	if len(near) > 0 {
 		suggestion = ". " + cli.SuggestCommand(near, name)
 	}

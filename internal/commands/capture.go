@@ -27,7 +27,8 @@ var captureScript string
 var captureFileFlags = []struct{ name, usage string }{
 	{"server-config", "include the server configuration `FILE`, without secrets and comments"},
 	{"data-dir", "include the cluster marker and a file listing of the server's data directory `DIR`"},
-	{"snapshots", "include the listing and metadata of the snapshot repository at `LOCATION`: s3://bucket/prefix or a directory"},
+	{"snapshots", "include the listing and metadata of the snapshot repository at `LOCATION`: " +
+		"s3://bucket/prefix or a directory"},
 	{"server-log", "include the last 2 MB of the server log `FILE`"},
 }
 
@@ -62,40 +63,49 @@ func checkSnapshotLocation(location string) error {
 			" --pattern " + wording.ShellQuote(path.Join(prefix, "*")) + " --destination DIR"
 	}
 	return usageErrorf("--snapshots: the script lists only s3:// URLs and directories, not %s://.\n"+
-		"Copy the repository into an empty directory, and pass --snapshots DIR:\n  %s", displayName(scheme), escape.Sanitize(copyCommand))
+		"Copy the repository into an empty directory, and pass --snapshots DIR:\n  %s",
+		displayName(scheme), escape.Sanitize(copyCommand))
 }
 
 func captureCommand() commandSpec {
 	port := uint16(defaultIngressPort)
 	flags := []cli.Flag{
 		newListFlag("address", "query the nodes at `URL,...` (default: RESTATECTL_ADDRESS, or http://localhost:5122/)"),
-		parsedFlag("ingress-port", "send reads to `PORT` where the script cannot learn the port of an ingress (default: 8080)",
+		parsedFlag("ingress-port",
+			"send reads to `PORT` where the script cannot learn the port of an ingress (default: 8080)",
 			&port, parsePort),
 		boolFlag("no-ingress-reads", "send no reads through the ingresses"),
 	}
 	for _, files := range captureFileFlags {
 		flags = append(flags, &cli.StringSliceFlag{Name: files.name, Usage: files.usage})
 	}
-	return commandSpec{name: "capture", flags: flags, run: func(c *invocation) error {
-		for _, location := range c.StringSlice("snapshots") {
-			if err := checkSnapshotLocation(location); err != nil {
-				return err
-			}
+	run := func(call *invocation) error { return runCapture(call, port) }
+	return commandSpec{name: "capture", flags: flags, run: run}
+}
+
+// runCapture prints the capture script. port is the value of --ingress-port.
+func runCapture(call *invocation, port uint16) error {
+	for _, location := range call.StringSlice("snapshots") {
+		if err := checkSnapshotLocation(location); err != nil {
+			return err
 		}
-		var calls strings.Builder
-		for _, files := range captureFileFlags {
-			for _, name := range c.StringSlice(files.name) {
-				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellQuote(escape.Sanitize(name)) + "\n")
-			}
+	}
+	var calls strings.Builder
+	for _, files := range captureFileFlags {
+		function := strings.ReplaceAll(files.name, "-", "_")
+		for _, name := range call.StringSlice(files.name) {
+			calls.WriteString("\t" + function + " " + wording.ShellQuote(escape.Sanitize(name)) + "\n")
 		}
-		// a single pass, so a flag value is never mistaken for a placeholder
-		c.print(strings.NewReplacer(
-			"address=''\n", "address="+wording.ShellQuote(escape.Sanitize(strings.Join(c.StringSlice("address"), ",")))+"\n",
-			"ingress_reads=true\n", fmt.Sprintf("ingress_reads=%t\n", !c.Bool("no-ingress-reads")),
-			"ingress_port=8080\n", fmt.Sprintf("ingress_port=%d\n", port),
-			"settings=''\n", "settings='"+strings.Join(page.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73), "\n")+"'\n",
-			"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
-		).Replace(captureScript))
-		return nil
-	}}
+	}
+	addresses := escape.Sanitize(strings.Join(call.StringSlice("address"), ","))
+	settingLines := page.Wrap(strings.Join(redact.NonSecretSettings(), " "), 73)
+	// a single pass, so a flag value is never mistaken for a placeholder
+	call.print(strings.NewReplacer(
+		"address=''\n", "address="+wording.ShellQuote(addresses)+"\n",
+		"ingress_reads=true\n", fmt.Sprintf("ingress_reads=%t\n", !call.Bool("no-ingress-reads")),
+		"ingress_port=8080\n", fmt.Sprintf("ingress_port=%d\n", port),
+		"settings=''\n", "settings='"+strings.Join(settingLines, "\n")+"'\n",
+		"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
+	).Replace(captureScript))
+	return nil
 }

@@ -105,7 +105,9 @@ func (c *invocation) reportUnusable(err error) {
 		c.reportIOError(problem)
 		failure := analyze.CaptureFailure{Capture: ".", Reason: problem.Error()}
 		if pathErr, ok := errors.AsType[*load.PathError](problem); ok {
-			failure = analyze.CaptureFailure{Capture: text.Untrusted(pathErr.Name()), Path: pathErr.Path, Reason: pathErr.Err.Error()}
+			failure.Capture = text.Untrusted(pathErr.Name())
+			failure.Path = pathErr.Path
+			failure.Reason = pathErr.Err.Error()
 		}
 		c.unusable = append(c.unusable, failure)
 	}
@@ -152,7 +154,8 @@ func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*ev
 		return nil, &exitError{code: exitUnreadable}
 	}
 	if found := len(c.inputs) - before; found != 1 && len(arguments) > 1 {
-		return nil, usageErrorf("%s takes %s, but the arguments name %d. Only metadata documents and SQL tables are combined into one",
+		return nil, usageErrorf("%s takes %s, but the arguments name %d. "+
+			"Only metadata documents and SQL tables are combined into one",
 			c.Command.Name, expectedCount, found)
 	} else if found != 1 {
 		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
@@ -170,14 +173,14 @@ func (c *invocation) readCapture(found load.Capture) (*evidence.Capture, error) 
 	return capture, nil
 }
 
-// analysisError converts an error from analyzing s into the command's result: an input error if the
-// capture lacks the required data, and a usage error otherwise. flag names the flag whose value may
-// have caused the error; it may be empty.
-func analysisError(s *evidence.Capture, flag string, err error) error {
-	text := formatMessage("%s: %v", s.Name, err)
+// analysisError converts an error from analyzing capture into the command's result: an input error
+// if the capture lacks the required data, and a usage error otherwise. flag names the flag whose
+// value may have caused the error; it may be empty.
+func analysisError(capture *evidence.Capture, flag string, err error) error {
+	text := formatMessage("%s: %v", capture.Name, err)
 	switch {
 	case errors.Is(err, diagnosis.ErrNoNodes), errors.Is(err, upgrade.ErrUnknownRelease):
-		return newInputError(s, err)
+		return newInputError(capture, err)
 	case flag != "":
 		return usageErrorf("%s: %s", flag, text)
 	}
@@ -196,31 +199,34 @@ type captureOutcome[T any] struct {
 
 // processCapture reads a capture and calls process on it. It recovers from a panic and returns it
 // as a failure of this capture.
-func processCapture[T any](capture load.Capture, process func(load.Capture, *evidence.Capture) (T, error)) (o captureOutcome[T]) {
+func processCapture[T any](
+	capture load.Capture, process func(load.Capture, *evidence.Capture) (T, error),
+) (processed captureOutcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			o.failure = &analyze.CaptureFailure{
+			processed.failure = &analyze.CaptureFailure{
 				Capture: text.Untrusted(capture.Name),
 				Reason:  cmp.Or(fmt.Sprint(problem), "panic"),
 				Crashed: true,
 			}
 		}
 	}()
-	s, err := load.Read(capture)
+	content, err := load.Read(capture)
 	if err != nil {
-		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
-		return captureOutcome[T]{failure: &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
+		err = content.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(content.Observations))
+		processed.failure = &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}
+		return processed
 	}
-	o.newerRelease = s.NewerRelease()
-	o.value, o.err = process(capture, s)
-	return o
+	processed.newerRelease = content.NewerRelease()
+	processed.value, processed.err = process(capture, content)
+	return processed
 }
 
-// processCaptures opens c.inputs and runs processCapture on their captures concurrently. It yields
-// the outcomes, and prints failures, in input order. Each capture is released after its iteration.
-// At the end, c.inputs has the names and paths of the captures that were found.
+// processCaptures opens call.inputs and runs processCapture on their captures concurrently. It
+// yields the outcomes, and prints failures, in input order. Each capture is released after its
+// iteration. At the end, call.inputs has the names and paths of the captures that were found.
 func processCaptures[T any](
-	c *invocation, do func(load.Capture, *evidence.Capture) (T, error),
+	call *invocation, do func(load.Capture, *evidence.Capture) (T, error),
 ) iter.Seq2[load.Capture, captureOutcome[T]] {
 	process := func(input openedInput) captureOutcome[T] {
 		if input.err != nil {
@@ -229,20 +235,20 @@ func processCaptures[T any](
 		return processCapture(input.capture, do)
 	}
 	return func(yield func(load.Capture, captureOutcome[T]) bool) {
-		for input, o := range mapInOrder(c.openInputs, process) {
-			c.recordNewerRelease(o.newerRelease)
+		for input, processed := range mapInOrder(call.openInputs, process) {
+			call.recordNewerRelease(processed.newerRelease)
 			if input.err != nil {
-				c.reportUnusable(input.err)
+				call.reportUnusable(input.err)
 				continue
 			}
 			capture := input.capture
-			if f := o.failure; f != nil && f.Crashed {
-				c.raiseExitCode(exitCrashed)
-				c.printError("%s: internal error, please report it: %s", f.Capture, escape.Sanitize(f.Reason))
+			if f := processed.failure; f != nil && f.Crashed {
+				call.raiseExitCode(exitCrashed)
+				call.printError("%s: internal error, please report it: %s", f.Capture, escape.Sanitize(f.Reason))
 			} else if f != nil {
-				c.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
+				call.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
 			}
-			if !yield(capture, o) {
+			if !yield(capture, processed) {
 				return
 			}
 			capture.Release()

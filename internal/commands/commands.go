@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -35,10 +36,20 @@ func (c *invocation) run(words []string) error {
 	}
 	c.commandLine = append([]string{Name}, words...)
 	app := &cli.App{
-		Name: Name, Usage: root.Usage, UsageText: root.UsageText, Flags: root.Flags, Commands: root.Subcommands,
-		Action: root.Action, BashComplete: root.BashComplete, OnUsageError: root.OnUsageError, CustomAppHelpTemplate: helpTemplate,
-		EnableBashCompletion: true, DisableSliceFlagSeparator: true, HideHelp: true,
-		Writer: c.stdout, ExitErrHandler: func(*cli.Context, error) {},
+		Name:                      Name,
+		Usage:                     root.Usage,
+		UsageText:                 root.UsageText,
+		Flags:                     root.Flags,
+		Commands:                  root.Subcommands,
+		Action:                    root.Action,
+		BashComplete:              root.BashComplete,
+		OnUsageError:              root.OnUsageError,
+		CustomAppHelpTemplate:     helpTemplate,
+		EnableBashCompletion:      true,
+		DisableSliceFlagSeparator: true,
+		HideHelp:                  true,
+		Writer:                    c.stdout,
+		ExitErrHandler:            func(*cli.Context, error) {},
 	}
 	return app.Run(append([]string{Name}, arranged...))
 }
@@ -46,8 +57,10 @@ func (c *invocation) run(words []string) error {
 // rootCommand builds the command tree. Subcommands are listed in the order of the help text.
 func (c *invocation) rootCommand() *cli.Command {
 	return c.buildCommand("", commandSpec{
-		name:  Name,
-		flags: []cli.Flag{boolFlag("version", "print the version, the commit, the rule set and the known releases of Restate")},
+		name: Name,
+		flags: []cli.Flag{
+			boolFlag("version", "print the version, the commit, the rule set and the known releases of Restate"),
+		},
 		subcommands: slices.Concat(
 			inGroup("check and inspect",
 				checkCommand(), captureCommand(), describeCommand(), exportCommand(), rulesCommand(), explainCommand()),
@@ -57,20 +70,21 @@ func (c *invocation) rootCommand() *cli.Command {
 			inGroup("sharing", redactCommand()),
 			inGroup("shell integration", completionCommand(), manCommand()),
 		),
-		run: func(c *invocation) error {
-			if c.Bool("version") {
-				c.print(versionText())
+		run: func(call *invocation) error {
+			if call.Bool("version") {
+				call.print(versionText())
 				return nil
 			}
-			c.raiseExitCode(exitUsage)
-			c.App.Writer = c.Stderr
-			return cli.ShowAppHelp(c.Context)
+			call.raiseExitCode(exitUsage)
+			call.App.Writer = call.Stderr
+			return cli.ShowAppHelp(call.Context)
 		},
 	})
 }
 
 func goldenCommand() commandSpec {
-	return commandSpec{name: "golden", subcommands: []commandSpec{goldenCheckCommand(), goldenAcceptCommand(), goldenReviewCommand()}}
+	subcommands := []commandSpec{goldenCheckCommand(), goldenAcceptCommand(), goldenReviewCommand()}
+	return commandSpec{name: "golden", subcommands: subcommands}
 }
 
 // inGroup returns specs with heading as their group in the help text.
@@ -86,7 +100,10 @@ func inGroup(heading string, specs ...commandSpec) []commandSpec {
 func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Command {
 	fullName := parentPath + spec.name
 	built := &cli.Command{
-		Name: spec.name, Category: cmp.Or(spec.group, "commands"), ArgsUsage: spec.argsUsage, CustomHelpTemplate: helpTemplate,
+		Name:               spec.name,
+		Category:           cmp.Or(spec.group, "commands"),
+		ArgsUsage:          spec.argsUsage,
+		CustomHelpTemplate: helpTemplate,
 		// The default help flag of urfave/cli is a global that concurrent runs would share. The
 		// library recognizes this replacement by its name.
 		HideHelp:     true,
@@ -109,21 +126,21 @@ func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Comm
 
 // runCommand validates the positional arguments and output flags, then runs the command.
 func (c *invocation) runCommand(spec commandSpec) (err error) {
+	writesFixedFormat := findFlag(c.Command, "output") != nil && findFlag(c.Command, "format") == nil
 	switch {
 	case spec.subcommands != nil && c.Args().Present():
 		return unknownCommandError(c.Command, c.Args().Slice())
 	case spec.run == nil:
-		var names []string
-		for _, sub := range spec.subcommands {
-			names = append(names, sub.name)
-		}
+		names := lists.Map(spec.subcommands, func(sub commandSpec) string { return sub.name })
 		return usageErrorf("%s needs a command: %s", spec.name, strings.Join(names, ", "))
-	case spec.argsUsage == "" && c.NArg() == 1 && findFlag(c.Command, "output") != nil && findFlag(c.Command, "format") == nil:
+	case spec.argsUsage == "" && c.NArg() == 1 && writesFixedFormat:
 		return usageErrorf("%s takes no arguments; did you mean --output %s?", spec.name, displayName(c.Args().First()))
 	case spec.argsUsage == "" && c.Args().Present():
-		return usageErrorf("%s takes no arguments; unexpected %q%s", spec.name, c.Args().First(), helpHint(c.Command.HelpName))
+		return usageErrorf("%s takes no arguments; unexpected %q%s",
+			spec.name, c.Args().First(), helpHint(c.Command.HelpName))
 	}
-	if c.outputs, err = parseOutputs(c.Context); err != nil {
+	c.outputs, err = parseOutputs(c.Context)
+	if err != nil {
 		return err
 	}
 	if c.Bool("quiet") {

@@ -23,39 +23,42 @@ var completionScripts embed.FS
 var supportedShells = []string{"bash", "zsh", "fish"}
 
 func completionCommand() commandSpec {
-	return commandSpec{name: "completion", argsUsage: strings.Join(supportedShells, "|"), run: func(c *invocation) error {
-		shell := c.Args().First()
-		if c.NArg() != 1 {
-			return usageErrorf("completion needs the name of a shell: %s", strings.Join(supportedShells, ", "))
-		} else if !slices.Contains(supportedShells, shell) {
-			return invalidChoiceError("completion: unknown shell", shell, supportedShells)
-		}
-		script, err := completionScripts.ReadFile("completions/" + shell)
-		c.print(string(script))
-		return err
-	}}
+	return commandSpec{name: "completion", argsUsage: strings.Join(supportedShells, "|"), run: runCompletion}
+}
+
+func runCompletion(call *invocation) error {
+	shell := call.Args().First()
+	if call.NArg() != 1 {
+		return usageErrorf("completion needs the name of a shell: %s", strings.Join(supportedShells, ", "))
+	} else if !slices.Contains(supportedShells, shell) {
+		return invalidChoiceError("completion: unknown shell", shell, supportedShells)
+	}
+	script, err := completionScripts.ReadFile("completions/" + shell)
+	call.print(string(script))
+	return err
 }
 
 // printCompletions prints the completion candidates for a command line, or nothing where the shell
 // should complete file names. words ends with completionFlag, which the scripts precede with "-"
 // when completing a flag name. urfave/cli completes command and flag names; this function adds flag
 // values and rule ids.
-func printCompletions(c *cli.Context, words []string) {
+func printCompletions(context *cli.Context, words []string) {
 	last := words[len(words)-2]
-	flag := findFlag(c.Command, last)
+	flag := findFlag(context.Command, last)
+	followsCommand := last == context.Command.Name || last == "help"
 	var candidates []string
 	switch {
 	case looksLikeFlag(last) && flag != nil && flag.TakesValue() && !strings.Contains(last, "="):
 		candidates = flagValueCompletions(flag)
-	case last == "-" || (last == c.Command.Name || last == "help") && c.Command.Subcommands != nil:
-		cli.DefaultCompleteWithFlags(c.Command)(c)
-	case c.Command.Name == "explain":
+	case last == "-", followsCommand && context.Command.Subcommands != nil:
+		cli.DefaultCompleteWithFlags(context.Command)(context)
+	case context.Command.Name == "explain":
 		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.GateRules()))
 	case last == "completion":
 		candidates = supportedShells
 	}
 	for _, candidate := range candidates {
-		_, _ = fmt.Fprintln(c.App.Writer, candidate) // invocation.finish reports write errors
+		_, _ = fmt.Fprintln(context.App.Writer, candidate) // invocation.finish reports write errors
 	}
 }
 

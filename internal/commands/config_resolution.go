@@ -15,10 +15,12 @@ import (
 func withConfigFlags(flags ...cli.Flag) []cli.Flag {
 	return append(flags,
 		&cli.StringFlag{
-			Name:  "config",
-			Usage: "use the configuration `FILE` for all captures, instead of the nearest " + config.FileName + "; see \"config --help\"",
+			Name: "config",
+			Usage: "use the configuration `FILE` for all captures, instead of the nearest " + config.FileName +
+				"; see \"config --help\"",
 		},
-		boolFlag("no-config", "ignore configuration files; an untrusted capture can contain a file that hides findings"),
+		boolFlag("no-config",
+			"ignore configuration files; an untrusted capture can contain a file that hides findings"),
 	)
 }
 

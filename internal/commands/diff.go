@@ -15,41 +15,41 @@ func diffCommand() commandSpec {
 	return commandSpec{name: "diff", argsUsage: "BEFORE AFTER", flags: flags, run: runDiff}
 }
 
-func runDiff(c *invocation) error {
-	arguments, err := c.captureArguments(2)
+func runDiff(call *invocation) error {
+	arguments, err := call.captureArguments(2)
 	if err != nil {
 		return err
 	} else if len(arguments) != 2 {
 		return usageErrorf("diff takes two captures: BEFORE AFTER")
 	}
-	before, errBefore := checkDiffInput(c, arguments[0])
-	after, errAfter := checkDiffInput(c, arguments[1])
+	before, errBefore := checkDiffInput(call, arguments[0])
+	after, errAfter := checkDiffInput(call, arguments[1])
 	if err := multierror.Append(errBefore, errAfter).ErrorOrNil(); err != nil {
 		return err
 	}
 	d := capturediff.NewDiff(Version, before, after)
-	d.Dir = localDir(c.inputs[len(c.inputs)-1])
-	c.reportIOError(d.Locate(&after.Result))
-	return c.writeDecision(capturediff.Printable(d),
+	d.Dir = localDir(call.inputs[len(call.inputs)-1])
+	call.reportIOError(d.Locate(&after.Result))
+	return call.writeDecision(capturediff.Printable(d),
 		after.InputOutcome(), before.InputOutcome(), failIf(d.HasChanges(), "the captures differ"))
 }
 
 // checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,
 // because the captures may have the same name.
-func checkDiffInput(c *invocation, argument string) (*diagnosis.Result, error) {
-	s, err := c.loadCapture("two captures", argument)
+func checkDiffInput(call *invocation, argument string) (*diagnosis.Result, error) {
+	capture, err := call.loadCapture("two captures", argument)
 	if err != nil {
 		return nil, err
 	}
-	if s.HasOnlySettings() {
-		return nil, newInputError(s,
+	if capture.HasOnlySettings() {
+		return nil, newInputError(capture,
 			errors.New("diff compares captures of a cluster, and cannot judge a change of configuration files"))
 	}
-	checker, err := c.newCaptureChecker(c.inputs[len(c.inputs)-1:], cluster.Release{})
+	checker, err := call.newCaptureChecker(call.inputs[len(call.inputs)-1:], cluster.Release{})
 	if err != nil {
 		return nil, err
 	}
-	result := checker.check(s)
-	c.reportUnchecked(string(s.Name), result.Coverage.Unchecked)
+	result := checker.check(capture)
+	call.reportUnchecked(string(capture.Name), result.Coverage.Unchecked)
 	return result, nil
 }

@@ -27,25 +27,44 @@ func exportCommand() commandSpec {
 	}}
 }
 
-func runExport(c *invocation) error {
-	dir := c.String("output")
-	if dir == "" && c.NArg() > 0 {
+func runExport(call *invocation) error {
+	dir := call.String("output")
+	if dir == "" && call.NArg() > 0 {
 		return usageErrorf("export needs an output directory: --output DIR")
 	}
-	s, err := c.loadSoleCapture()
+	capture, err := call.loadSoleCapture()
 	if err != nil {
 		return err
 	}
-	files := documentsToExport(s)
-	names, outputs := slices.Sorted(maps.Keys(files)), []string{dir}
+	files := documentsToExport(capture)
+	names := slices.Sorted(maps.Keys(files))
+	outputs := []string{dir}
 	for _, name := range names {
 		outputs = append(outputs, filepath.Join(dir, name))
 	}
-	if err := checkOutsideCaptures(c.inputs, outputs...); err != nil {
+	if err := checkOutsideCaptures(call.inputs, outputs...); err != nil {
 		return err
-	} else if len(files) == 0 {
-		return fmt.Errorf("%s: contains no metadata store documents", s.Name)
-	} else if err := os.MkdirAll(dir, 0o700); err != nil {
+	}
+	if len(files) == 0 {
+		return fmt.Errorf("%s: contains no metadata store documents", capture.Name)
+	}
+	if err := writeDocuments(call, dir, files); err != nil {
+		return err
+	}
+	for _, gap := range capture.Gaps {
+		mayBeStored := gap.Kind == "" || gap.Kind.IsStored()
+		if gap.Source != "" && !gap.KeyNotFound && mayBeStored {
+			call.reportIOError(errors.New(gap.String()))
+		}
+	}
+	return nil
+}
+
+// writeDocuments writes files, the result of documentsToExport, into dir and prints a line for
+// each. Without --force, it writes nothing if one of them exists.
+func writeDocuments(call *invocation, dir string, files map[string]*documents.Document) error {
+	names := slices.Sorted(maps.Keys(files))
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fileError(dir, err)
 	}
 	root, err := os.OpenRoot(dir)
@@ -55,51 +74,52 @@ func runExport(c *invocation) error {
 	defer func() { _ = root.Close() }()
 	var errs *multierror.Error
 	for _, name := range names {
-		if _, err := root.Lstat(name); err == nil && !c.Bool("force") {
-			errs = multierror.Append(errs, usageErrorf("%s already exists, so nothing was written; use --force to overwrite it",
-				displayName(filepath.Join(dir, name))))
+		if _, err := root.Lstat(name); err == nil && !call.Bool("force") {
+			path := displayName(filepath.Join(dir, name))
+			errs = multierror.Append(errs,
+				usageErrorf("%s already exists, so nothing was written; use --force to overwrite it", path))
 		}
 	}
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
 	for _, name := range names {
-		d, path := files[name], displayName(filepath.Join(dir, name))
-		switch err := exportDocument(root, name, d); {
+		document := files[name]
+		path := displayName(filepath.Join(dir, name))
+		switch err := exportDocument(root, name, document); {
 		case err != nil:
-			c.reportIOError(fmt.Errorf("%s: not written: %w", path, safefile.StripPath(err)))
-		case d == nil:
-			c.print(path + ": null: the key does not exist\n")
+			call.reportIOError(fmt.Errorf("%s: not written: %w", path, safefile.StripPath(err)))
+		case document == nil:
+			call.print(path + ": null: the key does not exist\n")
 		default:
-			c.print(fmt.Sprintf("%s: %v from %s\n", path, d.Version, d.Source.Name))
-			if d.Kind == documents.RuleBook {
-				c.printError("%s: written in restate-lint's own format, because restatectl cannot print the bilrost-encoded rule book", path)
+			call.print(fmt.Sprintf("%s: %v from %s\n", path, document.Version, document.Source.Name))
+			if document.Kind == documents.RuleBook {
+				call.printError("%s: written in restate-lint's own format, "+
+					"because restatectl cannot print the bilrost-encoded rule book", path)
 			}
-		}
-	}
-	for _, gap := range s.Gaps {
-		if gap.Source != "" && !gap.KeyNotFound && (gap.Kind == "" || gap.Kind.IsStored()) {
-			c.reportIOError(errors.New(gap.String()))
 		}
 	}
 	return nil
 }
 
-// documentsToExport returns the metadata store documents of s, keyed by output file name. A nil
-// value stands for a key that is known not to exist.
-func documentsToExport(s *evidence.Capture) map[string]*documents.Document {
+// documentsToExport returns the metadata store documents of capture, keyed by output file name. A
+// nil value stands for a key that is known not to exist.
+func documentsToExport(capture *evidence.Capture) map[string]*documents.Document {
 	files := make(map[string]*documents.Document)
-	for _, gap := range s.Gaps {
+	for _, gap := range capture.Gaps {
 		// Keys that are absent from a copied store were never queried, so they are not exported as
 		// null. The schema registry is the exception.
-		stored := slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return s.StoreName(store) == gap.Source })
-		if gap.KeyNotFound && gap.Key != "" && (gap.Kind == documents.SchemaRegistry || !stored) {
+		stored := slices.ContainsFunc(capture.Stores, func(store *stores.Store) bool {
+			return capture.StoreName(store) == gap.Source
+		})
+		mayBeNull := gap.Kind == documents.SchemaRegistry || !stored
+		if gap.KeyNotFound && gap.Key != "" && mayBeNull {
 			files[gap.Key+".json"] = nil
 		}
 	}
-	for _, d := range s.Documents {
+	for _, d := range capture.Documents {
 		switch {
-		case d.Kind == documents.RuleBook, d.Kind == documents.SchemaRegistry && s.CompactSchema:
+		case d.Kind == documents.RuleBook, d.Kind == documents.SchemaRegistry && capture.CompactSchema:
 			files[d.Key()+".decoded.json"] = d
 		case d.Kind.IsStored():
 			files[d.Key()+".json"] = d

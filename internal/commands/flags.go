@@ -24,7 +24,8 @@ func boolFlag(name, usage string, short ...string) cli.Flag {
 // parse error becomes a usage error.
 func parsedFlag[T any](name, usage string, target *T, parse func(string) (T, error)) cli.Flag {
 	return &cli.StringFlag{Name: name, Usage: usage, Action: func(_ *cli.Context, text string) (err error) {
-		if *target, err = parse(text); err != nil {
+		*target, err = parse(text)
+		if err != nil {
 			return usageErrorf("--%s: %v", name, err)
 		}
 		return nil
@@ -70,11 +71,13 @@ func validateFlags(c *cli.Context) error {
 }
 
 func invalidChoiceError(prefix, value string, allowed []string) error {
-	return usageErrorf("%s %q; choose one of %s%s", prefix, value, strings.Join(allowed, ", "), spelling.DidYouMean(value, allowed))
+	return usageErrorf("%s %q; choose one of %s%s",
+		prefix, value, strings.Join(allowed, ", "), spelling.DidYouMean(value, allowed))
 }
 
 func colorFlag() cli.Flag {
-	return newEnumFlag("color", "when to use color; auto follows the terminal, NO_COLOR and FORCE_COLOR", "auto", "always", "never")
+	return newEnumFlag("color", "when to use color; auto follows the terminal, NO_COLOR and FORCE_COLOR",
+		"auto", "always", "never")
 }
 
 func quietFlag() cli.Flag { return boolFlag("quiet", "print nothing to standard output", "q") }
@@ -125,12 +128,16 @@ func parseNodeSelectors(flagName string, values []string) (selectors []string, e
 		for word := range strings.SplitSeq(value, ",") {
 			word = strings.TrimSpace(word)
 			file, isFile := strings.CutPrefix(word, "@")
-			if file == "" {
+			switch {
+			case file == "":
 				errs = multierror.Append(errs, usageErrorf("%s: %q is not a node", flagName, text.Untrusted(value)))
-			} else if !isFile {
+			case isFile:
+				selectors, err = appendSelectorsFromFile(selectors, file)
+				if err != nil {
+					errs = multierror.Append(errs, usageErrorf("%s: %v", flagName, err))
+				}
+			default:
 				selectors = append(selectors, word)
-			} else if selectors, err = appendSelectorsFromFile(selectors, file); err != nil {
-				errs = multierror.Append(errs, usageErrorf("%s: %v", flagName, err))
 			}
 		}
 	}

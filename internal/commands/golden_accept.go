@@ -26,7 +26,8 @@ func goldenAcceptCommand() commandSpec {
 		boolFlag("force", "write golden files even in CI"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
-	return commandSpec{name: "accept", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(true, runGoldenAccept)}
+	run := goldenAction(true, runGoldenAccept)
+	return commandSpec{name: "accept", argsUsage: "[CAPTURE...]", flags: flags, run: run}
 }
 
 // An accepter holds what "golden accept" will write and print. It keeps no report.
@@ -62,19 +63,19 @@ type plannedAcceptance struct {
 // runGoldenAccept validates all captures, writes their golden files, and then prunes. It stops at
 // the first of these stages that fails.
 func runGoldenAccept(run *goldenRun) error {
-	a := &accepter{
+	acceptance := &accepter{
 		goldenRun: run,
 		style:     run.textStyle(),
 		keys:      run.StringSlice("key"),
 		validKeys: map[string]bool{golden.ClusterKey: true},
 	}
-	if err := a.validate(); err != nil || run.exitCode != exitOK {
+	if err := acceptance.validate(); err != nil || run.exitCode != exitOK {
 		return err
 	}
-	if err := a.write(); err != nil || run.exitCode != exitOK {
+	if err := acceptance.write(); err != nil || run.exitCode != exitOK {
 		return err
 	}
-	a.prune()
+	acceptance.prune()
 	return nil
 }
 
@@ -117,66 +118,68 @@ func (a *accepter) validate() error {
 }
 
 // plan decides which changes of one capture are accepted: those that --key selects, or else all.
-func (a *accepter) plan(c *golden.Comparison) plannedAcceptance {
-	p := plannedAcceptance{capture: c.Capture}
-	if c.HasChanges() {
-		p.changes = formatChanges(a.style, c) + wording.If(!c.IsNewReport, "\n")
-	} else if len(c.AddedFacts) > 0 {
-		p.additions = displayName(c.Capture) + ": now also records " + c.DescribeAddedFacts() + "\n"
+func (a *accepter) plan(comparison *golden.Comparison) plannedAcceptance {
+	planned := plannedAcceptance{capture: comparison.Capture}
+	if comparison.HasChanges() {
+		planned.changes = formatChanges(a.style, comparison) + wording.If(!comparison.IsNewReport, "\n")
+	} else if len(comparison.AddedFacts) > 0 {
+		facts := comparison.DescribeAddedFacts()
+		planned.additions = displayName(comparison.Capture) + ": now also records " + facts + "\n"
 	}
 	isAccepted := func(string) bool { return true }
 	if len(a.keys) > 0 {
-		selected := a.selectChanges(c)
+		selected := a.selectChanges(comparison)
 		isAccepted = func(key string) bool { return selected[key] }
-	} else if a.needsConsent(c.Difference) && !a.Bool("allow-new-errors") {
-		p.objection = "the export is older than its golden file"
-		if len(c.OlderDocuments) == 0 {
-			p.objection = "the report has new errors: " + strings.Join(rulesWithNewErrors(c), ", ")
+	} else if a.needsConsent(comparison.Difference) && !a.Bool("allow-new-errors") {
+		planned.objection = "the export is older than its golden file"
+		if len(comparison.OlderDocuments) == 0 {
+			planned.objection = "the report has new errors: " + strings.Join(rulesWithNewErrors(comparison), ", ")
 		}
-		return p
+		return planned
 	}
-	next := c.Accept(isAccepted)
-	p.update = c.Update(next)
+	next := comparison.Accept(isAccepted)
+	planned.update = comparison.Update(next)
 	if len(a.keys) == 0 && !a.IsSet("only") {
-		return p
+		return planned
 	}
 
-	rest := c.Remaining(next)
-	p.rest = describeUnaccepted(rest)
+	rest := comparison.Remaining(next)
+	planned.rest = describeUnaccepted(rest)
 	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
 	a.restNeedsConsent = a.restNeedsConsent || hasNewError || len(rest.OlderDocuments) > 0
 	if len(a.keys) > 0 {
 		skipsNewError := hasNewError && a.filter != golden.OnlyResolved
-		p.restFails = skipsNewError || len(rest.OlderDocuments) > 0
+		planned.restFails = skipsNewError || len(rest.OlderDocuments) > 0
 	} else {
-		p.restFails = rest.IsDiscontinuous()
+		planned.restFails = rest.IsDiscontinuous()
 	}
-	return p
+	return planned
 }
 
 // write applies the planned updates, and reports what was accepted and what was left.
 func (a *accepter) write() error {
-	written, err := a.store.Apply(lists.Map(a.planned, func(p plannedAcceptance) golden.Update { return p.update }))
+	updates := lists.Map(a.planned, func(planned plannedAcceptance) golden.Update { return planned.update })
+	written, err := a.store.Apply(updates)
 	hasRest := false
 	updated := a.store.WithCachedBaselines()
-	for _, p := range a.planned {
-		baseline := updated.BaselineName(p.capture)
+	for _, planned := range a.planned {
+		baseline := updated.BaselineName(planned.capture)
 		switch {
-		case written[p.capture]:
-			a.print(p.changes + p.additions + a.wroteLine(p.capture))
+		case written[planned.capture]:
+			a.print(planned.changes + planned.additions + a.wroteLine(planned.capture))
 		case err != nil:
 			continue
-		case written[baseline] && p.rest == "":
-			a.print(coveredLine(p.capture, baseline))
-		case p.changes != "":
-			a.print(p.changes)
-		case p.rest == "":
-			a.print(displayName(p.capture) + ": matches its golden file, nothing written\n")
+		case written[baseline] && planned.rest == "":
+			a.print(coveredLine(planned.capture, baseline))
+		case planned.changes != "":
+			a.print(planned.changes)
+		case planned.rest == "":
+			a.print(displayName(planned.capture) + ": matches its golden file, nothing written\n")
 		}
-		if p.rest != "" {
+		if planned.rest != "" {
 			hasRest = true
-			a.raiseExitCodeIf(p.restFails, exitFindings)
-			a.printError("%s: left unaccepted: %s", displayName(p.capture), p.rest)
+			a.raiseExitCodeIf(planned.restFails, exitFindings)
+			a.printError("%s: left unaccepted: %s", displayName(planned.capture), planned.rest)
 		}
 	}
 	if hasRest {
@@ -186,14 +189,15 @@ func (a *accepter) write() error {
 	return err
 }
 
-// prune deletes the orphaned and superseded golden files if --prune is set. Otherwise it reports the
-// orphaned ones.
+// prune deletes the orphaned and superseded golden files if --prune is set. Otherwise it reports
+// the orphaned ones.
 func (a *accepter) prune() {
 	orphaned, superseded := a.orphanedGoldens()
 	if !a.Bool("prune") {
 		a.reportOrphans(orphaned)
 		if len(orphaned) > 0 {
-			a.printError("to delete golden files without a capture, run: %s", a.suggestCommand("accept --prune", "only"))
+			command := a.suggestCommand("accept --prune", "only")
+			a.printError("to delete golden files without a capture, run: %s", command)
 		}
 		return
 	}

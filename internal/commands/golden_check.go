@@ -41,12 +41,12 @@ func runGoldenCheck(run *goldenRun) error {
 	}
 	var differing []*golden.Comparison
 	var listed []format.GoldenResult
-	for _, v := range run.comparisons {
-		run.reportComparison(v)
-		entry := format.GoldenResult{Capture: v.Capture, Outcome: v.Outcome()}
-		if v.State != golden.Matching && v.Difference != nil {
-			entry.Difference = v.Difference.Difference
-			differing = append(differing, v)
+	for _, comparison := range run.comparisons {
+		run.reportComparison(comparison)
+		entry := format.GoldenResult{Capture: comparison.Capture, Outcome: comparison.Outcome()}
+		if comparison.State != golden.Matching && comparison.Difference != nil {
+			entry.Difference = comparison.Difference.Difference
+			differing = append(differing, comparison)
 		}
 		listed = append(listed, entry)
 	}
@@ -68,7 +68,8 @@ func runGoldenCheck(run *goldenRun) error {
 		} else if len(differing) == 0 {
 			o.writer.print(formatUnchecked(listed) + summary + "\n")
 		} else {
-			o.writer.print(formatChanges(o.options.Text, differing...) + "\n" + formatUnchecked(listed) + summary + "\n")
+			changes := formatChanges(o.options.Text, differing...)
+			o.writer.print(changes + "\n" + formatUnchecked(listed) + summary + "\n")
 		}
 	}
 	// no hints if the only output is JSON
@@ -135,19 +136,19 @@ func summarizeComparisons(comparisons []*golden.Comparison) string {
 func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 	var hasDifference, hasNewReport, isDiscontinuous bool
 	isBlocked := len(run.unusable) > 0
-	for _, c := range run.comparisons {
+	for _, comparison := range run.comparisons {
 		switch {
-		case c.State == golden.Missing || errors.Is(c.ReadErr, golden.ErrConflict):
-			if dir := run.acceptedDirOf(c.Capture); dir != "" {
+		case comparison.State == golden.Missing || errors.Is(comparison.ReadErr, golden.ErrConflict):
+			if dir := run.acceptedDirOf(comparison.Capture); dir != "" {
 				run.printError("%s", run.describeAcceptedDir(dir))
 				return
 			}
 			hasNewReport = true
-		case !c.CanAccept():
+		case !comparison.CanAccept():
 			isBlocked = true
-		case c.State == golden.Different:
+		case comparison.State == golden.Different:
 			hasDifference = true
-			isDiscontinuous = isDiscontinuous || c.IsDiscontinuous()
+			isDiscontinuous = isDiscontinuous || comparison.IsDiscontinuous()
 		}
 	}
 	// --only would accept just a part of another cluster, and --only resolved nothing of a new
@@ -226,9 +227,11 @@ func (run *goldenRun) reportOutdated() {
 	}
 }
 
-// writeGoldenJSON writes the JSON output of "golden check" to w: the comparisons, the names of orphaned
-// goldens, the remarks about configuration files, and the counts by state.
-func writeGoldenJSON(w io.Writer, comparisons []*golden.Comparison, orphaned []string, remarks []analyze.ConfigNotice) error {
+// writeGoldenJSON writes the JSON output of "golden check" to w: the comparisons, the names of
+// orphaned goldens, the remarks about configuration files, and the counts by state.
+func writeGoldenJSON(
+	w io.Writer, comparisons []*golden.Comparison, orphaned []string, remarks []analyze.ConfigNotice,
+) error {
 	type capture struct {
 		*golden.Comparison
 		Outcome  outcome.Outcome `json:"outcome"`

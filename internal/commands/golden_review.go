@@ -18,24 +18,24 @@ import (
 
 func goldenReviewCommand() commandSpec {
 	flags := goldenFlags("review", boolFlag("force", "write golden files even in CI"), colorFlag())
-	return commandSpec{name: "review", argsUsage: "[CAPTURE...]", flags: flags, run: func(c *invocation) error {
-		if countStdinArguments(c.Args().Slice()) > 0 {
+	return commandSpec{name: "review", argsUsage: "[CAPTURE...]", flags: flags, run: func(call *invocation) error {
+		if countStdinArguments(call.Args().Slice()) > 0 {
 			return usageErrorf("golden review reads your answers from standard input, " +
 				"so the capture cannot be -. Use golden accept")
 		}
-		return goldenAction(true, runGoldenReview)(c)
+		return goldenAction(true, runGoldenReview)(call)
 	}}
 }
 
 // runGoldenReview validates all captures, and then asks about each difference.
 func runGoldenReview(run *goldenRun) error {
 	var updates []golden.Update
-	err := run.compareCaptures(func(c *golden.Comparison) {
-		if c.State == golden.Matching {
-			updates = append(updates, c.Keep())
-			c.Difference = nil
-		} else if !c.CanAccept() {
-			run.reportRefusal(c)
+	err := run.compareCaptures(func(comparison *golden.Comparison) {
+		if comparison.State == golden.Matching {
+			updates = append(updates, comparison.Keep())
+			comparison.Difference = nil
+		} else if !comparison.CanAccept() {
+			run.reportRefusal(comparison)
 		}
 	})
 	if err != nil {
@@ -45,39 +45,39 @@ func runGoldenReview(run *goldenRun) error {
 		run.printError(nothingWritten)
 		return nil
 	}
-	a := &reviewPrompter{
+	prompter := &reviewPrompter{
 		invocation:    run.invocation,
 		input:         bufio.NewScanner(run.Stdin),
 		style:         run.textStyle(),
 		acceptedRules: make(map[string]bool),
 	}
-	for _, c := range run.comparisons {
-		if c.State == golden.Matching {
-			run.print(displayName(c.Capture) + ": no differences to review\n")
+	for _, comparison := range run.comparisons {
+		if comparison.State == golden.Matching {
+			run.print(displayName(comparison.Capture) + ": no differences to review\n")
 			continue
 		}
-		if again := run.compareAgain(c); again.State == golden.Matching {
+		if again := run.compareAgain(comparison); again.State == golden.Matching {
 			updates = append(updates, again.Keep())
-			run.print(coveredLine(c.Capture, again.Accepted.Capture))
+			run.print(coveredLine(comparison.Capture, again.Accepted.Capture))
 			continue
 		}
-		questions := run.reviewQuestions(c)
-		accepted := a.reviewCapture(c, questions)
-		if err := a.input.Err(); err != nil {
+		questions := run.reviewQuestions(comparison)
+		accepted := prompter.reviewCapture(comparison, questions)
+		if err := prompter.input.Err(); err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		}
 		if run.stdout.err != nil {
 			return nil //nolint:nilerr // the prompts were not shown; finish reports the write error
 		}
 		skipped := len(questions) - len(accepted)
-		staysDiscontinuous := c.IsDiscontinuous() && !accepted[golden.ClusterKey]
+		staysDiscontinuous := comparison.IsDiscontinuous() && !accepted[golden.ClusterKey]
 		run.raiseExitCodeIf(skipped > 0 || staysDiscontinuous, exitFindings)
-		run.print(fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(c.Capture), len(accepted), skipped))
+		run.print(fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(comparison.Capture), len(accepted), skipped))
 		if len(accepted) == 0 {
 			continue
 		}
-		next := c.Accept(func(key string) bool { return c.IsNewReport || accepted[key] })
-		if err := run.applyReviewed(c.Update(next)); err != nil {
+		next := comparison.Accept(func(key string) bool { return comparison.IsNewReport || accepted[key] })
+		if err := run.applyReviewed(comparison.Update(next)); err != nil {
 			return err
 		}
 	}
@@ -115,19 +115,19 @@ type reviewQuestion struct {
 
 // reviewQuestions returns one question for all changes to the cluster's state, followed by one per
 // changed finding. If there is no golden yet, a single question covers the whole report.
-func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
-	if c.IsNewReport {
+func (run *goldenRun) reviewQuestions(comparison *golden.Comparison) []reviewQuestion {
+	if comparison.IsNewReport {
 		return []reviewQuestion{{
 			key:          golden.ClusterKey,
-			title:        c.Summary(),
-			details:      statediff.Printable(c.Difference.Difference),
-			needsConsent: run.needsConsent(c.Difference),
+			title:        comparison.Summary(),
+			details:      statediff.Printable(comparison.Difference.Difference),
+			needsConsent: run.needsConsent(comparison.Difference),
 		}}
 	}
 	var questions []reviewQuestion
-	isOlder := len(c.OlderDocuments) > 0
-	if c.HasClusterChanges() && run.filter != golden.OnlyResolved {
-		withoutFindings := *c.Difference.Difference
+	isOlder := len(comparison.OlderDocuments) > 0
+	if comparison.HasClusterChanges() && run.filter != golden.OnlyResolved {
+		withoutFindings := *comparison.Difference.Difference
 		withoutFindings.Findings = nil
 		withoutFindings.LinterChange = nil
 		questions = append(questions, reviewQuestion{
@@ -137,7 +137,7 @@ func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
 			needsConsent: isOlder,
 		})
 	}
-	for _, change := range c.Findings {
+	for _, change := range comparison.Findings {
 		var summary string
 		if rule := rules.Find(change.Rule); rule != nil {
 			summary = rule.Summary
@@ -145,7 +145,7 @@ func (run *goldenRun) reviewQuestions(c *golden.Comparison) []reviewQuestion {
 		questions = append(questions, reviewQuestion{
 			key:          change.Key(),
 			title:        "finding: " + change.Kind.Label(),
-			details:      statediff.PrintableChange(c.Difference.Difference, change, summary),
+			details:      statediff.PrintableChange(comparison.Difference.Difference, change, summary),
 			rule:         change.Rule,
 			needsConsent: isOlder || golden.IsNewError(change),
 		})
@@ -170,36 +170,39 @@ type reviewPrompter struct {
 	acceptedRules        map[string]bool
 }
 
-// reviewCapture asks the questions about the capture of c and returns the keys of the accepted
-// changes.
-func (a *reviewPrompter) reviewCapture(c *golden.Comparison, questions []reviewQuestion) map[string]bool {
+// reviewCapture asks the questions about the capture of comparison and returns the keys of the
+// accepted changes.
+func (a *reviewPrompter) reviewCapture(comparison *golden.Comparison, questions []reviewQuestion) map[string]bool {
 	accepted := make(map[string]bool)
 	var asked []int // indices of the questions shown so far, for going back
 	for i := 0; i < len(questions); i++ {
-		q := questions[i]
-		isCoveredByAcceptAll := a.acceptRest && !q.needsConsent
-		accepted[q.key] = a.acceptedRules[q.rule] || isCoveredByAcceptAll
-		if accepted[q.key] || a.skipRest {
+		question := questions[i]
+		isCoveredByAcceptAll := a.acceptRest && !question.needsConsent
+		accepted[question.key] = a.acceptedRules[question.rule] || isCoveredByAcceptAll
+		if accepted[question.key] || a.skipRest {
 			continue
 		}
 		if len(asked) == 0 {
-			a.print("\n== " + displayName(c.Capture) + " ==\n")
-			if c.LinterChange != nil {
-				a.print(formatParagraph(a.style, c.LinterChange.String()))
+			a.print("\n== " + displayName(comparison.Capture) + " ==\n")
+			if comparison.LinterChange != nil {
+				a.print(formatParagraph(a.style, comparison.LinterChange.String()))
 			}
-			a.print(formatAddedFacts(a.style, c))
+			a.print(formatAddedFacts(a.style, comparison))
 		}
-		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.title, a.style.Render(q.details)))
-		switch answer := a.readAnswer(q); {
+		details := a.style.Render(question.details)
+		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), question.title, details))
+		switch answer := a.readAnswer(question); {
 		case answer != "b":
-			accepted[q.key] = answer != "s" && answer != "q"
+			accepted[question.key] = answer != "s" && answer != "q"
 			asked = append(asked, i)
 			a.acceptRest = a.acceptRest || answer == "A"
 			a.skipRest = answer == "q"
-			a.acceptedRules[q.rule] = answer == "ar"
+			a.acceptedRules[question.rule] = answer == "ar"
 		case len(asked) > 0:
-			i, asked = asked[len(asked)-1]-1, asked[:len(asked)-1]
-			delete(a.acceptedRules, questions[i+1].rule) // undo a previous "ar" answer
+			previous := asked[len(asked)-1]
+			asked = asked[:len(asked)-1]
+			delete(a.acceptedRules, questions[previous].rule) // undo an "ar" answer
+			i = previous - 1
 		default:
 			i--
 		}
@@ -210,7 +213,7 @@ func (a *reviewPrompter) reviewCapture(c *golden.Comparison, questions []reviewQ
 
 // readAnswer prompts until the user accepts, skips, goes back or quits, and returns the key that
 // was typed. End of input counts as quit.
-func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
+func (a *reviewPrompter) readAnswer(question reviewQuestion) string {
 	for {
 		a.print(reviewPrompt)
 		if !a.input.Scan() {
@@ -222,13 +225,13 @@ func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 			a.print(escape.Sanitize(answer) + "\n")
 		}
 		needsRule := answer == "ar" || answer == "e"
-		switch rule := rules.Find(q.rule); {
-		case needsRule && q.rule == "":
+		switch rule := rules.Find(question.rule); {
+		case needsRule && question.rule == "":
 			a.print("\nthis difference does not belong to a rule\n")
 		case slices.Contains([]string{"a", "A", "ar", "s", "q", "b"}, answer):
 			return answer
 		case answer == "e" && rule == nil:
-			a.print("\nthis version of restate-lint has no rule " + displayName(q.rule) + "\n")
+			a.print("\nthis version of restate-lint has no rule " + displayName(question.rule) + "\n")
 		case answer == "e":
 			a.print("\n" + a.style.Render(ruledocs.Printable(rule)))
 		case answer == "?":

@@ -51,7 +51,8 @@ func parseFilter(word string) golden.ChangeFilter {
 	return golden.ChangeFilter(word)
 }
 
-// A goldenRun holds the state of a golden subcommand: the store, and the comparison of each capture.
+// A goldenRun holds the state of a golden subcommand: the store, and the comparison of each
+// capture.
 type goldenRun struct {
 	*invocation
 	store      golden.Store
@@ -70,14 +71,14 @@ type goldenRun struct {
 // goldenAction returns a command action that opens the store and calls step. If the command writes
 // golden files, the action refuses to run in CI without --force.
 func goldenAction(writes bool, step func(*goldenRun) error) func(*invocation) error {
-	return func(c *invocation) error {
-		run := &goldenRun{invocation: c, filter: parseFilter(c.String("only")), writes: writes}
-		if err := run.openStore(c.String("dir")); err != nil {
+	return func(call *invocation) error {
+		run := &goldenRun{invocation: call, filter: parseFilter(call.String("only")), writes: writes}
+		if err := run.openStore(call.String("dir")); err != nil {
 			return err
 		}
-		if writes && golden.IsCI(c.Getenv) && !c.Bool("force") {
+		if writes && golden.IsCI(call.Getenv) && !call.Bool("force") {
 			return usageErrorf("golden %s does not write golden files in CI. Use --force to write them anyway",
-				c.Command.Name)
+				call.Command.Name)
 		}
 		return step(run)
 	}
@@ -111,8 +112,8 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	if err != nil {
 		return err
 	}
-	compare := func(capture load.Capture, s *evidence.Capture) (*golden.Comparison, error) {
-		return run.compareCapture(checker, capture, s)
+	compare := func(capture load.Capture, content *evidence.Capture) (*golden.Comparison, error) {
+		return run.compareCapture(checker, capture, content)
 	}
 	var errs *multierror.Error
 	for capture, processed := range processCaptures(run.invocation, compare) {
@@ -185,7 +186,8 @@ func (run *goldenRun) warnIfUnchecked(c *golden.Comparison) {
 // addUnusableInputs adds a comparison for each input in which no capture was found.
 func (run *goldenRun) addUnusableInputs() {
 	for _, failure := range run.unusable {
-		run.comparisons = append(run.comparisons, golden.UncheckedComparison(string(failure.Capture), failure.Outcome()))
+		comparison := golden.UncheckedComparison(string(failure.Capture), failure.Outcome())
+		run.comparisons = append(run.comparisons, comparison)
 	}
 	for _, c := range run.baselines.FailedCaptures(run.Args().Slice(), run.comparisons) {
 		run.warnIfUnchecked(c)
@@ -196,9 +198,9 @@ func (run *goldenRun) addUnusableInputs() {
 
 // compareCapture checks one capture and compares it. It may be called concurrently.
 func (run *goldenRun) compareCapture(
-	checker *captureChecker, capture load.Capture, s *evidence.Capture,
+	checker *captureChecker, capture load.Capture, content *evidence.Capture,
 ) (*golden.Comparison, error) {
-	result := &checker.check(s).Result
+	result := &checker.check(content).Result
 	suppressor := checker.planFor(capture.Name).Suppressor
 	comparison, err := run.baselines.CompareResult(result, capture.Path, run.redactions, suppressor.Apply)
 	if comparison.Difference != nil {
@@ -293,10 +295,12 @@ func formatAddedFacts(style page.Options, c *golden.Comparison) string {
 
 // formatParagraph returns sentences after a blank line, wrapped to the width of style.
 func formatParagraph(style page.Options, sentences string) string {
-	return style.Render(page.NewAnswer(&sentences, func(p *page.Page, sentences *string) { p.AddParagraph(*sentences) }))
+	build := func(p *page.Page, sentences *string) { p.AddParagraph(*sentences) }
+	return style.Render(page.NewAnswer(&sentences, build))
 }
 
-// acceptCommand returns the golden subcommand that accepts all changes, with the flags that it needs.
+// acceptCommand returns the golden subcommand that accepts all changes, with the flags that it
+// needs.
 func acceptCommand(needsConsent, prunes bool) string {
 	command := "accept"
 	if needsConsent {

@@ -22,15 +22,16 @@ var helpTemplate string
 // urfave/cli wraps help text only if the template function wrapAt is defined.
 func init() {
 	cli.HelpPrinter = func(w io.Writer, template string, command any) {
-		cli.HelpPrinterCustom(w, template, command, map[string]any{"wrapAt": func() int { return 78 }, "split": strings.Split})
+		functions := map[string]any{"wrapAt": func() int { return 78 }, "split": strings.Split}
+		cli.HelpPrinterCustom(w, template, command, functions)
 	}
 }
 
 // loadHelp returns the one-line summary of a command and its full help text, which begins with the
 // usage line. fullName includes the program name and parent commands.
 func loadHelp(fullName string, spec commandSpec) (usage, text string) {
-	// a test checks that the file exists
-	file, _ := helpFiles.ReadFile("help/" + strings.ReplaceAll(strings.TrimPrefix(fullName, Name+" "), " ", "-") + ".txt")
+	topic := strings.ReplaceAll(strings.TrimPrefix(fullName, Name+" "), " ", "-")
+	file, _ := helpFiles.ReadFile("help/" + topic + ".txt") // a test checks that the file exists
 	usage, text, _ = strings.Cut(string(file), "\n")
 	if spec.subcommands != nil {
 		fullName += " COMMAND"
@@ -41,9 +42,9 @@ func loadHelp(fullName string, spec commandSpec) (usage, text string) {
 }
 
 func manCommand() commandSpec {
-	return commandSpec{name: "man", run: func(c *invocation) error {
-		page, err := c.App.ToManWithSection(1)
-		c.print(page)
+	return commandSpec{name: "man", run: func(call *invocation) error {
+		page, err := call.App.ToManWithSection(1)
+		call.print(page)
 		return err
 	}}
 }

@@ -28,8 +28,8 @@ type commandSpec struct {
 	flags       []cli.Flag
 	run         func(*invocation) error
 	subcommands []commandSpec
-	// statesRelease is set if the text report on one capture says that its release is newer than all
-	// known ones.
+	// statesRelease is set if the text report on one capture says that its release is newer than
+	// all known ones.
 	statesRelease bool
 }
 
@@ -41,7 +41,8 @@ type invocation struct {
 	commandLine []string // program name and arguments, before reordering
 	// inputs are the captures found so far. Commands refuse to write files into them.
 	inputs []load.Capture
-	// unusable has a failure for each path that should have yielded a capture, as the user typed it.
+	// unusable has a failure for each path that should have yielded a capture, as the user typed
+	// it.
 	unusable []analyze.CaptureFailure
 	outputs  []*output
 	stdout   *stickyErrorWriter
@@ -101,7 +102,8 @@ func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 	}
 }
 
-// reportUnchecked prints why the named capture was not checked. It does nothing if unchecked is nil.
+// reportUnchecked prints why the named capture was not checked. It does nothing if unchecked is
+// nil.
 func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) {
 	if unchecked != nil {
 		c.printError("%s: not checked: %s", displayName(name), escape.Sanitize(unchecked.Reason))

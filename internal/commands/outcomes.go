@@ -22,8 +22,8 @@ func failIf(condition bool, reason string) outcome.Outcome {
 	return outcome.Pass()
 }
 
-// inconclusiveIf returns the outcome of a question that the evidence leaves open if condition holds,
-// and otherwise a pass.
+// inconclusiveIf returns the outcome of a question that the evidence leaves open if condition
+// holds, and otherwise a pass.
 func inconclusiveIf(condition bool) outcome.Outcome {
 	if condition {
 		return outcome.Unchecked(outcome.Inconclusive, "the input lacks evidence that the answer needs")

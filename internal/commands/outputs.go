@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"
 )
@@ -50,24 +51,26 @@ func answerFlags(own ...cli.Flag) []cli.Flag { return formatFlags(format.AnswerF
 
 // textAnd returns the text format and the named format of a page.Answer.
 func textAnd(name string) []format.Format {
-	return slices.DeleteFunc(format.AnswerFormats(), func(f format.Format) bool { return f.Name != "text" && f.Name != name })
+	isWanted := func(f format.Format) bool { return f.Name == "text" || f.Name == name }
+	return lists.Filter(format.AnswerFormats(), isWanted)
 }
 
 // outputFileFlag returns --output for a command that writes one file in a fixed format.
 func outputFileFlag(usage string) cli.Flag {
-	return &cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: usage, Action: func(c *cli.Context, path string) error {
-		return validateOutputPaths(c, path)
-	}}
+	validate := func(c *cli.Context, path string) error { return validateOutputPaths(c, path) }
+	return &cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: usage, Action: validate}
 }
 
 // outputDirFlag returns --output for a command that writes several files to a directory.
 func outputDirFlag(usage string) cli.Flag {
-	return &cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: usage, Action: func(c *cli.Context, path string) error {
+	validate := func(c *cli.Context, path string) error {
 		if path == "-" {
-			return usageErrorf("--output: %s writes a directory, and cannot write it to standard output", c.Command.Name)
+			return usageErrorf("--output: %s writes a directory, and cannot write it to standard output",
+				c.Command.Name)
 		}
 		return validateOutputPaths(c, path)
-	}}
+	}
+	return &cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: usage, Action: validate}
 }
 
 // validateOutputPaths rejects a value of --output that is the name of a format. Users of kubectl
@@ -77,7 +80,8 @@ func validateOutputPaths(c *cli.Context, paths ...string) error {
 		if !slices.Contains(append(formatNames(format.Formats()), "yaml", "wide"), path) {
 			continue
 		}
-		if flag, ok := findFlag(c.Command, "format").(formatFlag); ok && slices.Contains(formatNames(flag.formats), path) {
+		flag, ok := findFlag(c.Command, "format").(formatFlag)
+		if ok && slices.Contains(formatNames(flag.formats), path) {
 			return usageErrorf("--output takes a path, not a format: use --format %s, or --output ./%[1]s", path)
 		}
 		return usageErrorf("--output takes a path, not a format. To write to the path %q, use --output ./%[1]s", path)
@@ -90,11 +94,8 @@ func (c *invocation) hasOutputFormat(name string) bool {
 	return slices.ContainsFunc(c.outputs, func(o *output) bool { return o.format.Name == name })
 }
 
-func formatNames(formats []format.Format) (names []string) {
-	for _, f := range formats {
-		names = append(names, f.Name)
-	}
-	return names
+func formatNames(formats []format.Format) []string {
+	return lists.Map(formats, func(f format.Format) string { return f.Name })
 }
 
 // parseOutputs returns the outputs that --format and --output request, or nil for a command without
@@ -110,17 +111,21 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 		return nil, err
 	}
 	var errs *multierror.Error
-	for _, w := range requests {
-		i, file := slices.Index(formatNames(formats), w.format), ""
+	for _, request := range requests {
+		i := slices.Index(formatNames(formats), request.format)
 		if i < 0 {
-			errs = multierror.Append(errs, invalidChoiceError("unknown format", w.format, formatNames(formats)))
+			errs = multierror.Append(errs, invalidChoiceError("unknown format", request.format, formatNames(formats)))
 			continue
-		} else if w.file != "" && w.file != "-" {
-			file = filepath.Clean(w.file)
 		}
-		if k := slices.IndexFunc(outputs, func(o *output) bool { return resolvePath(o.path) == resolvePath(file) }); k >= 0 {
-			errs = multierror.Append(errs, usageErrorf("%s and %s cannot both be written to %s; use --format %[2]s=FILE",
-				outputs[k].format.Name, w.format, cmp.Or(file, "standard output")))
+		file := ""
+		if request.file != "" && request.file != "-" {
+			file = filepath.Clean(request.file)
+		}
+		hasSamePath := func(o *output) bool { return resolvePath(o.path) == resolvePath(file) }
+		if k := slices.IndexFunc(outputs, hasSamePath); k >= 0 {
+			conflict := usageErrorf("%s and %s cannot both be written to %s; use --format %[2]s=FILE",
+				outputs[k].format.Name, request.format, cmp.Or(file, "standard output"))
+			errs = multierror.Append(errs, conflict)
 		}
 		outputs = append(outputs, &output{format: formats[i], path: file})
 	}
@@ -133,7 +138,7 @@ type outputRequest struct{ format, file string }
 // parseOutputRequests combines --format and --output. A format without "=FILE" is written to the
 // --output file, if any. names lists the supported formats, the default first.
 func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
-	files := slices.DeleteFunc(slices.Clone(c.StringSlice("output")), func(file string) bool { return file == "" })
+	files := lists.Filter(c.StringSlice("output"), func(file string) bool { return file != "" })
 	unused := files
 	for _, word := range c.StringSlice("format") {
 		name, file, named := strings.Cut(word, "=")
@@ -144,7 +149,8 @@ func parseOutputRequests(c *cli.Context, names []string) (requests []outputReque
 			return nil, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
 				word, files[0], files[1])
 		case !named && len(files) == 1:
-			file, unused = files[0], nil
+			file = files[0]
+			unused = nil
 		}
 		requests = append(requests, outputRequest{name, file})
 	}
@@ -179,34 +185,37 @@ func (c *invocation) openOutputs(options format.Options) error {
 		}
 	}
 	var errs *multierror.Error
-	for _, o := range c.outputs {
-		if o.path != "" {
-			errs = multierror.Append(errs, checkOutsideCaptures(inputs, o.path))
+	for _, out := range c.outputs {
+		if out.path != "" {
+			errs = multierror.Append(errs, checkOutsideCaptures(inputs, out.path))
 		}
 	}
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	for _, o := range c.outputs {
-		o.writer, o.options = c.stdout, options
-		if o.path == "" {
-			o.options.IsStandardOutput = true
+	for _, out := range c.outputs {
+		out.writer = c.stdout
+		out.options = options
+		if out.path == "" {
+			out.options.IsStandardOutput = true
 			continue
 		}
-		file, err := safefile.Create(o.path, 0o666) // not secret; the umask applies
+		file, err := safefile.Create(out.path, 0o666) // not secret; the umask applies
 		if err != nil {
-			errs = multierror.Append(errs, fileError(o.path, err))
+			errs = multierror.Append(errs, fileError(out.path, err))
 			continue
 		}
-		o.writer, o.file = &stickyErrorWriter{name: o.path, dest: file}, file
+		out.file = file
+		out.writer = &stickyErrorWriter{name: out.path, dest: file}
 		if isTerminal(c.Stdout) {
-			o.options.Text.Palette, o.options.Text.Width = page.Palette{}, 0
+			out.options.Text.Palette = page.Palette{}
+			out.options.Text.Width = 0
 		}
 	}
-	for _, o := range c.outputs {
-		if errs.ErrorOrNil() != nil && o.file != nil {
-			o.file.Discard()
-			o.file = nil
+	for _, out := range c.outputs {
+		if errs.ErrorOrNil() != nil && out.file != nil {
+			out.file.Discard()
+			out.file = nil
 		}
 	}
 	return errs.ErrorOrNil()
@@ -269,7 +278,8 @@ func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
 	}
 	r := &reportWriter{invocation: c}
 	for _, o := range c.outputs {
-		r.formats, r.printers = append(r.formats, o.format), append(r.printers, o.format.NewPrinter(o.writer, o.options))
+		r.formats = append(r.formats, o.format)
+		r.printers = append(r.printers, o.format.NewPrinter(o.writer, o.options))
 	}
 	if options.Text.MultipleCaptures && c.isRedirected() {
 		r.hasTable = true

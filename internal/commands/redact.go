@@ -23,8 +23,9 @@ func redactCommand() commandSpec {
 	}}
 }
 
-func runRedact(c *invocation) error {
-	keep, kinds := c.StringSlice("keep"), []string{redact.KeepNodes, redact.KeepServices}
+func runRedact(call *invocation) error {
+	keep := call.StringSlice("keep")
+	kinds := []string{redact.KeepNodes, redact.KeepServices}
 	var errs *multierror.Error
 	for _, kind := range keep {
 		if !slices.Contains(kinds, kind) {
@@ -34,62 +35,69 @@ func runRedact(c *invocation) error {
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	output, namesFile := outputFile(c), c.String("names")
-	if output == "" && isTerminal(c.Stdout) {
+	output := outputFile(call)
+	namesFile := call.String("names")
+	if output == "" && isTerminal(call.Stdout) {
 		return usageErrorf("redact does not write a tar archive to a terminal; use --output FILE")
 	} else if namesFile != "" && resolvePath(namesFile) == resolvePath(output) {
-		return usageErrorf("--names and --output must be different files, because the original names must not be shared")
+		return usageErrorf("--names and --output must be different files, " +
+			"because the original names must not be shared")
 	}
-	r, err := loadRedactedCapture(c, keep...)
+	redacted, err := loadRedactedCapture(call, keep...)
 	if err != nil {
 		return err
 	}
-	archive, err := redact.MakeTar(r.Files)
+	archive, err := redact.MakeTar(redacted.Files)
 	if err != nil {
 		return err
 	}
 	if namesFile != "" {
 		var names []byte
-		for _, name := range slices.Sorted(maps.Keys(r.Originals)) {
-			names = fmt.Appendf(names, "%s\t%v\n", name, text.Untrusted(r.Originals[name]))
+		for _, name := range slices.Sorted(maps.Keys(redacted.Originals)) {
+			names = fmt.Appendf(names, "%s\t%v\n", name, text.Untrusted(redacted.Originals[name]))
 		}
-		errs = multierror.Append(errs, writePrivateFile(c, namesFile, names))
+		errs = multierror.Append(errs, writePrivateFile(call, namesFile, names))
 	}
 	// a failed command prints nothing to standard output
 	if output != "" || errs.ErrorOrNil() == nil {
-		errs = multierror.Append(errs, writePrivateFile(c, output, archive))
+		errs = multierror.Append(errs, writePrivateFile(call, output, archive))
 	}
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s replaced, %s omitted", wording.Count(len(r.Originals), "name"), wording.Count(r.OmittedFields, "field"))
-	if r.Stores > 0 {
-		text += "; only the metadata documents of " + wording.Count(r.Stores, "database") + " are included"
+	printRedactionSummary(call, redacted)
+	return nil
+}
+
+func printRedactionSummary(call *invocation, redacted *redact.Capture) {
+	text := fmt.Sprintf("%s replaced, %s omitted",
+		wording.Count(len(redacted.Originals), "name"), wording.Count(redacted.OmittedFields, "field"))
+	if redacted.Stores > 0 {
+		text += "; only the metadata documents of " + wording.Count(redacted.Stores, "database") + " are included"
 	}
-	c.printError("%s", text)
-	if !r.HasSameSteps {
-		c.printError("the findings are unchanged, but steps that rest on the text of server logs differ: " +
+	call.printError("%s", text)
+	if !redacted.HasSameSteps {
+		call.printError("the findings are unchanged, but steps that rest on the text of server logs differ: " +
 			"follow the report on the original")
 	}
-	return nil
 }
 
 // loadRedactedCapture loads and redacts the command's only capture. keep lists the kinds of names
 // to leave unchanged.
-func loadRedactedCapture(c *invocation, keep ...string) (*redact.Capture, error) {
-	if _, err := c.loadSoleCapture(); err != nil {
+func loadRedactedCapture(call *invocation, keep ...string) (*redact.Capture, error) {
+	if _, err := call.loadSoleCapture(); err != nil {
 		return nil, err
 	}
-	r, err := redact.New(c.inputs[0], Name+" "+Version, keep...)
+	r, err := redact.New(call.inputs[0], Name+" "+Version, keep...)
 	if err != nil {
-		return nil, fmt.Errorf("%s: nothing was written: %w", displayName(c.inputs[0].Name), err)
+		return nil, fmt.Errorf("%s: nothing was written: %w", displayName(call.inputs[0].Name), err)
 	}
 	return r, nil
 }
 
 // outputFile returns the value of an outputFileFlag, or "" for standard output.
-func outputFile(c *invocation) string {
-	if path := c.String("output"); path != "-" {
+func outputFile(call *invocation) string {
+	if path := call.String("output"); path != "-" {
 		return path
 	}
 	return ""
@@ -97,11 +105,11 @@ func outputFile(c *invocation) string {
 
 // writePrivateFile atomically writes text to a file that only its owner can read. If name is empty,
 // it writes to standard output.
-func writePrivateFile(c *invocation, name string, text []byte) error {
+func writePrivateFile(call *invocation, name string, text []byte) error {
 	if name == "" {
-		c.print(string(text))
+		call.print(string(text))
 		return nil
-	} else if err := checkOutsideCaptures(c.inputs, name); err != nil {
+	} else if err := checkOutsideCaptures(call.inputs, name); err != nil {
 		return err
 	}
 	// a replaced file keeps its mode, so restrict it first

@@ -16,27 +16,35 @@ import (
 )
 
 func removableCommand() commandSpec {
-	return commandSpec{name: "removable", statesRelease: true, argsUsage: "[NODE... | MANIFEST] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
+	return commandSpec{
+		name:          "removable",
+		statesRelease: true,
+		argsUsage:     "[NODE... | MANIFEST] CAPTURE",
+		flags:         answerFlags(allFlag()),
+		run:           runRemovable,
+	}
 }
 
-func runRemovable(c *invocation) error {
-	arguments, err := c.captureArguments(math.MaxInt)
+func runRemovable(call *invocation) error {
+	arguments, err := call.captureArguments(math.MaxInt)
 	if err != nil {
 		return err
 	}
 	last := len(arguments) - 1
 	_, err = cluster.ParseNodeID(arguments[last])
-	onlyNodes := err == nil || last == 0 && !strings.ContainsAny(arguments[0], `-/\.`)
+	isSoleNodeName := last == 0 && !strings.ContainsAny(arguments[0], `-/\.`)
+	onlyNodes := err == nil || isSoleNodeName
 	if onlyNodes && !slices.ContainsFunc(arguments, pathExists) {
-		return usageErrorf("missing CAPTURE argument. To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
+		return usageErrorf("missing CAPTURE argument. "+
+			"To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
 	}
-	input, err := c.loadRemovalInput(arguments)
+	input, err := call.loadRemovalInput(arguments)
 	if err != nil {
 		return err
 	}
 	if input.manifest != nil {
-		return runScaleDown(c, input)
+		return runScaleDown(call, input)
 	}
 	selectors, err := parseNodeSelectors("NODE", input.nodes)
 	if err != nil {
@@ -46,7 +54,7 @@ func runRemovable(c *invocation) error {
 	if err != nil {
 		return analysisError(input.capture, "", err)
 	}
-	return c.writeRemovalReport(input.capture, answer, len(selectors) > 0)
+	return call.writeRemovalReport(input.capture, answer, len(selectors) > 0)
 }
 
 // A removalInput is what the arguments of removable name.
@@ -97,7 +105,8 @@ func (c *invocation) loadRemovalInput(arguments []string) (*removalInput, error)
 }
 
 // isFileArgument reports whether an argument of removable is a file or standard input. A missing
-// file counts if it has a usual extension, so that the error is about the file and not about a node.
+// file counts if it has a usual extension, so that the error is about the file and not about a
+// node.
 func isFileArgument(argument string) bool {
 	if isPathArgument(argument) {
 		return !isDir(argument)
@@ -123,7 +132,7 @@ func cutCapturePath(arguments []string) (nodes []string, path string) {
 }
 
 // runScaleDown implements removable for the nodes that a manifest no longer starts.
-func runScaleDown(c *invocation, input *removalInput) error {
+func runScaleDown(call *invocation, input *removalInput) error {
 	if len(input.nodes) > 0 {
 		return errRemovalArguments
 	}
@@ -135,7 +144,7 @@ func runScaleDown(c *invocation, input *removalInput) error {
 	if err != nil {
 		return analysisError(input.capture, "", err)
 	}
-	return c.writeRemovalReport(input.capture, answer, true)
+	return call.writeRemovalReport(input.capture, answer, true)
 }
 
 // writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes

@@ -20,20 +20,20 @@ func rulesCommand() commandSpec {
 	return commandSpec{name: "rules", run: runRules, flags: formatFlags(textAnd("json"), flags...)}
 }
 
-func runRules(c *invocation) error {
-	profile := analyze.FindProfile(c.String("profile"))
-	if profile == nil && c.IsSet("profile") {
-		configurations, err := c.resolveConfigs([]load.Capture{{}})
+func runRules(call *invocation) error {
+	profile := analyze.FindProfile(call.String("profile"))
+	if profile == nil && call.IsSet("profile") {
+		configurations, err := call.resolveConfigs([]load.Capture{{}})
 		if err != nil {
 			return err
 		}
 		profile = configurations[0].profile
 	}
-	selected, err := c.selectedRules(profile, new(config.File))
+	selected, err := call.selectedRules(profile, new(config.File))
 	if err != nil {
 		return err
 	}
-	return c.writeAnswer(ruledocs.PrintableList(profile, selected, len(rules.All())))
+	return call.writeAnswer(ruledocs.PrintableList(profile, selected, len(rules.All())))
 }
 
 func explainCommand() commandSpec {
@@ -41,24 +41,24 @@ func explainCommand() commandSpec {
 	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: flags}
 }
 
-func runExplain(c *invocation) error {
+func runExplain(call *invocation) error {
 	all := slices.Concat(rules.All(), upgrade.GateRules())
 	switch {
-	case c.Bool("all") && c.Args().Present():
+	case call.Bool("all") && call.Args().Present():
 		return usageErrorf("explain takes a RULE or --all, not both")
-	case c.Bool("all") && c.hasOutputFormat("markdown"):
-		return c.writeAnswer(ruledocs.PrintableReference(all))
-	case c.Bool("all"):
-		return c.writeAnswer(ruledocs.Printable(all...))
-	case !c.Args().Present():
+	case call.Bool("all") && call.hasOutputFormat("markdown"):
+		return call.writeAnswer(ruledocs.PrintableReference(all))
+	case call.Bool("all"):
+		return call.writeAnswer(ruledocs.Printable(all...))
+	case !call.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
-	patterns, blockers := resolveIDs(strings.Split(strings.Join(c.Args().Slice(), ","), ","))
+	patterns, blockers := resolveIDs(strings.Split(strings.Join(call.Args().Slice(), ","), ","))
 	matched, err := matchRules(all, patterns)
 	if err != nil {
 		return usageErrors("", err)
 	}
-	return c.writeAnswer(page.Answer{BuildPage: func(p *page.Page) {
+	return call.writeAnswer(page.Answer{BuildPage: func(p *page.Page) {
 		ruledocs.Printable(matched...).BuildPage(p)
 		for _, kind := range blockers {
 			if len(p.Blocks) > 0 {
@@ -69,8 +69,8 @@ func runExplain(c *invocation) error {
 	}})
 }
 
-// resolveIDs sorts ids, as reports print them, into patterns of rules and the blockers of removable.
-// A fingerprint stands for its rule, and a retired rule for its successors.
+// resolveIDs sorts ids, as reports print them, into patterns of rules and the blockers of
+// removable. A fingerprint stands for its rule, and a retired rule for its successors.
 func resolveIDs(ids []string) (patterns []string, blockers []whatif.BlockerKind) {
 	for _, printed := range ids {
 		id, _, _ := strings.Cut(printed, "@")

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 )
@@ -20,9 +21,8 @@ func matchRules(all []*lint.Rule, patterns []string) (matched []*lint.Rule, err 
 	for _, pattern := range patterns {
 		matches, err := rules.Matching(all, pattern)
 		errs = multierror.Append(errs, err)
-		matched = append(matched, slices.DeleteFunc(slices.Clone(matches), func(rule *lint.Rule) bool {
-			return slices.Contains(matched, rule)
-		})...)
+		isNew := func(rule *lint.Rule) bool { return !slices.Contains(matched, rule) }
+		matched = append(matched, lists.Filter(matches, isNew)...)
 	}
 	return matched, errs.ErrorOrNil()
 }
@@ -32,7 +32,8 @@ func matchRules(all []*lint.Rule, patterns []string) (matched []*lint.Rule, err 
 func (c *invocation) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
 	selected, errRule := matchRules(rules.All(), c.StringSlice("rule"))
 	skipped, errSkip := matchRules(rules.All(), c.StringSlice("skip"))
-	if err := multierror.Append(usageErrors("--rule: ", errRule), usageErrors("--skip: ", errSkip)).ErrorOrNil(); err != nil {
+	errs := multierror.Append(usageErrors("--rule: ", errRule), usageErrors("--skip: ", errSkip))
+	if err := errs.ErrorOrNil(); err != nil {
 		return nil, err
 	}
 	if selected == nil {
@@ -82,7 +83,8 @@ func (c *invocation) selectedProfile(file *config.File) (*analyze.Profile, error
 // followed by more.
 func reportFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		newEnumFlag("fail-on", "exit with 1 on findings at or above this severity", "error", "warning", "note", "never"),
+		newEnumFlag("fail-on", "exit with 1 on findings at or above this severity",
+			"error", "warning", "note", "never"),
 		newEnumFlag("show", "print findings at or above this severity", "warning", "note", "error"),
 		boolFlag("all", "print every finding in full, including notes"),
 		boolFlag("show-suppressed", "also print suppressed findings; they never affect the exit code"),
@@ -97,19 +99,23 @@ type thresholds struct {
 }
 
 func (c *invocation) effectiveThresholds(profile *analyze.Profile) thresholds {
-	t := thresholds{parseThreshold(c.String("fail-on")), parseThreshold(c.String("show")), c.Bool("require-complete")}
+	limits := thresholds{
+		failOn:          parseThreshold(c.String("fail-on")),
+		show:            parseThreshold(c.String("show")),
+		requireComplete: c.Bool("require-complete"),
+	}
 	if profile != nil && !c.IsSet("fail-on") {
-		t.failOn = parseThreshold(profile.FailOn)
+		limits.failOn = parseThreshold(profile.FailOn)
 	}
 	if profile != nil && !c.IsSet("require-complete") {
-		t.requireComplete = profile.RequireComplete
+		limits.requireComplete = profile.RequireComplete
 	}
 	if c.Bool("all") && !c.IsSet("show") {
-		t.show = lint.Note
+		limits.show = lint.Note
 	} else if profile != nil && !c.IsSet("show") {
-		t.show = parseThreshold(profile.Show)
+		limits.show = parseThreshold(profile.Show)
 	}
-	return t
+	return limits
 }
 
 // severityNever is a threshold that no finding reaches.

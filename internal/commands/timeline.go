@@ -32,42 +32,42 @@ func timelineCommand() commandSpec {
 	)...)}
 }
 
-func runTimeline(c *invocation) error {
-	paths := c.Args().Slice()
+func runTimeline(call *invocation) error {
+	paths := call.Args().Slice()
 	if len(paths) == 0 {
 		return usageErrorf("timeline needs a PATH: captures, server logs, or directories or archives that contain them")
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
-	logs, captures, err := c.loader().Collect(paths...)
+	logs, captures, err := call.loader().Collect(paths...)
 	if err := duplicateDocumentError(err); err != nil {
 		return err
 	}
 	for _, problem := range splitErrors(err) {
 		if errors.Is(problem, load.ErrSkipped) {
-			c.printError("%v", problem)
+			call.printError("%v", problem)
 		} else {
-			c.reportUnusable(problem)
+			call.reportUnusable(problem)
 		}
 	}
-	c.inputs = timelineInputs(paths)
+	call.inputs = timelineInputs(paths)
 	for _, log := range logs {
 		for _, process := range log.Processes {
-			c.recordNewerRelease(process.Release)
+			call.recordNewerRelease(process.Release)
 		}
 	}
-	series, err := c.readSeries(captures)
+	series, err := call.readSeries(captures)
 	if err != nil {
 		return err
 	}
 	timelines := timeline.NewPerCluster(logs, series)
 	if len(timelines) == 0 {
-		if len(c.unusable) == 0 {
-			c.reportUnusable(errors.New("found no Restate server logs and no metadata history"))
+		if len(call.unusable) == 0 {
+			call.reportUnusable(errors.New("found no Restate server logs and no metadata history"))
 		}
 		return nil
 	}
-	selection, err := parseTimelineSelection(c.Context, timelines)
+	selection, err := parseTimelineSelection(call.Context, timelines)
 	if err != nil {
 		return err
 	}
@@ -75,12 +75,14 @@ func runTimeline(c *invocation) error {
 		t.Select(selection)
 	}
 	answer := timeline.Printable(Version, timelines)
-	if len(c.unusable) == 0 {
-		return c.writeAnswer(answer)
+	if len(call.unusable) == 0 {
+		return call.writeAnswer(answer)
 	}
-	reasons := lists.Map(c.unusable, func(f analyze.CaptureFailure) string { return string(f.Capture) + ": " + f.Reason })
-	reasons = c.textStyle().TruncateList(reasons, maxUnreadableNamed)
-	return c.writeDecision(answer, outcome.Unchecked(outcome.Unreadable, strings.Join(reasons, "; ")))
+	reasons := lists.Map(call.unusable, func(f analyze.CaptureFailure) string {
+		return string(f.Capture) + ": " + f.Reason
+	})
+	reasons = call.textStyle().TruncateList(reasons, maxUnreadableNamed)
+	return call.writeDecision(answer, outcome.Unchecked(outcome.Unreadable, strings.Join(reasons, "; ")))
 }
 
 // maxUnreadableNamed limits the inputs that the outcome of a timeline names.
@@ -161,8 +163,9 @@ func timelineInputs(paths []string) (inputs []load.Capture) {
 		for !pathExists(existing) && existing != filepath.Dir(existing) {
 			existing = filepath.Dir(existing)
 		}
-		// not a path inside an archive: standard input, or a missing file
-		if info, err := os.Stat(existing); existing != path && (err != nil || info.IsDir()) {
+		info, err := os.Stat(existing)
+		mayBeArchive := err == nil && !info.IsDir()
+		if existing != path && !mayBeArchive { // standard input, or a missing file
 			existing = ""
 		}
 		inputs = append(inputs, load.Capture{Name: path, Path: existing})
@@ -172,35 +175,38 @@ func timelineInputs(paths []string) (inputs []load.Capture) {
 
 // parseTimelineSelection converts --since, --until, --partition and --node to a selection. Relative
 // times count back from the end of the latest timeline.
-func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s timeline.Selection, err error) {
+func parseTimelineSelection(
+	flags *cli.Context, timelines []*timeline.Timeline,
+) (selection timeline.Selection, err error) {
 	end := timeline.Time(0)
 	for _, t := range timelines {
 		end = max(end, t.Span().Latest)
 	}
 	var errs *multierror.Error
 	timeFlag := func(name string) timeline.Time {
-		parsed := parseTimeFlag(c.String(name), end)
-		if parsed == 0 && c.IsSet(name) {
+		parsed := parseTimeFlag(flags.String(name), end)
+		if parsed == 0 && flags.IsSet(name) {
 			errs = multierror.Append(errs,
-				usageErrorf("--%s: %q is not a time: use 07:22, 2026-12-22T07:22:21Z or 2h", name, c.String(name)))
+				usageErrorf("--%s: %q is not a time: use 07:22, 2026-12-22T07:22:21Z or 2h", name, flags.String(name)))
 		}
 		return parsed
 	}
-	s.Since, s.Until = timeFlag("since"), timeFlag("until")
-	for _, given := range c.StringSlice("partition") {
+	selection.Since = timeFlag("since")
+	selection.Until = timeFlag("until")
+	for _, given := range flags.StringSlice("partition") {
 		id, err := strconv.ParseUint(given, 10, 32)
 		if err != nil {
 			errs = multierror.Append(errs, usageErrorf("--partition: %q is not a partition id", given))
 		}
-		s.Partitions = append(s.Partitions, cluster.PartitionID(id))
+		selection.Partitions = append(selection.Partitions, cluster.PartitionID(id))
 	}
-	s.Nodes = c.StringSlice("node")
-	for _, given := range s.Nodes {
+	selection.Nodes = flags.StringSlice("node")
+	for _, given := range selection.Nodes {
 		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.LookupNodes(given)) > 0 }) {
 			errs = multierror.Append(errs, usageErrorf("--node: no log or capture mentions %q", given))
 		}
 	}
-	return s, errs.ErrorOrNil()
+	return selection, errs.ErrorOrNil()
 }
 
 // parseTimeFlag parses a date with optional time, a time of day in UTC (its last occurrence up to

@@ -26,11 +26,14 @@ func upgradeCommand() commandSpec {
 	var root string
 	flags := formatFlags(format.Formats(),
 		parsedFlag("to", "the target `RELEASE` of the upgrade", &request.To, compat.ParseTarget),
-		parsedFlag("from", "the `RELEASE` that the cluster runs, if the capture does not show it", &request.From, compat.ParseTarget),
-		parsedFlag("rollback-to", "check a rollback to `RELEASE`: from the release of --to, or else from the running release",
+		parsedFlag("from", "the `RELEASE` that the cluster runs, if the capture does not show it",
+			&request.From, compat.ParseTarget),
+		parsedFlag("rollback-to",
+			"check a rollback to `RELEASE`: from the release of --to, or else from the running release",
 			&request.RollbackTo, compat.ParseTarget),
-		newListFlag("uses", "declare that the cluster uses the features `FEATURE,...`: "+strings.Join(featureNames(), ", ")+
-			". Add \"none\" to declare that it uses no others"),
+		newListFlag("uses",
+			"declare that the cluster uses the features `FEATURE,...`: "+strings.Join(featureNames(), ", ")+
+				". Add \"none\" to declare that it uses no others"),
 		boolFlag("require-complete", "report unknown if anything could not be checked"),
 		boolFlag("all", "also print the evidence, and a script for the restarts"),
 		rootFlag(&root),
@@ -39,31 +42,33 @@ func upgradeCommand() commandSpec {
 		name:      "upgrade",
 		argsUsage: "--to RELEASE CAPTURE",
 		flags:     withConfigFlags(flags...),
-		run:       func(c *invocation) error { return runUpgrade(c, request, root) },
+		run:       func(call *invocation) error { return runUpgrade(call, request, root) },
 	}
 }
 
 // runUpgrade implements the upgrade command. root is the value of --root, and may be empty.
-func runUpgrade(c *invocation, request upgrade.Request, root string) error {
-	request.UsedFeatures, request.RequireComplete = c.StringSlice("uses"), c.Bool("require-complete")
+func runUpgrade(call *invocation, request upgrade.Request, root string) error {
+	request.UsedFeatures = call.StringSlice("uses")
+	request.RequireComplete = call.Bool("require-complete")
 	known := append(slices.Clone(featureNames()), upgrade.NoFeature)
 	var errs *multierror.Error
 	for _, feature := range request.UsedFeatures {
 		if !slices.Contains(known, feature) {
-			errs = multierror.Append(errs, usageErrorf("--uses: unknown feature %q%s", feature, spelling.DidYouMean(feature, known)))
+			hint := spelling.DidYouMean(feature, known)
+			errs = multierror.Append(errs, usageErrorf("--uses: unknown feature %q%s", feature, hint))
 		}
 	}
 	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
-	if !c.IsSet("to") && !c.IsSet("rollback-to") {
+	if !call.IsSet("to") && !call.IsSet("rollback-to") {
 		return usageErrorf("upgrade needs --to RELEASE, or --rollback-to RELEASE")
 	}
-	s, err := c.loadSoleCapture()
+	capture, err := call.loadSoleCapture()
 	if err != nil {
 		return err
 	}
-	checker, err := c.newCaptureChecker(c.inputs, cluster.Release{})
+	checker, err := call.newCaptureChecker(call.inputs, cluster.Release{})
 	if err != nil {
 		return err
 	}
@@ -71,26 +76,28 @@ func runUpgrade(c *invocation, request upgrade.Request, root string) error {
 	for rule, settings := range checker.plans[0].File.RuleSettings() {
 		request.Settings[rule] = lint.Settings{Options: settings.Options}
 	}
-	report, err := upgrade.Evaluate(Version, s, rules.All(), request)
+	report, err := upgrade.Evaluate(Version, capture, rules.All(), request)
 	if err != nil {
-		return analysisError(s, "", err)
+		return analysisError(capture, "", err)
 	}
 	for _, crash := range report.CrashedRules {
-		c.printError("%s: a rule crashed, please report it: %s", s.Name, escape.Sanitize(crash))
+		call.printError("%s: a rule crashed, please report it: %s", capture.Name, escape.Sanitize(crash))
 	}
-	c.reportIOError(fileError(string(s.Name), report.Locate()))
-	return c.writeUpgradeReport(report, root)
+	call.reportIOError(fileError(string(capture.Name), report.Locate()))
+	return call.writeUpgradeReport(report, root)
 }
 
-// writeUpgradeReport writes report to all outputs. The formats for CI systems receive only its
+// writeUpgradeReport writes decision to all outputs. The formats for CI systems receive only its
 // findings.
 func (c *invocation) writeUpgradeReport(decision *upgrade.Report, root string) error {
-	options := format.Options{Tool: toolInfo, Text: c.textStyle(), Rules: slices.Concat(rules.All(), upgrade.GateRules())}
+	allRules := slices.Concat(rules.All(), upgrade.GateRules())
+	options := format.Options{Tool: toolInfo, Text: c.textStyle(), Rules: allRules}
 	options.Text.MinSeverity = lint.Note
 	if err := c.openOutputs(options); err != nil {
 		return err
 	}
-	answer, result := upgrade.Printable(decision), decision.AsResult()
+	answer := upgrade.Printable(decision)
+	result := decision.AsResult()
 	answer.Outcome = result.Outcome
 	c.raiseExitCode(exitCodeOf(result.Outcome))
 	result.Path, result.Archive = reportPaths(root, c.inputs[0])
