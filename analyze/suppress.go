@@ -57,7 +57,8 @@ func activeActions(s *snapshots.Snapshot, f *lint.Finding, from origin) actions.
 	for _, action := range f.Actions {
 		args := &action.Args
 		isGeneral := len(args.Logs)+len(args.Partitions) == 0
-		args.Logs = lists.Filter(args.Logs, func(id cluster.LogID) bool { return !isSuppressed[s.Partitions.IDOfLog(id)] })
+		keepsLog := func(id cluster.LogID) bool { return !isSuppressed[s.Partitions.IDOfLog(id)] }
+		args.Logs = lists.Filter(args.Logs, keepsLog)
 		args.Partitions = lists.Filter(args.Partitions, func(id cluster.PartitionID) bool { return !isSuppressed[id] })
 		if isGeneral || len(args.Logs)+len(args.Partitions) > 0 {
 			remaining = append(remaining, action)

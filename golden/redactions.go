@@ -132,8 +132,8 @@ func (r Redactions) unused() Redactions {
 func (s Store) CheckRedactionsUsed(r Redactions, comparisons []*Comparison) error {
 	var errs []error
 	for _, redaction := range r.unused() {
-		errs = append(errs, fmt.Errorf("the pattern %q matches nothing in these reports; correct or remove the redaction",
-			redaction.Match))
+		errs = append(errs, fmt.Errorf(
+			"the pattern %q matches nothing in these reports; correct or remove the redaction", redaction.Match))
 	}
 	if len(errs) == 0 || len(s.unusedNames(comparisons)) > 0 {
 		return nil

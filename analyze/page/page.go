@@ -205,7 +205,8 @@ func (p *Page) AddLabelled(indent int, label any, parts ...any) *Block {
 
 // AddItem adds a list item. Its name is padded to width columns.
 func (p *Page) AddItem(indent, width int, name any, parts ...any) *Block {
-	return p.AddBlock(Block{Kind: ItemBlock, Indent: indent, LabelWidth: width, Label: Join(name), Body: Join(parts...)})
+	item := Block{Kind: ItemBlock, Indent: indent, LabelWidth: width, Label: Join(name), Body: Join(parts...)}
+	return p.AddBlock(item)
 }
 
 // AddBullet adds a list item without a name.

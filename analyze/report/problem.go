@@ -204,7 +204,8 @@ func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
 		gap := columnGap(":", nameWidth-page.DisplayWidth(name))
 		if row.Nodeset != nil {
 			p.AddItem(indent, 0, "", name, gap, StyledNodeset(row.Nodeset, page.HardSpace),
-				columnGap("", nodesetWidth-page.DisplayWidth(row.Nodeset.String())), page.Faint.Span(p.formatPos(&row.Pos)))
+				columnGap("", nodesetWidth-page.DisplayWidth(row.Nodeset.String())),
+				page.Faint.Span(p.formatPos(&row.Pos)))
 		} else { // a sealed log
 			p.AddItem(indent, 0, "", name, gap, row.Message)
 		}

@@ -32,7 +32,8 @@ func (d *Difference) warnings() []string {
 		warnings = append(warnings, d.IdentityWarning)
 	}
 	for _, older := range d.OlderDocuments {
-		warnings = append(warnings, fmt.Sprintf("%s went back from version %d to %d.", older.Kind, older.Before, older.After))
+		warning := fmt.Sprintf("%s went back from version %d to %d.", older.Kind, older.Before, older.After)
+		warnings = append(warnings, warning)
 	}
 	if len(d.OlderDocuments) > 0 {
 		warnings = append(warnings,

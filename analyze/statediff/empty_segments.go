@@ -119,7 +119,8 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 		if tail == nil || tail.Placement == nil || !isReplaced(c.after.logs.Get(id), tail.Index, tail.BaseLSN) {
 			continue
 		}
-		left := lists.Filter(tail.Placement.Nodeset, func(n cluster.NodeID) bool { return isAbsent[n] && !wasAbsent[n] })
+		hasLeft := func(n cluster.NodeID) bool { return isAbsent[n] && !wasAbsent[n] }
+		left := lists.Filter(tail.Placement.Nodeset, hasLeft)
 		if len(left) > 0 {
 			segment := analyze.FactValue{Text: cluster.NewLogletID(id, tail.Index).String(), Number: uint64(tail.Index)}
 			changes.add(analyze.NumberedEntity("log", id), EmptySegmentFact, segment, analyze.NodeSetValue(left))

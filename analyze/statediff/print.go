@@ -45,7 +45,8 @@ func (c *LinterChange) String() string {
 	if c.Before != "" {
 		writer = "restate-lint " + c.Before.String()
 	}
-	return fmt.Sprintf("The linter may be the cause: %s wrote the golden file, and this is version %v.", writer, c.After)
+	return fmt.Sprintf("The linter may be the cause: %s wrote the golden file, and this is version %v.",
+		writer, c.After)
 }
 
 // AddWarnings adds a headline if d compares different clusters or servers, or goes back in time.

@@ -133,7 +133,8 @@ func untrimmedSegments(logs *snapshots.Logs) lint.Set {
 	var ranges []lint.Range
 	for log := range logs.All() {
 		for i := range log.Segments {
-			if log.Segments[i].Placement == nil || noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed {
+			if log.Segments[i].Placement == nil ||
+				noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed {
 				continue
 			}
 			index, last := uint32(log.Segments[i].Index), len(ranges)-1
