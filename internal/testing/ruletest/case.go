@@ -49,51 +49,58 @@ func Cases(t *testing.T, dir, id string) []Case {
 	}
 	var cases []Case
 	for _, path := range paths {
-		data, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		archive := txtar.Parse(data)
-		c := Case{
-			Rule:    filepath.Base(filepath.Dir(path)),
-			Name:    strings.TrimSuffix(filepath.Base(path), ".txtar"),
-			comment: strings.TrimSpace(string(archive.Comment)),
-			Files:   fstest.MapFS{},
-		}
-		for _, file := range archive.Files {
-			lines := strings.Split(strings.TrimSpace(string(file.Data)), "\n")
-			switch file.Name {
-			case "want":
-				c.Want = lines
-				continue
-			case "says":
-				c.WantText = lines
-				continue
-			case "options":
-				c.Options = make(map[string]int64)
-				for _, line := range lines {
-					name, value, _ := strings.Cut(line, ": ")
-					if c.Options[name], err = strconv.ParseInt(value, 10, 64); err != nil {
-						t.Fatal(err)
-					}
-				}
-				continue
-			case "target":
-				if c.Target, err = cluster.ParseRelease(lines[0]); err != nil {
-					t.Fatal(err)
-				}
-				continue
-			}
-			name, padding, _ := strings.Cut(file.Name, " + ")
-			if padding == "raft" {
-				maps.Copy(c.Files, raftDirectory(t, name, lines))
-				continue
-			}
-			c.Files[name] = &fstest.MapFile{Data: append(file.Data, paddingOf(t, padding)...)}
-		}
-		cases = append(cases, c)
+		cases = append(cases, readCase(t, path))
 	}
 	return cases
+}
+
+func readCase(t *testing.T, path string) Case {
+	t.Helper()
+	archive, err := txtar.ParseFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed := Case{
+		Rule:    filepath.Base(filepath.Dir(path)),
+		Name:    strings.TrimSuffix(filepath.Base(path), ".txtar"),
+		comment: strings.TrimSpace(string(archive.Comment)),
+		Files:   fstest.MapFS{},
+	}
+	for _, file := range archive.Files {
+		lines := strings.Split(strings.TrimSpace(string(file.Data)), "\n")
+		name, suffix, _ := strings.Cut(file.Name, " + ")
+		switch {
+		case name == "want":
+			parsed.Want = lines
+		case name == "says":
+			parsed.WantText = lines
+		case name == "options":
+			parsed.Options, err = parseOptions(lines)
+		case name == "target":
+			parsed.Target, err = cluster.ParseRelease(lines[0])
+		case suffix == "raft":
+			maps.Copy(parsed.Files, raftDirectory(t, name, lines))
+		default:
+			parsed.Files[name] = &fstest.MapFile{Data: append(file.Data, paddingOf(t, suffix)...)}
+		}
+		if err != nil {
+			t.Fatal(path, err)
+		}
+	}
+	return parsed
+}
+
+func parseOptions(lines []string) (map[string]int64, error) {
+	options := make(map[string]int64)
+	for _, line := range lines {
+		name, text, _ := strings.Cut(line, ": ")
+		value, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			return nil, err
+		}
+		options[name] = value
+	}
+	return options, nil
 }
 
 // raftDirectory builds the data directory of a metadata server from a textual description.
@@ -107,10 +114,12 @@ func raftDirectory(t *testing.T, dir string, lines []string) fstest.MapFS {
 	t.Helper()
 	cluster := "c"
 	if name, ok := strings.CutPrefix(lines[len(lines)-1], "cluster "); ok {
-		cluster, lines = name, lines[:len(lines)-1]
+		cluster = name
+		lines = lines[:len(lines)-1]
 	}
 	value := func(version uint64) []byte {
-		return fmt.Appendf(nil, "\x05{\"version\":%d,\"cluster_name\":%q,\"nodes\":[],\"name_lookup\":{}}", version, cluster)
+		return fmt.Appendf(nil, "\x05{\"version\":%d,\"cluster_name\":%q,\"nodes\":[],\"name_lookup\":{}}",
+			version, cluster)
 	}
 	var node, commit uint64
 	head, list, _ := strings.Cut(lines[0], " of ")
@@ -154,7 +163,8 @@ func paddingOf(t *testing.T, size string) []byte {
 	}
 	filler := "x"
 	if rest, ok := strings.CutSuffix(size, " of spaces"); ok {
-		size, filler = rest, " "
+		size = rest
+		filler = " "
 	}
 	n, err := strconv.Atoi(strings.TrimSuffix(size, " MiB"))
 	if err != nil {
@@ -183,10 +193,6 @@ func (c Case) updateWant(t *testing.T, found []string) {
 }
 
 // FileNames returns the sorted names of files.
-func FileNames(files fstest.MapFS) (names []string) {
-	for name := range files {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
+func FileNames(files fstest.MapFS) []string {
+	return slices.Sorted(maps.Keys(files))
 }

@@ -63,7 +63,9 @@ func (c Case) verify(t *testing.T, rule *lint.Rule) {
 
 // Check runs one rule on the capture in files. It returns the result, and its summary in the
 // format of a test case's want file.
-func Check(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*diagnosis.Result, []string) {
+func Check(
+	t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64,
+) (*diagnosis.Result, []string) {
 	t.Helper()
 	snapshot, _ := load.ReadFS("case", files, FileNames(files)...)
 	result := invariant.Check(t, snapshot, []*lint.Rule{rule},
@@ -73,9 +75,11 @@ func Check(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Rel
 	}
 	var lines []string
 	for _, f := range result.Findings {
-		if lines = append(lines, fmt.Sprintf("%v %s", f.Severity, f.Fingerprint)); !f.Affected.IsZero() {
-			lines[len(lines)-1] += " (" + strings.Join(f.Affected.Lines(), "; ") + ")"
+		line := fmt.Sprintf("%v %s", f.Severity, f.Fingerprint)
+		if !f.Affected.IsZero() {
+			line += " (" + strings.Join(f.Affected.Lines(), "; ") + ")"
 		}
+		lines = append(lines, line)
 	}
 	if len(lines) == 0 {
 		outcome := result.RuleResults[0]
@@ -102,7 +106,8 @@ func checkRestartsDeclared(t *testing.T, f lint.Finding) {
 // FindingText returns all user-visible text of a finding, and the id of each of its actions in
 // brackets.
 func FindingText(f lint.Finding) string {
-	lines := append([]string{f.Title + "; " + f.Observed + "; " + f.Why, "expected: " + f.Expected, "at: " + f.Pos.Pointer}, actions.FormatSteps(f.Steps, "# ")...)
+	lines := []string{f.Title + "; " + f.Observed + "; " + f.Why, "expected: " + f.Expected, "at: " + f.Pos.Pointer}
+	lines = append(lines, actions.FormatSteps(f.Steps, "# ")...)
 	for _, step := range f.Steps {
 		lines = append(lines, "["+string(step.Action)+"]")
 	}
@@ -120,7 +125,7 @@ func FindingText(f lint.Finding) string {
 func CheckFindingComplete(t *testing.T, f lint.Finding) {
 	t.Helper()
 	switch {
-	case f.Title == "" || f.Expected == "" && f.Observed == "":
+	case f.Title == "", f.Expected == "" && f.Observed == "":
 		t.Errorf("%s: title, observed or expected is missing: %+v", f.Fingerprint, f)
 	case f.Pos.File == "" || f.Pos.Line == 0 || f.Pos.Column == 0:
 		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.Pos)
@@ -131,15 +136,18 @@ func CheckFindingComplete(t *testing.T, f lint.Finding) {
 		switch step := f.Steps[i].Text(); {
 		case !strings.HasSuffix(step.Do, "."), strings.ToUpper(step.Do[:1]) != step.Do[:1]:
 			t.Errorf("%s: a step must state its action in a sentence: %+v", f.Fingerprint, step)
-		case step.Command != "" && !strings.HasPrefix(step.Command, "restate") && !strings.HasPrefix(step.Command, "etcdctl "):
+		case step.Command != "" && !strings.HasPrefix(step.Command, "restate") &&
+			!strings.HasPrefix(step.Command, "etcdctl "):
 			t.Errorf("%s: not a command: %q", f.Fingerprint, step.Command)
 		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"),
 			strings.Contains(step.Command, "#"):
-			t.Errorf("%s: it writes metadata by hand, or has to be cut before it can be pasted: %s", f.Fingerprint, step.Command)
+			t.Errorf("%s: it writes metadata by hand, or has to be cut before it can be pasted: %s",
+				f.Fingerprint, step.Command)
 		}
 	}
 	for _, related := range f.Evidence {
-		if related.Message == "" && !related.IsExample() || related.Pos.Line == 0 {
+		lacksMessage := related.Message == "" && !related.IsExample()
+		if lacksMessage || related.Pos.Line == 0 {
 			t.Errorf("%s: related position without message or line: %+v", f.Fingerprint, related)
 		}
 	}

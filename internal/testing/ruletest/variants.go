@@ -2,7 +2,7 @@ package ruletest
 
 import (
 	"maps"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -21,13 +21,11 @@ import (
 // FindCase returns the test case "rule/name", from any package of rules.
 func FindCase(t *testing.T, name string) Case {
 	t.Helper()
-	for _, c := range Cases(t, testpath.Module("rules/*"), path.Dir(name)) {
-		if c.Name == path.Base(name) {
-			return c
-		}
+	paths, _ := filepath.Glob(testpath.Module("rules/*/testdata/" + name + ".txtar"))
+	if len(paths) == 0 {
+		t.Fatalf("there is no case %s", name)
 	}
-	t.Fatalf("there is no case %s", name)
-	return Case{}
+	return readCase(t, paths[0])
 }
 
 // FindingsWithText returns the findings of the test case "rule/name", after replacing each old text
@@ -35,10 +33,12 @@ func FindCase(t *testing.T, name string) Case {
 func FindingsWithText(t *testing.T, rule *lint.Rule, name string, oldNew ...string) []lint.Finding {
 	t.Helper()
 	c := FindCase(t, name)
-	files, changed := maps.Clone(c.Files), len(oldNew) == 0
+	files := maps.Clone(c.Files)
+	changed := len(oldNew) == 0
 	for file, content := range files {
 		replaced := strings.NewReplacer(oldNew...).Replace(string(content.Data))
-		files[file], changed = &fstest.MapFile{Data: []byte(replaced)}, changed || replaced != string(content.Data)
+		files[file] = &fstest.MapFile{Data: []byte(replaced)}
+		changed = changed || replaced != string(content.Data)
 	}
 	if !changed {
 		t.Fatalf("%s has none of %q", name, oldNew)
@@ -73,7 +73,9 @@ func FindingsWithFiles(t *testing.T, rule *lint.Rule, name string, contents map[
 
 // HasText reports whether the title or the details of any of the findings contain text.
 func HasText(findings []lint.Finding, text string) bool {
-	return slices.ContainsFunc(findings, func(f lint.Finding) bool { return strings.Contains(f.Title+"\n"+f.Observed+"\n"+f.Why, text) })
+	return slices.ContainsFunc(findings, func(f lint.Finding) bool {
+		return strings.Contains(f.Title+"\n"+f.Observed+"\n"+f.Why, text)
+	})
 }
 
 // HasAction reports whether f asks for an action of the given kind.

@@ -53,7 +53,8 @@ func Extract(t testing.TB, archive string, dirs ...string) string {
 	t.Helper()
 	root := t.TempDir()
 	for _, file := range readTarZst(t, archive) {
-		if len(dirs) > 0 && !slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(file.Name, dir+"/") }) {
+		containsFile := func(dir string) bool { return strings.HasPrefix(file.Name, dir+"/") }
+		if len(dirs) > 0 && !slices.ContainsFunc(dirs, containsFile) {
 			continue
 		}
 		to := filepath.Join(root, file.Name)
@@ -69,7 +70,8 @@ func Extract(t testing.TB, archive string, dirs ...string) string {
 // capture.json.
 func ExtractAsTxtar(t testing.TB, archive string) (paths []string) {
 	t.Helper()
-	files, out := readTarZst(t, archive), t.TempDir()
+	files := readTarZst(t, archive)
+	out := t.TempDir()
 	for _, record := range files {
 		dir, isRecord := strings.CutSuffix(record.Name, "/capture.json")
 		if !isRecord {

@@ -26,8 +26,10 @@ func UnmatchedAlternatives(pattern, reports string) (unmatched []string) {
 func splitAlternatives(pattern string) (alternatives []string) {
 	pending := ""
 	for part := range strings.SplitSeq(pattern, "|") {
-		if pending += part; strings.Count(pending, "(") == strings.Count(pending, ")") {
-			alternatives, pending = append(alternatives, pending), ""
+		pending += part
+		if strings.Count(pending, "(") == strings.Count(pending, ")") {
+			alternatives = append(alternatives, pending)
+			pending = ""
 		} else {
 			pending += "|"
 		}

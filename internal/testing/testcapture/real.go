@@ -30,7 +30,10 @@ func RealSets(t testing.TB) (sets []Set) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	examples := []string{testpath.Module("snapshots/examples"), testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster")}
+	examples := []string{
+		testpath.Module("snapshots/examples"),
+		testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster"),
+	}
 	for _, entry := range entries {
 		switch path := testpath.Captures(entry.Name()); {
 		case archivePattern.MatchString(path):

@@ -55,10 +55,11 @@ func ReadAll(t testing.TB) map[string]*evidence.Capture {
 		t.Fatal("no captures", err)
 	}
 	for _, capture := range directories {
-		if all[strings.ReplaceAll(capture.Name, "/", "-")] != nil {
+		if all[FlatName(capture.Name)] != nil {
 			continue
 		}
-		if all[capture.Name], err = load.Read(capture); err != nil {
+		all[capture.Name], err = load.Read(capture)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

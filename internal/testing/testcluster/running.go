@@ -48,11 +48,14 @@ func (c RunningCluster) FS() fs.FS {
 			nodeset[2] = p%c.Nodes + 1
 		}
 		params, _ := json.Marshal(object{
-			"loglet_id": uint64(p) << 32, "sequencer": fmt.Sprintf("N%d:1", nodeset[0]), "replication": replication, "nodeset": nodeset,
+			"loglet_id": uint64(p) << 32, "sequencer": fmt.Sprintf("N%d:1", nodeset[0]),
+			"replication": replication, "nodeset": nodeset,
 		})
-		logs = append(logs, []any{p, object{"chain": []any{[]any{1, object{"index": 0, "kind": "replicated", "params": string(params)}}}}})
+		segment := object{"index": 0, "kind": "replicated", "params": string(params)}
+		logs = append(logs, []any{p, object{"chain": []any{[]any{1, segment}}}})
 		add(fmt.Sprintf("metadata/pp_epoch_%d.json", p), object{
-			"version": 5, "epoch": 3, "leader_metadata": object{"node_id": []int{nodeset[0], 1}, "partition_id": p}, "next": nil,
+			"version": 5, "epoch": 3,
+			"leader_metadata": object{"node_id": []int{nodeset[0], 1}, "partition_id": p}, "next": nil,
 			"current": object{
 				"context": object{}, "modified_at": int64(1797990000000), "replica_set": nodeset[:2],
 				"replication": "{node: 2}", "version": 2,
@@ -60,15 +63,19 @@ func (c RunningCluster) FS() fs.FS {
 		})
 		for i, mode := range []string{"leader", "follower"} {
 			processors = append(processors, object{
-				"partition_id": p, "plain_node_id": fmt.Sprint("N", nodeset[i]), "gen_node_id": fmt.Sprintf("N%d:1", nodeset[i]),
-				"target_mode": mode, "effective_mode": mode, "leader_epoch": 3, "applied_log_lsn": 900, "replay_status": "active",
+				"partition_id": p, "plain_node_id": fmt.Sprint("N", nodeset[i]),
+				"gen_node_id": fmt.Sprintf("N%d:1", nodeset[i]),
+				"target_mode": mode, "effective_mode": mode, "leader_epoch": 3,
+				"applied_log_lsn": 900, "replay_status": "active",
 			})
 		}
 	}
 	provider := object{"replicated": object{"replication_property": property, "target_nodeset_size": 0}}
-	add("metadata/bifrost_config.json", object{"version": 60, "config": object{"default_provider": provider}, "logs": logs})
+	add("metadata/bifrost_config.json",
+		object{"version": 60, "config": object{"default_provider": provider}, "logs": logs})
 	add("metadata/nodes_config.json", c.nodesConfig())
-	add("metadata/partition_table.json", json.RawMessage(Cluster{Nodes: c.Nodes, Logs: c.Partitions}.PartitionTable()))
+	add("metadata/partition_table.json",
+		json.RawMessage(Cluster{Nodes: c.Nodes, Logs: c.Partitions}.PartitionTable()))
 	add("restatectl/sql-partition_state.json", processors)
 	for observer := 1; observer <= max(c.BrokenLinks, 1); observer++ {
 		add(fmt.Sprintf("restatectl/seen-by-N%d.json", observer), c.nodesSeenBy(observer))
@@ -81,7 +88,8 @@ func (c RunningCluster) nodesConfig() object {
 	var nodes []any
 	ids := object{}
 	for id := 1; id <= c.Nodes; id++ {
-		roles, metadataState := []string{"worker", "log-server"}, "member"
+		roles := []string{"worker", "log-server"}
+		metadataState := "member"
 		if id > metadataMembers {
 			metadataState = "standby"
 		}
@@ -92,14 +100,17 @@ func (c RunningCluster) nodesConfig() object {
 			roles = append(roles, "http-ingress")
 		}
 		node := object{
-			"address": fmt.Sprintf("http://node-%d.example:5122/", id), "binary_version": "1.7.12", "current_generation": []int{id, 1},
-			"name": fmt.Sprint("n", id), "roles": roles, "log_server_config": object{"storage_state": "read-write"},
-			"worker_config": object{"worker_state": "active"}, "metadata_server_config": object{"metadata_server_state": metadataState},
+			"address": fmt.Sprintf("http://node-%d.example:5122/", id), "binary_version": "1.7.12",
+			"current_generation": []int{id, 1},
+			"name":               fmt.Sprint("n", id), "roles": roles, "log_server_config": object{"storage_state": "read-write"},
+			"worker_config":          object{"worker_state": "active"},
+			"metadata_server_config": object{"metadata_server_state": metadataState},
 		}
 		if c.Zones > 0 {
 			node["location"] = fmt.Sprint("region.zone", id%c.Zones)
 		}
-		nodes, ids[fmt.Sprint("n", id)] = append(nodes, []any{id, object{"Node": node}}), id
+		nodes = append(nodes, []any{id, object{"Node": node}})
+		ids[fmt.Sprint("n", id)] = id
 	}
 	return object{"version": 30, "cluster_name": "test", "name_lookup": ids, "nodes": nodes}
 }
@@ -108,7 +119,8 @@ func (c RunningCluster) nodesConfig() object {
 func (c RunningCluster) nodesSeenBy(observer int) (rows []any) {
 	for id := 1; id <= c.Nodes; id++ {
 		state := "alive"
-		if c.BrokenLinks > 0 && id == c.Nodes+1-observer || id > c.Nodes-c.DeadNodes {
+		isCutOff := c.BrokenLinks > 0 && id == c.Nodes+1-observer
+		if isCutOff || id > c.Nodes-c.DeadNodes {
 			state = "dead"
 		}
 		rows = append(rows, object{

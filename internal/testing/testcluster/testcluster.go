@@ -86,7 +86,8 @@ func (c Cluster) NodesConfig() []byte {
 	ids := map[string]int{}
 	var nodes []byte
 	for _, i := range c.newRand(1).Perm(c.Nodes + c.RemovedNodes) {
-		id, location := i+1, ""
+		id := i + 1
+		location := ""
 		if i >= c.Nodes {
 			nodes = fmt.Appendf(nodes, `,[%d,"Tombstone"]`, id)
 			continue
@@ -98,11 +99,14 @@ func (c Cluster) NodesConfig() []byte {
 		nodes = fmt.Appendf(nodes, `,[%[1]d,{"Node":{"address":"http://n%[1]d:5122/","binary_version":"1.7.12",`+
 			`"current_generation":[%[1]d,2],"location":%[2]q,"log_server_config":{"storage_state":"read-write"},`+
 			`"metadata_server_config":{"metadata_server_state":"member"},"name":"n%[1]d",`+
-			`"roles":["http-ingress","admin","worker","log-server","metadata-server"],"worker_config":{"worker_state":"active"}}}]`, id, location)
+			`"roles":["http-ingress","admin","worker","log-server","metadata-server"],`+
+			`"worker_config":{"worker_state":"active"}}}]`, id, location)
 	}
 	names, _ := json.Marshal(ids) // cannot fail for a map of ints
-	return indentJSON(fmt.Appendf(nil, `{"version":7,"cluster_fingerprint":12591687028427125161,"cluster_name":"test",`+
-		`"features":["controlled-idempotent-sharding"],"modified_at":647611954860392449,"name_lookup":%s,"nodes":[%s]}`, names, nodes[1:]))
+	return indentJSON(fmt.Appendf(nil, `{"version":7,"cluster_fingerprint":12591687028427125161,`+
+		`"cluster_name":"test",`+
+		`"features":["controlled-idempotent-sharding"],"modified_at":647611954860392449,`+
+		`"name_lookup":%s,"nodes":[%s]}`, names, nodes[1:]))
 }
 
 // PartitionTable returns the document partition_table, with key ranges of equal size.
@@ -132,8 +136,10 @@ func (c Cluster) Epoch(partition int) []byte {
 	if c.Nodes > 1 {
 		replicas += fmt.Sprintf(",%d", (partition+1)%c.Nodes+1)
 	}
-	return indentJSON(fmt.Appendf(nil, `{"version":7,"current":{"context":{},"modified_at":1795397922235,"replica_set":[%s],`+
-		`"replication":"{node: %d}","version":1},"epoch":2,"leader_metadata":{"node_id":[%d,2],"partition_id":%d},"next":null}`,
+	return indentJSON(fmt.Appendf(nil, `{"version":7,"current":{"context":{},"modified_at":1795397922235,`+
+		`"replica_set":[%s],`+
+		`"replication":"{node: %d}","version":1},"epoch":2,`+
+		`"leader_metadata":{"node_id":[%d,2],"partition_id":%d},"next":null}`,
 		replicas, min(2, c.Nodes), leader, partition))
 }
 
@@ -141,21 +147,27 @@ func (c Cluster) Epoch(partition int) []byte {
 func (c Cluster) LogsConfig() []byte {
 	c = c.withDefaults()
 	copies := min(3, (c.NodesetSize+1)/2)
-	property, replication := fmt.Sprintf("{node: %d}", copies), fmt.Sprintf(`{"node":%d}`, copies)
+	property := fmt.Sprintf("{node: %d}", copies)
+	replication := fmt.Sprintf(`{"node":%d}`, copies)
 	if zones := min(2, c.Zones, copies); zones > 1 {
-		property, replication = fmt.Sprintf("{node: %d, zone: %d}", copies, zones), fmt.Sprintf(`{"node":%d,"zone":%d}`, copies, zones)
+		property = fmt.Sprintf("{node: %d, zone: %d}", copies, zones)
+		replication = fmt.Sprintf(`{"node":%d,"zone":%d}`, copies, zones)
 	}
-	text := fmt.Appendf(nil, `{"version":7,"config":{"default_provider":{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[`, property)
+	text := fmt.Appendf(nil, `{"version":7,"config":{"default_provider":`+
+		`{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[`, property)
 	for log, chain := range c.chains() {
 		text = fmt.Appendf(text, `[%d,{"chain":[`, log)
 		for _, s := range chain {
-			kind, params := "sealed", `{"sealed_at":1795398527827,"context":{"node":"N1:2","source":"find-tail"},"tail_ts":null}`
+			kind := "sealed"
+			params := `{"sealed_at":1795398527827,"context":{"node":"N1:2","source":"find-tail"},"tail_ts":null}`
 			if s.nodeset != nil {
 				nodeset, _ := json.Marshal(s.nodeset) // cannot fail for a slice of ints
-				kind, params = "replicated", fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N%d:2","replication":%s,"nodeset":%s}`,
+				kind = "replicated"
+				params = fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N%d:2","replication":%s,"nodeset":%s}`,
 					uint64(log)<<32|s.index, s.nodeset[0], replication, nodeset)
 			}
-			text = fmt.Appendf(text, `[%d,{"created_at":null,"index":%d,"kind":%q,"params":%q}],`, s.base, s.index, kind, params)
+			text = fmt.Appendf(text, `[%d,{"created_at":null,"index":%d,"kind":%q,"params":%q}],`,
+				s.base, s.index, kind, params)
 		}
 		text = append(text[:len(text)-1], "]}],"...)
 	}
@@ -191,7 +203,8 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 					next.nodeset[random.IntN(c.NodesetSize)] = c.candidates() + 1 + random.IntN(1000)
 				}
 				chain = append(chain, next)
-				next = segment{base: next.base + 1 + random.Uint64N(1_000_000), index: next.index + 1 + random.Uint64N(2)}
+				next.base += 1 + random.Uint64N(1_000_000)
+				next.index += 1 + random.Uint64N(2)
 			}
 			if c.SealedEvery > 0 && log%c.SealedEvery == 0 {
 				chain = append(chain, segment{base: next.base, index: chain[len(chain)-1].index})

@@ -111,7 +111,9 @@ func (truth GroundTruth) CheckLeaveOneOut(t *testing.T, files [][]*serverlog.Log
 				logs = append(logs, read...)
 			}
 		}
-		t.Run(fmt.Sprintf("without %d", without), func(t *testing.T) { truth.Check(t, timeline.New(logs), without < 0, minDetectable) })
+		t.Run(fmt.Sprintf("without %d", without), func(t *testing.T) {
+			truth.Check(t, timeline.New(logs), without < 0, minDetectable)
+		})
 	}
 }
 
@@ -150,30 +152,37 @@ func (truth GroundTruth) Diff(got *timeline.Timeline, complete bool, minDetectab
 	found := make(map[Outage]bool)
 	for _, p := range got.Partitions {
 		for _, reported := range p.Outages {
-			matched, overlaps, ongoing := false, false, reported.To == 0
+			var matched, overlaps bool
+			ongoing := reported.To == 0
 			if ongoing { // the logs end at slightly different times
 				reported.To = max(reported.From, got.To-timeline.Time(10*time.Second))
 			}
 			from, to := reported.From.UTC(), reported.To.UTC()
 			for _, actual := range truth[p.ID] {
-				overlaps = overlaps || !from.After(actual.To) && !to.Before(actual.From)
+				if !from.After(actual.To) && !to.Before(actual.From) {
+					overlaps = true
+				}
 				startError, endError := from.Sub(actual.From), to.Sub(actual.To)
 				if startError < -startTolerance || endError > endTolerance || from.After(actual.To) {
 					continue
 				}
-				matched, found[actual] = true, true
+				matched = true
+				found[actual] = true
 				tolerance := endTolerance
 				if reported.AtLeast {
 					tolerance = retryTolerance
 				} else if minDetectable == CoarseTolerance {
 					tolerance = CoarseTolerance
 				}
-				if complete && !ongoing && (startError > startTolerance+probeGap || endError < -tolerance) {
+				isTooShort := startError > startTolerance+probeGap || endError < -tolerance
+				if complete && !ongoing && isTooShort {
 					diff.Understated = append(diff.Understated,
-						fmt.Sprintf("partition %d: the start of %v is off by %v, and its end by %v", p.ID, reported, startError, endError))
+						fmt.Sprintf("partition %d: the start of %v is off by %v, and its end by %v",
+							p.ID, reported, startError, endError))
 				}
 			}
-			description := fmt.Sprintf("partition %d is reported unavailable from %v to %v (%s)", p.ID, from, to, reported.Explanation)
+			description := fmt.Sprintf("partition %d is reported unavailable from %v to %v (%s)",
+				p.ID, from, to, reported.Explanation)
 			switch {
 			case matched:
 			case overlaps:
@@ -185,7 +194,8 @@ func (truth GroundTruth) Diff(got *timeline.Timeline, complete bool, minDetectab
 	}
 	for id, outages := range truth {
 		for _, actual := range outages {
-			covered := complete || len(got.Caveats) == 0 && actual.From.After(got.From.UTC()) && actual.To.Before(got.To.UTC())
+			isLogged := len(got.Caveats) == 0 && actual.From.After(got.From.UTC()) && actual.To.Before(got.To.UTC())
+			covered := complete || isLogged
 			if length := actual.To.Sub(actual.From); covered && length >= minDetectable && !found[actual] {
 				diff.Missed = append(diff.Missed,
 					fmt.Sprintf("partition %d: the outage of %v from %v is not reported", id, length, actual.From))

@@ -34,7 +34,8 @@ func AssertGolden(t *testing.T, name string, got []byte) {
 // that no test passed to AssertGolden.
 func Main(m *testing.M) {
 	code := m.Run()
-	if whole := flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""; whole && code == 0 {
+	ranAll := flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""
+	if ranAll && code == 0 {
 		files, _ := filepath.Glob("testdata/golden/*")
 		for _, file := range files {
 			if _, isAsserted := assertedGoldens.Load(filepath.Base(file)); !isAsserted {

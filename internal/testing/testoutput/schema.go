@@ -24,16 +24,16 @@ func CompileStrictSchema(t *testing.T, schema []byte) *jsonschema.Schema {
 		t.Fatal(err)
 	}
 	forbidAdditionalProperties(document)
-	c := jsonschema.NewCompiler()
-	c.UseLoader(strictSchemaLoader{})
+	compiler := jsonschema.NewCompiler()
+	compiler.UseLoader(strictSchemaLoader{})
 	name := "under-test.json"
 	if named, ok := document.(map[string]any); ok && named["$id"] != nil {
 		name = fmt.Sprint(named["$id"])
 	}
-	if err := c.AddResource(name, document); err != nil {
+	if err := compiler.AddResource(name, document); err != nil {
 		t.Fatal(err)
 	}
-	compiled, err := c.Compile(name)
+	compiled, err := compiler.Compile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,11 +50,14 @@ func (strictSchemaLoader) Load(url string) (any, error) {
 		return nil, err
 	}
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
-	if named, ok := document.(map[string]any); err == nil && (!ok || named["$id"] != url) {
-		err = fmt.Errorf("%s is called %v", url, named["$id"])
+	if err != nil {
+		return nil, err
+	}
+	if named, _ := document.(map[string]any); named["$id"] != url {
+		return nil, fmt.Errorf("%s is called %v", url, named["$id"])
 	}
 	forbidAdditionalProperties(document)
-	return document, err
+	return document, nil
 }
 
 // LoadSchema compiles one of the published schema files in analyze/format.

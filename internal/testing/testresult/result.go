@@ -29,8 +29,10 @@ const NodesConfig = `{
   "version": 22,
   "cluster_name": "small",
   "nodes": [
-    [1, {"Node": {"name": "n1", "current_generation": [1, 2], "address": "http://n1", "roles": ["log-server"], "log_server_config": {"storage_state": "read-write"}, "binary_version": "1.7.12"}}],
-    [3, {"Node": {"name": "n3", "current_generation": [3, 1], "address": "http://n3", "roles": ["log-server"], "log_server_config": {"storage_state": "read-write"}, "binary_version": "1.7.12"}}],
+    [1, {"Node": {"name": "n1", "current_generation": [1, 2], "address": "http://n1", "roles": ["log-server"], ` +
+	`"log_server_config": {"storage_state": "read-write"}, "binary_version": "1.7.12"}}],
+    [3, {"Node": {"name": "n3", "current_generation": [3, 1], "address": "http://n3", "roles": ["log-server"], ` +
+	`"log_server_config": {"storage_state": "read-write"}, "binary_version": "1.7.12"}}],
     [4, "Tombstone"]
   ]
 }
@@ -40,7 +42,8 @@ const NodesConfig = `{
 const BifrostConfig = `{
   "version": 28,
   "logs": [
-    [0, {"chain": [[1, {"index": 0, "kind": "replicated", "params": "{\"loglet_id\":0,\"sequencer\":\"N3:1\",\"replication\":{\"node\":2},\"nodeset\":[3,4,1]}"}]]}]
+    [0, {"chain": [[1, {"index": 0, "kind": "replicated", "params": ` +
+	`"{\"loglet_id\":0,\"sequencer\":\"N3:1\",\"replication\":{\"node\":2},\"nodeset\":[3,4,1]}"}]]}]
   ]
 }
 `
@@ -71,20 +74,24 @@ func PosOf(r *diagnosis.Result, kind documents.Kind, needle string) text.Positio
 // Finding returns a fully populated finding about a segment, which need not exist in the
 // capture.
 func Finding(r *diagnosis.Result, log, segment int) lint.Finding {
-	l, i := cluster.LogID(log), cluster.SegmentIndex(segment)
-	subject := lint.Subject{Log: &l, Segment: &i, Node: new(cluster.NodeID(4))}
+	logID := cluster.LogID(log)
+	index := cluster.SegmentIndex(segment)
+	memberPos := PosOf(r, documents.BifrostConfig, "4,1]}")
+	subject := lint.Subject{Log: &logID, Segment: &index, Node: new(cluster.NodeID(4))}
 	return lint.Finding{
 		Rule:        "nodeset-removed-node",
 		Severity:    lint.Warning,
 		Fingerprint: "nodeset-removed-node@" + subject.Key(),
 		Subject:     subject,
-		Title:       fmt.Sprintf("log %d, segment %d (%s, sealed): nodeset contains N4, which was removed from the cluster", log, segment, cluster.NewLogletID(l, i)),
-		Observed:    "2 of 3 members left for replication {node: 2}",
-		Expected:    "no removed node in a segment that is not trimmed",
-		Why:         "the copies N4 held are gone, and Restate computes quorums as if it had never been a member; harmless only if the segment lies below the trim point",
-		Pos:         PosOf(r, documents.BifrostConfig, "4,1]}"),
+		Title: fmt.Sprintf("log %d, segment %d (%s, sealed): nodeset contains N4, which was removed from the cluster",
+			log, segment, cluster.NewLogletID(logID, index)),
+		Observed: "2 of 3 members left for replication {node: 2}",
+		Expected: "no removed node in a segment that is not trimmed",
+		Why: "the copies N4 held are gone, and Restate computes quorums as if it had never been a member; " +
+			"harmless only if the segment lies below the trim point",
+		Pos: memberPos,
 		Evidence: []lint.Evidence{
-			{Subject: subject, Nodeset: lint.Nodeset{{Node: 1}, {Node: 3}, {Node: 4, State: "removed"}}, Pos: PosOf(r, documents.BifrostConfig, "4,1]}")},
+			{Subject: subject, Nodeset: lint.Nodeset{{Node: 1}, {Node: 3}, {Node: 4, State: "removed"}}, Pos: memberPos},
 			{Message: "N4 is a tombstone", Pos: PosOf(r, documents.NodesConfig, `"Tombstone"`)},
 		},
 		Steps: []actions.Step{{Command: message.New("restatectl snapshots create {} --trim-log", log)},
@@ -99,7 +106,8 @@ func AddFindings(r *diagnosis.Result, findings ...lint.Finding) {
 		i := slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == f.Rule })
 		if i < 0 {
 			i = len(r.RuleResults)
-			r.RuleResults = append(r.RuleResults, analyze.RuleResult{Rule: f.Rule, Severity: f.Severity, State: analyze.Found})
+			r.RuleResults = append(r.RuleResults,
+				analyze.RuleResult{Rule: f.Rule, Severity: f.Severity, State: analyze.Found})
 		}
 		r.RuleResults[i].Findings++
 	}
@@ -121,14 +129,17 @@ func Conclude(r *diagnosis.Result) {
 	slices.SortStableFunc(r.Findings, func(a, b lint.Finding) int {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Rule, b.Rule))
 	})
-	r.Problems, r.Verdict = analyze.GroupProblems(r.Findings), diagnosis.Check(r.Capture, selected, analyze.Options{}).Verdict
+	r.Problems = analyze.GroupProblems(r.Findings)
+	r.Verdict = diagnosis.Check(r.Capture, selected, analyze.Options{}).Verdict
 }
 
 // SampleRuleResults returns outcomes of passed, undecided, inapplicable and crashed rules.
 func SampleRuleResults() []analyze.RuleResult {
 	var list []analyze.RuleResult
 	for i := range 40 {
-		list = append(list, analyze.RuleResult{Rule: fmt.Sprintf("passed-rule-%02d", i), Severity: lint.Error, State: analyze.Passed})
+		list = append(list, analyze.RuleResult{
+			Rule: fmt.Sprintf("passed-rule-%02d", i), Severity: lint.Error, State: analyze.Passed,
+		})
 	}
 	for i := range 15 {
 		list = append(list, analyze.RuleResult{
@@ -145,7 +156,12 @@ func SampleRuleResults() []analyze.RuleResult {
 			State:    analyze.Undecided,
 			Missing:  []documents.Kind{"partition_table", "pp_epoch_N"},
 		},
-		analyze.RuleResult{Rule: "logs-rule", Severity: lint.Error, State: analyze.Undecided, Missing: []documents.Kind{"bifrost_config"}},
+		analyze.RuleResult{
+			Rule:     "logs-rule",
+			Severity: lint.Error,
+			State:    analyze.Undecided,
+			Missing:  []documents.Kind{"bifrost_config"},
+		},
 		analyze.RuleResult{Rule: "new-rule", Severity: lint.Error, State: analyze.NotApplicable},
 		analyze.RuleResult{
 			Rule:     "bad-rule",
@@ -181,9 +197,11 @@ func SuppressFrom(r *diagnosis.Result, log int) {
 		if *f.Subject.Log < cluster.LogID(log) {
 			continue
 		}
-		o := &r.RuleResults[slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == f.Rule })]
-		if o.Suppressed++; o.Suppressed == o.Findings {
-			o.State = analyze.Suppressed
+		i := slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == f.Rule })
+		ofRule := &r.RuleResults[i]
+		ofRule.Suppressed++
+		if ofRule.Suppressed == ofRule.Findings {
+			ofRule.State = analyze.Suppressed
 		}
 		f.Suppressed = &lint.Suppression{
 			By:      lint.ByConfiguration,

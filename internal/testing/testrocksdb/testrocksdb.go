@@ -36,20 +36,20 @@ var columnFamilyTags = map[byte]byte{Put: 0x5, Delete: 0x4, Merge: 0x6, SingleDe
 
 // EncodeBatch encodes a WriteBatch whose first write has the given sequence number.
 func EncodeBatch(sequence uint64, writes ...Write) []byte {
-	b := binary.LittleEndian.AppendUint64(nil, sequence)
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(writes)))
+	batch := binary.LittleEndian.AppendUint64(nil, sequence)
+	batch = binary.LittleEndian.AppendUint32(batch, uint32(len(writes)))
 	for _, w := range writes {
 		if w.Family == 0 {
-			b = append(b, w.Op)
+			batch = append(batch, w.Op)
 		} else {
-			b = binary.AppendUvarint(append(b, columnFamilyTags[w.Op]), uint64(w.Family))
+			batch = binary.AppendUvarint(append(batch, columnFamilyTags[w.Op]), uint64(w.Family))
 		}
-		b = appendLengthPrefixed(b, w.Key)
+		batch = appendLengthPrefixed(batch, w.Key)
 		if w.Op != Delete && w.Op != SingleDelete {
-			b = appendLengthPrefixed(b, w.Value)
+			batch = appendLengthPrefixed(batch, w.Value)
 		}
 	}
-	return b
+	return batch
 }
 
 func appendLengthPrefixed[Text string | []byte](b []byte, text Text) []byte {
@@ -74,7 +74,7 @@ const logBlockSize = 32 << 10
 var fragmentTypes = map[[2]bool]byte{{true, true}: 1, {true, false}: 2, {false, false}: 3, {false, true}: 4}
 
 // Encode returns a log file with the given records, fragmented at block boundaries.
-func (l Log) Encode(records ...[]byte) (b []byte) {
+func (l Log) Encode(records ...[]byte) (file []byte) {
 	header, recycled := 7, byte(0)
 	if l.Number > 0 {
 		header, recycled = 11, 4
@@ -83,25 +83,25 @@ func (l Log) Encode(records ...[]byte) (b []byte) {
 		l.CompressFunc = Compress
 	}
 	if l.Compressed {
-		b = l.appendFragment(b, 9, []byte{7, 0, 0, 0})
+		file = l.appendFragment(file, 9, []byte{7, 0, 0, 0})
 	}
 	for _, record := range records {
 		if l.Compressed {
 			record = l.CompressFunc(record)
 		}
 		for first, last := true, false; !last; first = false {
-			room := logBlockSize - len(b)%logBlockSize
+			room := logBlockSize - len(file)%logBlockSize
 			if room < header {
-				b = append(b, make([]byte, room)...)
+				file = append(file, make([]byte, room)...)
 				room = logBlockSize
 			}
 			n := min(room-header, len(record))
 			last = n == len(record)
-			b = l.appendFragment(b, fragmentTypes[[2]bool{first, last}]+recycled, record[:n])
+			file = l.appendFragment(file, fragmentTypes[[2]bool{first, last}]+recycled, record[:n])
 			record = record[n:]
 		}
 	}
-	return b
+	return file
 }
 
 func (l Log) appendFragment(b []byte, kind byte, payload []byte) []byte {
@@ -207,7 +207,8 @@ func (t Table) Encode(versions, rangeTombstones []KeyVersion) []byte {
 		index = append(index, [2]string{chunk[len(chunk)-1][0], t.appendBlock(t.Compression, false, chunk...)})
 	}
 	indexHandle := t.appendBlock(t.Compression, true, index...)
-	properties := t.appendBlock(0, false, [2]string{"rocksdb.column.family.id", string(binary.AppendUvarint(nil, uint64(t.Family)))},
+	properties := t.appendBlock(0, false,
+		[2]string{"rocksdb.column.family.id", string(binary.AppendUvarint(nil, uint64(t.Family)))},
 		[2]string{"rocksdb.column.family.name", t.FamilyName})
 	meta := [][2]string{{"rocksdb.index", indexHandle}, {"rocksdb.properties", properties}}
 	if len(rangeTombstones) > 0 {
@@ -245,25 +246,25 @@ type Family struct {
 func encodeManifest(tableSize func(table uint64) int, families ...Family) []byte {
 	var records [][]byte
 	for _, f := range families {
-		e := appendLengthPrefixed(binary.AppendUvarint(nil, 1), "leveldb.BytewiseComparator")
+		edit := appendLengthPrefixed(binary.AppendUvarint(nil, 1), "leveldb.BytewiseComparator")
 		if f.ID != 0 {
-			e = binary.AppendUvarint(binary.AppendUvarint(e, 200), uint64(f.ID))
-			e = appendLengthPrefixed(binary.AppendUvarint(e, 201), f.Name)
+			edit = binary.AppendUvarint(binary.AppendUvarint(edit, 200), uint64(f.ID))
+			edit = appendLengthPrefixed(binary.AppendUvarint(edit, 201), f.Name)
 		}
-		records = append(records, e)
-		e = binary.AppendUvarint(binary.AppendUvarint(nil, 200), uint64(f.ID))
-		e = binary.AppendUvarint(binary.AppendUvarint(e, 2), f.LogNumber)
+		records = append(records, edit)
+		edit = binary.AppendUvarint(binary.AppendUvarint(nil, 200), uint64(f.ID))
+		edit = binary.AppendUvarint(binary.AppendUvarint(edit, 2), f.LogNumber)
 		for _, table := range f.Tables {
-			e = binary.AppendUvarint(e, 103)
-			e = binary.AppendUvarint(e, 0) // level
-			e = binary.AppendUvarint(e, table)
-			e = binary.AppendUvarint(e, uint64(tableSize(table)))
-			e = appendLengthPrefixed(e, KeyVersion{}.internalKey())
-			e = appendLengthPrefixed(e, KeyVersion{Key: "\xff"}.internalKey())
-			e = append(e, 0, 0) // smallest and largest sequence number
-			e = append(e, 5, 1, 0, 1)
+			edit = binary.AppendUvarint(edit, 103)
+			edit = binary.AppendUvarint(edit, 0) // level
+			edit = binary.AppendUvarint(edit, table)
+			edit = binary.AppendUvarint(edit, uint64(tableSize(table)))
+			edit = appendLengthPrefixed(edit, KeyVersion{}.internalKey())
+			edit = appendLengthPrefixed(edit, KeyVersion{Key: "\xff"}.internalKey())
+			edit = append(edit, 0, 0) // smallest and largest sequence number
+			edit = append(edit, 5, 1, 0, 1)
 		}
-		records = append(records, e)
+		records = append(records, edit)
 	}
 	return Log{}.Encode(records...)
 }
@@ -332,8 +333,8 @@ func (m *MetadataServer) Bootstrap(node, index, term, commit uint64, voters ...u
 // SetSnapshot replaces the Raft snapshot with one at index and term that holds a single key.
 func (m *MetadataServer) SetSnapshot(index, term uint64, key string, version uint64, value []byte) {
 	entry := slices.Concat(bytesField(1, []byte(key)), bytesField(2, VersionedValue(version, value)))
-	m.Put(raftMetadataFamily, "snapshot",
-		slices.Concat(bytesField(1, bytesField(2, entry)), bytesField(2, slices.Concat(varintField(2, index), varintField(3, term)))))
+	position := slices.Concat(varintField(2, index), varintField(3, term))
+	m.Put(raftMetadataFamily, "snapshot", slices.Concat(bytesField(1, bytesField(2, entry)), bytesField(2, position)))
 	m.LastIndex = index
 }
 
@@ -387,8 +388,10 @@ func (m *MetadataServer) Files(dir string) fstest.MapFS {
 
 // encodeServerState returns {"Member": {"my_member_id": {"node_id": node}}} in FlexBuffers.
 func encodeServerState(node uint64) []byte {
-	const prefix = "Member\x00my_member_id\x00node_id\x00\x01\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00"
+	const prefix = "Member\x00my_member_id\x00node_id\x00" +
+		"\x01\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00"
 	const suffix = "\n\x01\x00\x00\x002\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x19\x00\x00\x00&" +
-		"\x01\x00\x00\x00R\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x19\x00\x00\x00&\x05\x00\x00\x00&\x04"
+		"\x01\x00\x00\x00R\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x19\x00\x00\x00&" +
+		"\x05\x00\x00\x00&\x04"
 	return append(binary.LittleEndian.AppendUint32([]byte(prefix), uint32(node)), suffix...)
 }

@@ -2,6 +2,7 @@ package testsnapshot
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -24,54 +25,49 @@ func MapFS(files map[string]string) fstest.MapFS {
 
 // ReadFiles reads files as one capture, in name order.
 func ReadFiles(files map[string]string) (*evidence.Capture, error) {
-	fsys := MapFS(files)
-	names := make([]string, 0, len(files))
-	for name := range files {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return load.ReadFS("test", fsys, names...)
+	return load.ReadFS("test", MapFS(files), slices.Sorted(maps.Keys(files))...)
 }
 
-// Dump renders err and the metadata model of s, one fact per line.
-func Dump(t testing.TB, s *evidence.Capture, err error) string {
-	d := Dumper{T: t}
+// Dump renders err and the metadata model of capture, one fact per line.
+func Dump(t testing.TB, capture *evidence.Capture, err error) string {
+	dumper := Dumper{T: t}
 	if err != nil {
-		d.WriteLine("error: %v", err)
+		dumper.WriteLine("error: %v", err)
 	}
-	for _, document := range s.Documents {
+	for _, document := range capture.Documents {
 		state := ""
 		if !document.Complete {
 			state = ", incomplete"
 		}
-		d.WriteLine("%s %v%s, %s", document.Key(), document.Version, state, d.FormatPos(document.Pos(document.Offset, "")))
+		dumper.WriteLine("%s %v%s, %s",
+			document.Key(), document.Version, state, dumper.FormatPos(document.Pos(document.Offset, "")))
 	}
-	for _, rival := range s.Duplicates {
-		d.WriteLine("kept %s %v of %s, not %v of %s%s", rival.Kept.Key(), rival.Kept.Version,
-			d.FormatPos(rival.Kept.Pos(rival.Kept.Offset, "")),
-			rival.Discarded.Version, d.FormatPos(rival.Discarded.Pos(rival.Discarded.Offset, "")),
+	for _, rival := range capture.Duplicates {
+		dumper.WriteLine("kept %s %v of %s, not %v of %s%s", rival.Kept.Key(), rival.Kept.Version,
+			dumper.FormatPos(rival.Kept.Pos(rival.Kept.Offset, "")),
+			rival.Discarded.Version, dumper.FormatPos(rival.Discarded.Pos(rival.Discarded.Offset, "")),
 			strings.TrimSuffix(fmt.Sprintf(" %q", rival.ClusterNames), ` ["" ""]`))
 	}
-	d.writeNodes(s.Nodes)
-	d.writePartitions(s.Partitions)
-	for _, epoch := range s.Epochs {
-		d.writeEpoch(epoch)
+	dumper.writeNodes(capture.Nodes)
+	dumper.writePartitions(capture.Partitions)
+	for _, epoch := range capture.Epochs {
+		dumper.writeEpoch(epoch)
 	}
-	oddities := slices.Clone(s.Anomalies)
-	if s.Logs != nil {
-		d.writeProvider(s.Logs.DefaultProvider)
-		for log := range s.Logs.All() {
-			d.WriteLog(log)
+	oddities := slices.Clone(capture.Anomalies)
+	if capture.Logs != nil {
+		dumper.writeProvider(capture.Logs.DefaultProvider)
+		for log := range capture.Logs.All() {
+			dumper.WriteLog(log)
 			oddities = append(oddities, log.Anomalies...)
 		}
 	}
 	for _, oddity := range oddities {
-		d.WriteLine("odd: %s", d.FormatAnomaly(oddity))
+		dumper.WriteLine("odd: %s", dumper.FormatAnomaly(oddity))
 	}
-	for _, gap := range s.Gaps {
-		d.WriteLine("gap: %s", gap)
+	for _, gap := range capture.Gaps {
+		dumper.WriteLine("gap: %s", gap)
 	}
-	return d.String()
+	return dumper.String()
 }
 
 // A Dumper collects lines of text. It fails T if a source cannot be read.
@@ -111,7 +107,8 @@ var anomalyNames = map[text.AnomalyKind]string{
 
 // FormatAnomaly renders an anomaly with its position and the text there.
 func (d *Dumper) FormatAnomaly(o snapshots.Anomaly) string {
-	text := fmt.Sprintf("%s: %s at %s %s %q", anomalyNames[o.Kind], o.Subject, d.FormatPos(o.Pos), o.Pos.Pointer, d.TextAt(o.Pos))
+	text := fmt.Sprintf("%s: %s at %s %s %q",
+		anomalyNames[o.Kind], o.Subject, d.FormatPos(o.Pos), o.Pos.Pointer, d.TextAt(o.Pos))
 	if o.Value != "" {
 		text += ", is " + o.Value
 	}
@@ -136,8 +133,9 @@ func (d *Dumper) writeNodes(nodes *snapshots.NodesConfiguration) {
 			d.WriteLine("  %v removed at %s", node.ID, d.FormatPos(node.Pos))
 			continue
 		}
-		d.WriteLine("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v", node.ID, string(node.Name),
-			node.Generation, d.FormatPos(node.Pos), string(node.Address), node.Roles, node.Location, node.StorageState,
+		d.WriteLine("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v",
+			node.ID, string(node.Name), node.Generation, d.FormatPos(node.Pos), string(node.Address), node.Roles,
+			node.Location, node.StorageState,
 			node.WorkerState, node.MetadataServerState, node.Release)
 	}
 	for _, lookup := range nodes.NameLookup {
@@ -168,13 +166,15 @@ func (d *Dumper) writeEpoch(epoch *snapshots.Epoch) {
 
 func (d *Dumper) writeConfiguration(name string, c *snapshots.PartitionConfiguration) {
 	if c != nil {
-		d.WriteLine("  %s %v: replication %v, replicas %v at %s", name, c.Version, c.Replication, c.ReplicaSet, d.FormatPos(c.Pos))
+		d.WriteLine("  %s %v: replication %v, replicas %v at %s",
+			name, c.Version, c.Replication, c.ReplicaSet, d.FormatPos(c.Pos))
 	}
 }
 
 func (d *Dumper) writeProvider(provider *snapshots.Provider) {
 	if provider != nil {
-		d.WriteLine("default provider %v, replication %v, nodeset size %d", provider.Kind, provider.Replication, provider.TargetNodesetSize)
+		d.WriteLine("default provider %v, replication %v, nodeset size %d",
+			provider.Kind, provider.Replication, provider.TargetNodesetSize)
 	}
 }
 
@@ -189,7 +189,8 @@ func (d *Dumper) WriteLog(log *snapshots.Log) {
 		case snapshots.Replicated:
 			text += fmt.Sprintf(", loglet %v", segment.Loglet)
 			if p := segment.Placement; p != nil {
-				text += fmt.Sprintf(", sequencer %v, replication %v, nodeset %v", segment.Sequencer, p.Replication, p.Nodeset)
+				text += fmt.Sprintf(", sequencer %v, replication %v, nodeset %v",
+					segment.Sequencer, p.Replication, p.Nodeset)
 				if p.ReplicationErr != nil {
 					text += ", invalid: " + p.ReplicationErr.Error()
 				}
