@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/invariant"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"

@@ -368,6 +368,7 @@ func TestRules_AcceptHealthyCluster(t *testing.T) {
 // No rule may crash on documents that are null, empty, malformed or truncated. The corruptions
 // rotate over the documents of all cases, so each corruption is applied many times.
 func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 
@@ -23,16 +24,19 @@ import (
 )
 
 // allCases caches the result of loadCases.
-var allCases []ruletest.Case
+var (
+	allCases      []ruletest.Case
+	loadCasesOnce sync.Once
+)
 
 // loadCases returns the test cases of all rules. The caller must not modify their files.
 func loadCases(t *testing.T) []ruletest.Case {
 	t.Helper()
-	if allCases == nil {
+	loadCasesOnce.Do(func() {
 		for _, rule := range rules.All() {
 			allCases = append(allCases, ruletest.Cases(t, "*", rule.ID)...)
 		}
-	}
+	})
 	return allCases
 }
 
@@ -170,6 +174,7 @@ func TestDocs_EveryPageHasARule(t *testing.T) {
 // add findings. Rules about damaged captures are exempt. So is location-inconsistent, which yields
 // to replication-unsatisfiable only when the default replication is readable.
 func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
@@ -179,6 +184,7 @@ func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 			selected = append(selected, rule)
 		}
 	}
+	entry := regexp.MustCompile(`\{\s*"chain"`)
 	next := 0 // rotate the corruptions over the cases
 	for _, c := range loadCases(t) {
 		for _, name := range ruletest.FileNames(c.Files) {
@@ -189,7 +195,6 @@ func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 			}
 			whole := fingerprints(t, c.Files, selected)
 			text := string(c.Files[name].Data)
-			entry := regexp.MustCompile(`\{\s*"chain"`)
 			damaged := []string{text[:len(text)/3], text[:len(text)/2], text[:len(text)*2/3], text[:max(0, len(text)-4)]}
 			for _, at := range entry.FindAllStringIndex(text, 2) {
 				damaged = append(damaged, text[:at[0]], text[:at[0]]+`"chain",`+text[at[0]:], text[:at[0]]+"0,"+text[at[0]:])

@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -30,9 +31,11 @@ import (
 // TestReport checks properties of the reports on all real captures and all rule test cases. They
 // share one test because loading and checking the captures takes most of the time.
 func TestReport(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
+	t.Cleanup(func() { clear(printedReports) })
 	var captures []*evidence.Capture
 	for _, set := range testcapture.RealSets(t) {
 		for _, capture := range set.Find(t) {
@@ -109,6 +112,28 @@ func printReport(t *testing.T, r *diagnosis.Result, formatName string, options p
 	return out.String()
 }
 
+type reportKey struct {
+	result *diagnosis.Result
+	format string
+}
+
+// printedReports holds the reports that several properties of TestReport read.
+var printedReports = make(map[reportKey]string)
+
+// defaultReport is printReport without options.
+func defaultReport(t *testing.T, r *diagnosis.Result, formatName string) string {
+	t.Helper()
+	key := reportKey{r, formatName}
+	if printed, ok := printedReports[key]; ok {
+		return printed
+	}
+	printed := printReport(t, r, formatName, page.Options{})
+	if formatName == "text" || formatName == "html" {
+		printedReports[key] = printed
+	}
+	return printed
+}
+
 func hasError(r *diagnosis.Result) bool {
 	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Severity == lint.Error })
 }
@@ -132,7 +157,7 @@ func checkNoAllClearWithError(t *testing.T, r *diagnosis.Result) bool {
 		t.Errorf("%s has an error, but the verdict is %+v", r.Name, r.Verdict)
 	}
 	for _, f := range format.Formats() {
-		report := printReport(t, r, f.Name, page.Options{})
+		report := defaultReport(t, r, f.Name)
 		for _, allClear := range allClearTexts {
 			if strings.Contains(report, allClear) {
 				t.Errorf("%s has an error, but the %s report shows %q", r.Name, f.Name, allClear)
@@ -201,7 +226,7 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 	if len(r.Findings) == 0 {
 		return false
 	}
-	report := printReport(t, r, "text", page.Options{})
+	report := defaultReport(t, r, "text")
 	found := countsPattern.FindAllStringSubmatch(report, -1)
 	if found == nil {
 		t.Errorf("%s: no counts in\n%s", r.Name, report)
@@ -217,7 +242,7 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 	if all := printReport(t, r, "text", page.Options{ShowAll: true}); !strings.Contains(all, "\n"+counts+" · ") {
 		t.Errorf("%s: --all lacks the counts %q", r.Name, counts)
 	}
-	if page := html.UnescapeString(printReport(t, r, "html", page.Options{})); !strings.Contains(page, ">"+counts+"<") {
+	if page := html.UnescapeString(defaultReport(t, r, "html")); !strings.Contains(page, ">"+counts+"<") {
 		t.Errorf("%s: the HTML report lacks the counts %q", r.Name, counts)
 	}
 	return true
@@ -227,7 +252,7 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+  |Run: .*\n)`)
 
 func checkNothingIsPrintedTwice(t *testing.T, r *diagnosis.Result) bool {
-	report := printReport(t, r, "text", page.Options{})
+	report := defaultReport(t, r, "text")
 	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for _, f := range r.Findings {
@@ -331,7 +356,8 @@ func checkVerdictExplainsDataRisk(t *testing.T, r *diagnosis.Result) bool {
 
 // What the default report leaves out is in that of --all, and in JSON.
 func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
-	all, asJSON := unwrappedReport(t, r, true), diagnosis.NewResultJSON(r)
+	all := strings.ToLower(unwrappedReport(t, r, true))
+	asJSON := diagnosis.NewResultJSON(r)
 	var facts []string
 	for _, c := range asJSON.Health.Conditions {
 		if r.Health.Basis == health.Observed && c.Kind.Topic() <= lint.TopicData {
@@ -345,7 +371,7 @@ func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
 		facts = append(facts, step.Command, step.Warning, step.Verification)
 	}
 	for _, fact := range facts {
-		if !strings.Contains(strings.ToLower(all), strings.ToLower(unwrap(escape.Sanitize(fact)))) {
+		if !strings.Contains(all, strings.ToLower(unwrap(escape.Sanitize(fact)))) {
 			t.Errorf("%s: --all lacks %q", r.Name, fact)
 		}
 	}

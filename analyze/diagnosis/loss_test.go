@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -23,6 +24,7 @@ import (
 // For every real capture and node, each command must state the same loss as a full assessment
 // without that node, which uses no index. The gates may differ only as docs/gates.md lists.
 func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}

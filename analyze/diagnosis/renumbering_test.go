@@ -121,6 +121,7 @@ func usesOrderAsAge(r *diagnosis.Result) bool {
 
 // Reversing the order of the node ids changes nothing but the ids, so no tie is broken by them.
 func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}

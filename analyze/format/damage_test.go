@@ -76,6 +76,7 @@ var damagePatternByFormat = map[string]string{
 // Truncating, emptying or corrupting a document of a failing capture must not make the check pass:
 // every format has to report the damage.
 func TestFormats_ReportDamagedDocument(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}

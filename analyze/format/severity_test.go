@@ -20,6 +20,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -57,6 +58,7 @@ func matches(pattern string) func(string, *lint.Finding) bool {
 }
 
 func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
@@ -130,8 +132,9 @@ func checkPrintedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Fin
 		if err := errors.Join(printer.Result(r), printer.End(new(report.Tally))); err != nil {
 			t.Fatal(err)
 		}
+		printed := out.String()
 		for _, f := range causes {
-			if !severityReaders[output.Name](out.String(), &f) {
+			if !severityReaders[output.Name](printed, &f) {
 				t.Errorf("%s: the format %s does not have %s as %v", r.Name, output.Name, f.Fingerprint, f.Severity)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"

@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -255,6 +256,7 @@ func (c *toyCluster) follow(t *testing.T, random *rapid.T, isFull bool, hasWarne
 // Each disk may exist or not, and the operator follows three plans in a row. TestPlan_RestoresService
 // covers the harm of restarts.
 func TestPlan_UsesEveryDiskAndDoesNoHarm(t *testing.T) {
+	t.Parallel()
 	property.Check(t, func(random *rapid.T) {
 		for range 3 { // most clusters have a short plan
 			c, hasWarned := drawToyCluster(random), false

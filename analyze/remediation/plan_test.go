@@ -73,6 +73,7 @@ func parseNodeIDs(t rapid.TB, text string) (ids []cluster.NodeID) {
 // Following the plan results in a working cluster, unless the plan asks the operator to
 // investigate.
 func TestPlan_RestoresService(t *testing.T) {
+	t.Parallel()
 	for _, s := range findSamples(t, "captures", "trials", "gray") {
 		t.Run(s.name, func(t *testing.T) {
 			snapshot := s.read(t)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/lint"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )

@@ -46,6 +46,7 @@ var gapErrorRates = map[gapClass]float64{
 // empirical: neither failed in 40,000 gaps from the seeds 77 and 4242. After adding an incident,
 // measure the rates again with -v.
 func TestNew_RandomLogGaps(t *testing.T) {
+	t.Parallel()
 	tallies := make(map[gapClass]gapTally)
 	forEachIncident(t, func(t *testing.T, incident string) {
 		// Each incident has its own generator, so its gaps do not depend on the other incidents.

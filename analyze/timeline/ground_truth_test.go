@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/timeline"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
@@ -117,20 +118,26 @@ func TestNew_InventsNoOutageAfterUnloggedHandover(t *testing.T) {
 
 // Operators truncate each log at some line, or all logs at the same time.
 func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
+	t.Parallel()
 	forEachIncident(t, func(t *testing.T, incident string) {
 		truth, files := readGroundTruth(t, incident), testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz")
 		var lines [][]string
 		for _, f := range files {
 			lines = append(lines, slices.Collect(strings.Lines(string(f.Content))))
 		}
+		allLines := slices.Concat(lines...)
+		timestamps := make(map[string]string) // by line
+		for _, line := range allLines {
+			timestamps[line] = timestampPattern.FindString(line)
+		}
 		property.Check(t, func(r *rapid.T) {
 			since := ""
 			if rapid.Bool().Draw(r, "by time") {
-				since = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "since"))
+				since = timestampPattern.FindString(rapid.SampledFrom(allLines).Draw(r, "since"))
 			}
 			until := "" // when the logs were collected
 			if rapid.Bool().Draw(r, "early") {
-				until = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "until"))
+				until = timestampPattern.FindString(rapid.SampledFrom(allLines).Draw(r, "until"))
 			}
 			var logs []*serverlog.Log
 			for i, f := range files {
@@ -139,9 +146,9 @@ func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
 					first = rapid.IntRange(0, len(lines[i])-1).Draw(r, f.Name)
 				}
 				for last := ""; until != "" && end > first+1 && (last == "" || last > until); end-- {
-					last = timestampPattern.FindString(lines[i][end-1])
+					last = timestamps[lines[i][end-1]]
 				}
-				for first < end && timestampPattern.FindString(lines[i][first]) < since {
+				for first < end && timestamps[lines[i][first]] < since {
 					first++
 				}
 				if until != "" && timestampPattern.FindString(strings.Join(lines[i][first:end], "")) > until {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/upgrade/compat"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"

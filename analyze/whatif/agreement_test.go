@@ -27,6 +27,7 @@ import (
 // All commands derive availability from the same simulation, so none may contradict the health
 // status.
 func TestCommands_AgreeWithHealthStatus(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}

@@ -22,6 +22,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -445,6 +446,7 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 // A node is critical for writes after a removal exactly if no nodeset can be selected without both
 // nodes.
 func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
+	t.Parallel()
 	warned, spared := 0, 0
 	property.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
@@ -457,6 +459,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 		}
 		s := m.snapshot(t)
 		replication := s.Logs.DefaultProvider.Replication
+		removedTogether := make(map[[2]string]bool)
 		chosen := func(words ...string) whatif.NodeSelection {
 			answer, err := whatif.NewReplicationReport("", s, replication, words)
 			if err != nil {
@@ -493,6 +496,11 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				if left.Possible && slices.Contains(got.CriticalForWrites, cluster.NodeID(other.id)) == both.Possible {
 					t.Errorf("without %s: %+v, but without %s as well: %v", name, got, word, both.Possible)
 				}
+				pair := [2]string{min(name, word), max(name, word)}
+				if removedTogether[pair] {
+					continue
+				}
+				removedTogether[pair] = true
 				together, err := whatif.NewRemovalReport("", s, []string{name, word})
 				if err != nil {
 					t.Fatal(err)
@@ -694,7 +702,8 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	answer, err := whatif.NewRemovalReport("", testcapture.ReadAll(t)["many-partitions-128-1.7.12"], nil)
+	capture := testcapture.ReadFile(t, testpath.Captures("health/captures/many-partitions-128-1.7.12.txtar"))
+	answer, err := whatif.NewRemovalReport("", capture, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

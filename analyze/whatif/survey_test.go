@@ -42,6 +42,7 @@ func subsets(ids []cluster.NodeID) [][]cluster.NodeID {
 // The survey, whatif, removal and upgrade reports must agree with the cluster status of check,
 // whichever nodes are dead.
 func TestReports_AgreeWithClusterStatus(t *testing.T) {
+	t.Parallel()
 	outages, fine := 0, 0
 	property.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
@@ -69,6 +70,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.VerdictNoGo {
 			t.Errorf("an upgrade may start: %s", facts.ConditionTexts(now))
 		}
+		stepsNow := remediation.Steps(now)
 		survives := true
 		for _, loss := range survey.Failures {
 			w, err := whatif.NewWhatIf("", s, rules.All(), nodeSelectors(loss.Nodes))
@@ -78,7 +80,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			has := func(kind actions.Kind) bool {
 				return slices.ContainsFunc(w.Steps, func(step actions.Step) bool { return step.Action == kind })
 			}
-			for _, step := range remediation.Steps(now) {
+			for _, step := range stepsNow {
 				// a step that is merged with that of a finding may turn out to be impossible
 				if !has(step.Action) && !has(actions.NoKnownRepair) {
 					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Steps)

@@ -62,7 +62,7 @@ func buildUserTests(t *testing.T, root string) string {
 		}
 	}
 	binary := filepath.Join(dir, "user.test.exe")
-	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-c", "-o", binary)
+	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-ldflags=-s -w", "-c", "-o", binary)
 	build.Dir, build.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)

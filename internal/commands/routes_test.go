@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tidwall/gjson"
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/wording"
+	"restate-lint/rules"
+	"restate-lint/snapshots/load"
 )
 
 type memberState int
@@ -132,13 +135,21 @@ func (m moment) logsDescribe(limit int) string {
 
 // checkMembers returns the sorted nodeset members that check reports for the files, and whether its
 // outcome says that the check was complete.
-func checkMembers(files ...string) (ids []string, isComplete bool) {
-	_, out, _ := runBuffered(append([]string{"check", "--format", "json", "--rule", "nodeset-*"}, files...))
-	for _, fingerprint := range gjson.Get(out, "captures.0.findings.#.fingerprint").Array() {
-		ids = append(ids, path.Base(fingerprint.Str))
+func checkMembers(t *rapid.T, files ...string) (ids []string, isComplete bool) {
+	selected, err := rules.Matching(rules.All(), "nodeset-*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	capture, err := load.Open(files...)
+	if err != nil {
+		return nil, false
+	}
+	result := diagnosis.Check(capture, selected, analyze.Options{})
+	for _, finding := range result.Findings {
+		ids = append(ids, path.Base(finding.Fingerprint))
 	}
 	slices.Sort(ids)
-	return ids, gjson.Get(out, "captures.#").Int() == 1 && !gjson.Get(out, "captures.0.outcome.cause").Exists()
+	return ids, result.Outcome.Cause == ""
 }
 
 func TestCheck_AllRoutesNameTheSameAbsentMembers(t *testing.T) {
@@ -154,7 +165,7 @@ func TestCheck_AllRoutesNameTheSameAbsentMembers(t *testing.T) {
 		logs.writeTo(t, "logs")
 		want := m.absentMembers()
 		compare := func(nodesRoute, logsRoute string) {
-			got, isComplete := checkMembers("nodes/"+nodesRoute, "logs/"+logsRoute)
+			got, isComplete := checkMembers(t, "nodes/"+nodesRoute, "logs/"+logsRoute)
 			isSubset := !slices.ContainsFunc(got, func(id string) bool { return !slices.Contains(want, id) })
 			isExact := isComplete && slices.Equal(got, want)
 			admitsOmission := !isComplete && isSubset && strings.HasPrefix(logsRoute, "short")

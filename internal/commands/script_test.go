@@ -3,27 +3,60 @@ package commands_test
 import (
 	"errors"
 	"flag"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	_ "github.com/sebdah/goldie/v2"
 
 	"restate-lint/internal/commands"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 )
 
 // TestMain puts the test binary into $PATH as restate-lint, for the scripts and for the other tests
 // that run the program as a subprocess.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){commands.Name: func() {
-		os.Exit(commands.Run(os.Args[1:], commands.Environment{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}))
-	}})
+	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == commands.Name {
+		env := commands.Environment{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+		os.Exit(commands.Run(os.Args[1:], env))
+	}
+	dir, err := os.MkdirTemp("", "program")
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := installProgram(dir); err != nil {
+		log.Fatal(err)
+	}
+	m.Run()
+	_ = os.RemoveAll(dir)
+}
+
+// installProgram copies the test binary to dir as restate-lint, and puts dir first in $PATH.
+func installProgram(dir string) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	binary, err := os.ReadFile(self)
+	if err != nil {
+		return err
+	}
+	program := filepath.Join(dir, commands.Name)
+	if filepath.Ext(self) == ".exe" {
+		program += ".exe"
+	}
+	if err := os.WriteFile(program, binary, 0o700); err != nil { //nolint:gosec // a program is executable
+		return err
+	}
+	return os.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 }
 
 // programPath returns the absolute path of the program that TestMain installed.
@@ -57,7 +90,7 @@ func TestScripts(t *testing.T) {
 	}
 	update := flag.Lookup("update")
 	testscript.Run(t, testscript.Params{
-		Dir:                "testdata/script",
+		Dir:                filepath.Join(repository, "internal/commands/testdata/script"),
 		RequireUniqueNames: true,
 		ContinueOnError:    true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
@@ -79,20 +112,54 @@ func TestScripts(t *testing.T) {
 				ts.Check(err)
 				ts.Check(os.Truncate(file, info.Size()-bytes))
 			},
+			commands.Name: func(ts *testscript.TestScript, wantFailure bool, arguments []string) {
+				if code := runInScript(ts, arguments); (code != 0) != wantFailure {
+					ts.Fatalf("unexpected exit code %d", code)
+				}
+			},
 			"exits": func(ts *testscript.TestScript, not bool, arguments []string) {
 				want, err := strconv.Atoi(arguments[0])
 				if err != nil || not || len(arguments) < 2 || arguments[1] != "restate-lint" {
 					ts.Fatalf("usage: exits CODE restate-lint ARGUMENTS")
 				}
-				code, err := 0, ts.Exec(commands.Name, arguments[2:]...)
-				if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-					code, err = failed.ExitCode(), nil
-				}
-				ts.Check(err)
-				if code != want {
+				if code := runInScript(ts, arguments[2:]); code != want {
 					ts.Fatalf("exit code %d, want %d", code, want)
 				}
 			},
 		},
 	})
+}
+
+// workingDirLock is held while the process is in the directory of a script. Scripts run in parallel
+// with each other, but TestScripts must not do so with other tests.
+var workingDirLock sync.Mutex
+
+// runInScript runs the program in the directory and environment of a script, and returns its exit
+// code. Starting a process costs more than most commands, so only those that need one get one.
+func runInScript(ts *testscript.TestScript, arguments []string) int {
+	mayDefaultToStdin := len(arguments) == 1
+	if mayDefaultToStdin || slices.ContainsFunc(arguments, needsProcess) {
+		err := ts.Exec(commands.Name, arguments...)
+		if failed, ok := errors.AsType[*exec.ExitError](err); ok {
+			return failed.ExitCode()
+		}
+		ts.Check(err)
+		return 0
+	}
+	workingDirLock.Lock()
+	defer workingDirLock.Unlock()
+	previous, err := os.Getwd()
+	ts.Check(err)
+	ts.Check(os.Chdir(ts.MkAbs(".")))
+	defer func() { ts.Check(os.Chdir(previous)) }()
+	return commands.Run(arguments, commands.Environment{
+		Stdin: strings.NewReader(""), Stdout: ts.Stdout(), Stderr: ts.Stderr(), Getenv: ts.Getenv,
+	})
+}
+
+// needsProcess reports whether argument makes the program open a device or read standard input,
+// which testscript passes only to a process.
+func needsProcess(argument string) bool {
+	namesStdin := argument == "-" || strings.HasPrefix(argument, "-/")
+	return namesStdin || argument == "review" || strings.Contains(argument, "/dev/")
 }

@@ -107,11 +107,17 @@ var claimsRepair = regexp.MustCompile(`(?i)resolved|→ no loss detected`)
 
 func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 	healthy, removed, _ := readExports(t)
+	passed := make(map[string]bool) // many draws give the same files
 	property.Check(t, func(rt *rapid.T) {
-		t.Chdir(t.TempDir())
 		export := []twoDocuments{healthy, removed}[rapid.IntRange(0, 1).Draw(rt, "export")]
+		damaged := drawDamage(rt, export)
+		content := fmt.Sprint(export, damaged)
+		if passed[content] {
+			return
+		}
+		t.Chdir(t.TempDir())
 		export.writeTo(rt, "before/prod")
-		drawDamage(rt, export).writeTo(rt, "prod")
+		damaged.writeTo(rt, "prod")
 		mustExit(rt, "golden accept before/prod", 0)
 		for _, command := range []string{
 			"check --fail-on never", "check --fail-on never --rule node-dead", "golden accept --allow-new-errors",
@@ -131,6 +137,7 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 			rt.Fatal("the report was saved")
 		}
 		mustExit(rt, "golden check before/prod", 0)
+		passed[content] = true
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/redact"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"

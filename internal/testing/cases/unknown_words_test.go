@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/lists"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -46,6 +47,9 @@ var capturesWithBadWords = []string{
 }
 
 func TestUnknownWord_NeverImprovesAnAnswer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	for _, name := range capturesWithBadWords {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 )

@@ -135,12 +135,13 @@ func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	database := loadFixture(t, "snapshot.db.gz")
+	damaged := bytes.Clone(database)
 	for i := 0; i < len(database); i += 1 + len(database)/6000 {
-		damaged := bytes.Clone(database)
 		damaged[i] ^= 1 << (i % 8)
 		if s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged))); err == nil && len(s.ReadErrors) == 0 {
 			t.Fatalf("corruption of byte %d was not reported", i)
 		}
+		damaged[i] = database[i]
 	}
 	intact := mustReadDatabase(t, database)
 	for n := 0; n < len(database); n += 509 {
