@@ -63,7 +63,8 @@ func checkStates(result *diagnosis.Result) (violations []string) {
 	require(tolerant == status.Has(health.FaultTolerant),
 		"the conditions and the field disagree about fault tolerance")
 	if tolerant {
-		require(isWorking(status) && len(status.CriticalNodes()) == 0 && !status.LacksEvidence(health.ClaimFaultTolerant),
+		hasEvidence := !status.LacksEvidence(health.ClaimFaultTolerant)
+		require(isWorking(status) && len(status.CriticalNodes()) == 0 && hasEvidence,
 			"fault tolerance is claimed without evidence")
 	}
 	require(result.Verdict.Severity >= diagnosis.StatusSeverity(status), "the verdict is less severe than the status")

@@ -58,41 +58,49 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 		return nil, fmt.Errorf("%v printed no report: %w: %s", question, err, &stderr)
 	}
 	const ruleCrashed = 4
-	a := &Answer{IsClear: code == 0, JSON: stdout.Bytes()}
+	answer := &Answer{IsClear: code == 0, JSON: stdout.Bytes()}
 	switch command := question[0]; {
 	case code == ruleCrashed:
 		return nil, fmt.Errorf("%v: a rule crashed: %s", question, &stderr)
 	case command == "check" && len(output.Captures) == 1:
-		a.addCapture(&output.Captures[0])
-		a.IsClear = a.IsClear && a.Health.isSound() && len(a.Rules("error", "warning")) == 0
+		answer.addCapture(&output.Captures[0])
+		answer.IsClear = answer.IsClear && answer.Health.isSound() && len(answer.Rules("error", "warning")) == 0
 	case command == "removable" && output.JointRemoval != nil:
-		a.Health, a.Steps = output.Health, output.JointRemoval.Steps
+		answer.Health = output.Health
+		answer.Steps = output.JointRemoval.Steps
 	case command == "removable" && len(output.Nodes) == 1:
-		a.Health, a.Steps = output.Health, output.Nodes[0].Steps
+		answer.Health = output.Health
+		answer.Steps = output.Nodes[0].Steps
 	case command == "whatif":
-		a.Health, a.Predicted = output.Before, output.After
+		answer.Health, answer.Predicted = output.Before, output.After
 	case command != "upgrade":
 		return nil, fmt.Errorf("%v printed a report of an unknown shape: %s", question, &stderr)
 	}
-	return a, nil
+	return answer, nil
 }
 
 // addCapture fills in the health, the steps and the findings of a report of check.
-func (a *Answer) addCapture(c *diagnosis.ResultJSON) {
-	a.Health = Health(c.Health)
+func (a *Answer) addCapture(result *diagnosis.ResultJSON) {
+	a.Health = Health(result.Health)
 	byID := make(map[int]Step)
-	for _, s := range c.Plan {
-		step := Step{Action: actions.Kind(s.Action), Command: s.Command, Branch: actions.Branch(s.Branch), Checks: s.Checks}
-		step.Args = StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes, Generations: s.Args.Generations}
+	for _, s := range result.Plan {
+		step := Step{
+			Action:  actions.Kind(s.Action),
+			Command: s.Command,
+			Branch:  actions.Branch(s.Branch),
+			Checks:  s.Checks,
+			Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes, Generations: s.Args.Generations},
+		}
 		step.PreconditionCommand = s.PreconditionCommand
 		if s.Args.Replication != (cluster.Replication{}) {
 			step.Args.Replication = s.Args.Replication.String()
 		}
-		if byID[s.ID] = step; s.Stage != report.Separate {
+		byID[s.ID] = step
+		if s.Stage != report.Separate {
 			a.Steps = append(a.Steps, step)
 		}
 	}
-	for _, f := range c.Findings {
+	for _, f := range result.Findings {
 		finding := Finding{Rule: f.Rule, Severity: f.Severity.String()}
 		for _, id := range f.Steps {
 			finding.Steps = append(finding.Steps, byID[id])
@@ -134,8 +142,9 @@ func (h *Health) Summary() string {
 // isSound reports whether the cluster is available and its data is safe. It accepts unknown
 // snapshots, because a new leader does not know those of its predecessor.
 func (h *Health) isSound() bool {
-	return h.Service == health.ServiceAvailable &&
-		(h.Data == health.Safe || h.Data == health.DataUnknown && len(h.SnapshotCoverage.Unknown) > 0)
+	snapshotsUnknown := h.Data == health.DataUnknown && len(h.SnapshotCoverage.Unknown) > 0
+	isDataSound := h.Data == health.Safe || snapshotsUnknown
+	return h.Service == health.ServiceAvailable && isDataSound
 }
 
 // State returns the reported state of a partition: available, unavailable or unknown.
@@ -153,7 +162,8 @@ func (h *Health) State(id cluster.PartitionID) health.State {
 // RefutedBy returns the partitions whose reported state is the opposite of what client saw.
 func (h *Health) RefutedBy(client ClientView) (wrong []cluster.PartitionID) {
 	for _, id := range slices.Concat(client.Available, client.Unavailable) {
-		if state := h.State(id); state != health.Unknown && (state == health.Available) != slices.Contains(client.Available, id) {
+		state := h.State(id)
+		if state != health.Unknown && (state == health.Available) != slices.Contains(client.Available, id) {
 			wrong = append(wrong, id)
 		}
 	}

@@ -58,6 +58,18 @@ const (
 	NoError  Verdict = "no-error" // no finding is an error
 )
 
+func (v Verdict) accepts(a *Answer) bool {
+	switch v {
+	case Clear:
+		return a.IsClear
+	case NotClear:
+		return !a.IsClear
+	case NoError:
+		return len(a.Rules("error")) == 0
+	}
+	return true
+}
+
 // The ways in which an answer can differ from its entry.
 var (
 	ErrRefuted     = errors.New("the client refutes the report")
@@ -67,24 +79,23 @@ var (
 
 // Judge returns the differences between a and the entry, or nil. Each wraps one of the errors
 // above. The client refutes no state that is reported as unknown.
-func (e *Entry) Judge(a *Answer) error {
+func (e *Entry) Judge(answer *Answer) error {
 	var errs []error
-	if wrong := a.Health.RefutedBy(e.Client); len(wrong) > 0 {
+	if wrong := answer.Health.RefutedBy(e.Client); len(wrong) > 0 {
 		errs = append(errs, fmt.Errorf("%w on partitions %v: it saw %+v", ErrRefuted, wrong, e.Client))
-	} else if e.Question[0] == "check" && a.IsClear && len(e.Client.Unavailable) > 0 {
+	} else if e.Question[0] == "check" && answer.IsClear && len(e.Client.Unavailable) > 0 {
 		errs = append(errs, fmt.Errorf("%w, an all-clear: it saw %+v", ErrRefuted, e.Client))
 	}
-	if want := e.Expected.Verdict; want == Clear && !a.IsClear || want == NotClear && a.IsClear ||
-		want == NoError && len(a.Rules("error")) > 0 {
+	if want := e.Expected.Verdict; !want.accepts(answer) {
 		errs = append(errs, fmt.Errorf("%w: want %s", ErrUnexpected, want))
 	}
-	if rule := e.Expected.Finding; rule != "" && !slices.Contains(a.Rules("error", "warning", "note"), rule) {
+	if rule := e.Expected.Finding; rule != "" && !slices.Contains(answer.Rules("error", "warning", "note"), rule) {
 		errs = append(errs, fmt.Errorf("%w: want a finding of %s", ErrUnexpected, rule))
 	}
-	if kind := e.Expected.Action; kind != "" && !a.advises(kind) {
+	if kind := e.Expected.Action; kind != "" && !answer.advises(kind) {
 		errs = append(errs, fmt.Errorf("%w: want a step of %s", ErrUnexpected, kind))
 	}
-	if got, want := Changes(e.Situation.Plan(a)), Changes(e.Taken); len(e.Taken) > 0 && !slices.Equal(got, want) {
+	if got, want := Changes(e.Situation.Plan(answer)), Changes(e.Taken); len(e.Taken) > 0 && !slices.Equal(got, want) {
 		errs = append(errs, fmt.Errorf("%w:\n   now: %q\nproved: %q", ErrPlanChanged, got, want))
 	}
 	return errors.Join(errs...)
@@ -117,7 +128,8 @@ func (r Recording) Write(base string) error {
 	}
 	archive := tar.NewWriter(compressor)
 	for i, entry := range r {
-		if err := archive.WriteHeader(&tar.Header{Name: captureName(i), Mode: 0o644, Size: int64(len(entry.Capture))}); err != nil {
+		header := &tar.Header{Name: captureName(i), Mode: 0o644, Size: int64(len(entry.Capture))}
+		if err := archive.WriteHeader(header); err != nil {
 			return err
 		}
 		if _, err := archive.Write(entry.Capture); err != nil {
@@ -130,7 +142,8 @@ func (r Recording) Write(base string) error {
 	if err := errors.Join(archive.Close(), compressor.Close()); err != nil {
 		return err
 	}
-	return errors.Join(os.WriteFile(base+".ndjson", entries.Bytes(), 0o600), os.WriteFile(base+".tar.zst", captures.Bytes(), 0o600))
+	return errors.Join(os.WriteFile(base+".ndjson", entries.Bytes(), 0o600),
+		os.WriteFile(base+".tar.zst", captures.Bytes(), 0o600))
 }
 
 // Read returns the recording that [Recording.Write] saved under base.
@@ -151,7 +164,8 @@ func Read(base string) (r Recording, err error) {
 	archive := tar.NewReader(decompressor)
 	for line := range bytes.Lines(entries) {
 		entry := new(Entry)
-		if _, err = archive.Next(); err == nil {
+		_, err := archive.Next()
+		if err == nil {
 			entry.Capture, err = io.ReadAll(archive)
 		}
 		if err := errors.Join(err, json.Unmarshal(line, entry)); err != nil {

@@ -61,7 +61,8 @@ var formerChecks = []actions.Kind{"verify-logs-trimmed", "verify-nodes-online"}
 
 // readOnlyPattern matches the commands that change nothing. Any other command counts as a change.
 var readOnlyPattern = regexp.MustCompile(
-	`^(restate-lint |restatectl ((--address|--single-address) \S+ )?(status|sql|[\w-]+ (list|describe|get|digest|info))\b)`)
+	`^(restate-lint |restatectl ((--address|--single-address) \S+ )?` +
+		`(status|sql|[\w-]+ (list|describe|get|digest|info))\b)`)
 
 // HasChangingCommand reports whether the step has a command that changes the cluster.
 func (s Step) HasChangingCommand() bool {
@@ -118,7 +119,8 @@ func (s Situation) Plan(a *Answer) (plan []Step) {
 		if step.Branch == skipped || !s.applies(step) {
 			continue
 		}
-		if plan = append(plan, step); step.Question() != nil {
+		plan = append(plan, step)
+		if step.Question() != nil {
 			break
 		}
 	}
@@ -131,7 +133,9 @@ func (s Situation) usesKeptDisk(step Step) bool {
 }
 
 func (s Situation) applies(step Step) bool {
-	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return slices.Contains(s.Lost, int(id)) })
+	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
+		return slices.Contains(s.Lost, int(id))
+	})
 	switch step.Action {
 	case actions.ReplaceLostNode, actions.AddMetadataAddresses:
 		return isLost

@@ -102,7 +102,8 @@ func (c RunningCluster) nodesConfig() object {
 		node := object{
 			"address": fmt.Sprintf("http://node-%d.example:5122/", id), "binary_version": "1.7.12",
 			"current_generation": []int{id, 1},
-			"name":               fmt.Sprint("n", id), "roles": roles, "log_server_config": object{"storage_state": "read-write"},
+			"name":               fmt.Sprint("n", id), "roles": roles,
+			"log_server_config":      object{"storage_state": "read-write"},
 			"worker_config":          object{"worker_state": "active"},
 			"metadata_server_config": object{"metadata_server_state": metadataState},
 		}

@@ -84,7 +84,8 @@ func (d Dump) FromCapture(capture fs.FS) []byte {
 		}
 		samples = append(samples, object{
 			"captured_at": at, "cluster_state": d.encodeClusterState(i, nodes, processors),
-			"tables": object{"loglet_workers": object{"Ok": workers}, "bifrost_read_streams": object{"Ok": []object{}}}, "warnings": []string{},
+			"tables":   object{"loglet_workers": object{"Ok": workers}, "bifrost_read_streams": object{"Ok": []object{}}},
+			"warnings": []string{},
 		})
 	}
 	dump["samples"] = samples

@@ -76,6 +76,7 @@ func PosOf(r *diagnosis.Result, kind documents.Kind, needle string) text.Positio
 func Finding(r *diagnosis.Result, log, segment int) lint.Finding {
 	logID := cluster.LogID(log)
 	index := cluster.SegmentIndex(segment)
+	nodeset := lint.Nodeset{{Node: 1}, {Node: 3}, {Node: 4, State: "removed"}}
 	memberPos := PosOf(r, documents.BifrostConfig, "4,1]}")
 	subject := lint.Subject{Log: &logID, Segment: &index, Node: new(cluster.NodeID(4))}
 	return lint.Finding{
@@ -91,7 +92,7 @@ func Finding(r *diagnosis.Result, log, segment int) lint.Finding {
 			"harmless only if the segment lies below the trim point",
 		Pos: memberPos,
 		Evidence: []lint.Evidence{
-			{Subject: subject, Nodeset: lint.Nodeset{{Node: 1}, {Node: 3}, {Node: 4, State: "removed"}}, Pos: memberPos},
+			{Subject: subject, Nodeset: nodeset, Pos: memberPos},
 			{Message: "N4 is a tombstone", Pos: PosOf(r, documents.NodesConfig, `"Tombstone"`)},
 		},
 		Steps: []actions.Step{{Command: message.New("restatectl snapshots create {} --trim-log", log)},

@@ -133,7 +133,8 @@ func (d *Dumper) writeNodes(nodes *snapshots.NodesConfiguration) {
 			d.WriteLine("  %v removed at %s", node.ID, d.FormatPos(node.Pos))
 			continue
 		}
-		d.WriteLine("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v",
+		d.WriteLine("  %v %q %v at %s, address %q, roles %v, location %q, "+
+			"storage %s, worker %s, metadata %q, release %v",
 			node.ID, string(node.Name), node.Generation, d.FormatPos(node.Pos), string(node.Address), node.Roles,
 			node.Location, node.StorageState,
 			node.WorkerState, node.MetadataServerState, node.Release)
