@@ -40,23 +40,25 @@ func checkFork(steps []actions.Step) []string {
 // checkDisksComeFirst requires that a step gives up records only where all other disks with records
 // are gone: in the branch for lost disks, after the other branch has offered each of them. No later
 // plan can then find a disk that this one should have tried.
-func checkDisksComeFirst(st *health.Status, steps []actions.Step) (violations []string) {
-	if !st.IsAssessed() {
+func checkDisksComeFirst(status *health.Status, steps []actions.Step) (violations []string) {
+	if !status.IsAssessed() {
 		return nil
 	}
 	for i, step := range steps {
-		if !slices.Contains(discardingActions, step.Action) || !hasRecords(st, step.Args.Nodes, steps[:i]) {
+		if !slices.Contains(discardingActions, step.Action) || !hasRecords(status, step.Args.Nodes, steps[:i]) {
 			continue
 		}
-		earlier, later := &replay{before: steps[:i]}, &replay{before: steps[i:]}
+		earlier := &replay{before: steps[:i]}
+		later := &replay{before: steps[i:]}
 		if later.did(diskActions...) {
 			violations = append(violations, fmt.Sprintf("step %d gives up records before a disk returns", step.Number))
 		}
-		for _, id := range unusedDisks(st) {
+		for _, id := range unusedDisks(status) {
 			wasConsidered := earlier.didFor(id, diskActions...) || earlier.did(actions.NoKnownRepair)
 			if step.Branch != actions.DiskLost || !wasConsidered {
 				violations = append(violations,
-					fmt.Sprintf("step %d (%s) gives up records without trying the disk of %v", step.Number, step.Action, id))
+					fmt.Sprintf("step %d (%s) gives up records without trying the disk of %v",
+						step.Number, step.Action, id))
 			}
 		}
 	}
@@ -65,8 +67,8 @@ func checkDisksComeFirst(st *health.Status, steps []actions.Step) (violations []
 
 // hasRecords reports whether one of ids is a member of a segment with records, in a log that none of the
 // steps done trims.
-func hasRecords(st *health.Status, ids []cluster.NodeID, done []actions.Step) bool {
-	index := noderefs.ForNodes(st.Evidence().Capture.Snapshot, ids...)
+func hasRecords(status *health.Status, ids []cluster.NodeID, done []actions.Step) bool {
+	index := noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...)
 	for _, id := range ids {
 		for _, log := range index.Lookup(id).Nodesets.Filter(noderefs.Untrimmed).Logs() {
 			trims := func(step actions.Step) bool {
@@ -82,10 +84,10 @@ func hasRecords(st *health.Status, ids []cluster.NodeID, done []actions.Step) bo
 }
 
 // unusedDisks returns the nodeset members that are down, absent or out of service.
-func unusedDisks(st *health.Status) []cluster.NodeID {
-	index := noderefs.Find(st.Evidence().Capture.Snapshot, func(id cluster.NodeID) bool {
-		member := latestNodes(st).Member(id)
-		isUnused := member.Class.IsAbsent() || member.State.IsOutOfService() || st.IsUnresponsive(id)
+func unusedDisks(status *health.Status) []cluster.NodeID {
+	index := noderefs.Find(status.Evidence().Capture.Snapshot, func(id cluster.NodeID) bool {
+		member := latestNodes(status).Member(id)
+		isUnused := member.Class.IsAbsent() || member.State.IsOutOfService() || status.IsUnresponsive(id)
 		return isUnused && !member.WasNeverLogServer()
 	})
 	return slices.DeleteFunc(index.ReferencedNodes(), func(id cluster.NodeID) bool {
@@ -95,8 +97,9 @@ func unusedDisks(st *health.Status) []cluster.NodeID {
 
 // latestNodes returns the later of the stored nodes configuration and the nodes' copy of it. A node
 // that only the earlier one lacks has just joined.
-func latestNodes(st *health.Status) *snapshots.NodesConfiguration {
-	stored, cached := st.Evidence().Capture.Nodes, st.Evidence().EffectiveNodes
+func latestNodes(status *health.Status) *snapshots.NodesConfiguration {
+	stored := status.Evidence().Capture.Nodes
+	cached := status.Evidence().EffectiveNodes
 	if stored != cached && stored.Document.Version > cached.Document.Version {
 		return stored
 	}

@@ -27,27 +27,29 @@ var (
 // checkColdStart applies to an operator who still has the old disks. If the plan has a cold start, or a
 // seal could drop records, no step may start a server or seal a log before it, and only a new capture
 // follows it. In any plan, no id returns beside workers while it is the sequencer of an open segment.
-func checkColdStart(st *health.Status, steps []actions.Step) (violations []string) {
-	if !st.IsAssessed() {
+func checkColdStart(status *health.Status, steps []actions.Step) (violations []string) {
+	if !status.IsAssessed() {
 		return nil
 	}
 	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskLost })
 	kinds := kindsOf(steps)
 	start := slices.Index(kinds, actions.StopCluster)
-	mustWait := start >= 0 || maySealShort(st)
+	mustWait := start >= 0 || maySealShort(status)
 	for i, step := range steps {
 		mustWait = mustWait && i != start
 		if mustWait && startsOrSeals(step) {
-			violations = append(violations, fmt.Sprintf("step %d (%s) precedes the cold start", step.Number, step.Action))
+			violations = append(violations,
+				fmt.Sprintf("step %d (%s) precedes the cold start", step.Number, step.Action))
 		}
 		if step.Action != actions.StartRemovedNode && step.Action != actions.StartWithoutWorkers {
 			continue
 		}
-		for _, open := range openSegments(st, steps[:i]) {
+		for _, open := range openSegments(status, steps[:i]) {
 			id := open.Sequencer.ID
-			beginsAnew := slices.Contains(step.Args.Nodes, id) && latestNodes(st).Class(id).IsAbsent()
+			beginsAnew := slices.Contains(step.Args.Nodes, id) && latestNodes(status).Class(id).IsAbsent()
 			if beginsAnew && !passes(steps[i:], open.Sequencer) {
-				violations = append(violations, fmt.Sprintf("step %d revives the sequencer %v", step.Number, open.Sequencer))
+				violations = append(violations,
+					fmt.Sprintf("step %d revives the sequencer %v", step.Number, open.Sequencer))
 			}
 		}
 	}
@@ -62,20 +64,20 @@ func checkColdStart(st *health.Status, steps []actions.Step) (violations []strin
 
 // maySealShort reports whether an open segment lacks as many members as a record has copies, and one
 // is absent, or is disabled while another is down. Members that are down count if the log has stopped.
-func maySealShort(st *health.Status) bool {
-	e := st.Evidence()
+func maySealShort(status *health.Status) bool {
+	e := status.Evidence()
 	for log := range e.Capture.Logs.All() {
-		placement := lastSegment(st, log).Placement
+		placement := lastSegment(status, log).Placement
 		if placement == nil || placement.MemberCounts.Undetermined > 0 || placement.Replication.Node == 0 {
 			continue
 		}
-		members := latestNodes(st).Members(lists.SortedUnion(placement.Nodeset))
+		members := latestNodes(status).Members(lists.SortedUnion(placement.Nodeset))
 		absent := len(lists.Filter(members, func(m cluster.Member) bool { return m.Class.IsAbsent() }))
 		down := len(lists.Filter(members, func(m cluster.Member) bool {
-			return st.IsUnresponsive(m.Node) && st.Logs.State(log.ID) == health.Unavailable
+			return status.IsUnresponsive(m.Node) && status.Logs.State(log.ID) == health.Unavailable
 		}))
 		disabled := len(lists.Filter(members, func(m cluster.Member) bool {
-			return m.Class == cluster.Registered && m.State.HoldsNoData() && st.IsUnresponsive(m.Node)
+			return m.Class == cluster.Registered && m.State.HoldsNoData() && status.IsUnresponsive(m.Node)
 		}))
 		isDisabledBesideDown := disabled > 0 && down > disabled
 		ignoresMember := absent > 0 || isDisabledBesideDown
@@ -106,14 +108,14 @@ func passes(steps []actions.Step, sequencer cluster.GenerationalNodeID) bool {
 }
 
 // openSegments returns the replicated segments of the capture that are still open after the steps done.
-func openSegments(st *health.Status, done []actions.Step) (open []*snapshots.Segment) {
-	for log := range st.Evidence().Capture.Logs.All() {
+func openSegments(status *health.Status, done []actions.Step) (open []*snapshots.Segment) {
+	for log := range status.Evidence().Capture.Logs.All() {
 		moves := func(step actions.Step) bool {
 			command := step.Command.String()
 			reconfigures := strings.Contains(command, "logs reconfigure") && slices.Contains(step.Args.Logs, log.ID)
 			return reconfigures || strings.Contains(command, "--log-replication")
 		}
-		if tail := lastSegment(st, log); tail.Placement != nil && !slices.ContainsFunc(done, moves) {
+		if tail := lastSegment(status, log); tail.Placement != nil && !slices.ContainsFunc(done, moves) {
 			open = append(open, tail)
 		}
 	}
@@ -122,7 +124,7 @@ func openSegments(st *health.Status, done []actions.Step) (open []*snapshots.Seg
 
 // checkStandIn requires that a stand-in starts only within its whole procedure, for a lost disk, in a
 // cluster that was seen serving, and with an id that no open segment names.
-func checkStandIn(st *health.Status, steps []actions.Step) (violations []string) {
+func checkStandIn(status *health.Status, steps []actions.Step) (violations []string) {
 	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskKept })
 	kinds := kindsOf(steps)
 	i := slices.Index(kinds, actions.StartStandIn)
@@ -133,11 +135,11 @@ func checkStandIn(st *health.Status, steps []actions.Step) (violations []string)
 	if len(rest) < len(standIn) || !slices.Equal(rest[:len(standIn)], standIn) {
 		violations = append(violations, fmt.Sprint("the procedure of the stand-in is ", rest))
 	}
-	if steps[i].Branch != actions.DiskLost || !isWorking(st) || st.Basis == health.MetadataOnly {
+	if steps[i].Branch != actions.DiskLost || !isWorking(status) || status.Basis == health.MetadataOnly {
 		violations = append(violations, "a stand-in needs a lost disk and a cluster that serves")
 	}
 	isStandIn := func(id cluster.NodeID) bool { return slices.Contains(steps[i].Args.Nodes, id) }
-	for _, open := range openSegments(st, steps[:i]) {
+	for _, open := range openSegments(status, steps[:i]) {
 		if isStandIn(open.Sequencer.ID) || slices.ContainsFunc(open.Placement.Nodeset, isStandIn) {
 			violations = append(violations, fmt.Sprintf("the open segment %v names a stand-in", open.Loglet))
 		}
@@ -146,8 +148,8 @@ func checkStandIn(st *health.Status, steps []actions.Step) (violations []string)
 }
 
 // lastSegment returns the later of the last segments in a stored log and in the nodes' copy of it.
-func lastSegment(st *health.Status, log *snapshots.Log) *snapshots.Segment {
-	cached := st.Evidence().TailSegment(log.ID)
+func lastSegment(status *health.Status, log *snapshots.Log) *snapshots.Segment {
+	cached := status.Evidence().TailSegment(log.ID)
 	if len(log.Segments) == 0 || log.Tail().Index <= cached.Index {
 		return cached
 	}
