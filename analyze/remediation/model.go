@@ -110,6 +110,9 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 			if len(action.Args.Nodes) == 0 && len(nodes) > 0 {
 				continue
 			}
+			if action.Kind == actions.StartNodes || action.Kind == actions.StartAnyNode { // these start both lists
+				action.Args.OtherNodes = excluding(action.Args.OtherNodes, mustStayDown)
+			}
 			m.starts = append(m.starts, action.Action)
 		}
 		allowed = append(allowed, action)
