@@ -51,7 +51,7 @@ func addDescription(p *page.Page, description *Description) {
 	gaps := description.Gaps
 	// the view of one log or loglet depends only on the nodes and logs configurations
 	if !description.hasOverview() {
-		gaps = slices.DeleteFunc(gaps, func(gap analyze.ListedGap) bool {
+		gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap analyze.ListedGap) bool {
 			affectsLogs := gap.Kind == string(documents.NodesConfig) || gap.Kind == string(documents.BifrostConfig)
 			return gap.Source == "" && !affectsLogs
 		})

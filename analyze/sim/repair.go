@@ -82,6 +82,7 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 		s.reachable = resetLinks(s.reachable, len(nodes), isRestored, true)
 		s.brokenLinks = findBrokenLinks(s.reachable)
 		s.evidence.links = resetLinks(s.evidence.links, len(nodes), isRestored, link{Yes, Yes})
+		s.evidence.connectivity = resetLinks(s.evidence.connectivity, len(nodes), isRestored, Yes)
 		if s.gossipOnly != nil {
 			s.gossipOnly = resetLinks(s.gossipOnly, len(nodes), isRestored, false)
 		}

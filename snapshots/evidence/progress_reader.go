@@ -128,14 +128,13 @@ func (l *LiveState) addIngressRead(row *rowCells) bool {
 		return false
 	}
 	l.hasIngressReads = true
-	if result := ReadResult(row.Cell(ingressReadColumn).LowerWord()); !slices.Contains(knownReadResults, result) {
+	result := ReadResult(row.Cell(ingressReadColumn).LowerWord())
+	if !slices.Contains(knownReadResults, result) {
 		l.unknownRead = IngressRead{row.rowRef, partition, node.ID, result}
 	}
-	for _, result := range []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped} {
-		if row.Cell(ingressReadColumn).Str == string(result) {
-			l.progress.reads = append(l.progress.reads, IngressRead{row.rowRef, partition, node.ID, result})
-			l.progress.rowCount++
-		}
+	if result == ReadResponded || result == ReadTimedOut || result == ReadSkipped {
+		l.progress.reads = append(l.progress.reads, IngressRead{row.rowRef, partition, node.ID, result})
+		l.progress.rowCount++
 	}
 	return true
 }

@@ -39,7 +39,11 @@ func OpenRandomAccess(fsys fs.FS, name string) (RandomAccessFile, int64, error) 
 	if err == nil && len(content) > maxBufferedFileBytes {
 		err = text.Unsupportedf("is too large to load from a file system that has no random access")
 	}
-	return bufferedFile{file, bytes.NewReader(content)}, int64(len(content)), err
+	if err != nil {
+		_ = file.Close() // opened read-only
+		return nil, 0, err
+	}
+	return bufferedFile{file, bytes.NewReader(content)}, int64(len(content)), nil
 }
 
 // A bufferedFile serves ReadAt from an in-memory copy of a sequential file.
