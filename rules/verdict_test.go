@@ -333,7 +333,8 @@ func checkStepsNameTheirServers(t *testing.T, r *diagnosis.Result) (applies bool
 
 var (
 	deniesLoss = regexp.MustCompile(`No record is known to be lost|still have the data`)
-	admitsLoss = regexp.MustCompile(`(has|[0-9] have) lost records|no copy left|out of reach|whether any data is lost|` +
+	admitsLoss = regexp.MustCompile(`(has|[0-9] have) lost records|(log of partition \d+ lacks|logs of partitions [^.]* lack) old records|` +
+		`no copy left|out of reach|whether any data is lost|` +
 		`records may be lost|may have lost records:`)
 )
 

@@ -303,7 +303,8 @@ func sayUnderReplicated(status *Status, condition *Condition) message.Message {
 	return status.format("The copies of some records on {nodes} are missing.", condition, "")
 }
 
-var sayRecordsLost = say("The {log|logs} of {partition} {has|have} lost records.")
+// The records may still be on the disk of an absent member, so the sentence does not call them lost.
+var sayRecordsLost = say("The {log|logs} of {partition} {lacks|lack} old records.")
 
 func sayDisksNeeded(status *Status, condition *Condition) message.Message {
 	if status.hasLostRecords() {
