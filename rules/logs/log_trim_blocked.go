@@ -36,6 +36,24 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		pass.MarkUndecided("the cluster has an outage")
 		return
 	}
+	finding := lint.Finding{
+		Subject:  lint.DocumentSubject(documents.BifrostConfig, "trim"),
+		Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed" + trimObstacle(pass),
+		Observed: "sealed segments without a write quorum",
+		Expected: "enough log servers to confirm a trim",
+		Why:      "A trim usually fails without a write quorum of the oldest segment, and the logs keep growing.",
+		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
+		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
+	}
+	if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
+		finding.Pos = first.Pos()
+	}
+	pass.Report(finding)
+}
+
+// trimObstacle returns the end of the title: the members without which sealed segments lack a write
+// quorum. It returns "" if no such member is known.
+func trimObstacle(pass *diagnosis.Pass) string {
 	var members []cluster.NodeID
 	for _, segment := range pass.Health.SegmentsWithoutWriteQuorum() {
 		if !segment.IsOpen {
@@ -47,26 +65,16 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) ||
 			pass.Health.IsImpaired(m.Node)
 	})
-	finding := lint.Finding{
-		Subject:  lint.DocumentSubject(documents.BifrostConfig, "trim"),
-		Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed",
-		Observed: "sealed segments without a write quorum",
-		Expected: "enough log servers to confirm a trim",
-		Why:      "A trim usually fails without a write quorum of the oldest segment, and the logs keep growing.",
-		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
-		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
-	}
-	if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
-		finding.Pos = first.Pos()
-	}
 	down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
 		return slices.Contains(members, n.ID) && pass.Health.IsUnresponsive(n.ID)
 	})
-	if len(down) == len(missing) && len(down) > 0 {
+	areAllMerelyDown := len(down) > 0 && len(down) == len(missing)
+	if areAllMerelyDown {
 		isDown, areDown := pass.Health.DownPhrases(references.NodeIDs(down)...)
-		finding.Title += " while " + wording.ListWithVerb(down, isDown, areDown)
-	} else if len(missing) > 0 {
-		finding.Title += ": old segments have no write quorum without " + phrases.NodeIDs(cluster.IDs(missing))
+		return " while " + wording.ListWithVerb(down, isDown, areDown)
 	}
-	pass.Report(finding)
+	if len(missing) > 0 {
+		return ": old segments have no write quorum without " + phrases.NodeIDs(cluster.IDs(missing))
+	}
+	return ""
 }

@@ -165,13 +165,18 @@ func SuggestName(name string, release cluster.Release) string {
 		}
 		return formerName(name, release)
 	}
+	return similarName(name, release)
+}
+
+// similarName is SuggestName for a name that no release knows.
+func similarName(name string, release cluster.Release) string {
 	parent, key := splitName(name)
 	letters := separatorRemover.Replace(name)
 	var sameLetters, typos, sameKey []string
 	for other, setting := range loadCatalog().settings {
 		table, last := splitName(other)
 		switch {
-		case last == key:
+		case last == key: // in any release, because a second table with this key makes it ambiguous
 			sameKey = append(sameKey, other)
 		case !setting.IsReadBy(release):
 		case setting.bareName == letters:
@@ -180,16 +185,17 @@ func SuggestName(name string, release cluster.Release) string {
 			typos = append(typos, other)
 		}
 	}
-	if len(sameKey) == 1 {
-		nested := LookupSetting(sameKey[0])
-		if !strings.HasPrefix(nested.Name, parent) || !nested.IsReadBy(release) || !nested.hasDistinctiveKey() {
-			sameKey = nil
-		}
+	switch {
+	case len(sameLetters) == 1:
+		return sameLetters[0]
+	case len(typos) == 1:
+		return typos[0]
+	case len(sameKey) != 1:
+		return ""
 	}
-	for _, found := range [][]string{sameLetters, typos, sameKey} {
-		if len(found) == 1 {
-			return found[0]
-		}
+	nested := LookupSetting(sameKey[0])
+	if strings.HasPrefix(nested.Name, parent) && nested.IsReadBy(release) && nested.hasDistinctiveKey() {
+		return sameKey[0]
 	}
 	return ""
 }
