@@ -1,0 +1,25 @@
+package lint_test
+
+import (
+	"slices"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/documents"
+)
+
+func TestRequireDocuments_MarksUsablePartAsMissing(t *testing.T) {
+	capture := testcapture.ReadArchive(t, "partial", txtar.Parse([]byte(`-- bifrost_config.json --
+{"version":1,"logs":[]}
+`)))
+	capture.Logs.Document.Complete = false
+	canRun := false
+	rule := &lint.Rule{Run: func(pass *lint.Pass) { canRun = pass.RequireDocuments(documents.BifrostConfig) }}
+	output := rule.Check(capture.Snapshot, nil, lint.Request{})
+	if !canRun || !slices.Equal(output.MissingDocuments, []documents.Kind{documents.BifrostConfig}) {
+		t.Errorf("can run %t, output %+v", canRun, output)
+	}
+}
