@@ -28,6 +28,13 @@ func TestFormatting(t *testing.T) {
 		{IDRanges(many), "0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, …"},
 		{Capitalize("a log"), "A log"},
 		{Capitalize(""), ""},
+		{Uncapitalize(""), ""},
+		{Uncapitalize("No log"), "no log"},
+		{Uncapitalize("N1, N2"), "N1, N2"},
+		{Uncapitalize("Restate runs"), "Restate runs"},
+		{Uncapitalize("Kafka runs"), "Kafka runs"},
+		{CountWithVerb(1, "log", "is", "are"), "1 log is"},
+		{Join(FormatRanges([]uint32{0, 1, 3}), ","), "0-1,3"},
 	} {
 		if test.got != test.want {
 			t.Errorf("got %q, want %q", test.got, test.want)
