@@ -1,0 +1,50 @@
+package statediff
+
+import (
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/documents"
+)
+
+func TestReconfigure_TouchesOnlySegmentsOfReusedIDs(t *testing.T) {
+	for _, test := range []struct {
+		unit     lint.Unit
+		isReused bool
+		want     lint.Severity
+	}{
+		{lint.SegmentUnit, true, lint.Note},
+		{lint.SegmentUnit, false, 0},
+		{lint.LogUnit, true, 0},
+	} {
+		set := lint.NewSet(test.unit, lint.Range{Severity: lint.Error, Suppressed: &lint.Suppression{}})
+		d := Difference{Findings: []FindingChange{{Record: Record{Affected: set}, IDRegisteredAgain: test.isReused}}}
+		d.Reconfigure(func(f *lint.Finding) { f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Note }) })
+		if got := d.Findings[0].Affected.Worst().EffectiveSeverity(); got != test.want {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}
+
+func TestMayHaveDocument_PrefersListToFacts(t *testing.T) {
+	facts := make(analyze.FactTable)
+	facts.MarkComplete("partition")
+	for _, test := range []struct {
+		listed []documents.Kind
+		kind   documents.Kind
+		want   bool
+	}{
+		{nil, documents.NodesConfig, true},
+		{nil, documents.PartitionTable, true},
+		{nil, documents.SchemaRegistry, false},
+		{nil, documents.EpochMetadata, false},
+		{[]documents.Kind{documents.SchemaRegistry}, documents.SchemaRegistry, true},
+		{[]documents.Kind{documents.SchemaRegistry}, documents.PartitionTable, false},
+	} {
+		state := State{Facts: facts, Documents: test.listed}
+		if got := state.mayHaveDocument(test.kind); got != test.want {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}
