@@ -184,14 +184,14 @@ func liveSetting(pass *diagnosis.Pass, id cluster.NodeID, key string) *evidence.
 	return lists.FindFirst(pass.Capture.Live.SettingsOf(key), func(s *evidence.Setting) bool { return s.Node == id })
 }
 
-// requireSettings reports whether the input shows the values of the settings for a server, or shows
-// that they have known defaults. If not, it marks the rule as undecided.
-func requireSettings(pass *diagnosis.Pass, config *serverconfig.Server, settings ...string) bool {
+// requireSettings marks the rule as undecided unless the input shows the values of the settings for
+// a server, or shows that they have known defaults.
+func requireSettings(pass *diagnosis.Pass, config *serverconfig.Server, settings ...string) {
 	if slices.ContainsFunc(settings, config.Hides) {
 		pass.MarkUndecided(reasonHiddenSettings)
-		return false
+		return
 	}
-	return pass.RequireKnown(config.HasKnownDefaults() || lists.All(settings, config.Has), reasonUnknownSettings)
+	pass.RequireKnown(config.HasKnownDefaults() || lists.All(settings, config.Has), reasonUnknownSettings)
 }
 
 // requireAllSources reports whether all sources of a server's settings were read. If not, it marks
