@@ -1,9 +1,12 @@
 package logs
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
@@ -36,16 +39,7 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 	var weaker, tooFew noderefs.Segments
 	byOnlyMember := make(map[cluster.NodeID]noderefs.Segments)
 	for _, partition := range pass.Health.Evidence().Durability.Partitions() {
-		if partition.Log == nil {
-			continue
-		}
-		// a node's cached copy of a log has no position in the stored document
-		if partition.Log != pass.Snapshot.Logs.Get(partition.Log.ID) {
-			pass.MarkUndecided("the nodes use another version of the log metadata than the stored one")
-			continue
-		}
-		for i := range partition.NeededSegments() {
-			segment := noderefs.NewSegment(partition.Log, i, snapshots.TrimPoint{})
+		for _, segment := range neededStoredSegments(pass.Snapshot.Logs, partition) {
 			placement := segment.Metadata().Placement
 			pass.Require(!segment.Metadata().IsUndecodable(), documents.BifrostConfig)
 			// Other rules report open and local segments, and members that lost their copies.
@@ -87,6 +81,26 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 	const weak = " written with less replication than the cluster now requires"
 	report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}}, "was"+weak, "were"+weak,
 		"The nodeset has enough members, but a record that was written while one of them was down has fewer copies.")
+}
+
+// neededStoredSegments returns the segments of the stored logs that partition still needs. The log
+// of partition may be a node's later copy, which has no positions in the stored document.
+func neededStoredSegments(logs *snapshots.Logs, partition *durability.Partition) (segments noderefs.Segments) {
+	if partition.Log == nil || logs.Get(partition.Log.ID) == nil {
+		return nil
+	}
+	stored := logs.Get(partition.Log.ID)
+	byBase := func(segment snapshots.Segment, base cluster.LSN) int { return cmp.Compare(segment.BaseLSN, base) }
+	for i := range partition.NeededSegments() {
+		isStored := stored == partition.Log
+		if !isStored {
+			i, isStored = slices.BinarySearchFunc(stored.Segments, partition.Log.Segments[i].BaseLSN, byBase)
+		}
+		if isStored {
+			segments = append(segments, noderefs.NewSegment(stored, i, snapshots.TrimPoint{}))
+		}
+	}
+	return segments
 }
 
 // isIntact reports whether placement has enough members for its own replication, and none of them

@@ -156,3 +156,7 @@
 - run: check downgrade-without-evidence/capture.tar.gz
   exit: [1]
   never: [were downgraded]
+
+# A healthy cluster. Its log metadata changed between the export and the query.
+- run: check --profile ci ../whole-captures.txtar/healthy
+  exit: [0]
