@@ -239,7 +239,7 @@ var nodeStartActions = []definition{
 	{
 		kind: actions.RestoreWorkerRole, phase: phaseColdStart, isFixed: true,
 		check: "Check that every node that you started is alive. " +
-			"If not, repair it first: records that only missing nodes have can be lost for good.",
+			"If not, repair it first: records that only missing nodes have can be permanently lost.",
 		checkCommand: "restatectl sql 'SELECT plain_node_id, state FROM nodes'",
 		do:           "Give the worker role back to the nodes that had it, and restart them.",
 		verification: verifyAllHaveLeaders,

@@ -34,7 +34,7 @@ func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 	})
 }
 
-// UnneededNodes returns those of UnusedDownNodes that the cluster can do without for good: it keeps
+// UnneededNodes returns those of UnusedDownNodes that the cluster can lose permanently: it keeps
 // their roles and enough capacity, and can rebuild every partition. The operator may start or
 // remove them.
 func UnneededNodes(status *health.Status) []cluster.NodeID {
