@@ -87,37 +87,49 @@ func StoreDefects(capture *evidence.Capture) (defects []StoreDefect) {
 	}
 	leads := versionLeads(capture)
 	rejected := capture.RejectedWrite()
-	isFull := slices.ContainsFunc(capture.Stores, func(store *stores.Store) bool { return store.NoSpace })
 	optionalDocuments := []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}
 	for _, kind := range slices.Concat(requiredDocuments, optionalDocuments) {
-		defect := StoreDefect{Document: kind, Key: string(kind)}
-		lead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
-		switch required := slices.Contains(requiredDocuments, kind); {
-		case kind == documents.NodesConfig && isFull:
-			defect.Kind = StoreFull
-		case kind == documents.NodesConfig && rejected != nil && rejected.Reason == serverlog.ReasonStoreFull:
-			defect.Kind = StoreFull
-			defect.Pos = rejected.Source.Pos(rejected.Offset, "")
-		case kind == documents.BifrostConfig && rejected != nil && rejected.Reason == serverlog.ReasonWriteTooLarge:
-			defect.Kind = StoreRejectsWrite
-			defect.Pos = rejected.Source.Pos(rejected.Offset, "")
-		case capture.Record.FirstWithLostEncoding() == kind:
-			defect.Kind = StoreLostEncoding
-		case required && isAbsentFromProvisionedStore(capture, kind):
-			defect.Kind = StoreLacksDocument
-		case isTooLargeToRead(capture, kind):
-			defect.Kind = StoreDocumentTooLarge
-		case lead >= 0:
-			defect = leads[lead].StoreDefect
-		case required && capture.IsUndecodable(kind):
-			defect.Kind = StoreDocumentUndecodable
-		default:
-			continue
+		if defect, found := findDocumentDefect(capture, kind, leads, rejected); found {
+			defect.Pos = cmp.Or(defect.Pos, documentPos(capture, kind))
+			defects = append(defects, defect)
 		}
-		defect.Pos = cmp.Or(defect.Pos, documentPos(capture, kind))
-		defects = append(defects, defect)
 	}
 	return defects
+}
+
+// findDocumentDefect returns the first defect that applies to one kind of document. Its Pos may be
+// zero. leads is the result of versionLeads, and rejected the logged rejection of a write, or nil.
+func findDocumentDefect(
+	capture *evidence.Capture, kind documents.Kind, leads []versionLead, rejected *serverlog.Message,
+) (defect StoreDefect, found bool) {
+	defect = StoreDefect{Document: kind, Key: string(kind)}
+	isRequired := slices.Contains(requiredDocuments, kind)
+	isFull := func(store *stores.Store) bool { return store.NoSpace }
+	wasRejectedFor := func(reason serverlog.Reason) bool { return rejected != nil && rejected.Reason == reason }
+	provenLead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
+	switch {
+	case kind == documents.NodesConfig && slices.ContainsFunc(capture.Stores, isFull):
+		defect.Kind = StoreFull
+	case kind == documents.NodesConfig && wasRejectedFor(serverlog.ReasonStoreFull):
+		defect.Kind = StoreFull
+		defect.Pos = rejected.Source.Pos(rejected.Offset, "")
+	case kind == documents.BifrostConfig && wasRejectedFor(serverlog.ReasonWriteTooLarge):
+		defect.Kind = StoreRejectsWrite
+		defect.Pos = rejected.Source.Pos(rejected.Offset, "")
+	case capture.Record.FirstWithLostEncoding() == kind:
+		defect.Kind = StoreLostEncoding
+	case isRequired && isAbsentFromProvisionedStore(capture, kind):
+		defect.Kind = StoreLacksDocument
+	case isTooLargeToRead(capture, kind):
+		defect.Kind = StoreDocumentTooLarge
+	case provenLead >= 0:
+		defect = leads[provenLead].StoreDefect
+	case isRequired && capture.IsUndecodable(kind):
+		defect.Kind = StoreDocumentUndecodable
+	default:
+		return StoreDefect{}, false
+	}
+	return defect, true
 }
 
 // documentPos returns the position of the document of the given kind or, if it was not captured,
@@ -247,48 +259,79 @@ func processorView(processor *evidence.ProcessorStatus, version uint64) nodeView
 	return nodeView{version: version, table: documents.LiveProcessors, pos: processor.Pos, age: processor.IdleDuration}
 }
 
+// tableByDocument maps each of requiredDocuments to the SQL table that shows its version in use.
+var tableByDocument = map[documents.Kind]documents.Kind{
+	documents.NodesConfig:    documents.LiveNodes,
+	documents.BifrostConfig:  documents.LiveLogs,
+	documents.PartitionTable: documents.LivePartitions,
+}
+
 // versionLeads compares the stored documents with the versions that the nodes use.
 func versionLeads(capture *evidence.Capture) (leads []versionLead) {
 	if capture.Live == nil {
 		return nil
 	}
-	compare := func(kind documents.Kind, view nodeView) {
-		if d := capture.Document(kind); d != nil && d.Version > 0 && !capture.HasInexactNumbers(d) {
-			defect := StoreDefect{Kind: StoreOutdated, Document: kind, Key: d.Key(), Stored: uint64(d.Version)}
-			leads = appendLead(capture, leads, defect, d, view)
-		} else if kind == documents.SchemaRegistry && isKeyAbsent(capture, kind) {
-			defect := StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}
-			leads = appendLead(capture, leads, defect, nil, view)
+	for _, kind := range requiredDocuments {
+		if used := capture.Live.ReportedVersion(kind); used != nil {
+			view := nodeView{version: uint64(used.Version), table: tableByDocument[kind], pos: used.Pos}
+			leads = appendDocumentLead(capture, leads, kind, view)
 		}
 	}
-	for i, table := range []documents.Kind{documents.LiveNodes, documents.LiveLogs, documents.LivePartitions} {
-		if used := capture.Live.ReportedVersion(requiredDocuments[i]); used != nil {
-			compare(requiredDocuments[i], nodeView{version: uint64(used.Version), table: table, pos: used.Pos})
-		}
+	leads = appendOutdatedEpoch(capture, leads)
+	leads = appendDocumentLead(capture, leads, documents.SchemaRegistry, newestSchemaView(capture))
+	return appendAbsentEpoch(capture, leads)
+}
+
+// appendDocumentLead appends a lead if view is ahead of the stored document of the given kind, or
+// shows a schema registry that the store lacks.
+func appendDocumentLead(
+	capture *evidence.Capture, leads []versionLead, kind documents.Kind, view nodeView,
+) []versionLead {
+	stored := capture.Document(kind)
+	hasExactVersion := stored != nil && stored.Version > 0 && !capture.HasInexactNumbers(stored)
+	switch {
+	case hasExactVersion:
+		defect := StoreDefect{Kind: StoreOutdated, Document: kind, Key: stored.Key(), Stored: uint64(stored.Version)}
+		return appendLead(capture, leads, defect, stored, view)
+	case kind == documents.SchemaRegistry && isKeyAbsent(capture, kind):
+		defect := StoreDefect{Kind: StoreLacksDocument, Document: kind, Key: string(kind)}
+		return appendLead(capture, leads, defect, nil, view)
 	}
-	schema := nodeView{}
-	epochLead := false
+	return leads
+}
+
+// newestSchemaView returns the view of the processor that has used the highest schema version for
+// the longest time, or the zero value if there are no processors.
+func newestSchemaView(capture *evidence.Capture) (newest nodeView) {
 	for i := range capture.Live.Processors {
 		processor := &capture.Live.Processors[i]
 		view := processorView(processor, uint64(processor.SchemaVersion))
-		if cmp.Or(cmp.Compare(view.version, schema.version), cmp.Compare(view.age, schema.age)) > 0 {
-			schema = view
+		hasUsedItLonger := view.version == newest.version && view.age > newest.age
+		if view.version > newest.version || hasUsedItLonger {
+			newest = view
 		}
-		epoch := storedEpoch(capture, processor.Partition)
-		if !epochLead && epoch != nil && epoch.Epoch > 0 && processor.LeaderEpoch > epoch.Epoch {
-			view.version = uint64(processor.LeaderEpoch)
+	}
+	return newest
+}
+
+// appendOutdatedEpoch appends a lead for the first processor, if any, whose leader epoch is above
+// the stored one.
+func appendOutdatedEpoch(capture *evidence.Capture, leads []versionLead) []versionLead {
+	for i := range capture.Live.Processors {
+		processor := &capture.Live.Processors[i]
+		stored := storedEpoch(capture, processor.Partition)
+		if stored != nil && stored.Epoch > 0 && processor.LeaderEpoch > stored.Epoch {
 			defect := StoreDefect{
 				Kind:     StoreOutdated,
 				Document: documents.EpochMetadata,
-				Key:      epoch.Document.Key(),
-				Stored:   uint64(epoch.Epoch),
+				Key:      stored.Document.Key(),
+				Stored:   uint64(stored.Epoch),
 			}
-			leads = appendLead(capture, leads, defect, epoch.Document, view)
-			epochLead = true
+			view := processorView(processor, uint64(processor.LeaderEpoch))
+			return appendLead(capture, leads, defect, stored.Document, view)
 		}
 	}
-	compare(documents.SchemaRegistry, schema)
-	return appendAbsentEpoch(capture, leads)
+	return leads
 }
 
 // storedEpoch returns the epoch metadata of partition id as read from the store, or nil. A node's
@@ -341,7 +384,7 @@ func hasDroppedSegments(capture *evidence.Capture, id cluster.PartitionID) bool 
 		return false
 	}
 	log := capture.Logs.Get(partition.Log)
-	return log != nil && len(log.Segments) > 0 && log.Segments[0].BaseLSN > 1
+	return log != nil && len(log.Segments) > 0 && log.Segments[0].BaseLSN > cluster.OldestLSN
 }
 
 // appendLead appends defect to leads if view is ahead of defect.Stored, and decides whether that
@@ -362,7 +405,8 @@ func appendLead(
 	if stored != nil {
 		defect.Pos = stored.Pos(stored.Offset, "")
 	}
-	return append(leads, versionLead{defect, reread || rulesOutRace(capture, &defect, view)})
+	proven := reread || rulesOutRace(capture, &defect, view)
+	return append(leads, versionLead{StoreDefect: defect, proven: proven})
 }
 
 // maxOperatorRace is the longest time between two reads in which an operator is assumed to change
@@ -386,14 +430,20 @@ func rulesOutRace(capture *evidence.Capture, defect *StoreDefect, view nodeView)
 		// A partition that did not exist cannot have had many leaders within seconds.
 		return defect.Kind == StoreLacksDocument && window <= maxOperatorRace && defect.Used > fewVersions
 	case defect.Document == documents.NodesConfig:
-		// The script probes all nodes before it reads the nodes configuration.
-		return slices.ContainsFunc(capture.Live.NodeObservations(), func(o evidence.Observation) bool {
-			node := capture.Nodes.Get(o.Target.ID)
-			isRegistered := node != nil && node.Generation.Generation > 0
-			return o.Observer != 0 && isRegistered && o.Target.Generation > node.Generation.Generation
-		})
+		return hasProbedNewerGeneration(capture)
 	}
-	return isChangedByOperators(defect.Document) && window <= maxOperatorRace && defect.Used-defect.Stored > 1
+	hasSeveralChanges := defect.Used-defect.Stored > 1
+	return isChangedByOperators(defect.Document) && window <= maxOperatorRace && hasSeveralChanges
+}
+
+// hasProbedNewerGeneration reports whether a probe showed a node at a higher generation than the
+// stored nodes configuration has. The capture script probes all nodes before it reads the store.
+func hasProbedNewerGeneration(capture *evidence.Capture) bool {
+	return slices.ContainsFunc(capture.Live.NodeObservations(), func(o evidence.Observation) bool {
+		node := capture.Nodes.Get(o.Target.ID)
+		isRegistered := node != nil && node.Generation.Generation > 0
+		return o.Observer != 0 && isRegistered && o.Target.Generation > node.Generation.Generation
+	})
 }
 
 // answeredRequest returns the request for key if it succeeded or found that the key does not exist,
