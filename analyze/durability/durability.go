@@ -54,7 +54,7 @@ type Model struct {
 	nodes         *snapshots.NodesConfiguration // the effective one, or nil
 	firstWorker   cluster.NodeID                // see the function firstWorker
 	draining      map[cluster.NodeID]bool       // by worker
-	destinationOf map[cluster.NodeID]string     // by worker; "" if the worker has no destination
+	destinationOf map[cluster.NodeID]string     // by worker; may be unsetDestination
 	// activeDestinations are the destinations of the workers that can be given new replicas.
 	activeDestinations map[string]bool
 	retainsOneSnapshot bool // all workers keep one snapshot, so the archived LSN is the newest

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -15,7 +16,12 @@ func TrimPoint(log *snapshots.Log) cluster.LSN {
 	if log == nil || log.Head() == nil {
 		return 0
 	}
-	return max(log.TrimPoint.LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
+	return max(log.TrimPoint.LSN, lsnBefore(log.Head()))
+}
+
+// lsnBefore returns the LSN that precedes the first record of segment, or 0 if there is none.
+func lsnBefore(segment *snapshots.Segment) cluster.LSN {
+	return max(segment.BaseLSN, cluster.OldestLSN) - 1
 }
 
 // sealedRange returns the LSNs of segment i that are above trimPoint. ok is false if there are
@@ -75,8 +81,9 @@ func (p *Partition) hasLeftLocalLog() Tristate {
 	current := epoch.Current
 	hasOtherLeader := epoch.Leader != nil && epoch.Leader.Node.ID != owner
 	runsElsewhere := !slices.Contains(current.ReplicaSet, owner) || hasOtherLeader
+	hasOnlyFirstReplica := current.Version == 1 && len(current.ReplicaSet) == 1
 	switch {
-	case current.Version == 1 && len(current.ReplicaSet) == 1:
+	case hasOnlyFirstReplica:
 		return No
 	case current.Version > 1 && runsElsewhere:
 		return Yes
@@ -84,12 +91,13 @@ func (p *Partition) hasLeftLocalLog() Tristate {
 	return Unknown // it may have moved and returned
 }
 
-// findTail returns the value for Partition.Tail.
+// findTail returns the highest LSN that the chain implies, or that a log server or a replica
+// reported.
 func (p *Partition) findTail() cluster.LSN {
 	segment := p.Log.Tail()
-	tail := max(segment.BaseLSN, cluster.OldestLSN) - 1
+	tail := lsnBefore(segment)
 	for _, server := range p.model.capture.Live.LogletWorkers(segment) {
-		if end := max(server.LocalTail, server.GlobalTail); end > 1 {
+		if end := max(server.LocalTail, server.GlobalTail); end > emptyTail {
 			tail = max(tail, end.LSN(segment.BaseLSN)-1)
 		}
 	}
@@ -130,14 +138,15 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 	return missing, found
 }
 
-// hasLostOpenSegment returns the value for Partition.OpenSegmentLost.
+// hasLostOpenSegment reports whether all members of the last segment are marked as having lost
+// their copies, and no log server reported a row for that segment.
 func (p *Partition) hasLostOpenSegment() bool {
 	segment := p.Log.Tail()
 	if segment.Placement == nil || len(p.model.capture.Live.LogletWorkers(segment)) > 0 {
 		return false
 	}
-	_, allLost := p.model.endOfCopies(segment, nil, false)
-	return allLost
+	nodeset := segment.Placement.Nodeset
+	return segment.Placement.MemberCounts.Lost > 0 && len(nodeset) > 0 && lists.All(nodeset, p.model.IsMarkedLost)
 }
 
 // endOfCopies returns the LSN after the last record of segment that any member of its nodeset has.

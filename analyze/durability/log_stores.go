@@ -72,6 +72,10 @@ func (stores *LogStores) defectOf(id cluster.NodeID, loglet cluster.LogletID) cl
 	return 0
 }
 
+// emptyTail is the tail of a loglet without records. Offsets start at 1, and a tail is the offset
+// after the last record.
+const emptyTail = 1
+
 // maxSequencerLag is the number of records that a healthy log server may lack although its own node
 // sequenced them: the other servers can form the write quorum for the last records.
 const maxSequencerLag = 16
@@ -183,61 +187,133 @@ func namesOtherSequencer(row *evidence.LogletWorker, segment *snapshots.Segment)
 	return row.Sequencer.Generation > 0 && segment.Sequencer.Generation > 0 && row.Sequencer != segment.Sequencer
 }
 
-// inspectLog adds the evidence in the rows of one log to the histories of the log servers that
-// reported any row. A server has a row for each loglet that it has been asked about since its
-// start, so only for the servers in neverRestarted does a missing row mean that they have no
-// records.
+// inspectLog adds the evidence in the rows of one log to the histories of the log servers, and
+// records the disputed segments. See logInspection for the two maps.
 func (stores *LogStores) inspectLog(
 	capture *evidence.Capture, log *snapshots.Log,
 	histories map[cluster.NodeID]*storeHistory, neverRestarted map[cluster.NodeID]bool,
 ) {
-	trimPoint := TrimPoint(log)
-	lacksOlder := make(map[cluster.NodeID]bool)
-	mayHaveOlder := make(map[cluster.NodeID]bool)           // restarted, and no row for an earlier segment
-	sequencers := make(map[cluster.GenerationalNodeID]bool) // of the segments so far
+	inspection := logInspection{
+		capture:        capture,
+		log:            log,
+		trimPoint:      TrimPoint(log),
+		histories:      histories,
+		neverRestarted: neverRestarted,
+		lacksOlder:     make(map[cluster.NodeID]bool),
+		mayHaveOlder:   make(map[cluster.NodeID]bool),
+		sequencers:     make(map[cluster.GenerationalNodeID]bool),
+	}
 	for i := range log.Segments {
-		segment := &log.Segments[i]
-		records, isNeeded := sealedRange(log, i, trimPoint)
-		rows := capture.Live.LogletWorkers(segment)
+		rows := capture.Live.LogletWorkers(&log.Segments[i])
 		if dispute := findDispute(log, i, rows); dispute != nil {
 			stores.Disputed = append(stores.Disputed, *dispute)
-			continue
+		} else {
+			inspection.addSegment(i, rows)
 		}
-		if isNeeded && segment.Placement != nil {
-			rows = appendImpliedRows(rows, segment, neverRestarted)
-			for _, id := range segment.Placement.Nodeset {
-				if !neverRestarted[id] && rowOf(rows, id) == nil {
-					mayHaveOlder[id] = true
-				}
-			}
+	}
+}
+
+// A logInspection is a walk through the segments of one log, from the oldest to the newest.
+type logInspection struct {
+	capture   *evidence.Capture
+	log       *snapshots.Log
+	trimPoint cluster.LSN
+	// histories has an entry for each log server that reported any row. All logs share it.
+	histories map[cluster.NodeID]*storeHistory
+	// neverRestarted marks the only servers for which a missing row means that they have no
+	// records: a server has a row for each loglet that it has been asked about since its start.
+	neverRestarted map[cluster.NodeID]bool
+
+	// The remaining fields describe the segments so far.
+	lacksOlder   map[cluster.NodeID]bool // the members without records of some segment
+	mayHaveOlder map[cluster.NodeID]bool // the restarted members without a row for some segment
+	sequencers   map[cluster.GenerationalNodeID]bool
+}
+
+// addSegment adds rows, which are those of segment i, to the histories of their log servers.
+func (in *logInspection) addSegment(i int, rows []*evidence.LogletWorker) {
+	segment := &in.log.Segments[i]
+	in.sequencers[segment.Sequencer] = true
+	if segment.Placement == nil {
+		return
+	}
+	for _, row := range rows {
+		if history := in.histories[row.Node.ID]; history.foreign == nil && namesOtherSequencer(row, segment) {
+			history.foreign = row
 		}
-		sequencers[segment.Sequencer] = true
-		isReplicated := sync.OnceValue(func() bool { return isFullyReplicated(capture, segment, records, sequencers) })
-		for _, row := range rows {
-			id := row.Node.ID
-			history := histories[id]
-			isMember := slices.Contains(segment.Placement.Nodeset, id)
-			if history.foreign == nil && namesOtherSequencer(row, segment) {
-				history.foreign = row
-			}
-			isNeededOrOpen := isNeeded || log.IsOpen(i)
-			if isNeededOrOpen && isMember && lacksOwnRecords(row, segment, records) {
-				history.truncated = append(history.truncated, segment.Loglet)
-				// An emptied store does not know the sequencer of a segment that it never wrote.
-				history.restored = history.restored || row.Sequencer.ID == id
-			}
-			switch {
-			case log.IsOpen(i):
-				// An open segment shows nothing about older records.
-			case row.LocalTail > 1:
-				history.hasOldRecords = history.hasOldRecords || !lacksOlder[id]
-			case isNeeded && isMember && segment.Placement.Replication.Copies() > 1:
-				history.empty = append(history.empty, segment.Loglet)
-				lacksOlder[id] = true
-				isSuspect := !mayHaveOlder[id] && !isReplicated()
-				history.mayBeNeeded = history.mayBeNeeded || isSuspect
-				history.sequencedEmpty = history.sequencedEmpty || segment.Sequencer.ID == id
-			}
+	}
+	switch records, isNeeded := sealedRange(in.log, i, in.trimPoint); {
+	case in.log.IsOpen(i): // an open segment shows nothing about older records
+		in.noteTruncatedMembers(segment, records, rows)
+	case isNeeded:
+		rows = appendImpliedRows(rows, segment, in.neverRestarted)
+		in.noteUnreportedMembers(segment, rows)
+		in.noteTruncatedMembers(segment, records, rows)
+		in.noteOldRecords(rows)
+		in.noteEmptyMembers(segment, records, rows)
+	default: // the segment is trimmed or empty, so no member has to have its records
+		in.noteOldRecords(rows)
+	}
+}
+
+// noteUnreportedMembers records the members that may have records of segment without having a row.
+func (in *logInspection) noteUnreportedMembers(segment *snapshots.Segment, rows []*evidence.LogletWorker) {
+	for _, id := range segment.Placement.Nodeset {
+		if !in.neverRestarted[id] && rowOf(rows, id) == nil {
+			in.mayHaveOlder[id] = true
+		}
+	}
+}
+
+// noteTruncatedMembers records the members that lack records of segment which their own node
+// sequenced. sealed is the range of a sealed segment, and otherwise zero.
+func (in *logInspection) noteTruncatedMembers(segment *snapshots.Segment, sealed Range, rows []*evidence.LogletWorker) {
+	for _, row := range rows {
+		id := row.Node.ID
+		if lacksOwnRecords(row, segment, sealed) && slices.Contains(segment.Placement.Nodeset, id) {
+			history := in.histories[id]
+			history.truncated = append(history.truncated, segment.Loglet)
+			// An emptied store does not know the sequencer of a segment that it never wrote.
+			history.restored = history.restored || row.Sequencer.ID == id
+		}
+	}
+}
+
+// noteOldRecords records the servers that have records according to the rows of a sealed segment,
+// and lack no earlier segment.
+func (in *logInspection) noteOldRecords(rows []*evidence.LogletWorker) {
+	for _, row := range rows {
+		if row.LocalTail > emptyTail && !in.lacksOlder[row.Node.ID] {
+			in.histories[row.Node.ID].hasOldRecords = true
+		}
+	}
+}
+
+// noteEmptyMembers records the members that have none of the records of a sealed segment. With a
+// replication factor of 1, that proves nothing.
+func (in *logInspection) noteEmptyMembers(segment *snapshots.Segment, records Range, rows []*evidence.LogletWorker) {
+	if segment.Placement.Replication.Copies() <= 1 {
+		return
+	}
+	emptyMembers := lists.Filter(rows, func(row *evidence.LogletWorker) bool {
+		return row.LocalTail <= emptyTail && slices.Contains(segment.Placement.Nodeset, row.Node.ID)
+	})
+	if len(emptyMembers) == 0 {
+		return
+	}
+	isReplicated := sync.OnceValue(func() bool {
+		return isFullyReplicated(in.capture, segment, records, in.sequencers)
+	})
+	for _, row := range emptyMembers {
+		id := row.Node.ID
+		in.lacksOlder[id] = true
+		history := in.histories[id]
+		history.empty = append(history.empty, segment.Loglet)
+		if !in.mayHaveOlder[id] && !isReplicated() {
+			history.mayBeNeeded = true
+		}
+		if segment.Sequencer.ID == id {
+			history.sequencedEmpty = true
 		}
 	}
 }
@@ -255,7 +331,7 @@ func appendImpliedRows(
 		// an absent row alone never proves a loss, so leave out the sequencer
 		if neverRestarted[id] && id != segment.Sequencer.ID && rowOf(rows, id) == nil {
 			node := cluster.GenerationalNodeID{ID: id, Generation: 1}
-			rows = append(rows, &evidence.LogletWorker{Node: node, LocalTail: 1})
+			rows = append(rows, &evidence.LogletWorker{Node: node, LocalTail: emptyTail})
 		}
 	}
 	return rows
@@ -292,8 +368,8 @@ func lacksOwnRecords(row *evidence.LogletWorker, segment *snapshots.Segment, sea
 	}
 	end := uint64(row.GlobalTail)
 	if sealed.Last > 0 {
-		// Offsets start at 1, and a tail is the offset after the last record.
-		end = uint64(sealed.Last-segment.BaseLSN) + 2
+		count := uint64(sealed.Last-segment.BaseLSN) + 1
+		end = emptyTail + count
 	}
 	return end > uint64(row.LocalTail)+maxSequencerLag
 }

@@ -117,10 +117,10 @@ func (p *Partition) readReplicas(mayStillStart func(cluster.PartitionID, cluster
 func (p *Partition) findHoles() {
 	trimPoint := TrimPoint(p.Log)
 	if trimPoint > 0 {
-		p.Trimmed = p.newHole(Range{cluster.OldestLSN, trimPoint}, true)
+		p.Trimmed = p.newHole(Range{cluster.OldestLSN, trimPoint}, causeTrim)
 	}
 	if missing, found := p.findMissingRecords(trimPoint); found {
-		p.Missing = p.newHole(missing, false)
+		p.Missing = p.newHole(missing, causeLoss)
 		if missing.Last >= p.Log.Tail().BaseLSN { // the open segment may have had later records too
 			p.Missing.Covered = min(p.Missing.Covered, Unknown)
 		}
@@ -135,11 +135,19 @@ func (p *Partition) isTrimmedByDesign() bool {
 	return p.allReplicasFlushed(p.TrimPoint()) && !p.hasDefectiveSnapshot()
 }
 
-// newHole determines which snapshots and replicas have the given records. trimmed is true if the
-// records were trimmed, and false if their log servers lost them.
-func (p *Partition) newHole(records Range, trimmed bool) *Hole {
+// A holeCause is the reason why the records of a Hole are on no log server.
+type holeCause int
+
+const (
+	causeTrim holeCause = iota // the log was trimmed
+	causeLoss                  // the log servers lost the records
+)
+
+// newHole determines which snapshots and replicas have the given records.
+func (p *Partition) newHole(records Range, cause holeCause) *Hole {
 	hole := &Hole{Range: records, Covered: p.snapshotCoversForAll(records.Last)}
-	if hole.Covered != Yes && p.SnapshotLSN >= records.First && p.SnapshotLSN < records.Last {
+	isPartlyInSnapshot := records.First <= p.SnapshotLSN && p.SnapshotLSN < records.Last
+	if hole.Covered != Yes && isPartlyInSnapshot {
 		hole.First = p.SnapshotLSN + 1
 	}
 	for i := range p.processors {
@@ -152,7 +160,7 @@ func (p *Partition) newHole(records Range, trimmed bool) *Hole {
 		}
 	}
 	if hole.Covered != Yes {
-		hole.PossibleHolders = p.possibleHolders(hole, trimmed)
+		hole.PossibleHolders = p.possibleHolders(hole, cause)
 		isInNoReplica := len(p.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0
 		hole.lost = isInNoReplica && !p.anySnapshotMayCover(records.Last)
 	}
@@ -161,13 +169,13 @@ func (p *Partition) newHole(records Range, trimmed bool) *Hole {
 
 // possibleHolders returns the nodes that may have the records of hole although they did not report
 // them.
-func (p *Partition) possibleHolders(hole *Hole, trimmed bool) (nodes []cluster.NodeID) {
+func (p *Partition) possibleHolders(hole *Hole, cause holeCause) (nodes []cluster.NodeID) {
 	for i := range p.processors {
 		processor := &p.processors[i]
 		if _, isHolder := slices.BinarySearch(hole.Holders, processor.Node.ID); isHolder {
 			continue
 		}
-		predatesTrim := trimmed && p.isOutdated(processor)
+		predatesTrim := cause == causeTrim && p.isOutdated(processor)
 		if predatesTrim || processor.BrokenReason != "" || p.opening[processor.Node.ID] {
 			nodes = append(nodes, processor.Node.ID)
 		}
@@ -187,16 +195,23 @@ func (p *Partition) possibleHolders(hole *Hole, trimmed bool) (nodes []cluster.N
 // allReplicasFlushed reports whether no present or pending replica is known to lack the records up
 // to lsn on its disk.
 func (p *Partition) allReplicasFlushed(lsn cluster.LSN) bool {
-	if epoch := p.model.capture.Epoch(p.ID); epoch != nil && epoch.Current != nil && epoch.Next != nil {
-		current := slices.Sorted(slices.Values(epoch.Current.ReplicaSet))
-		for _, id := range epoch.Next.ReplicaSet {
-			if _, isCurrent := slices.BinarySearch(current, id); !isCurrent && p.processorOn(id) == nil {
-				return false
-			}
-		}
+	mayHaveFlushed := func(processor evidence.ProcessorStatus) bool {
+		return processor.DurableLSN >= lsn || p.opening[processor.Node.ID]
 	}
-	return !slices.ContainsFunc(p.processors, func(processor evidence.ProcessorStatus) bool {
-		return processor.DurableLSN < lsn && !p.opening[processor.Node.ID]
+	return !p.hasUnstartedPendingReplica() && lists.All(p.processors, mayHaveFlushed)
+}
+
+// hasUnstartedPendingReplica reports whether the next replica set adds a node that has not reported
+// a replica.
+func (p *Partition) hasUnstartedPendingReplica() bool {
+	epoch := p.model.capture.Epoch(p.ID)
+	if epoch == nil || epoch.Current == nil || epoch.Next == nil {
+		return false
+	}
+	current := slices.Sorted(slices.Values(epoch.Current.ReplicaSet))
+	return slices.ContainsFunc(epoch.Next.ReplicaSet, func(id cluster.NodeID) bool {
+		_, isCurrent := slices.BinarySearch(current, id)
+		return !isCurrent && p.processorOn(id) == nil
 	})
 }
 

@@ -53,6 +53,9 @@ const (
 	PartlyUnknownDestinations
 )
 
+// unsetDestination is the destination of a worker that has no snapshot repository.
+const unsetDestination = ""
+
 // readSettings sets the fields of the model that describe the workers and their settings.
 func (m *Model) readSettings() {
 	m.draining = make(map[cluster.NodeID]bool)
@@ -85,9 +88,9 @@ func (m *Model) readDestinations() {
 	switch {
 	case len(distinct) > 1:
 		m.Destinations = DifferentDestinations
-	case distinct[""] && len(m.destinationOf) >= len(m.Workers):
+	case distinct[unsetDestination] && len(m.destinationOf) >= len(m.Workers):
 		m.Destinations = NoDestination
-	case distinct[""]:
+	case distinct[unsetDestination]:
 		m.Destinations = PartlyUnknownDestinations
 	case len(distinct) == 1 && m.haveDifferentEndpoints():
 		m.Destinations = DifferentEndpoints

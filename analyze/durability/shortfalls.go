@@ -92,6 +92,7 @@ func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[clu
 	for id, loglets := range emptied {
 		stores.Damaged[id] = slices.Concat(loglets, histories[id].empty)
 	}
+	// Restore the order of the lists. A server with a proven defect is no longer merely suspected.
 	for _, byNode := range []map[cluster.NodeID][]cluster.LogletID{stores.Damaged, stores.Short} {
 		for id, loglets := range byNode {
 			byNode[id] = lists.SortedUnion(loglets)

@@ -84,22 +84,28 @@ func (p *Partition) snapshotCoversForAll(lsn cluster.LSN) Tristate {
 		}
 		return min(p.snapshotCovers(lsn), Unknown)
 	case DifferentDestinations:
-		served := 0
-		for destination := range p.destinationsWithSnapshot(lsn) {
-			if p.model.activeDestinations[destination] {
-				served++
-			}
-		}
-		switch active := p.model.activeDestinations; {
-		case served == len(active):
-			return p.snapshotCovers(lsn)
-		case len(active) == 1 && !active[""]: // only draining workers differ
-			return min(p.snapshotCovers(lsn), Unknown)
-		default:
-			return No
-		}
+		return p.snapshotCoversInEachDestination(lsn)
 	}
 	return p.snapshotCovers(lsn)
+}
+
+// snapshotCoversInEachDestination is snapshotCoversForAll for workers with different destinations.
+func (p *Partition) snapshotCoversInEachDestination(lsn cluster.LSN) Tristate {
+	active := p.model.activeDestinations
+	activeWithSnapshot := 0
+	for destination := range p.destinationsWithSnapshot(lsn) {
+		if active[destination] {
+			activeWithSnapshot++
+		}
+	}
+	onlyDrainingWorkersDiffer := len(active) == 1 && !active[unsetDestination]
+	switch {
+	case activeWithSnapshot == len(active):
+		return p.snapshotCovers(lsn)
+	case onlyDrainingWorkersDiffer:
+		return min(p.snapshotCovers(lsn), Unknown)
+	}
+	return No
 }
 
 // isStuckStarting reports whether a replica is still starting although it has had enough time.
@@ -124,7 +130,7 @@ func (p *Partition) hasDefectiveSnapshot() bool {
 func (p *Partition) snapshotCoversFor(node cluster.NodeID, lsn cluster.LSN) Tristate {
 	destination, reported := p.model.destinationOf[node]
 	switch {
-	case reported && destination == "":
+	case reported && destination == unsetDestination:
 		return No
 	case p.model.Destinations != DifferentDestinations, !reported:
 		return p.snapshotCoversForAll(lsn)
@@ -141,7 +147,7 @@ func (p *Partition) destinationsWithSnapshot(lsn cluster.LSN) map[string]bool {
 	for i := range p.processors {
 		replica := &p.processors[i]
 		destination := p.model.destinationOf[replica.Node.ID]
-		if destination != "" && replica.ArchivedLSN >= lsn {
+		if destination != unsetDestination && replica.ArchivedLSN >= lsn {
 			destinations[destination] = true
 		}
 	}
@@ -190,6 +196,12 @@ func (p *Partition) noLeaderCreatedSnapshot(lsn cluster.LSN) bool {
 	if len(p.model.Workers) == 1 && p.model.capture.EffectiveMetadata().Nodes.MaxID() == 1 {
 		return true // the cluster never had another node
 	}
+	return p.allSequencersHaveReplicas(lsn)
+}
+
+// allSequencersHaveReplicas reports whether the chain names the sequencers of the record lsn and of
+// all later records, and each of these nodes reported a replica.
+func (p *Partition) allSequencersHaveReplicas(lsn cluster.LSN) bool {
 	for _, segment := range slices.Backward(p.Log.Segments) {
 		sequencerHasReplica := segment.Placement != nil && p.processorOn(segment.Sequencer.ID) != nil
 		if segment.Kind != snapshots.SealMarker && !sequencerHasReplica {
