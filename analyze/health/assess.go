@@ -25,20 +25,7 @@ func Assess(capture *evidence.Capture, assumedDown ...cluster.NodeID) *Status {
 
 // AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
 func AssessEvidence(facts *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *Status {
-	isSealed := func(id cluster.LogID) bool { return facts.TailSegment(id).Kind == snapshots.SealMarker }
-	status := &Status{
-		FaultTolerance:   ToleranceUnknown,
-		Data:             DataUnknown,
-		Basis:            MetadataOnly,
-		Unresponsive:     []cluster.NodeID{},
-		Metadata:         Metadata{State: Unknown},
-		Logs:             newGroup[cluster.LogID](),
-		Partitions:       newGroup[cluster.PartitionID](),
-		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
-		SealedLogs:       logsWhere(facts.Capture, isSealed),
-		StoreDefects:     integrity.StoreDefects(facts.Capture),
-		evidence:         facts,
-	}
+	status := newStatus(facts)
 	_, areNodesListed := facts.EffectiveNodes.UnreadableIDs()
 	lacksOwnNodes := facts.Capture.Nodes == nil || status.HasStoreDefect(integrity.StoreForeign)
 	switch {
@@ -65,6 +52,25 @@ func AssessEvidence(facts *sim.ClusterEvidence, assumedDown ...cluster.NodeID) *
 	status.conclude()
 	status.Inconclusive = status.isInconclusive()
 	return status
+}
+
+// newStatus returns a status in which all that needs an assessment is unknown. The lists for JSON
+// reports are empty instead of nil.
+func newStatus(facts *sim.ClusterEvidence) *Status {
+	isSealed := func(id cluster.LogID) bool { return facts.TailSegment(id).Kind == snapshots.SealMarker }
+	return &Status{
+		FaultTolerance:   ToleranceUnknown,
+		Data:             DataUnknown,
+		Basis:            MetadataOnly,
+		Unresponsive:     []cluster.NodeID{},
+		Metadata:         Metadata{State: Unknown},
+		Logs:             newGroup[cluster.LogID](),
+		Partitions:       newGroup[cluster.PartitionID](),
+		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
+		SealedLogs:       logsWhere(facts.Capture, isSealed),
+		StoreDefects:     integrity.StoreDefects(facts.Capture),
+		evidence:         facts,
+	}
 }
 
 // HasUnparsedTopology reports whether a newer release wrote a value about nodes, logs or partitions

@@ -149,20 +149,7 @@ var stateByAvailability = [...]State{sim.No: Unavailable, sim.Unknown: Unknown, 
 // It returns the available parts that depend on one of them.
 func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
 	status := a.status
-	scenarios := status.Scenarios
-	// If quorum and placement are both known, an unknown outcome after a failure means that a
-	// partition may not be able to bootstrap. That does not count as redundancy.
-	isClusterKnown := scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
-		scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
-	isKnown := func(part sim.Part) bool {
-		switch part.Kind {
-		case sim.MetadataPart:
-			return true
-		case sim.LogPart:
-			return isClusterKnown
-		}
-		return isClusterKnown && a.evidence.PartitionState(part.Partition).ReplicasKnown
-	}
+	isKnown := a.knownPartFilter()
 	status.critical = make(nodeSet)
 	fragile = make(map[sim.Part]bool)
 	for _, id := range a.upNodes(anyNode) {
@@ -173,6 +160,8 @@ func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
 		}
 		isQuorumInDoubt := a.evidence.HasStaleMemberStates() && a.evidence.IsVoter(id)
 		for effect := range loss.Effects {
+			// For a known part, an unknown outcome means that a partition may not be able to
+			// bootstrap. That does not count as redundancy.
 			isAtRisk := isKnown(effect.Part) && !isQuorumInDoubt
 			mayStop := effect.After.Worst == sim.No || isAtRisk
 			if effect.Before == sim.Yes && mayStop {
@@ -182,6 +171,23 @@ func (a *assessor) findCriticalNodes() (fragile map[sim.Part]bool) {
 		}
 	}
 	return fragile
+}
+
+// knownPartFilter returns a function that reports whether the capture shows what the failover of a
+// part depends on: the metadata quorum, the placement of a new segment, and a partition's replicas.
+func (a *assessor) knownPartFilter() func(sim.Part) bool {
+	scenarios := a.status.Scenarios
+	isClusterKnown := scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
+		scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
+	return func(part sim.Part) bool {
+		switch part.Kind {
+		case sim.MetadataPart:
+			return true
+		case sim.LogPart:
+			return isClusterKnown
+		}
+		return isClusterKnown && a.evidence.PartitionState(part.Partition).ReplicasKnown
+	}
 }
 
 // metadataIn describes a metadata store that has the given state in scenarios.
@@ -202,8 +208,13 @@ func metadataIn(scenarios sim.Scenarios, state State) Metadata {
 // the whole cluster.
 func (a *assessor) isOutageOneSided() bool {
 	anyMayRun := slices.ContainsFunc(a.evidence.NodeStates, func(n sim.Node) bool { return n.Running == sim.Unknown })
-	return anyMayRun && !a.status.HasOutageIn(a.status.Scenarios) && a.status.HasOutageIn(a.status.Scenarios[:1])
+	scenarios := a.status.Scenarios
+	return anyMayRun && !a.status.HasOutageIn(scenarios) && a.status.HasOutageIn(responsiveView(scenarios))
 }
+
+// responsiveView returns only the first of scenarios, in which all unresponsive nodes are down.
+// That is how the cluster appears to the responsive nodes.
+func responsiveView(scenarios sim.Scenarios) sim.Scenarios { return scenarios[:1] }
 
 // unlocatedLogServers returns the read-write log servers that lack the location which the default
 // log replication requires. One of them is enough to prevent new segments.

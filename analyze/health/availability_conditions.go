@@ -23,7 +23,7 @@ func (a *assessor) addOutages() {
 		status.add(Condition{Kind: NoPartitions})
 	}
 	if status.Basis == SingleObserver {
-		logs, partitions := status.StoppedIn(status.Scenarios[:1])
+		logs, partitions := status.StoppedIn(responsiveView(status.Scenarios))
 		status.add(Condition{Kind: OneSidedOutage, Logs: logs, Partitions: partitions})
 	}
 	if len(status.Partitions.Unavailable) > 0 {
@@ -97,7 +97,7 @@ func (a *assessor) addUnknownAvailability() {
 		condition.Cause = causeServicesUnknown
 	case len(condition.Logs)+len(condition.Partitions) > 0:
 		// Status.UnknownReasons has the causes.
-	case status.Logs.Total > 0:
+	case status.Logs.Total > 0: // the logs were captured, and no state is unknown
 		return
 	case status.PartitionsUnobserved:
 		condition.Cause = causePartitionsUnobserved
@@ -172,26 +172,24 @@ func (st *Status) addStoreDefects() {
 	isOutdated := func(defect integrity.StoreDefect) bool { return defect.Kind == integrity.StoreOutdated }
 	firstOutdated := slices.IndexFunc(st.StoreDefects, isOutdated)
 	for i, defect := range st.StoreDefects {
-		condition := Condition{
-			Kind:     StoreDefective,
-			Cause:    Cause(defect.Kind),
-			Document: defect.Document,
-			Defects:  st.StoreDefects[i : i+1],
+		if !isOutdated(defect) {
+			st.add(storeCondition(defect))
+		} else if i == firstOutdated {
+			st.add(storeCondition(lists.Filter(st.StoreDefects, isOutdated)...))
 		}
-		switch {
-		case defect.Kind == integrity.StoreDocumentUndecodable:
-			condition.Kind = DocumentUndecodable
-			condition.Cause = ""
-		case i == firstOutdated:
-			condition.Defects = lists.Filter(st.StoreDefects, isOutdated)
-		case isOutdated(defect):
-			continue
-		}
-		st.add(condition)
 	}
 	if len(st.StoreDefects) > 0 {
 		st.add(Condition{Kind: RestartUnsafe})
 	}
+}
+
+// storeCondition returns the condition for one or more defects of the same kind.
+func storeCondition(defects ...integrity.StoreDefect) Condition {
+	first := defects[0]
+	if first.Kind == integrity.StoreDocumentUndecodable {
+		return Condition{Kind: DocumentUndecodable, Document: first.Document, Defects: defects}
+	}
+	return Condition{Kind: StoreDefective, Cause: Cause(first.Kind), Document: first.Document, Defects: defects}
 }
 
 // HasStoreDefect reports whether the metadata store has a defect of the given kind.
@@ -215,13 +213,24 @@ func (a *assessor) addNodeFaults() {
 	status.addIfAny(Condition{Kind: SequencersIsolated, Nodes: a.isolatedSequencers()})
 	status.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
 	status.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
-	restarted := a.nodesWhere(func(n *sim.Node) bool { return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID) })
-	status.addIfAny(Condition{Kind: NodesRestarted, Nodes: restarted})
+	status.addIfAny(Condition{Kind: NodesRestarted, Nodes: a.restartedNodes()})
 	nodes, partitions = a.catchingUpReplicas()
 	status.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
+	status.addIfAny(Condition{Kind: RemovedVoters, Nodes: a.removedVoters()})
+}
+
+// restartedNodes returns the nodes that restarted during the capture, have finished starting, and
+// have no known fault.
+func (a *assessor) restartedNodes() []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool { return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID) })
+}
+
+// removedVoters returns the observed members of the metadata store that may have been removed from
+// the nodes configuration.
+func (a *assessor) removedVoters() []cluster.NodeID {
 	voters := lists.SortedUnion(a.capture.Observations.MetadataMembers())
 	mayBeRemoved := func(id cluster.NodeID) bool { return a.evidence.EffectiveNodes.Class(id).MayBeRemoved() }
-	status.addIfAny(Condition{Kind: RemovedVoters, Nodes: lists.Filter(voters, mayBeRemoved)})
+	return lists.Filter(voters, mayBeRemoved)
 }
 
 // disabledSchedulers returns the nodes that are up and run with worker.disable-scheduler.

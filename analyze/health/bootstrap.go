@@ -111,10 +111,10 @@ func sourceWithoutHoles(facts *sim.ClusterEvidence, partition *snapshots.Partiti
 		return FromSnapshot, nil
 	case log == nil || log.TrimPoint.Report == nil:
 		return FromUndecided, message.New("the capture does not show the trim point of the log")
+	case !isRepositoryCaptured && facts.Durability.Destinations != durability.NoDestination:
 		// The archived LSN is null after each restart and change of leader, until the next
 		// snapshot. A new replica asks the repository first, and starts from whatever snapshot it
 		// finds there.
-	case !isRepositoryCaptured && facts.Durability.Destinations != durability.NoDestination:
 		return FromUndecided, message.New("the capture does not show whether snapshots exist" + captureSnapshotsHint)
 	}
 	return FromLog, nil

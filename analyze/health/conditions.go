@@ -259,18 +259,25 @@ type kindTraits struct {
 	isFault bool
 	// isTransient is true if the condition ends unaided, and no node should stop until then.
 	isTransient bool
-	// yields is true if the headline states the condition only as its main problem: unless it has
-	// stated an outage, or another condition that yields.
-	yields bool
+	// onlyAsMain is true if the headline omits the condition once it has stated a main
+	// problem: an outage, or another condition with this trait.
+	onlyAsMain bool
 	// sentence is nil if other conditions say all that the headline needs.
 	sentence sentenceFunc
 }
 
 // kindTable defines the kinds, in the order in which the headline states them.
-var kindTable = slices.Concat([]kindTraits{
+var kindTable = slices.Concat(
+	wrongClusterKinds, outageKinds, unknownAvailabilityKinds, majorFaultKinds, impairmentKinds(), minorFaultKinds,
+	dataKinds, redundancyKinds, scopeKinds)
+
+// wrongClusterKinds precede even an outage, because all else may describe the wrong cluster.
+var wrongClusterKinds = []kindTraits{
 	{kind: SelfProvisioned, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} provisioned its own cluster, which no other node has joined.")},
+}
 
+var outageKinds = []kindTraits{
 	{kind: NoResponse, topic: lint.TopicOutage, service: Outage, isFault: true, sentence: sayCaptureFailure},
 	{kind: ServersUnjoined, topic: lint.TopicOutage, service: Outage, isFault: true,
 		sentence: say("{} {has|have} not joined a cluster.")},
@@ -278,34 +285,40 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: sayMembersWithoutQuorum},
 	{kind: MigratingMetadata, topic: lint.TopicOutage, service: Outage, isFault: true,
 		sentence: say("The cluster serves no requests: all nodes run in metadata migration mode.")},
-	{kind: NoPartitions, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
+	{kind: NoPartitions, topic: lint.TopicOutage, service: Outage, isFault: true, onlyAsMain: true,
 		sentence: say("The cluster has no partitions, so it serves no requests.")},
-	{kind: OneSidedOutage, topic: lint.TopicOutage, service: Outage, yields: true, sentence: sayOneSidedOutage},
-	{kind: PartitionsUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
+	{kind: OneSidedOutage, topic: lint.TopicOutage, service: Outage, onlyAsMain: true, sentence: sayOneSidedOutage},
+	{kind: PartitionsUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, onlyAsMain: true,
 		sentence: sayPartitionsUnavailable},
 	{kind: LogsUnwritable, topic: lint.TopicOutage, service: Outage, isFault: true,
 		sentence: sayLogsUnwritable},
 	{kind: ReplicationTooHigh, topic: lint.TopicOutage,
 		sentence: say("The configured log replication needs {total} log servers, but the cluster has only {count}.")},
-	{kind: MetadataUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, yields: true,
+	{kind: MetadataUnavailable, topic: lint.TopicOutage, service: Outage, isFault: true, onlyAsMain: true,
 		sentence: sayMetadataUnavailable},
+}
 
+var unknownAvailabilityKinds = []kindTraits{
 	{kind: NothingCaptured, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNothingCaptured},
 	{kind: NotAssessed, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayNotAssessed},
 	{kind: ConfigurationOnly, topic: lint.TopicUnknown, service: ServiceUnknown, sentence: sayConfigurationOnly},
-	{kind: DataDirsMissing, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true, sentence: say(
+	{kind: DataDirsMissing, topic: lint.TopicUnknown, service: ServiceUnknown, onlyAsMain: true, sentence: say(
 		"The input has only data directories, and lacks the log data of {nodes}.")},
-	{kind: AvailabilityUnknown, topic: lint.TopicUnknown, service: ServiceUnknown, yields: true,
+	{kind: AvailabilityUnknown, topic: lint.TopicUnknown, service: ServiceUnknown, onlyAsMain: true,
 		sentence: sayAvailabilityUnknown},
+}
 
+// majorFaultKinds are the faults that the headline states before the impaired nodes.
+var majorFaultKinds = []kindTraits{
 	{kind: ForeignDisks, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {runs|run} on the data of another cluster, or of another history of this one.")},
 	{kind: SequencerDisputed, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} agree with each other on a sequencer of {log names}, but not with the log metadata.")},
-	{kind: TooFewLogServers, topic: lint.TopicFault, service: Degraded, yields: true, sentence: sayTooFewLogServers},
-	{kind: LogsSealed, topic: lint.TopicFault, service: Degraded, isFault: true, yields: true,
+	{kind: TooFewLogServers, topic: lint.TopicFault, service: Degraded, onlyAsMain: true,
+		sentence: sayTooFewLogServers},
+	{kind: LogsSealed, topic: lint.TopicFault, service: Degraded, isFault: true, onlyAsMain: true,
 		sentence: sayLogsSealed},
-	{kind: OnlyDataDirs, topic: lint.TopicFault, yields: true, sentence: sayOnlyDataDirs},
+	{kind: OnlyDataDirs, topic: lint.TopicFault, onlyAsMain: true, sentence: sayOnlyDataDirs},
 	{kind: SchedulerDisabled, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} {runs|run} with the maintenance option worker.disable-scheduler.")},
 	{kind: StoreDefective, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayStoreDefect},
@@ -317,7 +330,10 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("{nodes} {has|have} lost {its|their} log data.")},
 	{kind: ReplicasUnready, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: sayReplicasUnready},
-}, impairmentKinds(), []kindTraits{
+}
+
+// minorFaultKinds are the faults that the headline states after the impaired nodes.
+var minorFaultKinds = []kindTraits{
 	{kind: IngressHangs, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayIngressHangs},
 	{kind: NodesStarting, topic: lint.TopicFault, isTransient: true, sentence: say("{nodes} {is|are} still starting.")},
 	{kind: NodesRestarted, topic: lint.TopicFault, isTransient: true,
@@ -329,7 +345,9 @@ var kindTable = slices.Concat([]kindTraits{
 	{kind: SequencersIsolated, topic: lint.TopicFault, isFault: true,
 		sentence: say("{nodes} cannot reach enough log servers.")},
 	{kind: SequencersBackingOff, topic: lint.TopicFault},
+}
 
+var dataKinds = []kindTraits{
 	{kind: UnderReplicated, topic: lint.TopicData, sentence: sayUnderReplicated},
 	{kind: LastCopiesMissing, topic: lint.TopicData,
 		sentence: say("Some records may have no copy left without {nodes}.")},
@@ -349,7 +367,9 @@ var kindTable = slices.Concat([]kindTraits{
 		sentence: say("The {log|logs} of {partition} {was|were} trimmed without a usable snapshot.")},
 	{kind: DisksNeeded, topic: lint.TopicData, sentence: sayDisksNeeded},
 	{kind: PossiblyWiped, topic: lint.TopicData, isFault: true, sentence: say("{nodes} may have lost records.")},
+}
 
+var redundancyKinds = []kindTraits{
 	{kind: SinglePointOfFailure, topic: lint.TopicRedundancy, sentence: saySinglePointOfFailure},
 	{kind: CriticalNodes, topic: lint.TopicRedundancy, sentence: sayCriticalNodes},
 	{kind: SingleNode, topic: lint.TopicRedundancy, sentence: say("The cluster has only one node.")},
@@ -361,7 +381,9 @@ var kindTable = slices.Concat([]kindTraits{
 		causeUncertain: "Losing one node might leave some log records unreadable.",
 	})},
 	{kind: FaultTolerant, topic: lint.TopicRedundancy, sentence: sayFaultTolerant},
+}
 
+var scopeKinds = []kindTraits{
 	{kind: ClaimsUnknown, topic: lint.TopicScope, sentence: sayClaimsUnknown},
 	{kind: RequestsFailed, topic: lint.TopicScope},
 	{kind: ExternalStoreAssumed, topic: lint.TopicScope, sentence: say(
@@ -369,9 +391,9 @@ var kindTable = slices.Concat([]kindTraits{
 			"so this report assumes that the metadata was migrated to an external store.")},
 	{kind: AllAvailable, topic: lint.TopicScope,
 		sentence: say("All logs are writable and all partitions are available.")},
-	{kind: LivenessUnknown, topic: lint.TopicScope, yields: true,
+	{kind: LivenessUnknown, topic: lint.TopicScope, onlyAsMain: true,
 		sentence: say("The capture does not show which nodes are running.")},
-})
+}
 
 // kindIndex maps each kind to its index in kindTable.
 var kindIndex = func() map[Kind]int {
@@ -459,16 +481,24 @@ func (st *Status) conclude() {
 	if st.Basis == Observed || st.Service == Outage {
 		st.Availability = st.Service
 	}
+	st.wordConditions()
+}
+
+// wordConditions sets the Text of the conditions that the headline states. It requires Service, and
+// the conditions in their final order.
+func (st *Status) wordConditions() {
 	hasMainProblem := false
 	for i := range st.Conditions {
 		condition := &st.Conditions[i]
 		traits := condition.Kind.traits()
-		isSuperseded := traits.yields && hasMainProblem
+		isSuperseded := traits.onlyAsMain && hasMainProblem
 		if traits.sentence == nil || isSuperseded {
 			continue
 		}
 		condition.Text = traits.sentence(st, condition)
-		hasMainProblem = hasMainProblem || traits.yields || traits.topic == lint.TopicOutage
+		if traits.onlyAsMain || traits.topic == lint.TopicOutage {
+			hasMainProblem = true
+		}
 	}
 }
 

@@ -81,6 +81,8 @@ func (a *assessor) hasReadAllSegments() bool {
 		!a.copies.hasUndecodable
 }
 
+// hasAllDataResponses reports whether no query result and no data directory is missing that could
+// have shown a loss of data.
 func (a *assessor) hasAllDataResponses() bool {
 	lacksSnapshots := a.status.PartitionsUnobserved && a.hasUnobservedSnapshots()
 	return !lacksSnapshots && !a.status.LacksEvidence(ClaimDataSafe) && len(a.missingDataDirs()) == 0
@@ -129,44 +131,55 @@ func (st *Status) assessPartitionData() (worst durability.Safety) {
 
 // addPartitionData adds the durability of one partition to SnapshotCoverage and DataRisks.
 func (st *Status) addPartitionData(partition *durability.Partition) {
-	verdict := partition.Safety()
-	switch {
-	case verdict == durability.Safe, verdict == durability.Undecided && partition.CanRebuild() == sim.Yes:
-		return
-	case verdict == durability.Undecided:
-		st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, partition.ID)
-		return
+	switch partition.Safety() {
+	case durability.Safe:
+	case durability.Undecided:
+		if partition.CanRebuild() != sim.Yes {
+			st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, partition.ID)
+		}
+	default:
+		st.addPartitionAtRisk(partition)
 	}
-	risk := DataRisk{Partition: partition.ID, Data: AtRisk}
-	risk.KeepDisks = append([]cluster.NodeID{}, partition.DisksToKeep()...) // never null in JSON
-	if verdict == durability.Lost {
-		risk.Data = Lost
-	}
-	hole := partition.LastHole()
-	isUncovered := hole != nil && hole.Covered != sim.Yes
-	switch {
-	case partition.LeftLocalLog == sim.Yes:
-		risk.Cause = LeftLocalLog
-	case partition.SnapshotAheadOfLog:
-		risk.Cause = SnapshotAheadOfLog
-		risk.Records = &durability.Range{First: partition.Tail + 1, Last: partition.SnapshotLSN}
-	case isUncovered && hole == partition.Missing:
-		risk.Cause = RecordsMissing
-	case len(partition.AheadOfLog) > 0:
-		risk.Cause = ReplicaAheadOfLog
-	case isUncovered:
-		risk.Cause = RecordsTrimmed
-	default: // the open segment is lost, which LastCopiesMissing states
+}
+
+// addPartitionAtRisk is addPartitionData for a partition whose data is at risk or lost.
+func (st *Status) addPartitionAtRisk(partition *durability.Partition) {
+	cause, records := causeOfRisk(partition)
+	if cause == "" {
 		return
 	}
-	if risk.Cause == RecordsMissing || risk.Cause == RecordsTrimmed {
-		risk.Records = &hole.Range
+	if cause == RecordsMissing || cause == RecordsTrimmed {
 		st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, partition.ID)
 	}
+	risk := DataRisk{Partition: partition.ID, Data: AtRisk, Cause: cause, Records: records}
+	if partition.Safety() == durability.Lost {
+		risk.Data = Lost
+	}
+	risk.KeepDisks = append([]cluster.NodeID{}, partition.DisksToKeep()...) // never null in JSON
 	for _, inference := range partition.Inferences() {
 		risk.Inferences = append(risk.Inferences, inference.Name)
 	}
 	st.DataRisks = append(st.DataRisks, risk)
+}
+
+// causeOfRisk returns why the data of partition is at risk or lost, and the affected records if
+// they are known. The cause is "" if only the open segment is lost, which LastCopiesMissing states.
+func causeOfRisk(partition *durability.Partition) (RiskCause, *durability.Range) {
+	hole := partition.LastHole()
+	isUncovered := hole != nil && hole.Covered != sim.Yes
+	switch {
+	case partition.LeftLocalLog == sim.Yes:
+		return LeftLocalLog, nil
+	case partition.SnapshotAheadOfLog:
+		return SnapshotAheadOfLog, &durability.Range{First: partition.Tail + 1, Last: partition.SnapshotLSN}
+	case isUncovered && hole == partition.Missing:
+		return RecordsMissing, &hole.Range
+	case len(partition.AheadOfLog) > 0:
+		return ReplicaAheadOfLog, nil
+	case isUncovered:
+		return RecordsTrimmed, &hole.Range
+	}
+	return "", nil
 }
 
 // addDataRisks adds the causes in DataRisks as conditions, with the disks to keep.

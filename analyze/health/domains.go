@@ -40,7 +40,7 @@ func (a *assessor) survivesAtReplicationScope() sim.Tristate {
 		domains := a.upNodesByDomain(scope)
 		switch critical, doubtful := a.simulateDomains(domains); {
 		case len(critical) > 0:
-			needed := max(logCopies, 1) + 1
+			needed := max(logCopies, 1) + 1 // one domain for each copy, and one to lose
 			if status.Metadata.Members > 0 {
 				needed = max(needed, minDomainsForQuorum)
 			}

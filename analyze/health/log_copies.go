@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -17,9 +18,9 @@ type logCopies struct {
 	lost absentMembers
 	// unproven are the members that are neither known to hold their copies, nor to have lost them.
 	unproven nodeSet
-	// allServersHoldCopies is true if no registered node can be unproven, whatever its segments.
-	allServersHoldCopies bool
-	hasUndecodable       bool
+	// allHoldingsKnown is true if no registered node can be unproven, whatever its segments.
+	allHoldingsKnown bool
+	hasUndecodable   bool
 	// mayHaveNoCopy is true if a record that no snapshot is known to include may have lost all
 	// copies.
 	mayHaveNoCopy bool
@@ -52,11 +53,12 @@ func (m *absentMembers) condition(kind Kind) Condition {
 	return Condition{Kind: kind, Nodes: sortedIDs(m.nodes), DamagedLogs: m.logs, OpenLogs: m.openLogs}
 }
 
+// findLogCopies checks the untrimmed segments of all logs for members without their copies.
 func findLogCopies(facts *sim.ClusterEvidence) *logCopies {
 	copies := &logCopies{lost: absentMembers{nodes: nodeSet{}}, unproven: nodeSet{}}
-	copies.allServersHoldCopies = !slices.ContainsFunc(facts.NodeStates, func(node sim.Node) bool {
+	copies.allHoldingsKnown = lists.All(facts.NodeStates, func(node sim.Node) bool {
 		member := facts.EffectiveNodes.Member(node.ID)
-		return !member.IsLost() && !holdsCopies(member)
+		return member.IsLost() || holdsCopies(member)
 	})
 	isUndecodable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.IsUndecodable() })
@@ -84,15 +86,17 @@ func (c *logCopies) addLog(facts *sim.ClusterEvidence, log *snapshots.Log) {
 		if i+1 < len(log.Segments) {
 			end = log.Segments[i+1].BaseLSN
 		}
-		if segment.Placement == nil || end <= segment.BaseLSN || end-1 <= trimPoint {
+		lastLSN := end - 1
+		hasUntrimmedRecords := end > segment.BaseLSN && lastLSN > trimPoint
+		if segment.Placement == nil || !hasUntrimmedRecords {
 			continue
 		}
-		needsInspection := model.MayLackCopies(&segment) || !c.allServersHoldCopies
+		needsInspection := model.MayLackCopies(&segment) || !c.allHoldingsKnown
 		if !needsInspection || facts.Capture.Nodes == nil {
 			continue
 		}
 		c.members = model.MembersInto(c.members, &segment)
-		isInSnapshot := end-1 <= archived
+		isInSnapshot := lastLSN <= archived
 		if !c.mayHaveNoCopy && !isInSnapshot {
 			c.mayHaveNoCopy = durability.MayHaveNoCopy(&segment, c.members)
 		}

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"maps"
 	"slices"
 
 	"restate-lint/analyze/sim"
@@ -52,39 +51,59 @@ func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
 // are assumed.
 func (a *assessor) recordObservations() {
 	status := a.status
-	facts := a.evidence
-	status.IngressReadsFailed = a.capture.IngressReadsFailed && !a.status.hasAssumedFailures &&
-		len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
-	if a.capture.Progress == nil || a.status.hasAssumedFailures {
+	if status.hasAssumedFailures {
 		return
 	}
-	status.Observed = &ObservedStates{Logs: []cluster.LogID{}, Partitions: []cluster.PartitionID{}}
-	if status.Metadata.State == Unavailable {
-		status.Observed.Metadata = a.capture.Record.MetadataStoreUnresponsive()
-	} else if status.Metadata.State != Unknown {
-		status.Observed.Metadata = a.capture.Record.MetadataStoreResponded()
+	status.IngressReadsFailed = a.capture.IngressReadsFailed && len(a.upNodesWithRole(cluster.RoleHTTPIngress)) > 0
+	if a.capture.Progress != nil {
+		status.Observed = a.observedStates()
+		status.Ingresses = a.summarizeIngresses()
 	}
-	for _, partition := range facts.EffectivePartitions {
-		observed := facts.ObservedAvailability(partition.ID)
+}
+
+// observedStates returns the parts of the cluster whose decided state an observation confirms.
+func (a *assessor) observedStates() *ObservedStates {
+	status := a.status
+	confirmed := &ObservedStates{Logs: []cluster.LogID{}, Partitions: []cluster.PartitionID{}}
+	if status.Metadata.State == Unavailable {
+		confirmed.Metadata = a.capture.Record.MetadataStoreUnresponsive()
+	} else if status.Metadata.State != Unknown {
+		confirmed.Metadata = a.capture.Record.MetadataStoreResponded()
+	}
+	for _, partition := range a.evidence.EffectivePartitions {
+		observed := a.evidence.ObservedAvailability(partition.ID)
 		state := status.Partitions.State(partition.ID)
 		agreeOnOutage := (observed == sim.No) == (state == Unavailable)
 		if observed != sim.Unknown && state != Unknown && agreeOnOutage {
-			status.Observed.Partitions = append(status.Observed.Partitions, partition.ID)
+			confirmed.Partitions = append(confirmed.Partitions, partition.ID)
 		}
 		if observed == sim.Yes && status.Logs.Total > 0 && status.Logs.State(partition.Log) != Unknown {
-			status.Observed.Logs = append(status.Observed.Logs, partition.Log)
+			confirmed.Logs = append(confirmed.Logs, partition.Log)
 		}
 	}
-	slices.Sort(status.Observed.Logs)
-	status.Observed.Logs = slices.Compact(status.Observed.Logs)
-	status.Ingresses = a.summarizeIngresses()
+	slices.Sort(confirmed.Logs)
+	confirmed.Logs = slices.Compact(confirmed.Logs)
+	return confirmed
 }
 
 // summarizeIngresses returns the ingresses whose reads show whether they reach the leaders, in
-// ascending order of nodes. A partition that neither responded to a read nor applied records shows
-// nothing about an ingress. Neither does one that elected a leader during the capture: with Restate
-// 1.8.1, a read at that time can time out on a working network.
+// ascending order of nodes.
 func (a *assessor) summarizeIngresses() (list []Ingress) {
+	reached, leaders := a.countReachedLeaders()
+	for id, timedOut := range lists.SortedEntries(a.timeoutsByIngress()) {
+		reachesAll := len(timedOut) == 0 && reached[id] == leaders
+		list = append(list, Ingress{Node: id, TimedOut: timedOut, ReachesAllLeaders: reachesAll})
+	}
+	return list
+}
+
+// timeoutsByIngress returns the partitions whose reads timed out through each ingress. An ingress
+// that was tested without a timeout has an empty list.
+//
+// A partition that neither responded to a read nor applied records shows nothing about an ingress.
+// Neither does one that elected a leader during the capture: with Restate 1.8.1, a read at that
+// time can time out on a working network.
+func (a *assessor) timeoutsByIngress() map[cluster.NodeID][]cluster.PartitionID {
 	timedOut := make(map[cluster.NodeID][]cluster.PartitionID)
 	for _, partition := range a.evidence.EffectivePartitions {
 		if a.status.Partitions.State(partition.ID) == Unavailable || a.capture.Leadership(partition.ID).HasChanged {
@@ -105,12 +124,7 @@ func (a *assessor) summarizeIngresses() (list []Ingress) {
 			}
 		}
 	}
-	reached, leaders := a.countReachedLeaders()
-	for _, id := range slices.Sorted(maps.Keys(timedOut)) {
-		reachesAll := len(timedOut[id]) == 0 && reached[id] == leaders
-		list = append(list, Ingress{Node: id, TimedOut: timedOut[id], ReachesAllLeaders: reachesAll})
-	}
-	return list
+	return timedOut
 }
 
 // countReachedLeaders returns how many leaders responded through each ingress, and how many leaders

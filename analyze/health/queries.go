@@ -56,11 +56,7 @@ func (st *Status) MayLackTail(log cluster.LogID) bool {
 
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
 func (st *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
-	for log := range st.evidence.Capture.EffectiveMetadata().Logs.All() {
-		if scenarios.IsLogUnwritable(log.ID) {
-			logs = append(logs, log.ID)
-		}
-	}
+	logs = logsWhere(st.evidence.Capture, scenarios.IsLogUnwritable)
 	for i := range st.evidence.EffectivePartitions {
 		id := st.evidence.EffectivePartitions[i].ID
 		if scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) }) == sim.No {

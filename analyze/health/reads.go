@@ -43,18 +43,11 @@ func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsi
 // readsAfterAnyFailure reports whether all needed segments stay readable if one more node fails. It
 // assumes that no member has lost its copies.
 func (st *Status) readsAfterAnyFailure() sim.Tristate {
-	model := st.evidence.Durability
-	// Only these nodes and the one that fails may be unable to supply their copies.
-	doubtful := make(nodeSet)
-	for i := range st.evidence.NodeStates {
-		id := st.evidence.NodeStates[i].ID
-		holding, _ := st.evidence.EffectiveNodes.Member(id).Holding()
-		doubtful[id] = holding != cluster.HoldsCopies || st.IsUnresponsive(id)
-	}
+	doubtful := st.doubtfulSuppliers()
 	isDoubtful := func(id cluster.NodeID) bool { return doubtful[id] }
 	answer := sim.Yes
 	var latest *snapshots.Placement // consecutive segments often share a placement
-	for _, partition := range model.Partitions() {
+	for _, partition := range st.evidence.Durability.Partitions() {
 		for i := range partition.NeededSegments() {
 			segment := &partition.Log.Segments[i]
 			placement := segment.Placement
@@ -66,16 +59,40 @@ func (st *Status) readsAfterAnyFailure() sim.Tristate {
 				continue
 			}
 			latest = placement
-			if placement.Replication.Copies() > 1 && !slices.ContainsFunc(placement.Nodeset, isDoubtful) {
+			hasSpareCopy := placement.Replication.Copies() > 1 && !slices.ContainsFunc(placement.Nodeset, isDoubtful)
+			if hasSpareCopy {
 				continue
 			}
-			for _, failed := range placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)] {
-				isUp := func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) }
-				answer = min(answer, model.IsReadable(segment, isUp))
-				if answer == sim.No {
-					return answer
-				}
+			answer = min(answer, st.isReadableAfterAnyFailure(segment))
+			if answer == sim.No {
+				return answer
 			}
+		}
+	}
+	return answer
+}
+
+// doubtfulSuppliers returns the registered nodes that may already be unable to supply their copies.
+func (st *Status) doubtfulSuppliers() nodeSet {
+	doubtful := make(nodeSet)
+	for i := range st.evidence.NodeStates {
+		id := st.evidence.NodeStates[i].ID
+		holding, _ := st.evidence.EffectiveNodes.Member(id).Holding()
+		doubtful[id] = holding != cluster.HoldsCopies || st.IsUnresponsive(id)
+	}
+	return doubtful
+}
+
+// isReadableAfterAnyFailure reports whether a replicated segment stays readable if any one of its
+// members fails.
+func (st *Status) isReadableAfterAnyFailure(segment *snapshots.Segment) sim.Tristate {
+	nodeset := segment.Placement.Nodeset
+	answer := sim.Yes
+	for _, failed := range nodeset[:min(len(nodeset), cluster.MaxNodesetSize)] {
+		isUp := func(id cluster.NodeID) bool { return id != failed && st.isResponsive(id) }
+		answer = min(answer, st.evidence.Durability.IsReadable(segment, isUp))
+		if answer == sim.No {
+			break
 		}
 	}
 	return answer

@@ -4,71 +4,99 @@ import (
 	"slices"
 
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
 // silentFailures returns the queries whose results lack rows that a running node must have,
 // although no warning says so. A capture without a record of its requests has no warnings at all.
-func silentFailures(facts *sim.ClusterEvidence) (failures []evidence.FailedRequest) {
-	capture := facts.Capture
-	if !facts.HasLivenessData || capture.Live == nil {
+func silentFailures(facts *sim.ClusterEvidence) []evidence.FailedRequest {
+	if !facts.HasLivenessData || facts.Capture.Live == nil {
 		return nil
 	}
-	add := func(table documents.Kind, isMissing func(*sim.Node) bool) {
-		if table.IsLive() && !capture.HasQueryResult(table) {
-			return
-		}
-		failed := evidence.FailedRequest{Kind: table}
-		for i := range facts.NodeStates {
-			node := &facts.NodeStates[i]
-			if isMissing(node) && !capture.LacksRows(table, node.ID) && shouldRespond(facts, node, table) {
-				failed.MissingNodes = append(failed.MissingNodes, node.ID)
-			}
-		}
-		if failed.MissingNodes != nil {
-			slices.Sort(failed.MissingNodes)
-			failures = append(failures, failed)
-		}
-	}
+	return slices.Concat(missingSettings(facts), missingLoglets(facts), missingUptimes(facts), missingProcessors(facts))
+}
 
-	// A node that is starting may have served the queries before it reached any peer.
-	startingUp := slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool { return n.Starting })
-
-	hasSettings := make(nodeSet)
-	for i := range capture.Live.Settings {
-		hasSettings[capture.Live.Settings[i].Node] = true
+// missingSettings returns the silent failure of the query for node settings, if there is one.
+func missingSettings(facts *sim.ClusterEvidence) []evidence.FailedRequest {
+	settings := facts.Capture.Live.Settings
+	if len(settings) == 0 && hasStartingNode(facts) {
+		return nil
 	}
-	if len(hasSettings) > 0 || !startingUp {
-		add(documents.LiveConfig, func(n *sim.Node) bool { return hasNodeTables(n) && !hasSettings[n.ID] })
+	reported := make(nodeSet)
+	for i := range settings {
+		reported[settings[i].Node] = true
 	}
+	isMissing := func(n *sim.Node) bool { return hasNodeTables(n) && !reported[n.ID] }
+	return silentFailure(facts, documents.LiveConfig, isMissing)
+}
 
+// missingLoglets returns the silent failure of the query for log server status, if there is one.
+func missingLoglets(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	// One log server may have no loglets, but some server stores what a leader has appended.
-	if len(capture.Live.Loglets) == 0 && !startingUp && hasLeaderOnReplicatedLog(facts) {
-		add(documents.LiveLoglets, reportsLoglets)
-	} else {
-		unreported := logServersWithoutRows(facts)
-		add(documents.LiveLoglets, func(n *sim.Node) bool { return reportsLoglets(n) && unreported[n.ID] })
+	if len(facts.Capture.Live.Loglets) == 0 && !hasStartingNode(facts) && hasLeaderOnReplicatedLog(facts) {
+		return silentFailure(facts, documents.LiveLoglets, reportsLoglets)
 	}
+	unreported := logServersWithoutRows(facts)
+	isMissing := func(n *sim.Node) bool { return reportsLoglets(n) && unreported[n.ID] }
+	return silentFailure(facts, documents.LiveLoglets, isMissing)
+}
 
-	// Only `restatectl status` shows uptimes, and it lists every node.
-	hasUptime := func(n sim.Node) bool { return capture.Observations.Uptime(n.ID) > 0 }
-	if slices.ContainsFunc(facts.NodeStates, hasUptime) {
-		add(evidence.StatusRequest, func(n *sim.Node) bool {
-			// the row of a node that did not respond has no uptime either
-			failed := slices.ContainsFunc(capture.Observations.ForTarget(n.ID), func(o evidence.Observation) bool {
-				return !o.State.IsRunning()
-			})
-			return !failed && !hasUptime(*n) && !capture.Observations.ShowsMetadataRole(n.ID)
-		})
+// missingUptimes returns the silent failure of `restatectl status`, if there is one. Only that
+// command shows uptimes, and it lists every node.
+func missingUptimes(facts *sim.ClusterEvidence) []evidence.FailedRequest {
+	observations := facts.Capture.Observations
+	hasUptime := func(n sim.Node) bool { return observations.Uptime(n.ID) > 0 }
+	if !slices.ContainsFunc(facts.NodeStates, hasUptime) {
+		return nil
 	}
+	showsRunning := func(o evidence.Observation) bool { return o.State.IsRunning() }
+	return silentFailure(facts, evidence.StatusRequest, func(n *sim.Node) bool {
+		// the row of a node that did not respond has no uptime either
+		alwaysResponded := lists.All(observations.ForTarget(n.ID), showsRunning)
+		return alwaysResponded && !hasUptime(*n) && !observations.ShowsMetadataRole(n.ID)
+	})
+}
 
-	if len(capture.Live.Processors) > 0 || !startingUp {
-		silent := nodesWithSilentReplicas(facts)
-		add(documents.LiveProcessors, func(n *sim.Node) bool { return runsProcessors(n) && silent[n.ID] })
+// missingProcessors returns the silent failure of the query for partition status, if there is one.
+func missingProcessors(facts *sim.ClusterEvidence) []evidence.FailedRequest {
+	if len(facts.Capture.Live.Processors) == 0 && hasStartingNode(facts) {
+		return nil
 	}
-	return failures
+	silent := nodesWithSilentReplicas(facts)
+	isMissing := func(n *sim.Node) bool { return runsProcessors(n) && silent[n.ID] }
+	return silentFailure(facts, documents.LiveProcessors, isMissing)
+}
+
+// hasStartingNode reports whether some node is starting. That explains an empty result: the node
+// may have served the query before it reached any peer.
+func hasStartingNode(facts *sim.ClusterEvidence) bool {
+	return slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool { return n.Starting })
+}
+
+// silentFailure returns one failed request for table, with the nodes for which isMissing is true
+// although no warning and no fault explains that. It returns nil if there are no such nodes.
+func silentFailure(
+	facts *sim.ClusterEvidence, table documents.Kind, isMissing func(*sim.Node) bool,
+) []evidence.FailedRequest {
+	if table.IsLive() && !facts.Capture.HasQueryResult(table) {
+		return nil
+	}
+	var missing []cluster.NodeID
+	for i := range facts.NodeStates {
+		node := &facts.NodeStates[i]
+		if isMissing(node) && !facts.Capture.LacksRows(table, node.ID) && shouldRespond(facts, node, table) {
+			missing = append(missing, node.ID)
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	slices.Sort(missing)
+	return []evidence.FailedRequest{{Kind: table, MissingNodes: missing}}
 }
 
 // shouldRespond reports whether node is running, and no observed fault explains why a query would

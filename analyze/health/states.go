@@ -64,7 +64,7 @@ func (a *assessor) decideObserver(proof sim.Scenarios) {
 	if status.hasAssumedFailures || len(up) == 0 || !a.isOutageOneSided() {
 		return
 	}
-	if proof != nil && !status.HasOutageIn(proof[:1]) {
+	if proof != nil && !status.HasOutageIn(responsiveView(proof)) {
 		return
 	}
 	status.Basis = SingleObserver
@@ -90,10 +90,13 @@ func (a *assessor) outageProof() sim.Scenarios {
 	return status.Scenarios.AfterRepair(&lint.Repair{Nodes: disputed}).Without(status.AssumedDown...)
 }
 
+// decideMetadata returns the predicted state of the metadata store, or an unknown state if the
+// prediction rests on lost evidence. proof is the result of outageProof.
 func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 	store := a.predicted.metadata
-	if store.State == Unavailable && proof != nil && proof.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No &&
-		!a.capture.Record.MetadataStoreUnresponsive() {
+	isOutageUnproven := store.State == Unavailable && proof != nil &&
+		proof.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
+	if isOutageUnproven && !a.capture.Record.MetadataStoreUnresponsive() {
 		store.State = Unknown
 	}
 	votesLost := slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool {
@@ -135,12 +138,7 @@ func (a *assessor) decidePartition(
 	state = a.predicted.partitions.State(id)
 	observed := a.evidence.ObservedAvailability(id)
 	if state == Unavailable {
-		if observed == sim.No {
-			return Unavailable, nil
-		}
-		isAvailable := func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) }
-		isUnproven := proof != nil && proof.Unanimous(isAvailable) != sim.No
-		if isUnproven || a.isLeaderLossRefuted(partition) {
+		if observed != sim.No && a.isOutageInDoubt(partition, proof) {
 			return Unknown, nil
 		}
 		return Unavailable, nil
@@ -159,6 +157,14 @@ func (a *assessor) decidePartition(
 		}
 	}
 	return state, reason
+}
+
+// isOutageInDoubt reports whether the predicted outage of partition is unproven or refuted. proof
+// is the result of outageProof.
+func (a *assessor) isOutageInDoubt(partition *snapshots.Partition, proof sim.Scenarios) bool {
+	isAvailable := func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(partition.ID) }
+	isUnproven := proof != nil && proof.Unanimous(isAvailable) != sim.No
+	return isUnproven || a.isLeaderLossRefuted(partition)
 }
 
 // isLeaderLossRefuted reports whether a partition responded to a read and has a writable log, while

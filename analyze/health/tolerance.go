@@ -48,7 +48,9 @@ func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cl
 		active, catchingUp := a.evidence.ReplicaProgress(id)
 		active = lists.Filter(active, a.status.IsUp)
 		catchingUp = slices.DeleteFunc(catchingUp, a.isDownOrImpaired)
-		if len(active) < 2 && len(catchingUp) > 0 && len(active)+len(catchingUp) > 1 {
+		hasSpare := len(active) > 1
+		willHaveSpare := len(active)+len(catchingUp) > 1
+		if !hasSpare && willHaveSpare {
 			nodes = append(nodes, catchingUp...)
 			partitions = append(partitions, id)
 		}
@@ -61,13 +63,7 @@ func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cl
 // records stay readable, and that the cluster survives at the scope of its replication.
 func (a *assessor) faultTolerance() FaultTolerance {
 	status := a.status
-	answers := make(map[Answer]bool)
-	for _, id := range a.upNodes(anyNode) {
-		decision := status.Decide(status.LossWithout(&a.budget, id), Objections{})
-		if decision.Obstacle != MissingEvidence || status.LacksEvidence(ClaimFaultTolerant) {
-			answers[decision.Answer] = true
-		}
-	}
+	answers := a.answersForStoppingEachNode()
 	showsNoWeakness := len(status.Unresponsive)+len(status.Impaired) == 0 && status.Metadata.State != NoRedundancy
 	// a node can seem critical only because the rows of the others are lost
 	mayBeDueToLostRows := status.LacksEvidence(ClaimFaultTolerant) && showsNoWeakness
@@ -87,6 +83,20 @@ func (a *assessor) faultTolerance() FaultTolerance {
 	readable := a.keepsRecordsReadable()
 	survives := a.survivesAtReplicationScope()
 	return toleranceByAnswer[min(readable, survives)]
+}
+
+// answersForStoppingEachNode decides for each node that is up whether it may stop, and returns the
+// answers that occur. It omits those that only lack evidence which fault tolerance does not need.
+func (a *assessor) answersForStoppingEachNode() map[Answer]bool {
+	status := a.status
+	answers := make(map[Answer]bool)
+	for _, id := range a.upNodes(anyNode) {
+		decision := status.Decide(status.LossWithout(&a.budget, id), Objections{})
+		if decision.Obstacle != MissingEvidence || status.LacksEvidence(ClaimFaultTolerant) {
+			answers[decision.Answer] = true
+		}
+	}
+	return answers
 }
 
 // keepsRecordsReadable reports whether all needed records stay readable without any one node. If

@@ -89,10 +89,14 @@ func (st *Status) addCaptureFailure(capture *evidence.Capture, reason evidence.F
 		condition.Kind = NothingCaptured
 	}
 	st.add(condition)
-	if reason != evidence.NoControlPlane {
-		return
+	if reason == evidence.NoControlPlane {
+		st.addControlPlaneOutage(capture)
 	}
-	// Some nodes are running, but only metadata servers and admin nodes can report on the cluster.
+}
+
+// addControlPlaneOutage records the offline nodes, and that the metadata store is unavailable. Some
+// nodes are running, but only metadata servers and admin nodes can report on the cluster.
+func (st *Status) addControlPlaneOutage(capture *evidence.Capture) {
 	var offline []cluster.NodeID
 	for i := range capture.Observations {
 		if capture.Observations[i].State == evidence.Offline {

@@ -98,27 +98,31 @@ var ruleUnprovenVoter = &sim.ModelRule{
 // Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files, and voters
 // those that have not shown their disks.
 func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) {
-	add := func(name, doubt string, measuredOn []string, nodes []cluster.NodeID) {
-		status := a.status
-		if !slices.ContainsFunc(status.UnknownReasons, func(r UnknownReason) bool { return r.Rule == name }) {
-			sentence := message.Nodes(nodes...).Expand(message.Template(doubt))
-			reason := UnknownReason{Rule: name, Reason: sentence, MeasuredOn: measuredOn, Data: true}
-			status.UnknownReasons = append(status.UnknownReasons, reason)
-		}
+	status := a.status
+	if len(corrupt) > 0 {
+		status.addDataDoubt(ruleCorruptFiles, corrupt)
 	}
-	addRule := func(rule *sim.ModelRule, nodes []cluster.NodeID) {
-		if len(nodes) > 0 {
-			add(rule.Name, rule.Doubt, rule.MeasuredOn, nodes)
-		}
+	if len(voters) > 0 {
+		status.addDataDoubt(ruleUnprovenVoter, voters)
 	}
 	possiblyEmptied := sortedIDs(a.evidence.Durability.LogStores.PossiblyEmptied)
-	addRule(ruleCorruptFiles, corrupt)
-	addRule(ruleUnprovenVoter, voters)
 	isPossiblyEmptied := func(id cluster.NodeID) bool { return slices.Contains(possiblyEmptied, id) }
-	addRule(ruleUnprovenMember, slices.DeleteFunc(sortedIDs(a.copies.unproven), isPossiblyEmptied))
+	if unproven := slices.DeleteFunc(sortedIDs(a.copies.unproven), isPossiblyEmptied); len(unproven) > 0 {
+		status.addDataDoubt(ruleUnprovenMember, unproven)
+	}
 	for _, partition := range a.evidence.Durability.Partitions() {
 		for _, inference := range partition.Doubts() {
-			add(inference.Name, inference.Doubt, inference.MeasuredOn, possiblyEmptied)
+			rule := sim.ModelRule{Name: inference.Name, Doubt: inference.Doubt, MeasuredOn: inference.MeasuredOn}
+			status.addDataDoubt(&rule, possiblyEmptied)
 		}
+	}
+}
+
+// addDataDoubt adds rule to UnknownReasons as a reason for DataUnknown, unless it is listed
+// already. nodes are those that the rule's sentence names.
+func (st *Status) addDataDoubt(rule *sim.ModelRule, nodes []cluster.NodeID) {
+	if !slices.ContainsFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == rule.Name }) {
+		reason := st.unknownReason(rule, nodes)
+		reason.Data = true
 	}
 }
