@@ -114,11 +114,12 @@ type definition struct {
 type downtimeKind int
 
 const (
-	restartsNodes      downtimeKind = iota + 1 // Args.Nodes, or any node if that is empty, one at a time
-	stopsNodes                                 // Args.Nodes, permanently
-	stopsNodesTogether                         // Args.Nodes at the same time
-	stopsWorkers                               // all workers at the same time
-	stopsCluster                               // all nodes at the same time
+	noDowntime         downtimeKind = iota
+	restartsNodes                   // Args.Nodes, or any node if that is empty, one at a time
+	stopsNodes                      // Args.Nodes, permanently
+	stopsNodesTogether              // Args.Nodes at the same time
+	stopsWorkers                    // all workers at the same time
+	stopsCluster                    // all nodes at the same time
 )
 
 // A restartScope identifies the nodes that must not restart until a step is done. An action with
@@ -166,23 +167,24 @@ func ChangesCluster(kind actions.Kind) bool {
 }
 
 // instantiate returns the step for an action of this kind, in the cluster that model describes.
+// The receiver is a copy, because the variant may modify it.
 func (d definition) instantiate(model *model, action *actions.Action) actions.Step {
 	args := action.Args
 	var addition message.Message
 	if d.vary != nil {
 		addition = d.vary(&d, model, &args)
 	}
-	word := func(own message.Message, template message.Template) message.Message {
+	ownOrDefault := func(own message.Message, template message.Template) message.Message {
 		if own != nil {
 			return own
 		}
 		return args.Expand(template)
 	}
 	step := actions.Step{
-		Do:           word(action.Do, d.do).Append(addition),
-		Command:      word(action.Command, d.command),
-		Warning:      word(action.Warning, d.warning),
-		Verification: word(action.Verification, d.verification),
+		Do:           ownOrDefault(action.Do, d.do).Append(addition),
+		Command:      ownOrDefault(action.Command, d.command),
+		Warning:      ownOrDefault(action.Warning, d.warning),
+		Verification: ownOrDefault(action.Verification, d.verification),
 		Risk:         cmp.Or(action.Risk, d.risk),
 		Checks:       d.checks(model, action.Args),
 		KeepRunning:  action.KeepRunning,
@@ -198,15 +200,8 @@ func (d definition) instantiate(model *model, action *actions.Action) actions.St
 	if d.verifiesAtPeer {
 		step.Verification = model.peerVerification(args.Nodes)
 	}
-	if bringsBackDisk(*action) && len(model.disksInQuestion) > 1 {
-		step.Do = step.Do.Append(message.New("Skip a node if its disk is gone."))
-	}
-	if d.hasRangesInCommand() && args.HasTooManyRanges() {
-		step.Do = step.Do.Append(message.New(
-			"The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
-	}
-	if IsUntested(d.kind) {
-		step.Do = step.Do.Append(message.New(untestedNotice))
+	for _, notice := range d.notices(model, action, &args) {
+		step.Do = step.Do.Append(notice)
 	}
 	if d.outputFile != "" {
 		step.Command = step.Command.RedirectTo(args.Expand(d.outputFile).String())
@@ -214,6 +209,22 @@ func (d definition) instantiate(model *model, action *actions.Action) actions.St
 	step.Command = step.Command.SparingInputs(model.snapshot().Snapshot)
 	d.addWarnings(model, &step, args.Nodes)
 	return step
+}
+
+// notices returns the sentences that end the instruction for action. args are the arguments as the
+// variant has adapted them.
+func (d *definition) notices(model *model, action *actions.Action, args *message.Args) (notices []message.Message) {
+	if bringsBackDisk(*action) && len(model.disksInQuestion) > 1 {
+		notices = append(notices, message.New("Skip a node if its disk is gone."))
+	}
+	if d.hasRangesInCommand() && args.HasTooManyRanges() {
+		notices = append(notices, message.New(
+			"The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
+	}
+	if IsUntested(d.kind) {
+		notices = append(notices, message.New(untestedNotice))
+	}
+	return notices
 }
 
 // hasRangesInCommand reports whether the command lists logs or partitions.

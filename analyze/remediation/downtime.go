@@ -60,14 +60,19 @@ type progress struct {
 	movedLogs    []cluster.LogID  // logs that got a new segment
 }
 
-// stateAfter returns the state of the cluster once the steps have made the given progress.
+func (p progress) equal(other progress) bool {
+	return slices.Equal(p.repaired, other.repaired) && slices.Equal(p.leftMetadata, other.leftMetadata) &&
+		slices.Equal(p.drained, other.drained) && slices.Equal(p.movedLogs, other.movedLogs)
+}
+
+// stateAfter returns the state of the cluster once the steps have made the given progress. If the
+// budget is spent, a new state has the captured scenarios, and is not cached.
 func (s *simulator) stateAfter(done progress) *clusterState {
 	if len(s.status.Unresponsive) == 0 { // where new segments go matters only while a node is down
 		done.drained, done.movedLogs = nil, nil
 	}
 	for _, state := range s.states {
-		if slices.Equal(state.repaired, done.repaired) && slices.Equal(state.leftMetadata, done.leftMetadata) &&
-			slices.Equal(state.drained, done.drained) && slices.Equal(state.movedLogs, done.movedLogs) {
+		if state.progress.equal(done) {
 			return state
 		}
 	}
@@ -114,7 +119,8 @@ func (s *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.
 
 // simulate returns what stops without the nodes ids in the scenarios of state.
 func (s *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss {
-	if len(state.repaired) == 0 && lists.All(state.leftMetadata, s.status.IsUp) {
+	hasCapturedScenarios := len(state.repaired) == 0 && lists.All(state.leftMetadata, s.status.IsUp)
+	if hasCapturedScenarios {
 		return s.status.LossWithout(&s.budget, ids...)
 	}
 	if state.failures == nil {
@@ -286,11 +292,14 @@ func (s *clusterState) lacksQuorum() bool {
 // them.
 func (s *simulator) repairableNodes(state progress, downtime actions.Downtime) []cluster.NodeID {
 	nodes := append(s.status.NodesWith(health.NodesDown), s.status.Impaired...)
+	excluded := slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes)
 	return lists.Filter(lists.SortedUnion(nodes), func(id cluster.NodeID) bool {
 		node := s.status.Evidence().Node(id)
-		return !slices.Contains(slices.Concat(state.repaired, state.leftMetadata, downtime.Nodes), id) &&
-			!node.StorageState.AwaitsRepair() && !node.StorageState.HoldsNoData() &&
-			s.status.RenamedNode(node.Node) == nil
+		if slices.Contains(excluded, id) {
+			return false
+		}
+		hasData := !node.StorageState.AwaitsRepair() && !node.StorageState.HoldsNoData()
+		return hasData && s.status.RenamedNode(node.Node) == nil
 	})
 }
 

@@ -20,27 +20,46 @@ import (
 func (r *run) canWait(action *queuedAction) bool {
 	entry := definitionOf(action.Kind)
 	model := &r.model
-	isUrgent := entry.phase < phasePrepareRemoval && entry.phase != phaseUseOldDisks
-	switch {
-	case model.hasDone(actions.StopWorkers): // other steps would need the workers, or start them
-		return entry.phase != phasePreserve && !entry.isIndependent && entry.kind != actions.NoKnownRepair
-	case !model.hasOutage() || r.branch == actions.DiskKept || entry.isFallback:
-		return false
-	case entry.kind == actions.NoKnownRepair:
-		return action.Risk == "" && r.mayHaveEndedOutage()
-	case entry.recaptures:
-		return false
-	case entry.givesUpDisk && intersect(action.Args.Nodes, model.repaired): // it applies if their start fails
-		return false
-	case model.isOpenEnded && model.stateAfter(model.progress).lacksQuorum(): // whether the quorum returns is a result
-		return entry.phase >= phaseUseOldDisks && len(entry.requires) > 0
-	case isUrgent || intersect(r.outageGoals, action.goals):
-		return false
-	case len(model.mayStartEmpty) > 0: // the next report may not see the copies that these nodes lack
+	if model.hasDone(actions.StopWorkers) { // other steps would need the workers, or start them
+		needsNoWorker := entry.phase == phasePreserve || entry.isIndependent || entry.kind == actions.NoKnownRepair
+		return !needsNoWorker
+	}
+	if !model.hasOutage() || r.branch == actions.DiskKept {
 		return false
 	}
-	return model.hasLogServers || model.hasWorkers || r.isOutageOver()
+	appliesIfStartFails := entry.givesUpDisk && intersect(action.Args.Nodes, model.repaired)
+	if appliesIfStartFails || entry.isFallback || entry.recaptures {
+		return false
+	}
+	return r.canWaitInOutage(action)
 }
+
+// canWaitInOutage is canWait for a cluster that was captured in an outage, and for an action that
+// is neither a fallback nor a request for a new capture.
+func (r *run) canWaitInOutage(action *queuedAction) bool {
+	entry := definitionOf(action.Kind)
+	model := &r.model
+	if entry.kind == actions.NoKnownRepair {
+		warnsOfRisk := action.Risk != ""
+		return !warnsOfRisk && r.mayHaveEndedOutage()
+	}
+	if model.isOpenEnded && model.stateAfter(model.progress).lacksQuorum() {
+		// Only the next capture shows whether the quorum is back, so the later changes wait for it.
+		changesCluster := len(entry.requires) > 0
+		return changesCluster && entry.phase >= phaseUseOldDisks
+	}
+	isUrgent := entry.phase < phasePrepareRemoval && entry.phase != phaseUseOldDisks
+	repairsOutage := intersect(r.outageGoals, action.goals)
+	nextReportMayMissLoss := len(model.mayStartEmpty) > 0 // emptied nodes look like intact members
+	if isUrgent || repairsOutage || nextReportMayMissLoss {
+		return false
+	}
+	return model.hasMatchedCapacity() || r.isOutageOver()
+}
+
+// hasMatchedCapacity reports whether a step has matched the number of log servers, or of workers,
+// and their replication.
+func (m *model) hasMatchedCapacity() bool { return m.hasLogServers || m.hasWorkers }
 
 func (m *model) hasOutage() bool { return m.isAssessed() && m.status.Service == health.Outage }
 
@@ -68,7 +87,7 @@ func (r *run) mayHaveEndedOutage() bool {
 		onlyProtectsData := entry.phase == phasePreserve || entry.phase == phaseSnapshotBeforeRestart
 		return len(entry.requires) > 0 && entry.phase <= phaseRecoverPartitions && !onlyProtectsData
 	}
-	return len(model.repaired)+len(model.freePlacements) > 0 || model.hasLogServers || model.hasWorkers ||
+	return len(model.repaired)+len(model.freePlacements) > 0 || model.hasMatchedCapacity() ||
 		slices.ContainsFunc(r.done, restoresService) ||
 		slices.ContainsFunc(model.status.Partitions.Unavailable, isSnapshotted) ||
 		slices.ContainsFunc(lists.SortedUnion(model.status.Logs.Unavailable, model.status.Logs.Unknown), isMoved)
@@ -118,6 +137,8 @@ func (r *run) end(goals []int) {
 	r.assignments = append(r.assignments, assignment{len(r.done) - 1, goals})
 }
 
+// isConcluded reports whether the last step of the current branch asks for a new capture, or states
+// that no repair is known.
 func (r *run) isConcluded() bool {
 	if len(r.done) == 0 {
 		return false

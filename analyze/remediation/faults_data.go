@@ -27,47 +27,55 @@ func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
 // has been recalled. Records that are only in a parked or another former replica can merely be
 // preserved.
 func ProtectDataActions(facts *sim.ClusterEvidence, ids ...cluster.PartitionID) actions.List {
-	var needSnapshot, abandoned, stranded []cluster.PartitionID
-	var preserve message.Args
-	var drained []cluster.NodeID
+	var needs protectionNeeds
 	for _, id := range ids {
-		partition := facts.Durability.Partition(id)
-		gap := partition.LastHole()
-		isUncovered := gap != nil && gap.Covered != sim.Yes
-		isStranded := isUncovered && len(gap.Holders) == 0 && len(facts.Capture.Live.ProcessorsOf(id)) > 0
-		if partition.SnapshotAheadOfLog {
-			abandoned = append(abandoned, id)
-		}
-		var recalled []cluster.NodeID
-		if isStranded {
-			recalled = drainingWorkers(facts, gap.PossibleHolders)
-			drained = append(drained, recalled...)
-		}
-		isAheadOfLog := len(partition.AheadOfLog) > 0
-		if isStranded && len(recalled) == 0 {
-			if partition.Safety() == durability.Lost || isAheadOfLog {
-				stranded = append(stranded, id)
-			}
-		} else if isUncovered {
-			needSnapshot = append(needSnapshot, id)
-		}
-		mayBeOnlyOnDisks := isStranded || isAheadOfLog
-		if keep := partition.DisksToKeep(); len(keep) > 0 && mayBeOnlyOnDisks {
-			preserve.Nodes = append(preserve.Nodes, keep...)
-			preserve.Partitions = append(preserve.Partitions, id)
-		}
+		needs.add(facts, id)
 	}
-	preserve.Nodes = lists.SortedUnion(preserve.Nodes)
-	list := slices.Concat(
+	preserve := message.Args{Nodes: lists.SortedUnion(needs.disksToKeep), Partitions: needs.onlyOnDisks}
+	return slices.Concat(
 		actions.PreservePartitionStores.UnlessEmpty(preserve),
-		actions.RecallDrainedWorker.UnlessEmpty(message.Nodes(lists.SortedUnion(drained)...)),
-		actions.AbandonSnapshots.UnlessEmpty(message.Partitions(abandoned...)),
-		actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(needSnapshot...)),
+		actions.RecallDrainedWorker.UnlessEmpty(message.Nodes(lists.SortedUnion(needs.workersToRecall)...)),
+		actions.AbandonSnapshots.UnlessEmpty(message.Partitions(needs.snapshotAhead...)),
+		actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(needs.snapshotMissing...)),
+		actions.NoKnownRepair.UnlessEmpty(message.Partitions(needs.unrepairable...)),
 	)
-	if len(stranded) > 0 {
-		list = append(list, actions.Action{Kind: actions.NoKnownRepair, Args: message.Partitions(stranded...)})
+}
+
+// protectionNeeds collects the arguments for ProtectDataActions. Nodes may be listed repeatedly.
+type protectionNeeds struct {
+	snapshotAhead   []cluster.PartitionID // the newest snapshot is newer than the log
+	snapshotMissing []cluster.PartitionID // a new snapshot can cover the hole in the log
+	unrepairable    []cluster.PartitionID
+	onlyOnDisks     []cluster.PartitionID // some records may exist only on disksToKeep
+	disksToKeep     []cluster.NodeID
+	workersToRecall []cluster.NodeID
+}
+
+// add records what the partition id needs.
+func (n *protectionNeeds) add(facts *sim.ClusterEvidence, id cluster.PartitionID) {
+	partition := facts.Durability.Partition(id)
+	if partition.SnapshotAheadOfLog {
+		n.snapshotAhead = append(n.snapshotAhead, id)
 	}
-	return list
+	hole := partition.LastHole()
+	isUncovered := hole != nil && hole.Covered != sim.Yes
+	isInNoRunningReplica := isUncovered && len(hole.Holders) == 0 && len(facts.Capture.Live.ProcessorsOf(id)) > 0
+	hasParkedReplica := len(partition.AheadOfLog) > 0
+	if isInNoRunningReplica {
+		if drained := drainingWorkers(facts, hole.PossibleHolders); len(drained) > 0 {
+			n.workersToRecall = append(n.workersToRecall, drained...)
+			n.snapshotMissing = append(n.snapshotMissing, id)
+		} else if partition.Safety() == durability.Lost || hasParkedReplica {
+			n.unrepairable = append(n.unrepairable, id)
+		}
+	} else if isUncovered {
+		n.snapshotMissing = append(n.snapshotMissing, id)
+	}
+	mayBeOnlyOnDisks := isInNoRunningReplica || hasParkedReplica
+	if keep := partition.DisksToKeep(); len(keep) > 0 && mayBeOnlyOnDisks {
+		n.disksToKeep = append(n.disksToKeep, keep...)
+		n.onlyOnDisks = append(n.onlyOnDisks, id)
+	}
 }
 
 // drainingWorkers returns those of ids that are registered with the worker state draining.

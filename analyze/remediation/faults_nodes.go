@@ -62,17 +62,7 @@ func (t *triage) repairUnreachableNodes(fault *health.Condition) (list actions.L
 // The ingress reads of the capture decide as far as they go, and otherwise the broken links do.
 func (t *triage) redirectRequests(*health.Condition) actions.List {
 	hanging := t.status.HangingIngresses()
-	var working []cluster.NodeID
-	for _, ingress := range t.status.Ingresses {
-		id := ingress.Node
-		if !ingress.ReachesAllLeaders || !t.status.IsUp(id) {
-			continue
-		}
-		// The leaders that a minority reaches may be outdated, and a flaky node may fail next time.
-		if !t.evidence.IsInMinority(id) && !t.evidence.Node(id).Flaky {
-			working = append(working, id)
-		}
-	}
+	working := t.workingIngresses()
 	ingresses := t.nodesWhere(func(n *sim.Node) bool {
 		return t.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress)
 	})
@@ -89,6 +79,21 @@ func (t *triage) redirectRequests(*health.Condition) actions.List {
 		return actions.StopRequests.UnlessEmpty(message.Nodes(minority...))
 	}
 	return t.redirectByLinks(lists.Filter(ingresses, func(id cluster.NodeID) bool { return !t.status.IsImpaired(id) }))
+}
+
+// workingIngresses returns the dependable nodes whose ingress reads reached all leaders.
+func (t *triage) workingIngresses() (working []cluster.NodeID) {
+	for _, ingress := range t.status.Ingresses {
+		id := ingress.Node
+		if !ingress.ReachesAllLeaders || !t.status.IsUp(id) {
+			continue
+		}
+		// The leaders that a minority reaches may be outdated, and a flaky node may fail next time.
+		if !t.evidence.IsInMinority(id) && !t.evidence.Node(id).Flaky {
+			working = append(working, id)
+		}
+	}
+	return working
 }
 
 // redirectByLinks returns the actions that follow from the broken links alone. ingresses are the
@@ -125,23 +130,14 @@ func (t *triage) redirectByLinks(ingresses []cluster.NodeID) (list actions.List)
 const maxRoutes = 5
 
 // describeRoutes returns which partitions responded through which ingresses, such as "partitions 0,
-// 3 through N1 and N4; partition 1 through N2", or "" if none did. It omits unavailable partitions,
-// and the ingresses of a minority if others got a response too.
+// 3 through N1 and N4; partition 1 through N2", or "" if none did. It omits unavailable partitions.
 func (t *triage) describeRoutes() string {
 	var routes []string
 	partitions := make(map[string][]cluster.PartitionID)
 	for _, partition := range t.evidence.EffectivePartitions {
-		var nodes []cluster.NodeID
-		for _, read := range t.evidence.IngressReads(partition.ID) {
-			if read.Result == evidence.ReadResponded {
-				nodes = append(nodes, read.Node)
-			}
-		}
+		nodes := t.ingressesReaching(partition.ID)
 		if len(nodes) == 0 || t.status.Partitions.State(partition.ID) == health.Unavailable {
 			continue
-		}
-		if _, majority := split(nodes, t.evidence.IsInMinority); len(majority) > 0 {
-			nodes = majority
 		}
 		route := wording.JoinAnd(nodes)
 		if partitions[route] == nil {
@@ -156,6 +152,20 @@ func (t *triage) describeRoutes() string {
 		routes = append(routes[:maxRoutes], "others through other nodes")
 	}
 	return strings.Join(routes, "; ")
+}
+
+// ingressesReaching returns the nodes through which the partition id responded to a read. It omits
+// the nodes of a minority if others got a response too.
+func (t *triage) ingressesReaching(id cluster.PartitionID) (nodes []cluster.NodeID) {
+	for _, read := range t.evidence.IngressReads(id) {
+		if read.Result == evidence.ReadResponded {
+			nodes = append(nodes, read.Node)
+		}
+	}
+	if _, majority := split(nodes, t.evidence.IsInMinority); len(majority) > 0 {
+		return majority
+	}
+	return nodes
 }
 
 // restoreMissingNodes returns the actions for all nodes that are down, not only those of fault:
@@ -212,23 +222,32 @@ func (t *triage) startNodes() actions.List {
 	if len(mayStartEmpty) > 0 && !t.awaitsMetadataQuorum() {
 		return slices.Concat(list, startAll, emptyDiskActions(t.status, mayStartEmpty))
 	}
-	if t.status.Service != health.Outage {
-		list = append(list, startAll...)
-		slices.SortFunc(list, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
-		list[0].KeepRunning = t.nodesToKeepRunning()
-		return append(list, actions.ReplaceLostNode.UnlessEmpty(message.Nodes(excluding(startable, t.unneeded)...))...)
+	if t.status.Service == health.Outage {
+		return slices.Concat(list, t.startNodesInOutage(exited, startOrder))
 	}
+	list = append(list, startAll...)
+	slices.SortFunc(list, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
+	list[0].KeepRunning = t.nodesToKeepRunning() // the earliest step has the warning
+	needed := excluding(startable, t.unneeded)
+	return append(list, actions.ReplaceLostNode.UnlessEmpty(message.Nodes(needed...))...)
+}
+
+// startNodesInOutage returns the action that starts the nodes exited, and its fallback. A node that
+// ends the outage alone starts first. If there is none, the nodes start in startOrder.
+func (t *triage) startNodesInOutage(exited []cluster.NodeID, startOrder message.Args) actions.List {
+	startable := t.missing.startable
 	// startOrder.OtherNodes may be unable to join alone.
-	if sufficient := lists.Filter(startOrder.Nodes, t.endsOutageAlone); len(sufficient) > 0 {
-		args := message.Nodes(sufficient...)
-		// of the nodes that share an address, only one can run
-		isDisplaced := func(id cluster.NodeID) bool { return t.evidence.Node(id).AddressHeldByUnjoinedServer }
-		if !lists.All(startable, isDisplaced) {
-			args.OtherNodes = exited
-		}
-		return slices.Concat(list, actions.StartAnyNode.UnlessEmpty(args), t.handlePermanentLoss(sufficient))
+	sufficient := lists.Filter(startOrder.Nodes, t.endsOutageAlone)
+	if len(sufficient) == 0 {
+		return slices.Concat(actions.StartNodes.UnlessEmpty(startOrder), t.handlePermanentLoss(startable))
 	}
-	return slices.Concat(list, startAll, t.handlePermanentLoss(startable))
+	args := message.Nodes(sufficient...)
+	// of the nodes that share an address, only one can run
+	isDisplaced := func(id cluster.NodeID) bool { return t.evidence.Node(id).AddressHeldByUnjoinedServer }
+	if !lists.All(startable, isDisplaced) {
+		args.OtherNodes = exited
+	}
+	return slices.Concat(actions.StartAnyNode.UnlessEmpty(args), t.handlePermanentLoss(sufficient))
 }
 
 // startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
@@ -264,11 +283,14 @@ func (t *triage) endsOutageAlone(id cluster.NodeID) bool {
 	if !t.isOutageOverIn(afterStart) {
 		return false
 	}
-	// If the node's failure is only assumed, the cluster in which it never failed must work too.
+	if t.evidence.Node(id).Running != sim.Yes {
+		return true
+	}
+	// The node's failure is only assumed, so the cluster in which it never failed must work too.
 	stillDown := lists.Filter(t.status.Unresponsive, func(other cluster.NodeID) bool {
 		return other != id && t.evidence.Node(other).Running == sim.Yes
 	})
-	return t.evidence.Node(id).Running != sim.Yes || t.isOutageOverIn(t.evidence.Scenarios().Without(stillDown...))
+	return t.isOutageOverIn(t.evidence.Scenarios().Without(stillDown...))
 }
 
 // isOutageOverIn reports whether the metadata store and all logs and partitions are available in

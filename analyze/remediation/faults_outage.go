@@ -34,8 +34,9 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 	stoppedDespiteLog := lists.Filter(fault.Partitions, func(id cluster.PartitionID) bool {
 		log := t.snapshot.EffectiveMetadata().Partitions.Get(id).Log
 		state := t.evidence.PartitionState(id)
-		if state.IsStranded() && len(state.Stranded[0].Absent) > 0 && !state.LeadershipFrozen {
-			return false // it needs the absent members, which are faults of their own
+		needsAbsentMembers := state.IsStranded() && len(state.Stranded[0].Absent) > 0
+		if needsAbsentMembers && !state.LeadershipFrozen {
+			return false // the absent members are faults of their own
 		}
 		// repairStore has the actions for a rejected write
 		if has(stoppedLogs, log) || status.MayLackTail(log) || t.snapshot.RejectedWrite(log) != nil {

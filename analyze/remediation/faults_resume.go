@@ -53,12 +53,14 @@ func (t *triage) widenNodesets() actions.List {
 	if t.status.Basis != health.Observed || t.status.Service != health.ServiceAvailable {
 		return nil
 	}
-	size := t.selectNodeset(t.nodesetCandidates()).Size
+	newNodesetSize := t.selectNodeset(t.nodesetCandidates()).Size
 	narrow := lists.Filter(t.status.Logs.NoRedundancy, func(id cluster.LogID) bool {
 		placement := t.evidence.TailSegment(id).Placement
-		return placement != nil && placement.Replication == provider.Replication &&
-			len(placement.Nodeset) == placement.Replication.Copies() &&
-			len(placement.Nodeset) < size
+		if placement == nil || placement.Replication != provider.Replication {
+			return false
+		}
+		needsEveryMember := len(placement.Nodeset) == placement.Replication.Copies()
+		return needsEveryMember && len(placement.Nodeset) < newNodesetSize
 	})
 	return actions.UseAllLogServers.UnlessEmpty(message.Logs(narrow...))
 }
@@ -74,7 +76,10 @@ func (t *triage) restoreThirdMetadataMember() actions.List {
 	standby := t.nodesWhere(func(n *sim.Node) bool {
 		return n.CanJoinMetadataStore() && t.status.IsUp(n.ID) && !t.status.IsImpaired(n.ID)
 	})
-	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(standby[:min(1, len(standby))]...))
+	if len(standby) == 0 {
+		return nil
+	}
+	return actions.List{actions.JoinMetadataStore.For(message.Nodes(standby[0]))}
 }
 
 // ReadOnlyServersNeeded returns the running read-only log servers, if no new log segment can be

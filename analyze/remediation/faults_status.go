@@ -185,7 +185,7 @@ func (t *triage) classifyDownNode(id cluster.NodeID) {
 		missing.disabled = append(missing.disabled, id)
 	case running == nil:
 		missing.startable = append(missing.startable, id)
-	case running.ID > id:
+	case running.ID > id: // the running entry was registered later
 		missing.renamed = append(missing.renamed, id)
 	default:
 		missing.leftover = append(missing.leftover, id)
@@ -340,6 +340,7 @@ func (t *triage) observePartitions(fault *health.Condition) actions.List {
 	hasFault := slices.ContainsFunc(t.status.Conditions, func(c health.Condition) bool { return c.Kind.IsFault() })
 	switch {
 	case t.status.LostEvidence != nil || t.status.Service != health.ServiceUnknown:
+		return nil
 	case t.status.PartitionsUnobserved:
 		return actionsOf(actions.VerifyPartitionsActive)
 	case !hasFault && t.status.Basis == health.Observed && len(fault.Partitions) > 0:
@@ -351,13 +352,8 @@ func (t *triage) observePartitions(fault *health.Condition) actions.List {
 // repairUnreadyReplicas returns the actions for the needed replicas that do not become ready: the
 // logged error where a server log has one, and the general advice for the other nodes.
 func (t *triage) repairUnreadyReplicas(fault *health.Condition) actions.List {
-	// A snapshot that no replica reports may exist in a repository that the nodes cannot read.
-	isUnreported := func(id cluster.PartitionID) bool { return t.evidence.Durability.Partition(id).SnapshotLSN == 0 }
-	mayBeUnreadable := t.snapshot.Repository == nil &&
-		t.evidence.Durability.Destinations == durability.SharedDestination &&
-		slices.ContainsFunc(t.status.SnapshotCoverage.Missing, isUnreported)
-	if len(ProtectDataActions(t.evidence, atRiskPartitions(t.status)...)) > 0 && !mayBeUnreadable {
-		return nil // the missing snapshots explain the unready replicas
+	if t.areSnapshotsMissing() {
+		return nil // that explains the unready replicas
 	}
 	var explained []cluster.NodeID
 	var partitions []cluster.PartitionID
@@ -372,6 +368,17 @@ func (t *triage) repairUnreadyReplicas(fault *health.Condition) actions.List {
 	unexplained := excluding(fault.Nodes, explained)
 	return append(actions.FixReplicaError.UnlessEmpty(message.Partitions(lists.SortedUnion(partitions)...)),
 		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...))...)
+}
+
+// areSnapshotsMissing reports whether partitions are at risk for lack of a usable snapshot. It is
+// false if a snapshot that no replica reports may exist in a repository that the nodes cannot read.
+func (t *triage) areSnapshotsMissing() bool {
+	isUnreported := func(id cluster.PartitionID) bool { return t.evidence.Durability.Partition(id).SnapshotLSN == 0 }
+	mayBeUnreadable := t.snapshot.Repository == nil &&
+		t.evidence.Durability.Destinations == durability.SharedDestination &&
+		slices.ContainsFunc(t.status.SnapshotCoverage.Missing, isUnreported)
+	needsProtection := len(ProtectDataActions(t.evidence, atRiskPartitions(t.status)...)) > 0
+	return needsProtection && !mayBeUnreadable
 }
 
 // checkPossiblyWipedNodes returns the actions for log servers that lack the records of older

@@ -21,8 +21,9 @@ import (
 func (r *run) mustForkAt(action *actions.Action) bool {
 	entry := definitionOf(action.Kind)
 	model := &r.model
+	hasForked := r.branch != ""
 	switch {
-	case r.branch != "", model.hasDone(actions.StopWorkers):
+	case hasForked, model.hasDone(actions.StopWorkers):
 		return false
 	case model.needsColdStart():
 		return !mayPrecedeColdStart(action)
@@ -44,10 +45,19 @@ func (r *run) mustForkAt(action *actions.Action) bool {
 func (r *run) planFork() (kept *run) {
 	r.planBeforeFork()
 	goals := r.queuedGoals()
-	var usingDisks actions.List
-	var rest []queuedAction
+	usingDisks, rest := r.splitQueueAtFork()
+	kept = r.clone()
+	kept.planDiskKept(usingDisks, rest, goals)
+	r.planDiskLost(diskOwners(usingDisks), rest, goals)
+	return kept
+}
+
+// splitQueueAtFork returns the actions that bring back every disk in question, whether or not they
+// are queued, and the rest of the queue.
+func (r *run) splitQueueAtFork() (usingDisks actions.List, rest []queuedAction) {
 	for _, action := range r.queue {
-		if bringsBackDisk(action.Action) || action.Kind == actions.AddMetadataAddresses { // that completes a start
+		completesStart := action.Kind == actions.AddMetadataAddresses
+		if bringsBackDisk(action.Action) || completesStart {
 			usingDisks = append(usingDisks, action.Action)
 		} else {
 			rest = append(rest, action)
@@ -55,27 +65,31 @@ func (r *run) planFork() (kept *run) {
 	}
 	unstarted := excluding(r.model.deadLogServers(), diskOwners(usingDisks))
 	usingDisks = slices.Concat(usingDisks, startActions(r.model.status, unstarted...), r.model.oldDiskActions())
+	return usingDisks, rest
+}
+
+// planDiskKept adds the branch that brings back the old disks, and leaves the other repairs to the
+// next report. usingDisks and rest are the results of splitQueueAtFork.
+func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals []int) {
 	owners := diskOwners(usingDisks)
-
-	kept = r.clone()
-	kept.enterBranch(actions.DiskKept, owners)
+	r.enterBranch(actions.DiskKept, owners)
 	if r.model.needsColdStart() {
-		kept.planColdStart(owners, goals)
+		r.planColdStart(owners, goals)
 	} else {
-		kept.queue = lists.Filter(rest, func(action queuedAction) bool {
-			return action.Kind == actions.RecheckRemovable
-		})
-		kept.planStarts(usingDisks, goals)
+		r.queue = lists.Filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
+		r.planStarts(usingDisks, goals)
 	}
-	kept.end(goals)
+	r.end(goals)
+}
 
+// planDiskLost adds the branch that carries out queue without the disks of owners.
+func (r *run) planDiskLost(owners []cluster.NodeID, queue []queuedAction, goals []int) {
 	r.enterBranch(actions.DiskLost, owners)
 	r.model.lostDisks = owners
-	r.queue = r.model.expect(rest)
+	r.queue = r.model.expect(queue)
 	r.planQueue()
 	r.admitRemainingOutage()
 	r.end(goals)
-	return kept
 }
 
 // planStarts adds the steps that bring back disks while the cluster runs, and those of the queue.
@@ -83,7 +97,8 @@ func (r *run) planStarts(usingDisks actions.List, goals []int) {
 	for _, action := range usingDisks {
 		r.enqueue(action, goals, noStep)
 	}
-	r.queue = r.model.expect(r.queue, diskOwners(r.model.oldDiskActions())...) // they need more than a start
+	needMoreThanStart := diskOwners(r.model.oldDiskActions())
+	r.queue = r.model.expect(r.queue, needMoreThanStart...)
 	r.planQueue()
 }
 
@@ -91,11 +106,12 @@ func (r *run) planStarts(usingDisks actions.List, goals []int) {
 // not those exist. It leaves all other actions in the queue.
 func (r *run) planBeforeFork() {
 	var rest []queuedAction
-	forkRank := rankOf(&actions.Action{Kind: actions.RestoreNodeName})
-	for len(r.queue) > 0 && r.queue[0].rank < forkRank && len(r.done)-r.stageStart < maxSteps {
+	forkRank := rankOf(&actions.Action{Kind: actions.RestoreNodeName}) // the first of phaseUseOldDisks
+	for len(r.queue) > 0 && r.queue[0].rank < forkRank && !r.isStageFull() {
 		next := r.pop()
 		attempt := r.clone()
-		isPlaced := attempt.place(next, 0) == nil && !attempt.needsFork && !attempt.hasEnded
+		unrepaired := attempt.place(next, 0)
+		isPlaced := unrepaired == nil && !attempt.needsFork && !attempt.hasEnded
 		added := attempt.done[len(r.done):]
 		dependsOnDisk := func(s doneStep) bool {
 			return bringsBackDisk(s.action) || definitionOf(s.action.Kind).isFallback

@@ -47,7 +47,8 @@ func onRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.No
 			return exit.Reason == serverlog.ReasonOtherNodesStore
 		}
 		isVoteNeeded := facts.EffectiveNodes.Get(id).IsMetadataMember() && status.Metadata.State == health.Unavailable
-		return hasRemoved && removed < id && !has(members, id) && !isVoteNeeded
+		isNewerThanRemovedNode := hasRemoved && removed < id
+		return isNewerThanRemovedNode && !has(members, id) && !isVoteNeeded
 	})
 }
 

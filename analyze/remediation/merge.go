@@ -2,7 +2,6 @@ package remediation
 
 import (
 	"fmt"
-	"slices"
 
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
@@ -19,7 +18,7 @@ func actionsOf(kinds ...actions.Kind) (list actions.List) {
 // AreIndependent reports whether the actions can be taken at any time, regardless of other steps,
 // because they neither change the running cluster nor depend on it. That is true of an empty list.
 func AreIndependent(list actions.List) bool {
-	return !slices.ContainsFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
+	return lists.All(list, func(action actions.Action) bool { return isIndependent(&action) })
 }
 
 func isIndependent(action *actions.Action) bool {

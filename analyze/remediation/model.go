@@ -105,13 +105,10 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 	m.starts = nil
 	for _, action := range queue {
 		if definitionOf(action.Kind).phase == phaseStartNodes {
-			nodes := action.Args.Nodes
-			action.Args.Nodes = excluding(nodes, mustStayDown)
-			if len(action.Args.Nodes) == 0 && len(nodes) > 0 {
+			hadNodes := len(action.Args.Nodes) > 0
+			action.Action = withoutStartOf(action.Action, mustStayDown)
+			if hadNodes && len(action.Args.Nodes) == 0 {
 				continue
-			}
-			if action.Kind == actions.StartNodes || action.Kind == actions.StartAnyNode { // these start both lists
-				action.Args.OtherNodes = excluding(action.Args.OtherNodes, mustStayDown)
 			}
 			m.starts = append(m.starts, action.Action)
 		}
@@ -120,11 +117,20 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 	return allowed
 }
 
+// withoutStartOf returns a copy of start, an action of phaseStartNodes, that starts none of ids.
+func withoutStartOf(start actions.Action, ids []cluster.NodeID) actions.Action {
+	start.Args.Nodes = excluding(start.Args.Nodes, ids)
+	if start.Kind == actions.StartNodes || start.Kind == actions.StartAnyNode { // these start both lists
+		start.Args.OtherNodes = excluding(start.Args.OtherNodes, ids)
+	}
+	return start
+}
+
 // after returns the model once a step for the action has succeeded.
 func (m model) after(action *actions.Action) model {
 	entry := definitionOf(action.Kind)
 	m.actions = append(slices.Clip(m.actions), entry.kind)
-	m.hasRestarted = m.hasRestarted || entry.takesDown != 0
+	m.hasRestarted = m.hasRestarted || entry.takesDown != noDowntime
 	if entry.effect != nil {
 		entry.effect(&m, action.Args)
 	}
@@ -207,7 +213,7 @@ func restoresOtherNodes(model *model, args message.Args) {
 
 // usesOldDisks records the nodes whose old disks a step of the branch DiskKept needs.
 func usesOldDisks(model *model, args message.Args) {
-	if len(args.OtherNodes) > 0 {
+	if len(args.OtherNodes) > 0 { // RestoreNodeName has the original entry there
 		args.Nodes = args.OtherNodes
 	}
 	model.restoredDisks = lists.SortedUnion(model.restoredDisks, args.Nodes)
@@ -256,7 +262,7 @@ func drainsWorkers(model *model, args message.Args) {
 // trimmed.
 func movesLogs(model *model, args message.Args) {
 	staysTrimmed := func(id cluster.LogID) bool {
-		return model.trimmed.includes(id) && !includes(args.Logs, []cluster.LogID{id})
+		return model.trimmed.includes(id) && !selects(args.Logs, id)
 	}
 	model.trimmed = selection[cluster.LogID]{ids: lists.Filter(allLogs(model.snapshot()), staysTrimmed)}
 	model.movedLogs = lists.SortedUnion(model.movedLogs, args.Logs)

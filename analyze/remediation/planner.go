@@ -49,6 +49,8 @@ type Plan struct {
 	LaterSteps []actions.Step
 
 	parts [][]*placedStep // by goal
+	// stepCount is the number of steps so far, including those without a number.
+	stepCount int
 }
 
 // Part returns, in order, the steps that carry out the actions of the given goals, with the steps
@@ -93,37 +95,40 @@ func NewPlan(status *health.Status, goals ...Goal) *Plan {
 	for i, goal := range goals {
 		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
-	position := 0
-	planStage := func(current *run, members []int, isNumbered bool) (steps []actions.Step) {
-		for _, branch := range current.planStage(goals, members) {
-			for _, step := range branch.done[branch.stageStart:] {
-				if step.placed.position > 0 { // it precedes the fork
-					continue
-				}
-				position++
-				step.placed.position = position
-				if isNumbered {
-					step.placed.Number = position
-				}
-				steps = append(steps, step.placed.Step)
-			}
-			branch.collectParts(plan.parts)
-		}
-		return steps
+	for stage := Repair; stage < Later; stage++ {
+		branches := main.planStage(goals, byStage[stage])
+		plan.Steps = append(plan.Steps, plan.recordStage(stage, branches)...)
 	}
-	for _, members := range byStage[:Later] {
-		plan.Steps = append(plan.Steps, planStage(main, members, true)...)
-	}
-	plan.LaterSteps = planStage(main, byStage[Later], true)
+	plan.LaterSteps = plan.recordStage(Later, main.planStage(goals, byStage[Later]))
 	for _, i := range byStage[Unnumbered] {
 		separate := main.clone()
-		if AreIndependent(goals[i].Actions) {
+		if AreIndependent(goals[i].Actions) { // neither the end of the plan nor its fork applies to them
 			separate.hasEnded = false
 			separate.branch, separate.when = "", nil
 		}
-		planStage(separate, []int{i}, false)
+		plan.recordStage(Unnumbered, separate.planStage(goals, []int{i}))
 	}
 	return plan
+}
+
+// recordStage gives the steps of one stage their positions and numbers, adds them to the parts of
+// their goals, and returns them. branches is the result of planStage.
+func (p *Plan) recordStage(stage Stage, branches []*run) (steps []actions.Step) {
+	for _, branch := range branches {
+		for _, step := range branch.done[branch.stageStart:] {
+			if step.placed.position > 0 { // the step precedes the fork, so the first branch had it too
+				continue
+			}
+			p.stepCount++
+			step.placed.position = p.stepCount
+			if stage != Unnumbered {
+				step.placed.Number = p.stepCount
+			}
+			steps = append(steps, step.placed.Step)
+		}
+		branch.collectParts(p.parts)
+	}
+	return steps
 }
 
 // withExclusiveActions returns goals, or, if one of them has an exclusive action, a copy in which
@@ -226,20 +231,13 @@ func (r *run) queuedGoals() (goals []int) {
 // maxSteps limits the steps of one stage, because hostile input can have thousands of findings.
 const maxSteps = 50
 
+func (r *run) isStageFull() bool { return len(r.done)-r.stageStart >= maxSteps }
+
 // planStage adds the steps for the goals with the indexes members. It returns the runs that have
 // them: r itself, after the run of the first branch if the stage forks.
 func (r *run) planStage(goals []Goal, members []int) []*run {
-	r.stageStart = len(r.done)
-	r.assignments = nil
-	r.waitingGoals = nil
-	r.queue = r.model.expect(mergeGoals(goals, members))
-	r.outageGoals = lists.Filter(members, func(i int) bool {
-		return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage
-	})
-	r.asksForOldDisk = slices.ContainsFunc(r.queue, func(action queuedAction) bool {
-		return definitionOf(action.Kind).phase == phaseUseOldDisks
-	})
-	straight := r.clone()
+	r.beginStage(goals, members)
+	straight := r.clone() // an attempt without a fork
 	straight.planQueue()
 	switch {
 	case !straight.needsFork:
@@ -257,6 +255,21 @@ func (r *run) planStage(goals []Goal, members []int) []*run {
 	return []*run{r}
 }
 
+// beginStage queues the actions of the goals with the indexes members, and resets the fields that
+// describe the current stage.
+func (r *run) beginStage(goals []Goal, members []int) {
+	r.stageStart = len(r.done)
+	r.assignments = nil
+	r.waitingGoals = nil
+	r.queue = r.model.expect(mergeGoals(goals, members))
+	r.outageGoals = lists.Filter(members, func(i int) bool {
+		return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage
+	})
+	r.asksForOldDisk = slices.ContainsFunc(r.queue, func(action queuedAction) bool {
+		return definitionOf(action.Kind).phase == phaseUseOldDisks
+	})
+}
+
 // planQueue adds the steps for the queued actions, until none is left or the run needs a fork.
 func (r *run) planQueue() {
 	for len(r.queue) > 0 && !r.needsFork {
@@ -272,7 +285,7 @@ func (r *run) planQueue() {
 		if !r.dropBlockedLogs(&next) {
 			continue
 		}
-		if len(r.done)-r.stageStart >= maxSteps {
+		if r.isStageFull() {
 			next.Action = actions.CaptureAgain.Described(
 				"Capture the cluster again, and follow the new report: more steps remain than this plan lists.")
 			if r.reuseEarlierStep(next) {
@@ -282,6 +295,9 @@ func (r *run) planQueue() {
 		r.placeOrExplain(next)
 	}
 }
+
+// maxObstacles limits run.obstacles, and thus how often an action is retried with fewer logs.
+const maxObstacles = 6
 
 // placeOrExplain adds the steps for action, or else queues the statement of its obstacle. If that
 // blocks only some logs, the action is queued again for the others.
@@ -294,7 +310,8 @@ func (r *run) placeOrExplain(action queuedAction) {
 	}
 	// The attempt is discarded: steps that only prepare this one would be in vain.
 	r.enqueue(*unrepaired, action.goals, noStep)
-	if definitionOf(action.Kind).isPerLog && len(unrepaired.Args.Logs) > 0 && len(r.obstacles) < maxDepth {
+	mayProceedForOtherLogs := definitionOf(action.Kind).isPerLog && len(unrepaired.Args.Logs) > 0
+	if mayProceedForOtherLogs && len(r.obstacles) < maxObstacles {
 		r.obstacles = append(slices.Clip(r.obstacles), *unrepaired)
 		r.enqueue(action.Action, action.goals, noStep)
 	}
@@ -336,28 +353,24 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 
 // mergeGoals returns the actions that the goals with the indexes members have, merged and in order.
 func mergeGoals(goals []Goal, members []int) (queue []queuedAction) {
-	var same []actions.List // for each entry of queue, the actions with its key
-	indexByKey := make(map[actionKey]int)
+	type request struct {
+		action     *actions.Action
+		rank, goal int
+	}
+	var requests []request
 	for _, member := range members {
 		list := goals[member].Actions
-		for k, rank := range ranks(list) {
-			key := keyOf(&list[k])
-			i, known := indexByKey[key]
-			if !known {
-				i = len(queue)
-				indexByKey[key] = i
-				queue = append(queue, queuedAction{rank: rank, follows: noStep})
-				same = append(same, nil)
-			}
-			same[i] = append(same[i], list[k])
-			isGoalListed := known && queue[i].goals[len(queue[i].goals)-1] == member
-			if !isGoalListed {
-				queue[i].goals = append(queue[i].goals, member)
-			}
+		for i, rank := range ranks(list) {
+			requests = append(requests, request{action: &list[i], rank: rank, goal: member})
 		}
 	}
-	for i := range queue {
-		queue[i].Action = mergeActions(same[i])
+	for _, same := range lists.GroupBy(requests, func(r request) actionKey { return keyOf(r.action) }) {
+		queue = append(queue, queuedAction{
+			Action:  mergeActions(lists.Map(same, func(r request) actions.Action { return *r.action })),
+			rank:    same[0].rank,
+			goals:   slices.Compact(lists.Map(same, func(r request) int { return r.goal })),
+			follows: noStep,
+		})
 	}
 	slices.SortStableFunc(queue, func(a, b queuedAction) int { return cmp.Compare(a.rank, b.rank) })
 	return queue
@@ -371,13 +384,15 @@ func ranks(list actions.List) []int {
 	anchor := slices.IndexFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
 	for i := range list {
 		switch {
-		case anchor < 0:
+		case anchor < 0: // all actions are independent
 			ranks[i] = rankOf(&actions.Action{Kind: actions.EditConfiguration})
 		case !isIndependent(&list[i]):
 			ranks[i] = rankOf(&list[i])
 			anchor = i
+		case i < anchor:
+			ranks[i] = rankOf(&list[anchor]) - 1
 		default:
-			ranks[i] = rankOf(&list[anchor]) + cmp.Compare(i, anchor)
+			ranks[i] = rankOf(&list[anchor]) + 1
 		}
 	}
 	return ranks
@@ -432,7 +447,7 @@ func (r *run) reuseEarlierStep(action queuedAction) bool {
 	default:
 		return false
 	}
-	if step >= 0 {
+	if step != noStep { // otherwise the effect already held in the capture
 		r.assignments = append(r.assignments, assignment{step, action.goals})
 	}
 	return true
@@ -458,8 +473,8 @@ const maxDepth = 6
 func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
 	entry := definitionOf(action.Kind)
 	start := len(r.done)
-	var attempts []*precondition
-	for {
+	var attempted []*precondition
+	for { // each round establishes one precondition
 		isCovered := entry.isDone != nil && r.reuseEarlierStep(action) // a prerequisite may have done it
 		if isCovered || r.leaveToNextReport(action) {
 			return nil
@@ -472,22 +487,29 @@ func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action)
 		if unmet == nil {
 			break
 		}
-		var remedy actions.List
-		if unmet.establish != nil {
-			remedy = unmet.establish(&r.model, action.Args)
-		}
-		if len(remedy) == 0 || depth == maxDepth || slices.Contains(attempts, unmet) {
+		remedy := unmet.remedy(&r.model, action.Args)
+		if len(remedy) == 0 || depth == maxDepth || slices.Contains(attempted, unmet) {
 			return unmet.unrepaired(&r.model, action.Args)
 		}
-		attempts = append(attempts, unmet)
-		for _, prerequisite := range mergeGoals([]Goal{{Actions: remedy}}, []int{0}) {
-			if unrepaired := r.place(r.withdraw(prerequisite.Action, action.goals), depth+1); unrepaired != nil {
-				return unrepaired
-			}
+		attempted = append(attempted, unmet)
+		if unrepaired := r.placeAll(remedy, action.goals, depth+1); unrepaired != nil {
+			return unrepaired
 		}
 	}
 	r.apply(action, r.prerequisitesOf(&action.Action, start))
 	r.complete(action, depth)
+	return nil
+}
+
+// placeAll merges and orders the actions of list, and places them for goals, ahead of the queue. It
+// stops at the first action that cannot be placed. depth and the result are as for place.
+func (r *run) placeAll(list actions.List, goals []int, depth int) (unrepaired *actions.Action) {
+	for _, merged := range mergeGoals([]Goal{{Actions: list}}, []int{0}) {
+		action := r.withdraw(merged.Action, goals)
+		if unrepaired := r.place(action, depth); unrepaired != nil {
+			return unrepaired
+		}
+	}
 	return nil
 }
 
@@ -539,25 +561,26 @@ func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
 func (r *run) complete(action queuedAction, depth int) {
 	last := len(r.done) - 1
 	step := r.done[last]
-	if emptied := excluding(r.model.mayStartEmpty, step.before.mayStartEmpty); r.model.mayHoldRecords(emptied...) {
+	emptied := excluding(r.model.mayStartEmpty, step.before.mayStartEmpty)
+	if r.model.mayHoldRecords(emptied...) {
 		logs := r.model.segmentsOn(emptied).Logs()
 		r.enqueue(retire.TrimAction(r.model.snapshot().Snapshot, logs...), action.goals, last)
 	}
-	if procedure := definitionOf(action.Kind).procedure; procedure != nil {
-		r.applyProcedure(procedure(&step.before, action.Args), action.goals, last)
+	entry := definitionOf(action.Kind)
+	if entry.procedure != nil {
+		r.applyProcedure(entry.procedure(&step.before, action.Args), action.goals, last)
 	}
-	then := definitionOf(action.Kind).then
-	if then == nil {
+	if entry.then == nil {
 		return
 	}
-	for _, next := range then(&step.before, action.Args) {
+	for _, next := range entry.then(&step.before, action.Args) {
 		attempt := r.clone()
 		queued := attempt.withdraw(next, action.goals)
 		queued.follows = last
 		if attempt.place(queued, depth) == nil {
 			*r = *attempt
 		} else {
-			r.enqueue(next, action.goals, last)
+			r.enqueue(next, action.goals, last) // planQueue retries it, or states its obstacle
 		}
 	}
 }
@@ -579,9 +602,10 @@ func (r *run) collectParts(parts [][]*placedStep) {
 // complete it, directly or through others.
 func (r *run) relatedSteps(step int) []int {
 	related := []int{step}
-	for k := 0; k < len(related); k++ {
+	for visited := 0; visited < len(related); visited++ { // related grows meanwhile
+		current := related[visited]
 		for i := range r.done {
-			isRelated := r.done[i].follows == related[k] || slices.Contains(r.done[related[k]].prerequisites, i)
+			isRelated := r.done[i].follows == current || slices.Contains(r.done[current].prerequisites, i)
 			if isRelated && !slices.Contains(related, i) {
 				related = append(related, i)
 			}

@@ -49,6 +49,14 @@ func (d *definition) firstFailed(model *model, args message.Args) *precondition 
 	return nil
 }
 
+// remedy returns the actions that make the failed precondition hold, or none if no repair is known.
+func (p *precondition) remedy(model *model, args message.Args) actions.List {
+	if p.establish == nil {
+		return nil
+	}
+	return p.establish(model, args)
+}
+
 // checks returns the checks for the unknown preconditions of the action that no step has had yet.
 func (d *definition) checks(model *model, args message.Args) (checks []actions.Check) {
 	for _, required := range d.requires {
@@ -69,14 +77,7 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	var clauses, commands []string
 	isSeal := slices.Contains(checks, actions.MembersAreUp)
 	if isSeal || slices.Contains(checks, actions.NodesAreUp) {
-		clause := "all nodes are up"
-		if excused := lists.Filter(m.status.NodesWith(health.UnderReplicated), m.isMarkedEmpty); len(excused) > 0 {
-			clause += " (apart from " + wording.JoinAnd(excused) + ")"
-		}
-		if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-			clause = "no further node is down"
-		}
-		clauses = append(clauses, clause)
+		clauses = append(clauses, m.describeLivenessCheck())
 		commands = append(commands, statusCommand)
 	}
 	otherwise := message.Template("If not, stop here and check a full capture.")
@@ -94,6 +95,17 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 		sentences = sentences.Append(message.New("With a node down, this step can stop a log."))
 	}
 	return sentences, message.Verbatim(strings.Join(commands, "; "))
+}
+
+// describeLivenessCheck returns the clause that states which nodes the operator must find running.
+func (m *model) describeLivenessCheck() string {
+	if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
+		return "no further node is down"
+	}
+	if excused := lists.Filter(m.status.NodesWith(health.UnderReplicated), m.isMarkedEmpty); len(excused) > 0 {
+		return "all nodes are up (apart from " + wording.JoinAnd(excused) + ")"
+	}
+	return "all nodes are up"
 }
 
 // isMarkedEmpty reports whether a registered node has a storage state in which it serves no
@@ -570,8 +582,7 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 	switch {
 	case m.isRestoredLogServer(id) || m.nodes().Class(id) != cluster.Registered || m.hasTakenID(id):
 		return noRemedy
-	case node.StorageState.IsOutOfService(),
-		node.StorageState.IsProvisioning() && m.status.IsUnresponsive(id) && node.HasRole(cluster.RoleLogServer):
+	case node.StorageState.IsOutOfService(), isUnprovisionedLogServer(node) && m.status.IsUnresponsive(id):
 		return emptyNode
 	case has(m.lostDisks, id):
 		return recreateNode
@@ -597,6 +608,7 @@ func (m *model) restoreEnough(candidates []cluster.NodeID, suffices func(restore
 	if len(chosen) == 0 || !suffices(chosen) {
 		return nil
 	}
+	// Spare the nodes that are not needed, those with the most drastic remedy first.
 	for i := len(chosen) - 1; i >= 0; i-- {
 		if m.remedyFor(chosen[i]) <= startNode {
 			continue // starting a node does no harm, so that is never spared
@@ -623,6 +635,7 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 		}
 	}
 	down := with(startNode)
+	// A node that is down gets both remedies: the fork puts each into its own branch.
 	return slices.Concat(list,
 		startActions(m.status, down...),
 		actions.RecreateLostNode.UnlessEmpty(message.Nodes(lists.SortedUnion(down, with(recreateNode))...)),

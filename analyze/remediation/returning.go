@@ -109,7 +109,6 @@ func (m *model) needsColdStart() bool {
 // cannot be sealed safely. A seal is safe if it succeeds, and the members that take no part in it
 // cannot have been the write quorum of a record.
 func (m *model) needsOldDisk(log cluster.LogID) bool {
-	facts := m.status.Evidence()
 	tail := m.latestSegment(log)
 	placement := tail.Placement
 	if placement == nil || placement.Replication.Copies() == 0 || placement.MemberCounts.Undetermined > 0 {
@@ -123,12 +122,8 @@ func (m *model) needsOldDisk(log cluster.LogID) bool {
 	if !namesAbsentNode && !mayMissDisabled {
 		return false
 	}
-	// While its sequencer takes writes, it knows the tail, and members that are down can simply
-	// start.
-	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
-	isTailKnown := m.status.IsUp(tail.Sequencer.ID) && !facts.IsSequencerGone(log) &&
-		m.status.Scenarios.Worst(isWritable) == sim.Yes
-	missing := lists.Filter(facts.Durability.Members(tail), func(member cluster.Member) bool {
+	isTailKnown := m.isSequencerWriting(log, tail) // members that are down can then simply start
+	missing := lists.Filter(m.status.Evidence().Durability.Members(tail), func(member cluster.Member) bool {
 		isAway := !m.status.IsUp(member.Node) || m.status.IsImpaired(member.Node)
 		isMissed := isAway && !isTailKnown
 		return member.IsLost() || m.isAbsent(member.Node) || isMissed
@@ -138,6 +133,14 @@ func (m *model) needsOldDisk(log cluster.LogID) bool {
 	}
 	canSeal := func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log).Reconfigure }
 	return namesAbsentNode && !isTailKnown && m.status.Scenarios.Worst(canSeal) != sim.Yes
+}
+
+// isSequencerWriting reports whether the sequencer of open, the last segment of log, is certain to
+// take writes. Such a sequencer knows the tail.
+func (m *model) isSequencerWriting(log cluster.LogID, open *snapshots.Segment) bool {
+	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
+	return m.status.IsUp(open.Sequencer.ID) && !m.status.Evidence().IsSequencerGone(log) &&
+		m.status.Scenarios.Worst(isWritable) == sim.Yes
 }
 
 // isDisabled reports whether a node is registered with the storage state disabled.

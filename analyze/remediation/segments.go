@@ -95,9 +95,7 @@ func (m *model) unsealableSegments() []health.LogPlacement {
 // returns, in ascending order. An empty Args.Logs means all logs.
 func logsPrecondition(obstacle message.Template, failing func(*model) []cluster.LogID) *precondition {
 	blocked := func(model *model, args message.Args) []cluster.LogID {
-		return lists.Filter(failing(model), func(id cluster.LogID) bool {
-			return len(args.Logs) == 0 || has(args.Logs, id)
-		})
+		return lists.Filter(failing(model), func(id cluster.LogID) bool { return selects(args.Logs, id) })
 	}
 	return &precondition{
 		holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(blocked(model, args)) == 0) },
@@ -117,36 +115,57 @@ type quorumTest func(model *model, scenario *sim.Scenario, segment health.LogPla
 func quorumPrecondition(
 	obstacle message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum quorumTest,
 ) *precondition {
-	blocked := func(
-		model *model, among []cluster.LogID, restored ...cluster.NodeID,
-	) (logs []cluster.LogID, members []cluster.NodeID) {
-		segments := candidates(model)
-		if len(segments) == 0 {
-			return nil, nil
-		}
-		scenarios := model.logScenarios(restored...)
-		for _, segment := range segments {
-			isSelected := len(among) == 0 || has(among, segment.Log)
-			isBlockedIn := func(s *sim.Scenario) bool { return lacksQuorum(model, s, segment, restored) }
-			if isSelected && slices.ContainsFunc(scenarios, isBlockedIn) {
-				logs = append(logs, segment.Log)
-				members = append(members, segment.Placement.Nodeset...)
-			}
-		}
-		return slices.Compact(logs), members
-	}
-	quorum := logsPrecondition(obstacle, func(model *model) []cluster.LogID {
-		logs, _ := blocked(model, nil)
-		return logs
-	})
-	quorum.establish = func(model *model, args message.Args) actions.List {
-		_, members := blocked(model, args.Logs)
-		return model.restoreEnough(lists.SortedUnion(members), func(restored []cluster.NodeID) bool {
-			logs, _ := blocked(model, args.Logs, restored...)
-			return len(logs) == 0
-		})
-	}
+	check := quorumCheck{candidates: candidates, lacksQuorum: lacksQuorum}
+	quorum := logsPrecondition(obstacle, check.failingLogs)
+	quorum.establish = check.restoreMembers
 	return quorum
+}
+
+// A quorumCheck applies lacksQuorum to the segments that candidates returns by ascending log.
+type quorumCheck struct {
+	candidates  func(*model) []health.LogPlacement
+	lacksQuorum quorumTest
+}
+
+// failingSegments returns the candidates in logs that lack a quorum in some scenario, even with the
+// nodes restored. An empty list means all logs.
+func (c quorumCheck) failingSegments(
+	model *model, logs []cluster.LogID, restored ...cluster.NodeID,
+) []health.LogPlacement {
+	segments := c.candidates(model)
+	if len(segments) == 0 {
+		return nil
+	}
+	scenarios := model.logScenarios(restored...)
+	return lists.Filter(segments, func(segment health.LogPlacement) bool {
+		failsIn := func(s *sim.Scenario) bool { return c.lacksQuorum(model, s, segment, restored) }
+		return selects(logs, segment.Log) && slices.ContainsFunc(scenarios, failsIn)
+	})
+}
+
+// failingLogs returns all logs with a segment that lacks a quorum, in ascending order.
+func (c quorumCheck) failingLogs(model *model) (logs []cluster.LogID) {
+	for _, segment := range c.failingSegments(model, nil) {
+		logs = append(logs, segment.Log)
+	}
+	return slices.Compact(logs)
+}
+
+// restoreMembers returns the actions that bring back enough members for a quorum in all segments of
+// Args.Logs, or nil if too few can return.
+func (c quorumCheck) restoreMembers(model *model, args message.Args) actions.List {
+	members := membersOf(c.failingSegments(model, args.Logs))
+	return model.restoreEnough(members, func(restored []cluster.NodeID) bool {
+		return len(c.failingSegments(model, args.Logs, restored...)) == 0
+	})
+}
+
+// membersOf returns the nodes in the nodesets of segments, in ascending order.
+func membersOf(segments []health.LogPlacement) (members []cluster.NodeID) {
+	for _, segment := range segments {
+		members = append(members, segment.Placement.Nodeset...)
+	}
+	return lists.SortedUnion(members)
 }
 
 // isFullCapture reports whether the input has the state of the replicas, or a capture tried to get
@@ -240,19 +259,20 @@ func (m *model) logsWhere(match func(*durability.Partition) bool) (ids []cluster
 // full capture.
 func OwnDiskActions(status *health.Status) actions.List {
 	facts := status.Evidence()
-	var members []cluster.NodeID
-	for _, segment := range status.SegmentsWithoutWriteQuorum() {
-		if placement := segment.Placement; placement.MemberCounts.Lost > 0 {
-			holders := lists.Filter(facts.EffectiveNodes.Members(placement.Nodeset), cluster.Member.MayHaveCopies)
-			if !cluster.MayBeWriteQuorum(holders, placement.Replication) {
-				members = append(members, placement.Nodeset...)
-			}
+	needsLostMembers := func(segment health.LogPlacement) bool {
+		placement := segment.Placement
+		if placement.MemberCounts.Lost == 0 {
+			return false
 		}
+		holders := lists.Filter(facts.EffectiveNodes.Members(placement.Nodeset), cluster.Member.MayHaveCopies)
+		return !cluster.MayBeWriteQuorum(holders, placement.Replication)
 	}
+	members := membersOf(lists.Filter(status.SegmentsWithoutWriteQuorum(), needsLostMembers))
 	for _, p := range facts.Durability.Partitions() {
 		members = append(members, soleHolders(facts, p)...)
 	}
-	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(absentAmong(facts, lists.SortedUnion(members))...))
+	absent := absentAmong(facts, lists.SortedUnion(members))
+	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...))
 	trimMayFail := len(list) > 0 || status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost)
 	if trimMayFail && !isFullCapture(status) {
 		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
@@ -272,12 +292,7 @@ func (m *model) formerDisks() []cluster.NodeID {
 // soleHolders returns, with repeats, the absent nodes without which partition may be unable to read
 // a record. An active replica has all records of the sealed segments.
 func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (ids []cluster.NodeID) {
-	if len(facts.Capture.Live.ProcessorsOf(partition.ID)) > 0 && facts.PartitionState(partition.ID).IsStranded() {
-		absent := facts.PartitionState(partition.ID).Stranded[0].Absent
-		if len(absentAmong(facts, absent)) == len(absent) {
-			ids = slices.Clone(absent)
-		}
-	}
+	ids = awaitedAbsentNodes(facts, partition.ID)
 	lostEnough := func(s snapshots.Segment) bool {
 		return s.Placement != nil && s.Placement.MemberCounts.Lost >= s.Placement.Replication.Copies()
 	}
@@ -295,6 +310,20 @@ func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (i
 		}
 	}
 	return ids
+}
+
+// awaitedAbsentNodes returns, in a new slice, the nodes for whose records a stranded partition
+// waits, if all of them are absent from the nodes configuration. Otherwise it returns nil.
+func awaitedAbsentNodes(facts *sim.ClusterEvidence, id cluster.PartitionID) []cluster.NodeID {
+	hasReplicas := len(facts.Capture.Live.ProcessorsOf(id)) > 0
+	if !hasReplicas || !facts.PartitionState(id).IsStranded() {
+		return nil
+	}
+	awaited := facts.PartitionState(id).Stranded[0].Absent
+	if absent := absentAmong(facts, awaited); len(absent) == len(awaited) {
+		return absent
+	}
+	return nil
 }
 
 // waitsForAbsentNodes reports whether partition has replicas, none of which has caught up with a

@@ -15,6 +15,9 @@ func includes[ID ~uint32](ids, part []ID) bool {
 	return len(part) > 0 && lists.All(part, func(id ID) bool { return has(ids, id) })
 }
 
+// selects reports whether the ascending list ids has id. An empty list means all ids.
+func selects[ID ~uint32](ids []ID, id ID) bool { return len(ids) == 0 || has(ids, id) }
+
 // has reports whether the ascending list ids has id.
 func has[ID ~uint32](ids []ID, id ID) bool {
 	_, found := slices.BinarySearch(ids, id)
@@ -22,7 +25,7 @@ func has[ID ~uint32](ids []ID, id ID) bool {
 }
 
 func isSubset[T comparable](part, whole []T) bool {
-	return !slices.ContainsFunc(part, func(item T) bool { return !slices.Contains(whole, item) })
+	return lists.All(part, func(item T) bool { return slices.Contains(whole, item) })
 }
 
 // intersect reports whether a and b have an item in common.

@@ -41,18 +41,15 @@ func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID
 	scenarios := m.logScenarios(restored...)
 	return lists.Filter(segments, func(segment health.LogPlacement) bool {
 		hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(segment.Placement) }
-		return includes(logs, []cluster.LogID{segment.Log}) && scenarios.Worst(hasQuorum) == sim.No
+		return selects(logs, segment.Log) && scenarios.Worst(hasQuorum) == sim.No
 	})
 }
 
 // ifTrimFails returns the action that follows the trim of Args.Logs if one of their segments has no
 // write quorum. It returns nil otherwise, and during an outage, which no stand-in ends.
 func ifTrimFails(model *model, args message.Args) actions.List {
-	var members []cluster.NodeID
-	for _, segment := range model.blockedSegments(args.Logs) {
-		members = append(members, segment.Placement.Nodeset...)
-	}
-	absent := lists.Filter(lists.SortedUnion(members), model.isAbsent)
+	members := membersOf(model.blockedSegments(args.Logs))
+	absent := lists.Filter(members, model.isAbsent)
 	switch {
 	case len(members) == 0 || model.hasOutage():
 		return nil

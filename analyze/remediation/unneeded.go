@@ -51,17 +51,23 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 	if len(unknowns) > 0 {
 		return nil
 	}
-	logServers, workers := RemovalShortages(status, unused...)
-	needsOldStore := slices.ContainsFunc(facts.Durability.Partitions(), func(p *durability.Partition) bool {
-		isInactive := func(id cluster.NodeID) bool { return status.IsUp(id) && !p.IsActiveOn(id) }
-		return p.CanRebuild() != sim.Yes || slices.ContainsFunc(facts.PartitionState(p.ID).Replicas, isInactive)
-	})
+	logServerShortage, workerShortage := RemovalShortages(status, unused...)
 	isNeeded := map[cluster.Role]bool{
-		cluster.RoleLogServer: logServers != nil,
-		cluster.RoleWorker:    workers != nil || needsOldStore,
+		cluster.RoleLogServer: logServerShortage != nil,
+		cluster.RoleWorker:    workerShortage != nil || mayNeedFormerReplica(status),
 	}
 	return lists.Filter(unused, func(id cluster.NodeID) bool {
 		return !slices.ContainsFunc(facts.Node(id).Roles, func(role cluster.Role) bool { return isNeeded[role] })
+	})
+}
+
+// mayNeedFormerReplica reports whether some partition may depend on the store of a former replica,
+// because it is not known to be rebuildable, or a replica on a running node is not active.
+func mayNeedFormerReplica(status *health.Status) bool {
+	facts := status.Evidence()
+	return slices.ContainsFunc(facts.Durability.Partitions(), func(p *durability.Partition) bool {
+		isInactive := func(id cluster.NodeID) bool { return status.IsUp(id) && !p.IsActiveOn(id) }
+		return p.CanRebuild() != sim.Yes || slices.ContainsFunc(facts.PartitionState(p.ID).Replicas, isInactive)
 	})
 }
 

@@ -62,7 +62,7 @@ func varyReconfigure(entry *definition, model *model, args *message.Args) messag
 	outdated := model.logsWithOpenSegment(func(open *snapshots.Segment) bool {
 		return open.Placement.Replication != args.Replication
 	})
-	isSelected := func(id cluster.LogID) bool { return !hasLogs(args) || has(args.Logs, id) }
+	isSelected := func(id cluster.LogID) bool { return selects(args.Logs, id) }
 	if args.Replication.Copies() > 0 && slices.ContainsFunc(outdated, isSelected) {
 		entry.command += " --replication {replication}"
 	}
@@ -103,8 +103,9 @@ func (m *model) mayStoreLogs(id cluster.NodeID) bool {
 		len(m.localSegments()) > 0
 }
 
-// allowEmptyStarts does not forbid an empty disk to those of all that are log servers without
-// records.
+// allowEmptyStarts exempts the log servers without records from the warning of entry against empty
+// disks. all are the nodes that the step starts. It returns the sentence that names the exempt
+// nodes, or nil if there are none.
 func allowEmptyStarts(entry *definition, model *model, all []cluster.NodeID) message.Message {
 	mayBeEmpty := lists.Filter(all, func(id cluster.NodeID) bool {
 		node := model.nodes().Get(id)
@@ -248,7 +249,7 @@ func varyMetadataRole(entry *definition, model *model, _ *message.Args) message.
 	if model.status.Metadata.State != health.Unavailable {
 		return nil
 	}
-	entry.takesDown = 0 // the simulation would ask for a quorum first
+	entry.takesDown = noDowntime // the simulation would ask for a quorum first
 	return message.New("Do the same for any other voter whose configuration lacks the role, " +
 		"even if it is still starting. More partitions may stop until the quorum is back.")
 }
@@ -397,7 +398,8 @@ func varyLowerReplication(entry *definition, model *model, args *message.Args) m
 	if table := model.snapshot().Partitions; entry.kind == actions.LowerPartitionReplication && table != nil {
 		before = table.Replication
 	}
-	if after := args.Replication; max(before.Zone, before.Region) > 1 && max(after.Zone, after.Region) <= 1 {
+	spansZones := func(r cluster.Replication) bool { return max(r.Zone, r.Region) > 1 }
+	if spansZones(before) && !spansZones(args.Replication) {
 		entry.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
 	}
 	if before.Copies() == 0 {
