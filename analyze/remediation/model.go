@@ -291,7 +291,9 @@ func changesLogReplication(model *model, args message.Args) {
 		isOutdated := placement == nil || placement.Replication != args.Replication
 		return isOutdated && !has(blocked, id)
 	})
-	movesLogs(model, message.Logs(moving...))
+	if len(moving) > 0 { // an empty list would mean all logs
+		movesLogs(model, message.Logs(moving...))
+	}
 }
 
 func matchesWorkers(model *model, _ message.Args) { model.hasWorkers = true }
