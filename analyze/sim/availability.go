@@ -18,10 +18,14 @@ func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Parti
 	sequencerWaits := s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode
 	reportedFailure := state.CannotStart || state.Stalled || sequencerWaits
 	reportedTrouble := reportedFailure || state.awaitsLeader || state.leaderCatchingUp
-	switch reported := s.isReportedFrom(c, state); {
-	case !reported && reportedTrouble:
-		return min(s.predictAvailability(c, partition), s.decide(ruleReportersFailed, Yes))
-	case !reported:
+	if !s.isReportedFrom(c, state) {
+		predicted := s.predictAvailability(c, partition)
+		if reportedTrouble {
+			s.decide(ruleReportersFailed, Yes) // records why the trouble no longer counts
+		}
+		return predicted
+	}
+	switch {
 	case reportedFailure:
 		return No
 	case s.unmodified && state.dualLeaders:
@@ -57,27 +61,30 @@ func (s *Scenario) predictAvailability(c *component, partition *snapshots.Partit
 	}
 	withFailover := s.availableAfterFailover(c, partition, state, writable, leaderAlive)
 	if withFailover != s.availableWithoutFailover(log, state, writable, leaderAlive) {
-		return s.metadataQuorumOf(c)
+		return s.metadataQuorumOf(c) // Unknown, with its reason
 	}
 	return withFailover
 }
 
 // availableWithoutFailover reports whether a partition serves requests while no metadata can be
-// changed, so that neither its leader nor its sequencer moves.
+// changed, so that neither its leader nor its sequencer moves. That takes a writable log, and a
+// live leader. With the replicated metadata store, the leader must also be the sequencer of the log
+// already, because moving the sequencer takes a new segment.
 func (s *Scenario) availableWithoutFailover(
 	log *logState, state *PartitionState, writable, leaderAlive Tristate,
 ) Tristate {
 	tail := log.tail()
 	hasRemoteSequencer := tail.Placement != nil && tail.Sequencer.ID != state.Leader
+	hasReplicatedStore := len(s.evidence.metadataMembers) > 0
 	switch {
 	case s.hasContestedLeadership(state):
 		return s.decide(ruleContestedLeadership, Unknown)
-	case leaderAlive == Yes && hasRemoteSequencer && len(s.evidence.metadataMembers) > 0:
-		return s.decide(ruleNoQuorumNoFailover, No)
 	case leaderAlive == Unknown:
 		return s.decide(ruleLeaderNotCaptured, Unknown)
+	case leaderAlive == No, hasRemoteSequencer && hasReplicatedStore:
+		return s.decide(ruleNoQuorumNoFailover, No)
 	}
-	return min(writable, s.decide(ruleNoQuorumNoFailover, leaderAlive))
+	return min(writable, s.decide(ruleNoQuorumNoFailover, Yes))
 }
 
 // hasContestedLeadership reports whether a partition has a replica on an admin node with clock

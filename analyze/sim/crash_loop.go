@@ -29,23 +29,25 @@ func (e *ClusterEvidence) markCrashLoops() {
 func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
 	crashLooping := make(map[cluster.NodeID]bool)
 	uptime := make(map[cluster.NodeID]time.Duration)
-	first := make(map[cluster.NodeID]uint32)
-	last := make(map[cluster.NodeID]uint32)
+	generationAtStart := make(map[cluster.NodeID]uint32)
+	generationAtEnd := make(map[cluster.NodeID]uint32)
 	for i := range e.Capture.Observations {
 		observation := &e.Capture.Observations[i]
-		uptime[observation.Target.ID] = max(uptime[observation.Target.ID], observation.Uptime)
-		seen := first
+		id := observation.Target.ID
+		uptime[id] = max(uptime[id], observation.Uptime)
 		if observation.AtCaptureEnd {
-			seen = last
+			generationAtEnd[id] = max(generationAtEnd[id], observation.Target.Generation)
+		} else {
+			generationAtStart[id] = max(generationAtStart[id], observation.Target.Generation)
 		}
-		seen[observation.Target.ID] = max(seen[observation.Target.ID], observation.Target.Generation)
 	}
 	for i := range e.Capture.Observations {
-		id := e.Capture.Observations[i].Target.ID
-		generation := e.Capture.Observations[i].Target.Generation
-		life := e.Capture.Observations[i].Uptime
-		wasSuperseded := generation > 0 && generation < last[id]
-		exitedSoon := last[id] > first[id]+1 || isWithin(life, crashLoopMaxUptime)
+		observation := &e.Capture.Observations[i]
+		id := observation.Target.ID
+		generation := observation.Target.Generation
+		wasSuperseded := generation > 0 && generation < generationAtEnd[id]
+		restartedRepeatedly := generationAtEnd[id] > generationAtStart[id]+1
+		exitedSoon := restartedRepeatedly || isWithin(observation.Uptime, crashLoopMaxUptime)
 		if wasSuperseded && exitedSoon {
 			crashLooping[id] = true
 		}
@@ -66,7 +68,9 @@ func (e *ClusterEvidence) addFrequentlyRestarted(
 	generationAlone := e.generationsAlone()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		peerGeneration, peerUptime := uint32(0), time.Duration(0) // maxima over the running peers
+		// maxima over the running peers
+		var peerGeneration uint32
+		var peerUptime time.Duration
 		for j := range e.NodeStates {
 			if other := &e.NodeStates[j]; j != i && uptime[other.ID] > 0 {
 				peerGeneration = max(peerGeneration, other.Generation.Generation)

@@ -42,8 +42,8 @@ type ClusterEvidence struct {
 	observed     *observed
 	links        linkMatrix   // the observed links, completed and corrected by inferences
 	connectivity [][]Tristate // connectivity[i][j] is whether node i can connect to node j.
-	// uncertainLinks holds the directed links, as pairs of node indexes, whose state is in doubt.
-	uncertainLinks map[[2]int]linkDoubt
+	// uncertainLinks holds the directed links whose state is in doubt.
+	uncertainLinks map[nodePair]linkDoubt
 	// doubts are the reasons for all unknown states of nodes and links, in which scenarios differ.
 	doubts []Reason
 	// aliveByGossipOnly marks the nodes that some peer cannot connect to but does not consider
@@ -253,6 +253,9 @@ type link struct {
 	considersAlive Tristate // whether the source considers the target alive
 }
 
+// A nodePair identifies a directed link by the indexes of its ends in ClusterEvidence.NodeStates.
+type nodePair struct{ from, to int }
+
 // A linkDoubt is the reason why the state of a link is unknown.
 type linkDoubt struct {
 	rule *ModelRule
@@ -343,12 +346,13 @@ func (e *ClusterEvidence) quorumOf(placement *snapshots.Placement) *nodesetQuoru
 		return nil
 	}
 	if e.quorums[placement] == nil {
+		isNoCandidate := func(id cluster.NodeID) bool {
+			node := e.EffectiveNodes.Get(id)
+			return node == nil || node.Removed || !node.IsNodesetCandidate()
+		}
 		e.quorums[placement] = &nodesetQuorum{
-			cluster.NewChecker(e.EffectiveNodes.Members(placement.Nodeset), placement.Replication),
-			slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool {
-				node := e.EffectiveNodes.Get(id)
-				return node == nil || node.Removed || !node.IsNodesetCandidate()
-			}),
+			Checker:         cluster.NewChecker(e.EffectiveNodes.Members(placement.Nodeset), placement.Replication),
+			needsNewNodeset: slices.ContainsFunc(placement.Nodeset, isNoCandidate),
 		}
 	}
 	return e.quorums[placement]

@@ -90,26 +90,32 @@ func (e *ClusterEvidence) markJustStartedNodes() {
 // markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have
 // recorded. Seen with Restate 1.8.1: a removed node that returns with force-node-id is back at
 // generation 1, and stays dead for its peers until it restarts. A node that shut down during the
-// capture differs in that it still considered a peer alive. Only an admin node reports its own
-// view, so for any other it is enough that it responded to restatectl.
+// capture differs in that it still considered a peer alive.
 func (e *ClusterEvidence) markReusedGenerations() {
-	for i, outgoing := range e.links {
+	for i := range e.links {
 		node := &e.NodeStates[i]
-		isRunning, deadForPeer, shutDown := false, false, false
-		for _, observation := range e.Capture.Observations.ForTarget(node.ID) {
-			current := observation.Target.Generation == node.Generation.Generation
-			aliveInOwnView := current && observation.Observer == node.ID && observation.State == evidence.Alive
-			reachedByClient := observation.FromClient && observation.Direct && observation.State != evidence.Offline
-			runsWithoutView := reachedByClient && !node.HasRole(cluster.RoleAdmin)
-			isRunning = isRunning || aliveInOwnView || runsWithoutView
-			if current && observation.State == evidence.Dead {
-				deadForPeer = true
-			}
-			shutDown = shutDown || observation.Reason == evidence.ShutDown
-		}
-		seesPeer := slices.ContainsFunc(outgoing, func(forward link) bool { return forward.considersAlive == Yes })
-		node.GenerationReused = isRunning && deadForPeer && shutDown && !seesPeer && !node.recentlyStarted
+		observations := e.Capture.Observations.ForTarget(node.ID)
+		isRunning := slices.ContainsFunc(observations, node.isShownRunningBy)
+		deadForPeer := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
+			return o.Target.Generation == node.Generation.Generation && o.State == evidence.Dead
+		})
+		shutDown := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
+			return o.Reason == evidence.ShutDown
+		})
+		node.GenerationReused = isRunning && deadForPeer && shutDown && !e.seesLivePeer(i) && !node.recentlyStarted
 	}
+}
+
+// isShownRunningBy reports whether an observation of the node shows its current generation as alive
+// in its own view. Only an admin node reports its own view, so for any other it is enough that it
+// responded to restatectl.
+func (n *Node) isShownRunningBy(observation evidence.Observation) bool {
+	isCurrent := observation.Target.Generation == n.Generation.Generation
+	if isCurrent && observation.Observer == n.ID && observation.State == evidence.Alive {
+		return true
+	}
+	reachedByClient := observation.FromClient && observation.Direct && observation.State != evidence.Offline
+	return reachedByClient && !n.HasRole(cluster.RoleAdmin)
 }
 
 // hasLoggedClockOffset reports whether a captured server log shows that the clock of a node is

@@ -68,15 +68,8 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	// If a peer cannot reach the node, restatectl queried that peer or ran next to it.
 	clientFailed := signals.clientConnectFailed && !(unreached && signals.responded)
 	unknownPeerFailed := signals.unreachableFromUnknownPeer && !unreached
+	dead := e.appearsDead(node, signals.reportedDown, clientFailed)
 	storageLost := node.StorageState.HasLostData()
-	isMissed := clientFailed && e.isMissedByEveryProbe(node.ID)
-	// A server exits when it enters data-loss. An operator sets gone, also on a node that runs.
-	dead := signals.reportedDown || node.StorageState.AwaitsRepair() || isMissed
-	live := e.Capture.Live.Node(node.ID)
-	if e.HasLivenessData && live != nil && live.State != "" && !node.hasOutlived(live.Generation) {
-		// gossip may still arrive from a node that accepts no connections
-		dead = live.State == evidence.Dead
-	}
 	provenDown := storageLost || singleHost || node.FailureReason == evidence.ConnectionRefused ||
 		node.FailureReason == evidence.ShutDown || node.FailureReason == evidence.TimedOut
 	requestFailed := clientFailed || unknownPeerFailed
@@ -101,6 +94,21 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	}
 }
 
+// appearsDead reports whether node is dead according to the table of nodes. Without a current row
+// there, it is enough that a peer reported the node down, or that restatectl and all other probes
+// failed to reach it.
+func (e *ClusterEvidence) appearsDead(node *Node, reportedDown, clientFailed bool) bool {
+	live := e.Capture.Live.Node(node.ID)
+	hasCurrentRow := live != nil && live.State != "" && !node.hasOutlived(live.Generation)
+	if e.HasLivenessData && hasCurrentRow {
+		// gossip may still arrive from a node that accepts no connections
+		return live.State == evidence.Dead
+	}
+	isMissed := clientFailed && e.isMissedByEveryProbe(node.ID)
+	// A server exits when it enters data-loss. An operator sets gone, also on a node that runs.
+	return reportedDown || node.StorageState.AwaitsRepair() || isMissed
+}
+
 // hasOutlived reports whether generation is known, and older than that of the node.
 func (n *Node) hasOutlived(generation uint32) bool {
 	return generation != 0 && generation < n.Generation.Generation
@@ -111,21 +119,21 @@ func (n *Node) hasOutlived(generation uint32) bool {
 // network drops large packets, and such a node adds no redundancy. If one observer lost
 // its connections to several peers, that observer is flaky instead.
 func (e *ClusterEvidence) markLossyNodes() {
+	if source := e.commonSourceOfDrops(); source >= 0 {
+		if node := &e.NodeStates[source]; node.isSettled() {
+			node.Flaky = true
+		}
+		return
+	}
 	signals := e.observed.nodes
-	maxDropped := 1
+	maxDropped := 1 // so that a node without any is not marked
 	for i := range e.NodeStates {
 		if e.NodeStates[i].isSettled() {
 			maxDropped = max(maxDropped, len(signals[i].droppedConnectionsFrom))
 		}
 	}
-	source := e.commonSourceOfDrops()
 	for i := range e.NodeStates {
-		node := &e.NodeStates[i]
-		lossy := i == source
-		if source < 0 {
-			lossy = len(signals[i].droppedConnectionsFrom) == maxDropped
-		}
-		if lossy && node.isSettled() {
+		if node := &e.NodeStates[i]; node.isSettled() && len(signals[i].droppedConnectionsFrom) == maxDropped {
 			node.Flaky = true
 		}
 	}
@@ -160,34 +168,52 @@ func (e *ClusterEvidence) commonSourceOfDrops() int {
 // inferUnobservedLinks fills in the links for which the capture has no current, direct observation.
 func (e *ClusterEvidence) inferUnobservedLinks() {
 	signals := e.observed.nodes
-	failedDuringCapture := e.observed.failedLinks
-	// a failure that a known peer reported explains that of an unidentified one
-	unknownPeerFailed := make([]bool, len(e.links))
-	for j := range e.links {
-		unknownPeerFailed[j] = signals[j].unreachableFromUnknownPeer && !e.isUnreachedByPeer(j)
-	}
-	for i := range e.links {
-		for j := range e.links {
-			forward := &e.links[i][j]
-			eitherJustStarted := e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted
+	for to := range e.links {
+		targetMissed := e.isMissedOnlyByUnknownPeer(to)
+		for from := range e.links {
+			forward := &e.links[from][to]
 			// the node that produced the status output is among the nodes that it reached
-			mayBeUnknownPeer := signals[i].reachedByUnknownPeer && !e.NodeStates[i].Flaky
-			targetMissed := unknownPeerFailed[j] && !signals[j].reachedByUnknownPeer && e.NodeStates[j].Running == Yes
+			mayBeUnknownPeer := signals[from].reachedByUnknownPeer && !e.NodeStates[from].Flaky
+			mayBeBroken := forward.canConnect == Unknown && forward.considersAlive != Yes
 			switch {
-			case i == j:
+			case from == to, e.observationsMayPredateStart(from, to):
 				*forward = link{Yes, Yes}
-			case eitherJustStarted && !failedDuringCapture[[2]int{i, j}] && !failedDuringCapture[[2]int{j, i}]:
-				*forward = link{Yes, Yes} // the observations predate the node's start
-			case e.observed.unexplainedLinks[[2]int{i, j}]:
+			case e.observed.unexplainedLinks[nodePair{from, to}]:
 				forward.canConnect = min(forward.canConnect, Unknown)
 			// the source listed all peers that it cannot reach
-			case signals[i].reportedPeers && forward.canConnect != No:
+			case signals[from].reportedPeers && forward.canConnect != No:
 				forward.canConnect = Yes
-			case mayBeUnknownPeer && targetMissed && forward.canConnect == Unknown && forward.considersAlive != Yes:
+			case targetMissed && mayBeUnknownPeer && mayBeBroken:
 				forward.canConnect = No
 			}
 		}
 	}
+}
+
+// isMissedOnlyByUnknownPeer reports whether the node at index i runs, an unidentified peer failed
+// every time to reach it, and no failure of a known peer explains that.
+func (e *ClusterEvidence) isMissedOnlyByUnknownPeer(i int) bool {
+	signals := &e.observed.nodes[i]
+	isMissed := signals.unreachableFromUnknownPeer && !signals.reachedByUnknownPeer
+	return isMissed && e.NodeStates[i].Running == Yes && !e.isUnreachedByPeer(i)
+}
+
+// observationsMayPredateStart reports whether one of the nodes at indexes i and j has just started,
+// and no connection between them failed during the capture.
+func (e *ClusterEvidence) observationsMayPredateStart(i, j int) bool {
+	eitherJustStarted := e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted
+	failed := e.observed.failedLinks
+	return eitherJustStarted && !failed[nodePair{i, j}] && !failed[nodePair{j, i}]
+}
+
+// seesLivePeer reports whether the node at index observer considers any other node alive.
+func (e *ClusterEvidence) seesLivePeer(observer int) bool {
+	for peer, forward := range e.links[observer] {
+		if peer != observer && forward.considersAlive == Yes {
+			return true
+		}
+	}
+	return false
 }
 
 // dropTransientVerdicts discards the "dead" verdicts that a short pause of a process explains.
@@ -204,22 +230,18 @@ func (e *ClusterEvidence) dropTransientVerdicts() {
 	}
 	for observer, outgoing := range e.links {
 		var responsive []int // the peers without a symptom that the observer considers dead
-		seesLivePeer := false
 		for peer, forward := range outgoing {
 			node := &e.NodeStates[peer]
-			if peer != observer && forward.considersAlive == Yes {
-				seesLivePeer = true
-			}
 			deadButReachable := forward == link{canConnect: Yes, considersAlive: No}
 			if deadButReachable && node.FailureReason == "" && servedRead[node.ID] && !e.showsClockOffset(node.ID) {
 				responsive = append(responsive, peer)
 			}
 		}
 		// with a single such peer, the fault may as well be in that node
-		wasPaused := !seesLivePeer && len(responsive) > 1 && isAliveAtEnd(observer)
+		wasPaused := !e.seesLivePeer(observer) && len(responsive) > 1 && isAliveAtEnd(observer)
 		for _, peer := range responsive {
 			explainedByPause := wasPaused && isAliveAtEnd(peer)
-			if explainedByPause || e.observed.seenAlive[[2]int{observer, peer}] {
+			if explainedByPause || e.observed.seenAlive[nodePair{observer, peer}] {
 				outgoing[peer].considersAlive = Yes
 			}
 		}
@@ -231,27 +253,35 @@ func (e *ClusterEvidence) dropTransientVerdicts() {
 // peer, their verdicts on each other are discarded: both may merely be slow.
 func (e *ClusterEvidence) propagateGossip() {
 	seesNoPeer := make([]bool, len(e.links))
-	for observer, outgoing := range e.links {
-		seesNoPeer[observer] = !slices.ContainsFunc(slices.Delete(slices.Clone(outgoing), observer, observer+1),
-			func(forward link) bool { return forward.considersAlive == Yes })
+	for observer := range e.links {
+		seesNoPeer[observer] = !e.seesLivePeer(observer)
 	}
-	var dead [][2]int // pairs of an observer and a node that it considers dead
+	var verdicts []nodePair // collected first, so that a copied verdict is not copied again
 	for observer, outgoing := range e.links {
 		for target := range outgoing {
-			if outgoing[target].considersAlive == No && seesNoPeer[observer] && seesNoPeer[target] {
+			if outgoing[target].considersAlive != No {
+				continue
+			}
+			if seesNoPeer[observer] && seesNoPeer[target] {
 				outgoing[target].considersAlive = Unknown
-			} else if outgoing[target].considersAlive == No {
-				dead = append(dead, [2]int{observer, target})
+			} else {
+				verdicts = append(verdicts, nodePair{observer, target})
 			}
 		}
 	}
-	for _, verdict := range dead {
-		observer, target := verdict[0], verdict[1]
-		for peer, forward := range e.links[observer] {
-			other := &e.links[peer][target]
-			if peer != target && forward.considersAlive == Yes && *other == (link{Unknown, Unknown}) {
-				other.considersAlive = No
-			}
+	for _, pair := range verdicts {
+		e.shareDeadVerdict(pair.from, pair.to)
+	}
+}
+
+// shareDeadVerdict makes target dead for the peers that observer considers alive, unless they have
+// observations of their own. Both are node indexes.
+func (e *ClusterEvidence) shareDeadVerdict(observer, target int) {
+	for peer, toPeer := range e.links[observer] {
+		peerToTarget := &e.links[peer][target]
+		isUnobserved := *peerToTarget == link{Unknown, Unknown}
+		if peer != target && toPeer.considersAlive == Yes && isUnobserved {
+			peerToTarget.considersAlive = No
 		}
 	}
 }
@@ -273,16 +303,18 @@ func (e *ClusterEvidence) detectClockSkew() {
 		e.NodeStates[i].ClockSkewed = e.showsClockSkew(i)
 	}
 	for i := range e.links {
-		if !e.NodeStates[i].ClockSkewed {
+		node := &e.NodeStates[i]
+		if !node.ClockSkewed {
 			continue
 		}
-		ahead, known := e.estimateClockLead(e.NodeStates[i].ID)
-		if known && ahead >= time.Second {
-			e.NodeStates[i].ClockLead = ahead
+		lead, known := e.estimateClockLead(node.ID)
+		if known && lead >= time.Second {
+			node.ClockLead = lead
 		}
-		e.NodeStates[i].ClockOffsetSeen = e.showsClockOffset(e.NodeStates[i].ID)
-		if ahead <= maxTolerableClockLead {
-			e.restoreSkewedLinks(i, known && ahead <= maxHarmlessClockLead)
+		node.ClockOffsetSeen = e.showsClockOffset(node.ID)
+		if lead <= maxTolerableClockLead {
+			harmless := known && lead <= maxHarmlessClockLead
+			e.restoreSkewedLinks(i, harmless)
 		}
 	}
 }
@@ -294,10 +326,10 @@ func (e *ClusterEvidence) restoreSkewedLinks(skewed int, harmless bool) {
 		if peer == skewed {
 			continue
 		}
-		for _, pair := range [][2]int{{peer, skewed}, {skewed, peer}} {
-			forward := &e.links[pair[0]][pair[1]]
+		for _, pair := range []nodePair{{peer, skewed}, {skewed, peer}} {
+			forward := &e.links[pair.from][pair.to]
 			// the peer was not queried; its verdict was copied from others
-			inferredFromGossip := pair[1] == skewed && *forward == link{Unknown, No}
+			inferredFromGossip := pair.to == skewed && *forward == link{canConnect: Unknown, considersAlive: No}
 			if forward.canConnect != Yes && !inferredFromGossip {
 				continue
 			}
@@ -315,47 +347,51 @@ func (e *ClusterEvidence) restoreSkewedLinks(skewed int, harmless bool) {
 // process pause looks the same, so its links are marked Unknown instead of broken.
 func (e *ClusterEvidence) discountIsolatedViews() {
 	for i := range e.links {
-		var connected []int
-		isolated := !e.NodeStates[i].ClockSkewed
-		for j := range e.links {
-			forward, reverse := e.links[i][j], e.links[j][i]
-			isRunningPeer := i != j && e.NodeStates[j].Running == Yes
-			if isRunningPeer && forward.considersAlive != No && reverse.considersAlive != No {
-				isolated = false
-			}
-			if i != j && forward.canConnect == Yes && reverse.canConnect == Yes && !e.NodeStates[j].ClockSkewed {
-				connected = append(connected, j)
-			}
-		}
-		if !isolated {
+		if e.NodeStates[i].ClockSkewed || !e.isIsolatedInGossip(i) {
 			continue
 		}
-		for _, j := range connected {
-			for _, pair := range [][2]int{{i, j}, {j, i}} {
-				e.links[pair[0]][pair[1]] = link{Unknown, Yes}
+		for peer := range e.links {
+			connectsBothWays := e.links[i][peer].canConnect == Yes && e.links[peer][i].canConnect == Yes
+			if peer == i || !connectsBothWays || e.NodeStates[peer].ClockSkewed {
+				continue
+			}
+			for _, pair := range []nodePair{{i, peer}, {peer, i}} {
+				e.links[pair.from][pair.to] = link{canConnect: Unknown, considersAlive: Yes}
 				e.uncertainLinks[pair] = linkDoubt{ruleIsolatedView, i}
 			}
 		}
 	}
 }
 
+// isIsolatedInGossip reports whether every running peer considers the node at index i dead, or is
+// considered dead by it.
+func (e *ClusterEvidence) isIsolatedInGossip(i int) bool {
+	for peer := range e.links {
+		isRunningPeer := peer != i && e.NodeStates[peer].Running == Yes
+		if isRunningPeer && e.links[i][peer].considersAlive != No && e.links[peer][i].considersAlive != No {
+			return false
+		}
+	}
+	return true
+}
+
 // showsClockSkew reports whether all peers that can connect to node i consider it dead, while node
 // i considers one of them alive or can connect to it. The second condition is waived for a node
 // without the admin role, which does not report on its peers.
 func (e *ClusterEvidence) showsClockSkew(i int) bool {
-	dead := false
+	deadForPeer := false
 	cannotReportPeers := e.NodeStates[i].lacksRole(cluster.RoleAdmin)
-	for j := range e.links {
-		forward, reverse := e.links[j][i], e.links[i][j]
-		if j != i && forward == (link{Yes, Yes}) {
+	for peer := range e.links {
+		incoming, outgoing := e.links[peer][i], e.links[i][peer]
+		if peer != i && incoming == (link{canConnect: Yes, considersAlive: Yes}) {
 			return false
 		}
-		maySeePeer := reverse.considersAlive == Yes || reverse.canConnect == Yes || cannotReportPeers
-		if maySeePeer && forward == (link{canConnect: Yes, considersAlive: No}) {
-			dead = true
+		maySeePeer := outgoing.considersAlive == Yes || outgoing.canConnect == Yes || cannotReportPeers
+		if maySeePeer && incoming == (link{canConnect: Yes, considersAlive: No}) {
+			deadForPeer = true
 		}
 	}
-	return dead
+	return deadForPeer
 }
 
 // showsClockOffset reports whether timestamps or a server log show that the clock of a node differs
@@ -370,32 +406,41 @@ func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 // timestamps of processor statuses or, failing that, of the last loglet requests. known is false if
 // either side has no timestamp.
 func (e *ClusterEvidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, known bool) {
-	if e.Capture.Live == nil {
+	live := e.Capture.Live
+	if live == nil {
 		return 0, false
 	}
-	var own, others time.Time
-	record := func(node cluster.NodeID, at time.Time) {
-		latest := &others
-		if node == id {
-			latest = &own
-		}
-		if at.After(*latest) {
-			*latest = at
-		}
+	latest := latestTimestamps{node: id}
+	for i := range live.Processors {
+		latest.add(live.Processors[i].Node.ID, live.Processors[i].ReportTime)
 	}
-	for i := range e.Capture.Live.Processors {
-		record(e.Capture.Live.Processors[i].Node.ID, e.Capture.Live.Processors[i].ReportTime)
-	}
-	if own.IsZero() || others.IsZero() {
-		for i := range e.Capture.Live.Loglets {
-			record(e.Capture.Live.Loglets[i].Node.ID, e.Capture.Live.Loglets[i].LastRequestTime)
+	if !latest.hasBoth() {
+		for i := range live.Loglets {
+			latest.add(live.Loglets[i].Node.ID, live.Loglets[i].LastRequestTime)
 		}
 	}
-	if own.IsZero() || others.IsZero() {
+	if !latest.hasBoth() {
 		return 0, false
 	}
-	return own.Sub(others), true
+	return latest.own.Sub(latest.ofPeers), true
 }
+
+// latestTimestamps holds the latest timestamp that node reported, and the latest of all its peers.
+type latestTimestamps struct {
+	node         cluster.NodeID
+	own, ofPeers time.Time
+}
+
+func (l *latestTimestamps) add(reporter cluster.NodeID, timestamp time.Time) {
+	switch {
+	case reporter == l.node && timestamp.After(l.own):
+		l.own = timestamp
+	case reporter != l.node && timestamp.After(l.ofPeers):
+		l.ofPeers = timestamp
+	}
+}
+
+func (l *latestTimestamps) hasBoth() bool { return !l.own.IsZero() && !l.ofPeers.IsZero() }
 
 // buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.
 func (e *ClusterEvidence) buildConnectivity() {
@@ -430,16 +475,18 @@ func (e *ClusterEvidence) buildConnectivity() {
 // the reason if connects is Unknown.
 func (e *ClusterEvidence) inferConnectivity(from, to int) (connects Tristate, doubt linkDoubt) {
 	forward, reverse := e.links[from][to], e.links[to][from]
+	unobserved := link{canConnect: Unknown, considersAlive: Unknown}
+	deadByGossipOnly := link{canConnect: Unknown, considersAlive: No}
 	switch {
 	case from == to:
 		return Yes, doubt
 	// only one side considers the other dead, and no connection failed
-	case forward == link{Unknown, No} && reverse.considersAlive == Yes && reverse.canConnect != No:
+	case forward == deadByGossipOnly && reverse.considersAlive == Yes && reverse.canConnect != No:
 		return Unknown, linkDoubt{ruleSharedGossip, to}
 	case forward.canConnect == No,
 		forward.canConnect == Unknown && reverse.canConnect == No,
-		forward == link{Unknown, No},
-		forward == link{Unknown, Unknown} && reverse == link{Unknown, No}:
+		forward == deadByGossipOnly,
+		forward == unobserved && reverse == deadByGossipOnly:
 		return No, doubt
 	// if an unresponsive node runs at all, it is behind a network partition
 	case (e.NodeStates[from].Running == Unknown) != (e.NodeStates[to].Running == Unknown):
@@ -448,8 +495,8 @@ func (e *ClusterEvidence) inferConnectivity(from, to int) (connects Tristate, do
 		return Unknown, linkDoubt{ruleLossyNode, from}
 	case e.NodeStates[to].Flaky:
 		return Unknown, linkDoubt{ruleLossyNode, to}
-	case forward.canConnect == Unknown && e.uncertainLinks[[2]int{from, to}].rule != nil:
-		return Unknown, e.uncertainLinks[[2]int{from, to}]
+	case forward.canConnect == Unknown && e.uncertainLinks[nodePair{from, to}].rule != nil:
+		return Unknown, e.uncertainLinks[nodePair{from, to}]
 	case forward.canConnect == Unknown && e.aliveByGossipOnly[to]:
 		return Unknown, linkDoubt{ruleSymmetricFault, to}
 	}

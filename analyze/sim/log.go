@@ -74,11 +74,11 @@ func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuoru
 // still sealed its segments.
 func (s *Scenario) respondsToSeal(c *component, from int, member cluster.Member) bool {
 	i := s.evidence.nodeIndex(member.Node)
-	skewedButResponsive := i >= 0 && s.isRunning(i) && s.evidence.NodeStates[i].ClockSkewed &&
-		s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i)
+	runsWithSkew := i >= 0 && s.isRunning(i) && s.evidence.NodeStates[i].ClockSkewed
 	if !member.State.CanRespond() {
 		return false
 	}
+	skewedButResponsive := runsWithSkew && s.evidence.NodeStates[i].AcceptsRecords && s.canConnect(from, i)
 	return skewedButResponsive || s.logServerResponds(c, from, member)
 }
 
@@ -133,6 +133,7 @@ func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, inde
 	index = s.evidence.nodeIndex(log.tail().Sequencer.ID)
 	switch {
 	case log.sequencerRuns == No:
+		return No, anyNode
 	case index < 0 || c.contains(index):
 		return log.sequencerRuns, index
 	case s.isRunning(index) && s.evidence.NodeStates[index].ClockSkewed: // considered dead, but it responds
@@ -147,7 +148,7 @@ func (s *Scenario) sequencerIn(c *component, log *logState) (runs Tristate, inde
 func (s *Scenario) closesIn(c *component, from int, log *logState) (seal, findTail Tristate) {
 	tail := log.tail()
 	if s.countsWriteQuorum(tail.Placement) && s.toleratedFailuresForSeal(c, tail.Placement) >= 0 {
-		return Yes, Yes
+		return Yes, Yes // fast path: counting the members proves both
 	}
 	quorum := s.evidence.quorumOf(tail.Placement)
 	switch {
@@ -193,14 +194,19 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	}
 	_, from := s.sequencerIn(c, log)
 	switch {
-	// the sequencer gives up once a log server has sealed
-	case s.containsAny(c, log.sealedOn):
-		from = anyNode
+	case s.containsAny(c, log.sealedOn): // the sequencer gives up once a log server has sealed
+		return s.canReplaceSegment(c, anyNode, log)
 	case s.hasWriteQuorumIn(c, from, quorum):
 		return min(s.staysWritable(c, log, quorum), s.pendingSegmentWritable(c, log))
-	case !quorum.needsNewNodeset:
-		return No
+	case quorum.needsNewNodeset:
+		return s.canReplaceSegment(c, from, log)
 	}
+	return No // a new segment would get the same nodeset
+}
+
+// canReplaceSegment reports whether the node at index from, which may be anyNode, can close the
+// open segment of log, and component c can write to the next one.
+func (s *Scenario) canReplaceSegment(c *component, from int, log *logState) Tristate {
 	if _, findTail := s.closesIn(c, from, log); findTail != No {
 		return min(s.decide(ruleTailRepair, findTail), s.canExtend(c, log))
 	}

@@ -85,7 +85,7 @@ func (l Loss) withEffects(effects iter.Seq[Effect]) Loss {
 	l.Uncertain = l.Incomplete
 	for effect := range effects {
 		switch {
-		case effect.Before == No:
+		case effect.Before == No: // already unavailable
 		case effect.After.Unanimous == Unknown:
 			l.Uncertain = l.Uncertain || effect.Before == Yes
 		case effect.Kind == MetadataPart:

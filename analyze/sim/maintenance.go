@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
@@ -16,9 +17,10 @@ func (e *ClusterEvidence) inferMaintenanceModes() {
 			e.hasDisabledScheduler = true
 		}
 	}
-	e.MigratingMetadata = len(e.NodeStates) > 0 && !slices.ContainsFunc(e.NodeStates, func(n Node) bool {
-		return len(n.Roles) != 2 || !n.HasRole(cluster.RoleAdmin) || !n.HasRole(cluster.RoleMetadataServer)
-	})
+	hasMigrationRoles := func(n Node) bool {
+		return len(n.Roles) == 2 && n.HasRole(cluster.RoleAdmin) && n.HasRole(cluster.RoleMetadataServer)
+	}
+	e.MigratingMetadata = len(e.NodeStates) > 0 && lists.All(e.NodeStates, hasMigrationRoles)
 }
 
 // runsInvocationsIn reports whether maintenance options let the leader of a partition in component
@@ -31,15 +33,12 @@ func (s *Scenario) runsInvocationsIn(c *component, id cluster.PartitionID) Trist
 	if !s.evidence.hasDisabledScheduler {
 		return Yes
 	}
-	enabled, disabled := false, false
-	for _, node := range s.possibleLeaders(c, s.evidence.PartitionState(id)) {
-		enabled = enabled || !node.SchedulerDisabled
-		disabled = disabled || node.SchedulerDisabled
-	}
+	leaders := s.possibleLeaders(c, s.evidence.PartitionState(id))
+	isDisabled := func(n *Node) bool { return n.SchedulerDisabled }
 	switch {
-	case !disabled:
+	case !slices.ContainsFunc(leaders, isDisabled):
 		return s.decide(ruleMaintenanceMode, Yes)
-	case enabled || !s.evidence.usesScheduler(id):
+	case !lists.All(leaders, isDisabled) || !s.evidence.usesScheduler(id):
 		return s.decide(ruleMaintenanceMode, Unknown)
 	}
 	return No

@@ -7,16 +7,16 @@ import (
 )
 
 // isLinkBroken reports whether nodes i and j are both running and not flaky, and one cannot connect
-// to the other. With includeUnknown, a link in an unknown state counts as broken.
-func (e *ClusterEvidence) isLinkBroken(i, j int, includeUnknown bool) bool {
+// to the other. Between any other nodes, the fault is not attributed to the link.
+func (e *ClusterEvidence) isLinkBroken(i, j int) Tristate {
 	if i == j || !e.NodeStates[i].isStable() || !e.NodeStates[j].isStable() {
-		return false
+		return No
 	}
 	connectivity := min(e.connectivity[i][j], e.connectivity[j][i])
 	if connectivity == Unknown {
-		return includeUnknown
+		return Unknown
 	}
-	return connectivity == No
+	return tristateOf(connectivity == No)
 }
 
 // ConnectedGroups returns the running nodes, grouped by the network partitions between them,
@@ -90,7 +90,9 @@ func (e *ClusterEvidence) findUnreachablePeers() map[cluster.NodeID][]cluster.No
 	brokenLinks := make([]int, len(e.links)) // by node index
 	for i := range e.links {
 		for j := range e.links {
-			if e.isLinkBroken(i, j, e.aliveByGossipOnly[i]) {
+			broken := e.isLinkBroken(i, j)
+			isSuspect := broken == Unknown && e.aliveByGossipOnly[i]
+			if broken == Yes || isSuspect {
 				brokenLinks[i]++
 			}
 		}
@@ -98,7 +100,7 @@ func (e *ClusterEvidence) findUnreachablePeers() map[cluster.NodeID][]cluster.No
 	peers := make(map[cluster.NodeID][]cluster.NodeID)
 	for i := range e.links {
 		for j := range e.links {
-			if id := e.NodeStates[i].ID; e.isLinkBroken(i, j, false) && brokenLinks[i] >= brokenLinks[j] {
+			if id := e.NodeStates[i].ID; e.isLinkBroken(i, j) == Yes && brokenLinks[i] >= brokenLinks[j] {
 				peers[id] = append(peers[id], e.NodeStates[j].ID)
 			}
 		}

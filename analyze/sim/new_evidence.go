@@ -25,7 +25,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 		release:            capture.Release(),
 		logCount:           effective.Logs.Len(),
 		quorums:            make(map[*snapshots.Placement]*nodesetQuorum),
-		uncertainLinks:     make(map[[2]int]linkDoubt),
+		uncertainLinks:     make(map[nodePair]linkDoubt),
 		sequencerInBackoff: make(map[cluster.LogID]bool),
 		reportedProcessors: make(map[cluster.NodeID]bool),
 		reportedLoglets:    make(map[cluster.NodeID]bool),
@@ -39,10 +39,11 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 		inferred.NodeStates = append(inferred.NodeStates, state)
 	}
 	inferred.findVoters()
-	inferred.Durability = durability.New(capture, func(id cluster.PartitionID, node cluster.NodeID) bool {
+	mayStillStart := func(id cluster.PartitionID, node cluster.NodeID) bool {
 		late, known := IsReplicaStartOverdue(capture, id, node)
 		return !late || !known
-	})
+	}
+	inferred.Durability = durability.New(capture, mayStillStart)
 	for _, step := range steps {
 		step.apply(inferred)
 	}
@@ -72,7 +73,11 @@ func (e *ClusterEvidence) findReportingNodes() {
 func (e *ClusterEvidence) inferLogsAndPartitions() {
 	effective := e.Capture.EffectiveMetadata()
 	for log := range effective.Logs.All() {
-		e.logs.Set(log.ID, e.newLogState(log))
+		state := e.newLogState(log)
+		e.logs.Set(log.ID, state)
+		if e.showsSequencerInBackoff(state) {
+			e.sequencerInBackoff[log.ID] = true
+		}
 	}
 	if effective.Partitions == nil {
 		// The closure binds e, so the result is the same for the copies that a repair modifies.
@@ -109,7 +114,8 @@ func (e *ClusterEvidence) findVoters() {
 		}
 	}
 	if len(e.metadataMembers) == 0 { // a replicated store has some members
-		e.metadataMembers, e.possibleVoters = e.possibleVoters, nil
+		e.metadataMembers = e.possibleVoters
+		e.possibleVoters = nil
 		return
 	}
 	e.maxPossibleVoters = len(e.possibleVoters)
@@ -128,17 +134,20 @@ func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
 		trimPoint:   durability.TrimPoint(log),
 	}
 	state.sequencerRuns = e.sequencerRuns(state.tail())
-	sequencer := e.Node(state.tail().Sequencer.ID)
+	return state
+}
+
+// showsSequencerInBackoff reports whether the rows of the log servers show that the sequencer of
+// log waits to retry an append. Log servers that could not be queried may have the record.
+func (e *ClusterEvidence) showsSequencerInBackoff(log *logState) bool {
+	sequencer := e.Node(log.tail().Sequencer.ID)
 	sequencerIsNoLogServer := sequencer != nil && sequencer.lacksRole(cluster.RoleLogServer)
 	mayBeCommitted := func(hasRecord func(cluster.NodeID) bool) bool {
 		mayHaveRecord := func(m cluster.Member) bool { return hasRecord(m.Node) || e.mayHoldUnreportedRecords(m.Node) }
 		quorum := e.quorumOf(log.Tail().Placement)
 		return quorum == nil || quorum.WriteQuorum(mayHaveRecord)
 	}
-	if e.Capture.Live.SequencerInBackoff(log, sequencerIsNoLogServer, mayBeCommitted) {
-		e.sequencerInBackoff[log.ID] = true
-	}
-	return state
+	return e.Capture.Live.SequencerInBackoff(log.Log, sequencerIsNoLogServer, mayBeCommitted)
 }
 
 // mayHoldUnreportedRecords reports whether a node is running but could not be queried. The
@@ -155,19 +164,12 @@ func (e *ClusterEvidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 // inferRoleStates determines for each node whether it votes in the metadata
 // store, reaches an external metadata store, and accepts records.
 func (e *ClusterEvidence) inferRoleStates() {
-	observations := e.Capture.Observations
-	reportedMembers := observations.MetadataMembers()
+	reportedMembers := e.Capture.Observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
 	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		mayBeListed := len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID)
-		isMember := mayBeListed && node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer)
-		node.Voting = tristateOf(isMember && !node.Starting &&
-			!observations.IsStandby(node.ID) && !observations.IsUnprovisioned(node.ID))
-		if observations.IsMetadataServerUnresponsive(node.ID) || observations.HasUnparsedStatus(node.ID) {
-			node.Voting = min(node.Voting, Unknown)
-		}
+		node.Voting = e.inferVoting(node, reportedMembers)
 		if node.Voting == Unknown {
 			e.doubts = addReason(e.doubts, ruleRoleState, node.ID)
 		}
@@ -176,4 +178,19 @@ func (e *ClusterEvidence) inferRoleStates() {
 		node.LacksLogServerRole = hasLogServers && node.lacksRole(cluster.RoleLogServer)
 		node.AcceptsRecords = !node.Starting && !e.Capture.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
 	}
+}
+
+// inferVoting returns the value of Node.Voting. reportedMembers are the members that the metadata
+// servers list, and is empty if the capture has no such list.
+func (e *ClusterEvidence) inferVoting(node *Node, reportedMembers []cluster.NodeID) Tristate {
+	observations := e.Capture.Observations
+	mayBeListed := len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID)
+	isMember := mayBeListed && node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer)
+	switch {
+	case !isMember, node.Starting, observations.IsStandby(node.ID), observations.IsUnprovisioned(node.ID):
+		return No
+	case observations.IsMetadataServerUnresponsive(node.ID), observations.HasUnparsedStatus(node.ID):
+		return Unknown
+	}
+	return Yes
 }

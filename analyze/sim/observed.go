@@ -15,9 +15,9 @@ type observed struct {
 	links linkMatrix
 	// failedLinks are the directed links on which a connection failed during the capture, and
 	// unexplainedLinks those on which a request failed for an unknown reason.
-	failedLinks, unexplainedLinks map[[2]int]bool
+	failedLinks, unexplainedLinks map[nodePair]bool
 	// seenAlive are the directed links whose source considered the target alive at least once.
-	seenAlive  map[[2]int]bool
+	seenAlive  map[nodePair]bool
 	anyRunning bool // some observation shows a node as alive
 }
 
@@ -40,18 +40,7 @@ type nodeSignals struct {
 // collectObservations sorts the observations of the capture by node and by link. It skips the
 // responses from the address of a replaced node, which describe another server.
 func (e *ClusterEvidence) collectObservations() *observed {
-	collected := &observed{
-		nodes:            make([]nodeSignals, len(e.NodeStates)),
-		failedLinks:      make(map[[2]int]bool),
-		unexplainedLinks: make(map[[2]int]bool),
-		seenAlive:        make(map[[2]int]bool),
-	}
-	if len(e.NodeStates) <= maxNodesForLinkMatrix {
-		collected.links = make(linkMatrix, len(e.NodeStates))
-		for i := range collected.links {
-			collected.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
-		}
-	}
+	collected := newObserved(len(e.NodeStates))
 	isReplaced := func(i int) bool { return i >= 0 && e.NodeStates[i].replaced }
 	for _, id := range e.nodesWithOwnRows() {
 		if i := e.nodeIndex(id); i >= 0 {
@@ -73,12 +62,30 @@ func (e *ClusterEvidence) collectObservations() *observed {
 		}
 		collected.anyRunning = collected.anyRunning || observation.State.IsRunning()
 		staleGeneration := e.NodeStates[target].hasOutlived(observation.Target.Generation)
-		collected.nodes[target].add(observation, observer >= 0, staleGeneration)
-		if observer >= 0 && observer != target && collected.links != nil && !staleGeneration {
+		knownObserver := observer >= 0
+		collected.nodes[target].add(observation, knownObserver, staleGeneration)
+		if knownObserver && observer != target && collected.links != nil && !staleGeneration {
 			collected.addToLink(observer, target, observation, e.showsLinkFailure(observation))
 		}
 	}
 	return collected
+}
+
+// newObserved returns the record for a cluster of nodeCount nodes, with all links unknown.
+func newObserved(nodeCount int) *observed {
+	empty := &observed{
+		nodes:            make([]nodeSignals, nodeCount),
+		failedLinks:      make(map[nodePair]bool),
+		unexplainedLinks: make(map[nodePair]bool),
+		seenAlive:        make(map[nodePair]bool),
+	}
+	if nodeCount <= maxNodesForLinkMatrix {
+		empty.links = make(linkMatrix, nodeCount)
+		for i := range empty.links {
+			empty.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, nodeCount)
+		}
+	}
+	return empty
 }
 
 // showsLinkFailure reports whether observation is a failed request that its target does not
@@ -91,7 +98,7 @@ func (e *ClusterEvidence) showsLinkFailure(observation *evidence.Observation) bo
 
 // addToLink records an observation that the node at index observer made of the one at index target.
 func (o *observed) addToLink(observer, target int, observation *evidence.Observation, linkFailed bool) {
-	pair := [2]int{observer, target}
+	pair := nodePair{observer, target}
 	o.links[observer][target].applyObservation(observation)
 	if !observation.Direct && observation.State.IsRunning() {
 		o.seenAlive[pair] = true
@@ -123,7 +130,7 @@ func (e *ClusterEvidence) adoptObservations() {
 		e.links = append(e.links, slices.Clone(outgoing))
 	}
 	for pair := range e.observed.unexplainedLinks {
-		e.uncertainLinks[pair] = linkDoubt{ruleDirectObservation, pair[1]}
+		e.uncertainLinks[pair] = linkDoubt{ruleDirectObservation, pair.to}
 	}
 }
 
@@ -166,7 +173,7 @@ func (signals *nodeSignals) add(observation *evidence.Observation, knownObserver
 	case observation.Direct && observation.State.IsRunning():
 		signals.responded = true
 		signals.reachedByUnknownPeer = signals.reachedByUnknownPeer || !knownObserver
-	case staleGeneration:
+	case staleGeneration: // the end of an earlier process shows nothing about the current one
 	case observation.State == evidence.Dead:
 		signals.reportedDown = true
 	case observation.State == evidence.Offline && !knownObserver:

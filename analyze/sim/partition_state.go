@@ -24,10 +24,10 @@ const recentApplyWindow = 3 * time.Second
 // isWithin reports whether age is less than limit. An age of 0 is unknown, and never is.
 func isWithin(age, limit time.Duration) bool { return age > 0 && age < limit }
 
+// newPartitionState infers the state of partition id, which reads log, from its epoch metadata and
+// the statuses of its processors.
 func (e *ClusterEvidence) newPartitionState(id cluster.PartitionID, log *logState) *PartitionState {
 	state := &PartitionState{Leader: NoNode}
-	epochLeader := NoNode
-	restarted := false // whether the last leader has restarted since its election
 	if epoch := e.Capture.Epoch(id); epoch != nil {
 		state.LeadershipFrozen = epoch.LeadershipFreeze != nil
 		state.PlacementFrozen = epoch.PlacementFreeze != nil
@@ -35,45 +35,53 @@ func (e *ClusterEvidence) newPartitionState(id cluster.PartitionID, log *logStat
 			state.Replicas = slices.DeleteFunc(slices.Clone(epoch.Current.ReplicaSet), e.lacksWorkerRole)
 			state.ReplicasKnown = true
 		}
-		if epoch.Leader != nil {
-			epochLeader = epoch.Leader.Node.ID
-			leader := e.Node(epochLeader)
-			restarted = leader != nil && leader.Generation.Generation > epoch.Leader.Node.Generation
-		}
 	}
-	processors := e.Capture.Live.ProcessorsOf(id)
-	for i := range processors {
-		processor := &processors[i]
-		state.reportingNodes = append(state.reportingNodes, processor.Node.ID)
-		if processor.ReplayStatus == cluster.ReplayActive && isWithin(processor.IdleDuration, recentApplyWindow) {
-			state.recentlyApplied = true
-		}
-	}
-	if len(processors) > 0 {
-		state.applyProcessorStatuses(e, id, processors)
+	if processors := e.Capture.Live.ProcessorsOf(id); len(processors) > 0 {
+		state.applyProcessorStatuses(e, processors)
 		stalled, _ := e.Capture.Live.StalledLeader(id, log.Log)
 		state.Stalled = state.Stalled || stalled != nil
 	}
-	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
-	handingOver := state.recentlyApplied && slices.ContainsFunc(processors, func(p evidence.ProcessorStatus) bool {
-		return p.EffectiveMode == cluster.Candidate && p.ReplayStatus == cluster.ReplayActive
-	})
-	if state.Leader == NoNode && !handingOver {
-		state.awaitsLeader = e.queriedAllRunning(append([]cluster.NodeID{epochLeader}, state.Replicas...))
-	}
-	// frozen elections prevent even the re-election of the same node
-	if state.LeadershipFrozen && restarted && state.Leader == NoNode && e.HasLivenessData {
-		state.Stalled = true
-		return state
-	}
-	// A node that was not queried may be the leader if the epoch metadata names it, or if it is the
-	// sequencer of the log.
-	for _, id := range []cluster.NodeID{epochLeader, log.tail().Sequencer.ID} {
-		if state.Leader == NoNode && id != NoNode && id != 0 && !e.reportedProcessors[id] {
-			state.Leader = id
-		}
+	if state.Leader == NoNode {
+		e.explainMissingLeader(state, id, log)
 	}
 	return state
+}
+
+// explainMissingLeader updates the state of partition id, of which no processor reported that it
+// leads. The partition may await a leader, be stalled, or be led by a node that was not queried.
+func (e *ClusterEvidence) explainMissingLeader(state *PartitionState, id cluster.PartitionID, log *logState) {
+	elected, hasRestarted := e.lastElectedLeader(id)
+	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
+	isActiveCandidate := func(p evidence.ProcessorStatus) bool {
+		return p.EffectiveMode == cluster.Candidate && p.ReplayStatus == cluster.ReplayActive
+	}
+	handingOver := state.recentlyApplied && slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), isActiveCandidate)
+	state.awaitsLeader = !handingOver && e.queriedAllRunning(append([]cluster.NodeID{elected}, state.Replicas...))
+
+	wasNotQueried := func(node cluster.NodeID) bool {
+		return node != NoNode && node != 0 && !e.reportedProcessors[node]
+	}
+	switch sequencer := log.tail().Sequencer.ID; {
+	// frozen elections prevent even the re-election of the same node
+	case state.LeadershipFrozen && hasRestarted && e.HasLivenessData:
+		state.Stalled = true
+	case wasNotQueried(elected):
+		state.Leader = elected
+	case wasNotQueried(sequencer):
+		state.Leader = sequencer
+	}
+}
+
+// lastElectedLeader returns the leader that the epoch metadata of partition id names, or NoNode,
+// and whether that node has restarted since its election.
+func (e *ClusterEvidence) lastElectedLeader(id cluster.PartitionID) (leader cluster.NodeID, hasRestarted bool) {
+	epoch := e.Capture.Epoch(id)
+	if epoch == nil || epoch.Leader == nil {
+		return NoNode, false
+	}
+	elected := epoch.Leader.Node
+	node := e.Node(elected.ID)
+	return elected.ID, node != nil && node.Generation.Generation > elected.Generation
 }
 
 // lacksWorkerRole reports whether a registered node is known to run no replicas. Restate 1.8.1
@@ -87,9 +95,10 @@ func (e *ClusterEvidence) lacksWorkerRole(id cluster.NodeID) bool {
 // others are down.
 func (e *ClusterEvidence) queriedAllRunning(nodes []cluster.NodeID) bool {
 	reported := func(id cluster.NodeID) bool { return e.reportedProcessors[id] }
-	return slices.ContainsFunc(nodes, reported) && !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
+	mayRunUnreported := func(id cluster.NodeID) bool {
 		return !reported(id) && e.Node(id) != nil && e.Node(id).Running != No
-	})
+	}
+	return slices.ContainsFunc(nodes, reported) && !slices.ContainsFunc(nodes, mayRunUnreported)
 }
 
 // IsReplicaWaiting reports whether a processor is neither active nor seen to get there: it is
@@ -116,59 +125,104 @@ func (e *ClusterEvidence) IsHeadingForGap(processor *evidence.ProcessorStatus) b
 		e.Durability.Partition(processor.Partition).StartOn(processor.Node.ID).Possible == No
 }
 
-// applyProcessorStatuses updates p from the statuses that the partition's processors reported.
-func (p *PartitionState) applyProcessorStatuses(
-	inferred *ClusterEvidence, id cluster.PartitionID, processors []evidence.ProcessorStatus,
-) {
-	p.AllReplicasQueried, p.CannotStart = true, true
-	newest := cluster.LeaderEpoch(0)
-	electing := false
+// applyProcessorStatuses updates p from the statuses that the partition's processors reported. The
+// partition cannot start if all of them are blocked. Otherwise it is stalled if none leads, and no
+// leader is to be expected.
+func (p *PartitionState) applyProcessorStatuses(inferred *ClusterEvidence, processors []evidence.ProcessorStatus) {
+	var claimants []*evidence.ProcessorStatus
+	blocked := 0
+	expectsLeader := false
 	for i := range processors {
 		processor := &processors[i]
-		node := processors[i].Node.ID
-		if !electing && !p.LeadershipFrozen {
-			electing = inferred.mayBeElecting(processor)
-		}
-		stranded := inferred.findStranded(processor)
-		if stranded != nil {
-			p.Stranded = append(p.Stranded, stranded)
-		}
-		isStrandedFollower := stranded != nil && processor.EffectiveMode != cluster.Leader
-		if isStrandedFollower || inferred.IsHeadingForGap(processor) {
-			p.StartingReplicas = append(p.StartingReplicas, node)
-			p.OverdueReplicas = append(p.OverdueReplicas, node)
-			continue
-		}
-		if processor.BrokenReason != "" || IsReplicaWaiting(processor) {
-			p.StartingReplicas = append(p.StartingReplicas, node)
-			late, known := IsReplicaStartOverdue(inferred.Capture, id, node)
-			if late && known && !inferred.Capture.Live.RejectsWrites(node) {
-				p.OverdueReplicas = append(p.OverdueReplicas, node)
+		switch p.addReplica(inferred, processor) {
+		case replicaBlocked:
+			blocked++
+		case replicaStarting:
+			expectsLeader = true
+		case replicaReady:
+			if processor.EffectiveMode == cluster.Leader {
+				claimants = append(claimants, processor)
 			}
-			mayStillCatchUp := !known && processor.ReplayStatus == cluster.ReplayCatchingUp
-			mayTakeOver := !late || mayStillCatchUp
-			if processor.BrokenReason == "" && mayTakeOver {
-				p.CannotStart = false
-				electing = true
-			}
-			continue
 		}
-		p.CannotStart = false
-		// If two processors claim leadership, only the one with the newer epoch can write.
-		if processor.EffectiveMode != cluster.Leader {
-			continue
+		if !expectsLeader && !p.LeadershipFrozen {
+			expectsLeader = inferred.mayBeElecting(processor)
 		}
+	}
+	p.chooseLeader(inferred, claimants)
+	p.CannotStart = blocked == len(processors)
+	p.AllReplicasQueried = true
+	hasSilentReplica := p.allowForSilentReplicas(inferred)
+	isLeaderless := p.Leader == NoNode && len(p.Replicas) > 0 && !hasSilentReplica
+	p.Stalled = isLeaderless && !p.CannotStart && !expectsLeader
+}
+
+// A replicaReadiness states whether a replica can lead its partition.
+type replicaReadiness int
+
+const (
+	replicaReady    replicaReadiness = iota
+	replicaStarting                  // may become ready by itself
+	replicaBlocked                   // is stranded, parked or late
+)
+
+// addReplica records the replica that reported processor in the lists of p, and returns its
+// readiness.
+func (p *PartitionState) addReplica(inferred *ClusterEvidence, processor *evidence.ProcessorStatus) replicaReadiness {
+	node := processor.Node.ID
+	p.reportingNodes = append(p.reportingNodes, node)
+	if processor.ReplayStatus == cluster.ReplayActive && isWithin(processor.IdleDuration, recentApplyWindow) {
+		p.recentlyApplied = true
+	}
+	stranded := inferred.findStranded(processor)
+	if stranded != nil {
+		p.Stranded = append(p.Stranded, stranded)
+	}
+	isStrandedFollower := stranded != nil && processor.EffectiveMode != cluster.Leader
+	switch {
+	case isStrandedFollower || inferred.IsHeadingForGap(processor):
+		p.StartingReplicas = append(p.StartingReplicas, node)
+		p.OverdueReplicas = append(p.OverdueReplicas, node)
+		return replicaBlocked
+	case processor.BrokenReason != "" || IsReplicaWaiting(processor):
+		return p.addWaitingReplica(inferred.Capture, processor)
+	}
+	return replicaReady
+}
+
+// addWaitingReplica records a replica that is waiting or parked as starting and, if it is known to
+// have had enough time, as overdue. It returns the readiness of the replica.
+func (p *PartitionState) addWaitingReplica(
+	capture *evidence.Capture, processor *evidence.ProcessorStatus,
+) replicaReadiness {
+	node := processor.Node.ID
+	p.StartingReplicas = append(p.StartingReplicas, node)
+	late, known := IsReplicaStartOverdue(capture, processor.Partition, node)
+	if late && known && !capture.Live.RejectsWrites(node) {
+		p.OverdueReplicas = append(p.OverdueReplicas, node)
+	}
+	mayStillCatchUp := !known && processor.ReplayStatus == cluster.ReplayCatchingUp
+	mayTakeOver := !late || mayStillCatchUp
+	if processor.BrokenReason == "" && mayTakeOver {
+		return replicaStarting
+	}
+	return replicaBlocked
+}
+
+// chooseLeader sets the leader of p from the processors that claim to lead. If there are several,
+// only the one with the newest epoch can write.
+func (p *PartitionState) chooseLeader(inferred *ClusterEvidence, claimants []*evidence.ProcessorStatus) {
+	var newest cluster.LeaderEpoch
+	for _, processor := range claimants {
+		node := processor.Node.ID
 		if p.Leader != NoNode && !p.dualLeaders {
 			p.dualLeaders = inferred.considersDead(p.Leader, node) || inferred.considersDead(node, p.Leader)
 		}
 		if processor.LeaderEpoch >= newest {
-			p.Leader = node
 			newest = processor.LeaderEpoch
+			p.Leader = node
 			p.leaderCatchingUp = processor.ReplayStatus == cluster.ReplayCatchingUp && !isAdvancing(processor)
 		}
 	}
-	hasSilentReplica := p.allowForSilentReplicas(inferred)
-	p.Stalled = p.Leader == NoNode && len(p.Replicas) > 0 && !p.CannotStart && !electing && !hasSilentReplica
 }
 
 // allowForSilentReplicas withdraws the conclusions that a replica without a reported status could
@@ -202,21 +256,29 @@ func (e *ClusterEvidence) mayBeElecting(processor *evidence.ProcessorStatus) boo
 // time of the placement and the capture lacks it.
 func IsReplicaStartOverdue(capture *evidence.Capture, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
 	uptime := capture.Observations.Uptime(node)
-	placed := time.Duration(0)
-	if epoch := capture.Epoch(id); epoch != nil && epoch.Current != nil {
-		placedAt := epoch.Current.ModifiedAt
-		isInNextSet := epoch.Next != nil && slices.Contains(epoch.Next.ReplicaSet, node)
-		if isInNextSet && !slices.Contains(epoch.Current.ReplicaSet, node) {
-			placedAt = epoch.Next.ModifiedAt
-		}
-		if !placedAt.IsZero() && !capture.Live.Time.IsZero() {
-			placed = max(capture.Live.Time.Sub(placedAt), 1)
-		}
-	}
+	placed := timeSincePlacement(capture, id, node)
 	if isWithin(uptime, replicaStartTimeout) || isWithin(placed, replicaStartTimeout) {
 		return false, true
 	}
 	return true, uptime > 0 && placed > 0
+}
+
+// timeSincePlacement returns the age of the replica set that assigns partition id to node. It is 0
+// if that is unknown, and positive otherwise.
+func timeSincePlacement(capture *evidence.Capture, id cluster.PartitionID, node cluster.NodeID) time.Duration {
+	epoch := capture.Epoch(id)
+	if epoch == nil || epoch.Current == nil {
+		return 0
+	}
+	placedAt := epoch.Current.ModifiedAt
+	isInNextSet := epoch.Next != nil && slices.Contains(epoch.Next.ReplicaSet, node)
+	if isInNextSet && !slices.Contains(epoch.Current.ReplicaSet, node) {
+		placedAt = epoch.Next.ModifiedAt
+	}
+	if placedAt.IsZero() || capture.Live.Time.IsZero() {
+		return 0
+	}
+	return max(capture.Live.Time.Sub(placedAt), time.Nanosecond)
 }
 
 // ReplicaProgress returns the members of a partition's replica set that are active, and those that

@@ -64,30 +64,51 @@ func (selector *nodesetSelector) selectBy(rank func(cluster.Member) int) []clust
 	return cluster.SelectNodeset(ranked, selector.replication, selector.targetSize).Nodeset()
 }
 
-// isAlways reports whether the segment that follows one with the placement previous, which may be
-// nil, is writable, or is not, however Restate breaks ties. A nodeset that Restate rejects has no
+// The parts of a candidate's rank for selectBy. Each penalty outweighs all smaller ones together.
+const (
+	sequencerRank        = -1
+	otherLocationPenalty = 1
+	supportsClaimPenalty = 2
+	newMemberPenalty     = 4
+)
+
+// A writability is a claim about a new segment.
+type writability bool
+
+const (
+	segmentWritable   writability = true
+	segmentUnwritable writability = false
+)
+
+// isAlways reports whether claim holds for the segment that follows one with the placement
+// previous, which may be nil, however Restate breaks ties. It searches for a counterexample: ties
+// go against the claim, and then to each location in turn. A nodeset that Restate rejects has no
 // write quorum either.
 func (selector *nodesetSelector) isAlways(
-	writable bool, sequencer cluster.NodeID, previous *snapshots.Placement, responds func(cluster.Member) bool,
+	claim writability, sequencer cluster.NodeID, previous *snapshots.Placement, responds func(cluster.Member) bool,
 ) bool {
-	return !slices.ContainsFunc(selector.locations, func(preferred cluster.Location) bool {
+	wantsQuorum := claim == segmentWritable
+	for _, preferred := range selector.locations {
 		nodeset := selector.selectBy(func(member cluster.Member) (rank int) {
 			if member.Node == sequencer {
-				return -1
+				return sequencerRank
 			}
 			if previous == nil || !slices.Contains(previous.Nodeset, member.Node) {
-				rank = 4
+				rank += newMemberPenalty
 			}
-			if responds(member) == writable { // ties go against the result
-				rank += 2
+			if responds(member) == wantsQuorum {
+				rank += supportsClaimPenalty
 			}
 			if member.Location != preferred {
-				rank++
+				rank += otherLocationPenalty
 			}
 			return rank
 		})
-		return cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds) != writable
-	})
+		if cluster.NewChecker(nodeset, selector.replication).WriteQuorum(responds) != wantsQuorum {
+			return false
+		}
+	}
+	return true
 }
 
 // The rules by which Restate places new segments and starts new replicas.
@@ -176,7 +197,7 @@ func (s *Scenario) pendingSegmentWritable(c *component, log *logState) Tristate 
 	}
 	responds := func(m cluster.Member) bool { return s.logServerResponds(c, anyNode, m) }
 	isPredictable := len(evidence.selector.candidates) <= maxRankedCandidates
-	if isPredictable && evidence.selector.isAlways(true, leader.ID, tail.Placement, responds) {
+	if isPredictable && evidence.selector.isAlways(segmentWritable, leader.ID, tail.Placement, responds) {
 		return Yes
 	}
 	return s.decide(ruleSequencerFollowsLeader, Unknown)
@@ -210,16 +231,24 @@ func (s *Scenario) nextSegmentWritable(c *component, log *logState) Tristate {
 	if len(selector.candidates) > maxRankedCandidates {
 		return Unknown
 	}
-	always := func(writable bool, sequencer cluster.NodeID) bool {
-		return selector.isAlways(writable, sequencer, previous, responds)
+	return s.selectedNodesetWritable(c, log, responds)
+}
+
+// selectedNodesetWritable decides nextSegmentWritable by running Restate's selection. Leadership
+// may pass through other replicas while failures are detected one by one, so the result must not
+// depend on which node becomes the sequencer.
+func (s *Scenario) selectedNodesetWritable(c *component, log *logState, responds func(cluster.Member) bool) Tristate {
+	previous := log.lastPlacement()
+	worksWith := func(sequencer cluster.NodeID) bool {
+		return s.evidence.selector.isAlways(segmentWritable, sequencer, previous, responds)
 	}
-	mayBeWritable := func(sequencer cluster.NodeID) bool { return !always(false, sequencer) }
-	// Leadership may pass through other replicas while failures are detected one by one, so the
-	// result must not depend on which node becomes the sequencer.
-	switch sequencer := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
-	case always(false, NoNode) && !slices.ContainsFunc(s.distinctSequencers(c, previous), mayBeWritable):
+	failsWith := func(sequencer cluster.NodeID) bool {
+		return s.evidence.selector.isAlways(segmentUnwritable, sequencer, previous, responds)
+	}
+	switch leader := s.nextLeader(c, s.evidence.PartitionState(log.partitionID)); {
+	case failsWith(NoNode) && lists.All(s.distinctSequencers(c, previous), failsWith):
 		return s.decide(ruleNodesetIgnoresLiveness, No)
-	case !s.skipsProofs && always(true, sequencer) && always(true, NoNode):
+	case !s.skipsProofs && worksWith(leader) && worksWith(NoNode):
 		return Yes
 	}
 	return Unknown

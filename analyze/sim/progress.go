@@ -185,10 +185,10 @@ func (e *ClusterEvidence) inferLinksFromReads() {
 }
 
 // linksProbedByReads returns whether reads got a response, by the indexes of ingress and leader.
-func (e *ClusterEvidence) linksProbedByReads() map[[2]int]Tristate {
+func (e *ClusterEvidence) linksProbedByReads() map[nodePair]Tristate {
 	isSteady := func(i int) bool { return i >= 0 && e.NodeStates[i].isStable() && e.NodeStates[i].isSettled() }
 	responded := func(read evidence.IngressRead) bool { return read.Result == evidence.ReadResponded }
-	works := make(map[[2]int]Tristate) // Unknown if the reads of two partitions disagree
+	works := make(map[nodePair]Tristate) // Unknown if the reads of two partitions disagree
 	for partition := range e.Capture.EffectiveMetadata().Partitions.All() {
 		leadership := e.Capture.Leadership(partition.ID)
 		reads := e.IngressReads(partition.ID)
@@ -198,9 +198,9 @@ func (e *ClusterEvidence) linksProbedByReads() map[[2]int]Tristate {
 			continue
 		}
 		for _, read := range reads {
-			route := [2]int{e.nodeIndex(read.Node), leader}
+			route := nodePair{e.nodeIndex(read.Node), leader}
 			result := tristateOf(responded(read))
-			if read.Result == evidence.ReadSkipped || !isSteady(route[0]) {
+			if read.Result == evidence.ReadSkipped || !isSteady(route.from) {
 				continue
 			}
 			if earlier, known := works[route]; known && earlier != result {
@@ -213,19 +213,24 @@ func (e *ClusterEvidence) linksProbedByReads() map[[2]int]Tristate {
 }
 
 // adoptProbedLinks applies the result of linksProbedByReads to the links that are still unknown.
-func (e *ClusterEvidence) adoptProbedLinks(works map[[2]int]Tristate) {
-	var confirmed [][2]int
+func (e *ClusterEvidence) adoptProbedLinks(works map[nodePair]Tristate) {
+	var confirmed []nodePair // applied once all broken links are known
 	for route, result := range works {
-		if forward := &e.links[route[0]][route[1]]; forward.canConnect == Unknown && result == No {
+		forward := &e.links[route.from][route.to]
+		if forward.canConnect != Unknown {
+			continue
+		}
+		switch result {
+		case No:
 			forward.canConnect = No
-		} else if forward.canConnect == Unknown && result == Yes {
+		case Yes:
 			confirmed = append(confirmed, route)
 		}
 	}
 	for _, route := range confirmed {
 		// behind a network fault, a former leader may have responded
-		forward := &e.links[route[0]][route[1]]
-		reverse := e.links[route[1]][route[0]]
+		forward := &e.links[route.from][route.to]
+		reverse := e.links[route.to][route.from]
 		if forward.considersAlive != No && reverse.considersAlive != No && reverse.canConnect != No {
 			forward.canConnect = Yes
 		}
@@ -248,28 +253,12 @@ func (e *ClusterEvidence) applyProgress() {
 		trend := e.LeaderProgress(&partition).Trend
 		reads := e.summarizeReads(partition.ID, hanging)
 		state.leaderResponded = reads.respondedInMajority > 0
-		onlyTimeouts := reads.responded == 0 && reads.timedOut > 0
-		majorityTimedOut := onlyTimeouts && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
-		hasNetworkFault := func(id cluster.NodeID) bool { return unreached[id] || e.hasBrokenLink(id) }
-		switch {
-		case majorityTimedOut && trend == evidence.Advancing:
-			state.observed = verdict{ruleReadsContradictProgress, Unknown}
+		state.observed = judgeProgress(trend, reads, ingresses)
+		if state.observed.rule == nil {
+			state.observed = e.doubtUntestedPartition(state.Leader, log, reads, unreached)
+		}
+		if trend == evidence.Advancing {
 			delete(e.sequencerInBackoff, log.ID)
-		case majorityTimedOut:
-			state.observed = verdict{ruleReadsTimeOut, No}
-		case trend == evidence.Advancing:
-			state.observed = verdict{ruleLeaderAdvances, Yes}
-			delete(e.sequencerInBackoff, log.ID)
-		case trend == evidence.Stalled:
-			state.observed = verdict{ruleLeaderStalls, No}
-		case onlyTimeouts:
-			state.observed = verdict{ruleReadsTimeOut, Unknown}
-		case log.tail().Placement != nil && unreached[log.tail().Sequencer.ID]:
-			state.observed = verdict{ruleSequencerUnreached, Unknown}
-		case log.tail().Kind == snapshots.SealMarker && hasNetworkFault(state.Leader):
-			state.observed = verdict{ruleSealOutlastsFault, Unknown}
-		case reads.responded == 0 && reads.skipped > 0:
-			state.observed = verdict{ruleReadsSkipped, Unknown}
 		}
 		// Signs that the partition has no working leader are void if one was observed.
 		// A leader that responds to reads may still be far behind its log.
@@ -282,6 +271,43 @@ func (e *ClusterEvidence) applyProgress() {
 			state.leaderCatchingUp = false
 		}
 	}
+}
+
+// judgeProgress returns what the trend of a partition's leader and the reads of that partition
+// establish. ingresses is the number of ingresses that may be running.
+func judgeProgress(trend evidence.Trend, reads readSummary, ingresses int) verdict {
+	onlyTimeouts := reads.responded == 0 && reads.timedOut > 0
+	majorityTimedOut := onlyTimeouts && reads.timedOut+reads.leaderTimedOut >= cluster.Majority(ingresses)
+	switch {
+	case majorityTimedOut && trend == evidence.Advancing:
+		return verdict{ruleReadsContradictProgress, Unknown}
+	case majorityTimedOut:
+		return verdict{ruleReadsTimeOut, No}
+	case trend == evidence.Advancing:
+		return verdict{ruleLeaderAdvances, Yes}
+	case trend == evidence.Stalled:
+		return verdict{ruleLeaderStalls, No}
+	case onlyTimeouts:
+		return verdict{ruleReadsTimeOut, Unknown}
+	}
+	return verdict{}
+}
+
+// doubtUntestedPartition returns the reason, if any, to doubt the availability of a partition that
+// was seen neither to advance nor to fail. unreached is the result of findUnreachedNodes.
+func (e *ClusterEvidence) doubtUntestedPartition(
+	leader cluster.NodeID, log *logState, reads readSummary, unreached map[cluster.NodeID]bool,
+) verdict {
+	hasNetworkFault := func(id cluster.NodeID) bool { return unreached[id] || e.hasBrokenLink(id) }
+	switch tail := log.tail(); {
+	case tail.Placement != nil && unreached[tail.Sequencer.ID]:
+		return verdict{ruleSequencerUnreached, Unknown}
+	case tail.Kind == snapshots.SealMarker && hasNetworkFault(leader):
+		return verdict{ruleSealOutlastsFault, Unknown}
+	case reads.responded == 0 && reads.skipped > 0:
+		return verdict{ruleReadsSkipped, Unknown}
+	}
+	return verdict{}
 }
 
 // doubtSealedSegments leaves the availability of a partition unknown if log servers have sealed the
@@ -299,20 +325,28 @@ func (e *ClusterEvidence) doubtSealedSegments() {
 		if len(log.sealedOn) == 0 || state.observed.rule != nil || live.HasLogletAfter(log.tail().Loglet) {
 			continue
 		}
-		var held, committed uint64 // the offsets after the last such record
-		for _, row := range live.LogletWorkers(log.tail()) {
-			held = max(held, uint64(row.LocalTail))
-			committed = max(committed, uint64(row.GlobalTail))
-		}
-		for _, processor := range live.ProcessorsOf(partition.ID) {
-			if processor.LastAppliedLSN >= log.tail().BaseLSN {
-				committed = max(committed, uint64(processor.LastAppliedLSN-log.tail().BaseLSN)+2)
-			}
-		}
-		if held < committed {
+		if e.lacksLastCommittedRecord(partition.ID, log.tail()) {
 			state.observed = verdict{ruleNoSegmentFollows, Unknown}
 		}
 	}
+}
+
+// lacksLastCommittedRecord reports whether no log server that responded holds the last record of
+// segment that is known to be committed, or that a replica of partition id has applied.
+func (e *ClusterEvidence) lacksLastCommittedRecord(id cluster.PartitionID, segment *snapshots.Segment) bool {
+	const firstOffset = 1              // that of the record at the base LSN
+	var heldTail, committedTail uint64 // a tail is the offset after the last record
+	for _, row := range e.Capture.Live.LogletWorkers(segment) {
+		heldTail = max(heldTail, uint64(row.LocalTail))
+		committedTail = max(committedTail, uint64(row.GlobalTail))
+	}
+	for _, processor := range e.Capture.Live.ProcessorsOf(id) {
+		if processor.LastAppliedLSN >= segment.BaseLSN {
+			appliedOffset := firstOffset + uint64(processor.LastAppliedLSN-segment.BaseLSN)
+			committedTail = max(committedTail, appliedOffset+1)
+		}
+	}
+	return heldTail < committedTail
 }
 
 // A readSummary counts the ingresses by the result of their read of one partition.
@@ -363,7 +397,7 @@ func (e *ClusterEvidence) summarizeReads(id cluster.PartitionID, hanging map[ing
 func (e *ClusterEvidence) hasBrokenLink(id cluster.NodeID) bool {
 	i := e.nodeIndex(id)
 	for j := range e.links {
-		if i >= 0 && e.isLinkBroken(i, j, false) {
+		if i >= 0 && e.isLinkBroken(i, j) == Yes {
 			return true
 		}
 	}
@@ -428,15 +462,22 @@ func (s *Scenario) overrideByObservation(partition *snapshots.Partition) Tristat
 	switch leader := s.evidence.nodeIndex(state.Leader); {
 	case observed.available == Yes: // a leader with a disabled scheduler applies records too
 		return s.decide(observed.rule, s.bestComponentResult(func(c *component) Tristate {
-			if leader >= 0 && s.isRunning(leader) && !c.contains(leader) {
+			leadsElsewhere := leader >= 0 && s.isRunning(leader) && !c.contains(leader)
+			if leadsElsewhere {
 				return No
 			}
 			return min(tristateOf(c.hasIngress), s.runsInvocationsIn(c, partition.ID))
 		}))
 	case observed.available == Unknown:
 		return min(s.inferAvailability(partition), s.decide(observed.rule, Unknown))
-	case !s.unmodified && leader >= 0 && s.evidence.NodeStates[leader].Running == Yes && !s.isRunning(leader):
+	case leader >= 0 && s.hasFailedSinceCapture(leader):
 		return min(s.inferAvailability(partition), s.decide(ruleStallMayEnd, Unknown))
 	}
 	return s.decide(observed.rule, No)
+}
+
+// hasFailedSinceCapture reports whether the node at index i ran during the capture, and is down in
+// this modified scenario.
+func (s *Scenario) hasFailedSinceCapture(i int) bool {
+	return !s.unmodified && s.evidence.NodeStates[i].Running == Yes && !s.isRunning(i)
 }

@@ -64,9 +64,9 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 		return min(forSeal, forMetadata)
 	}
 	if !evidence.IsVoter(tail.Sequencer.ID) {
-		forMetadata++
+		forMetadata++ // the sequencer has to fail too, which costs no vote
 	}
-	return max(min(forSeal, forMetadata), 0)
+	return max(min(forSeal, forMetadata), 0) // without a failure, the present sequencer stays
 }
 
 // toleratedFailuresForSeal returns a lower bound, possibly negative, on the number of members of
@@ -113,17 +113,27 @@ func (s *Scenario) newLogRedundancy(c *component) *logRedundancy {
 			isWriter[i] = true
 		}
 	}
-	redundancy := &logRedundancy{writers: cluster.NewPool(writers), isWriter: isWriter, forNewSegments: -1}
-	if selector := s.evidence.selector; selector != nil {
-		redundancy.forNewSegments = selector.toleratedFailures - s.countUnresponsiveCandidates(c)
-		responds := func(m cluster.Member) bool { return s.logServerResponds(c, anyNode, m) }
-		isPredictable := selector.toleratedFailures >= 0 && len(selector.candidates) <= maxRankedCandidates
-		if redundancy.forNewSegments < 0 && isPredictable &&
-			selector.selection.AlwaysHasWriteQuorum(selector.replication, responds) {
-			redundancy.forNewSegments = 0
-		}
+	return &logRedundancy{
+		writers:        cluster.NewPool(writers),
+		isWriter:       isWriter,
+		forNewSegments: s.toleratedFailuresForNewSegments(c),
 	}
-	return redundancy
+}
+
+// toleratedFailuresForNewSegments returns the value of logRedundancy.forNewSegments.
+func (s *Scenario) toleratedFailuresForNewSegments(c *component) int {
+	selector := s.evidence.selector
+	if selector == nil {
+		return -1
+	}
+	tolerated := selector.toleratedFailures - s.countUnresponsiveCandidates(c)
+	// The count assumes the worst failures. The actual ones may still leave a write quorum.
+	responds := func(m cluster.Member) bool { return s.logServerResponds(c, anyNode, m) }
+	isPredictable := selector.toleratedFailures >= 0 && len(selector.candidates) <= maxRankedCandidates
+	if tolerated < 0 && isPredictable && selector.selection.AlwaysHasWriteQuorum(selector.replication, responds) {
+		return 0
+	}
+	return tolerated
 }
 
 // countUnresponsiveCandidates returns the number of log servers that Restate may select for a new

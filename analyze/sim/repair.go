@@ -54,16 +54,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	s.voting = slices.Clone(s.voting)
 	var entries []*snapshots.Node
 	for _, id := range ids {
-		entry := snapshots.Node{ID: id, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker}}
-		// A tombstone has no location. The node is assumed to return in a failure domain of its
-		// own.
-		entry.Location = cluster.Location{Region: id.String(), Zone: id.String()}
-		if known := s.evidence.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
-			entry = *known
-		}
-		entry.StorageState = cluster.StorageReadWrite
-		entry.WorkerState = cluster.WorkerActive
-		entries = append(entries, &entry)
+		entry := s.evidence.restoredEntry(id)
+		entries = append(entries, entry)
 		i := index.Get(id) - 1
 		if i < 0 {
 			i = len(nodes)
@@ -73,25 +65,46 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 			s.voting = append(s.voting, false)
 		}
 		votes := entry.IsMetadataMember() && entry.HasRole(cluster.RoleMetadataServer)
-		nodes[i] = Node{Node: &entry, Running: Yes, AcceptsRecords: true, Voting: tristateOf(votes)}
+		nodes[i] = Node{Node: entry, Running: Yes, AcceptsRecords: true, Voting: tristateOf(votes)}
 		s.running[i] = true
 		s.voting[i] = votes
 	}
-	isRestored := func(i int) bool { return slices.Contains(ids, nodes[i].ID) }
-	if s.reachable != nil {
-		s.reachable = resetLinks(s.reachable, len(nodes), isRestored, true)
-		s.brokenLinks = findBrokenLinks(s.reachable)
-		s.evidence.links = resetLinks(s.evidence.links, len(nodes), isRestored, link{Yes, Yes})
-		s.evidence.connectivity = resetLinks(s.evidence.connectivity, len(nodes), isRestored, Yes)
-		if s.gossipOnly != nil {
-			s.gossipOnly = resetLinks(s.gossipOnly, len(nodes), isRestored, false)
-		}
-	}
-	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
+	s.evidence.NodeStates = nodes
+	s.evidence.indexByID = index
+	s.restoreLinks(ids)
 	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.WithNodes(entries...)
 	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
 	s.evidence.selector = s.evidence.newNodesetSelector()
 	s.evidence.roster = s.evidence.newRoster()
+}
+
+// restoredEntry returns the entry in the nodes configuration of node id once it is back in service.
+func (e *ClusterEvidence) restoredEntry(id cluster.NodeID) *snapshots.Node {
+	entry := snapshots.Node{ID: id, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker}}
+	// A tombstone has no location. The node is assumed to return in a failure domain of its own.
+	entry.Location = cluster.Location{Region: id.String(), Zone: id.String()}
+	if known := e.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
+		entry = *known
+	}
+	entry.StorageState = cluster.StorageReadWrite
+	entry.WorkerState = cluster.WorkerActive
+	return &entry
+}
+
+// restoreLinks makes all links of the nodes ids work. Like restoreNodes, it modifies s.evidence.
+func (s *Scenario) restoreLinks(ids []cluster.NodeID) {
+	if s.reachable == nil {
+		return
+	}
+	nodes := s.evidence.NodeStates
+	isRestored := func(i int) bool { return slices.Contains(ids, nodes[i].ID) }
+	s.reachable = resetLinks(s.reachable, len(nodes), isRestored, true)
+	s.brokenLinks = findBrokenLinks(s.reachable)
+	s.evidence.links = resetLinks(s.evidence.links, len(nodes), isRestored, link{Yes, Yes})
+	s.evidence.connectivity = resetLinks(s.evidence.connectivity, len(nodes), isRestored, Yes)
+	if s.gossipOnly != nil {
+		s.gossipOnly = resetLinks(s.gossipOnly, len(nodes), isRestored, false)
+	}
 }
 
 // resetLinks returns a copy of matrix, grown to the given number of nodes, in which the rows and
@@ -114,9 +127,10 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *lint.Repair) *PartitionState {
 	state := *s.evidence.PartitionState(partition.ID)
 	state.releaseStranded(repair.Nodes)
+	repairsLog := slices.Contains(repair.Logs, partition.Log)
+	unfreezes := slices.Contains(repair.Unfrozen, partition.ID)
 	// any of these repairs may remove the cause of what was observed
-	if repair.MetadataQuorum || len(repair.Nodes) > 0 || slices.Contains(repair.Logs, partition.Log) ||
-		slices.Contains(repair.Unfrozen, partition.ID) {
+	if repair.MetadataQuorum || len(repair.Nodes) > 0 || repairsLog || unfreezes {
 		state.observed = verdict{}
 	}
 	// the failure was reported from the other side of a network partition
@@ -127,29 +141,37 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No && !s.MayLackTail(partition.Log)
 	// Measured with Restate 1.8.1: a replica stays in starting until the tail of its log can be
 	// found.
-	if state.CannotStart && slices.Contains(repair.Logs, partition.Log) && s.evidence.IsSequencerGone(partition.Log) &&
+	if state.CannotStart && repairsLog && s.evidence.IsSequencerGone(partition.Log) &&
 		s.LogOutlook(partition.Log).Seal == No {
 		state.CannotStart = false
 		state.StartingReplicas = nil
 		state.OverdueReplicas = nil
 	}
 	leader := s.evidence.nodeIndex(state.Leader)
-	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(leader) })
-	if slices.Contains(repair.Unfrozen, partition.ID) {
-		stalledByFreeze := !leads && state.LeadershipFrozen
+	leaderRuns := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(leader) })
+	if unfreezes {
+		stalledByFreeze := !leaderRuns && state.LeadershipFrozen
 		state.Stalled = state.Stalled && !stalledByFreeze
 		state.LeadershipFrozen, state.PlacementFrozen = false, false
 	}
-	for _, id := range slices.Concat([]cluster.NodeID{state.Leader}, state.Replicas) {
-		mayLead := !leads || id == state.Leader
-		if mayLead && slices.Contains(repair.Nodes, id) && s.evidence.Capture.CanReadSchema(s.evidence.release) {
-			// the replica is assumed to have been ready before its node failed
-			state.Leader = id
-			state.CannotStart = false
-			state.awaitsLeader = false
-			state.leaderCatchingUp = false
-			break
-		}
+	candidates := []cluster.NodeID{state.Leader}
+	if !leaderRuns {
+		candidates = append(candidates, state.Replicas...)
 	}
+	s.electRestoredReplica(&state, candidates, repair.Nodes)
 	return &state
+}
+
+// electRestoredReplica makes the first of candidates that is restored the leader in state. The
+// replica is assumed to have been ready before its node failed, but none starts on a release that
+// cannot read the schema registry.
+func (s *Scenario) electRestoredReplica(state *PartitionState, candidates, restored []cluster.NodeID) {
+	i := slices.IndexFunc(candidates, func(id cluster.NodeID) bool { return slices.Contains(restored, id) })
+	if i < 0 || !s.evidence.Capture.CanReadSchema(s.evidence.release) {
+		return
+	}
+	state.Leader = candidates[i]
+	state.CannotStart = false
+	state.awaitsLeader = false
+	state.leaderCatchingUp = false
 }

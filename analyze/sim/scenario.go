@@ -16,7 +16,7 @@ type Scenario struct {
 	// reachable[i][j] is whether node i can connect to node j. It is nil if all links work.
 	reachable [][]bool
 	// brokenLinks are the pairs of node indexes that are not reachable in both directions.
-	brokenLinks [][2]int
+	brokenLinks []nodePair
 	// gossipOnly[i][j] is true if nodes i and j consider each other alive although neither can
 	// connect to the other, because only small messages get through. It is nil if there is no such
 	// pair.
@@ -67,11 +67,11 @@ type capabilities struct {
 }
 
 // findBrokenLinks returns the value of Scenario.brokenLinks for the matrix reachable.
-func findBrokenLinks(reachable [][]bool) (pairs [][2]int) {
+func findBrokenLinks(reachable [][]bool) (pairs []nodePair) {
 	for a := range reachable {
 		for b := range a {
 			if !reachable[a][b] || !reachable[b][a] {
-				pairs = append(pairs, [2]int{a, b})
+				pairs = append(pairs, nodePair{a, b})
 			}
 		}
 	}
@@ -129,27 +129,30 @@ func (s *Scenario) provenGossipOnlyLinks() (links [][]bool) {
 func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
 	next := *s
 	next.running = slices.Clone(s.running)
-	running := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool {
-		return s.evidence.nodeIndex(id) < 0 || !s.running[s.evidence.nodeIndex(id)]
-	})
+	var stopped []cluster.NodeID // those of ids that were running
 	for _, id := range ids {
-		if i := s.evidence.nodeIndex(id); i >= 0 {
-			next.running[i] = false
-			next.unmodified = false
-			// The failed node may be one of the inferred voters. A member votes while it is still
-			// starting.
-			node := &s.evidence.NodeStates[i]
-			isStartingMember := node.Starting && node.IsMetadataMember()
-			if s.voting[i] || isStartingMember {
-				next.inferredVoters = max(next.inferredVoters-1, 0)
-			}
+		i := s.evidence.nodeIndex(id)
+		if i < 0 {
+			continue
+		}
+		if s.running[i] {
+			stopped = append(stopped, id)
+		}
+		next.running[i] = false
+		next.unmodified = false
+		// The failed node may be one of the inferred voters. A member votes while it is still
+		// starting.
+		node := &s.evidence.NodeStates[i]
+		isStartingMember := node.Starting && node.IsMetadataMember()
+		if s.voting[i] || isStartingMember {
+			next.inferredVoters = max(next.inferredVoters-1, 0)
 		}
 	}
 	next.gossipOnly = s.provenGossipOnlyLinks()
 	next.computeComponents()
-	if len(running) > 1 && !next.anyComponentCanPlaceReplicas() && s.anyComponentCanPlaceReplicas() {
+	if len(stopped) > 1 && !next.anyComponentCanPlaceReplicas() && s.anyComponentCanPlaceReplicas() {
 		leavesEnoughWorkers := func(id cluster.NodeID) bool { return s.without(id).anyComponentCanPlaceReplicas() }
-		next.failoverRace = len(running) > maxFailureOrderings || slices.ContainsFunc(running, leavesEnoughWorkers)
+		next.failoverRace = len(stopped) > maxFailureOrderings || slices.ContainsFunc(stopped, leavesEnoughWorkers)
 	}
 	return &next
 }
@@ -221,8 +224,8 @@ func (s *Scenario) withoutEachBrokenEndpoint(c *component) []component {
 	}
 	hasBrokenLink := make([]bool, len(c.members))
 	for _, pair := range s.brokenLinks {
-		if c.members[pair[0]] && c.members[pair[1]] {
-			hasBrokenLink[pair[0]], hasBrokenLink[pair[1]] = true, true
+		if c.members[pair.from] && c.members[pair.to] {
+			hasBrokenLink[pair.from], hasBrokenLink[pair.to] = true, true
 		}
 	}
 	c.withoutEndpoints = []component{}
@@ -326,34 +329,40 @@ func (s *Scenario) isTraced() bool {
 	return s.decisions != nil || recordsLooks
 }
 
-// countVoters returns the most votes that one metadata server in nodeMask can collect. Raft uses
-// direct connections and ignores the verdicts of the failure detector. Measured with Restate 1.8.1:
-// a node with a reused generation votes, although its peers refuse all its other connections.
-func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
-	for i := range nodeMask {
-		mayCollect := s.voting[i] || s.reachable == nil
-		if !nodeMask[i] || !mayCollect {
+// countVoters returns the most votes that one metadata server in nodeMask can collect.
+func (s *Scenario) countVoters(nodeMask []bool) (maxVotes int) {
+	for candidate, isMember := range nodeMask {
+		if !isMember {
 			continue
 		}
-		votes := 0
-		for j := range nodeMask {
-			if !s.running[j] || !s.voting[j] {
-				continue
-			}
-			switch {
-			case i == j,
-				s.canConnect(i, j) && s.canConnect(j, i),
-				nodeMask[j] && s.mutuallyAlive(i, j),
-				s.evidence.NodeStates[j].GenerationReused:
-				votes++
-			}
+		if s.reachable == nil { // in a fully connected cluster, all nodes get the same count
+			return s.votesFor(candidate, nodeMask) + s.inferredVoters
 		}
-		maxVoters = max(maxVoters, votes)
-		if s.reachable == nil { // in a fully connected cluster, all servers get the same count
-			break
+		if s.voting[candidate] {
+			maxVotes = max(maxVotes, s.votesFor(candidate, nodeMask))
 		}
 	}
-	return maxVoters + s.inferredVoters
+	return maxVotes + s.inferredVoters
+}
+
+// votesFor returns the votes that the node at index candidate, in the component nodeMask, can
+// collect. Raft uses direct connections and ignores the verdicts of the failure detector. Measured
+// with Restate 1.8.1: a node with a reused generation votes, although its peers refuse all its
+// other connections.
+func (s *Scenario) votesFor(candidate int, nodeMask []bool) (votes int) {
+	for voter := range nodeMask {
+		if !s.running[voter] || !s.voting[voter] {
+			continue
+		}
+		switch {
+		case voter == candidate,
+			s.canConnect(candidate, voter) && s.canConnect(voter, candidate),
+			nodeMask[voter] && s.mutuallyAlive(candidate, voter),
+			s.evidence.NodeStates[voter].GenerationReused:
+			votes++
+		}
+	}
+	return votes
 }
 
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
@@ -368,21 +377,23 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		}
 	}
 	members := len(s.evidence.metadataMembers)
-	quorumOfAll := c.voters > (members+len(unreadable))/2
-	quorumIfLivingVote := c.voters+living > (members+living)/2
+	// At worst, all unreadable nodes are members and none votes. At best, only the living ones are
+	// members, and they vote.
+	quorumAtWorst := c.voters >= cluster.Majority(members+len(unreadable))
+	quorumAtBest := c.voters+living >= cluster.Majority(members+living)
 	switch {
 	case s.repair.MetadataQuorum:
 		return Yes
 	case s.metadataUnresponsive:
 		return No
-	case !s.evidence.roster.allListed || quorumOfAll != quorumIfLivingVote:
+	case !s.evidence.roster.allListed || quorumAtWorst != quorumAtBest:
 		return Unknown
 	case members == 0:
 		return tristateOf(s.evidence.Capture.MetadataStore.IsExternal)
-	case quorumOfAll && c.voters < cluster.Majority(s.evidence.maxVoters()):
+	case quorumAtWorst && c.voters < cluster.Majority(s.evidence.maxVoters()):
 		return Unknown
 	}
-	return tristateOf(quorumOfAll)
+	return tristateOf(quorumAtWorst)
 }
 
 // maxVoters returns the largest number of members that the metadata store may have.

@@ -40,18 +40,7 @@ func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
 		scenario.running[i] = node.Running >= threshold && !node.CrashLooping
 		scenario.voting[i] = node.Voting >= threshold
 	}
-	fullyConnected := true
-	scenario.reachable = make([][]bool, len(e.connectivity))
-	for i := range e.connectivity {
-		scenario.reachable[i] = make([]bool, len(e.connectivity))
-		for j := range e.connectivity {
-			scenario.reachable[i][j] = e.connectivity[i][j] >= threshold
-			fullyConnected = fullyConnected && scenario.reachable[i][j] && e.links[i][j].considersAlive != No
-		}
-	}
-	if fullyConnected {
-		scenario.reachable = nil
-	}
+	scenario.reachable = e.reachabilityAt(threshold)
 	scenario.brokenLinks = findBrokenLinks(scenario.reachable)
 	scenario.computeComponents()
 	if scenario.reachable != nil && scenario.markGossipOnlyLinks() {
@@ -59,6 +48,24 @@ func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
 	}
 	scenario.reconcileWithMetadataStore()
 	return scenario
+}
+
+// reachabilityAt returns the value of Scenario.reachable if the links work whose connectivity is at
+// least threshold. It is nil if all links work and no node considers another dead.
+func (e *ClusterEvidence) reachabilityAt(threshold Tristate) [][]bool {
+	fullyConnected := true
+	reachable := make([][]bool, len(e.connectivity))
+	for i := range e.connectivity {
+		reachable[i] = make([]bool, len(e.connectivity))
+		for j := range e.connectivity {
+			reachable[i][j] = e.connectivity[i][j] >= threshold
+			fullyConnected = fullyConnected && reachable[i][j] && e.links[i][j].considersAlive != No
+		}
+	}
+	if fullyConnected {
+		return nil
+	}
+	return reachable
 }
 
 // reconcileWithMetadataStore corrects the scenario by how the metadata store behaved during the
@@ -131,7 +138,7 @@ func (ss Scenarios) WithoutVoters(ids ...cluster.NodeID) Scenarios {
 			return !slices.Contains(ids, id)
 		})
 		rest.evidence = &evidence
-		next[i] = rest.without()
+		next[i] = rest.without() // recomputes the components
 	}
 	return next
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"iter"
 	"math"
 	"slices"
 
@@ -25,12 +26,17 @@ func (b *Budget) IsSpent() bool { return b.work > maxWork }
 // Reserve accounts for count simulations of the whole cluster that e describes, and reports whether
 // they are within the limit.
 func (b *Budget) Reserve(e *ClusterEvidence, count int) bool {
-	return b.spend(int64(count) * partWork * int64(len(e.NodeStates)+2*(1+e.logCount+len(e.EffectivePartitions))))
+	const maxScenarios = 2
+	parts := 1 + e.logCount + len(e.EffectivePartitions) // the first is the metadata store
+	workPerSimulation := partWork * int64(len(e.NodeStates)+maxScenarios*parts)
+	return b.spend(int64(count) * workPerSimulation)
 }
 
 // ReserveRepair is like Reserve for one call of [Scenarios.AfterRepair].
 func (b *Budget) ReserveRepair(e *ClusterEvidence) bool {
-	return b.spend(int64(len(e.NodeStates)*(partWork+len(e.links)) + len(e.EffectivePartitions)*partWork/4))
+	nodeWork := len(e.NodeStates) * (partWork + len(e.links))
+	partitionWork := len(e.EffectivePartitions) * partWork / 4
+	return b.spend(int64(nodeWork + partitionWork))
 }
 
 func (b *Budget) spend(work int64) bool {
@@ -152,7 +158,14 @@ func (m *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	loss.Voters, _ = after[0].MetadataVoters()
 	loss.NewSegments = after.Worst((*Scenario).CanPlaceSegment) == No &&
 		m.before.Worst((*Scenario).CanPlaceSegment) == Yes
-	return loss.withEffects(func(yield func(Effect) bool) {
+	return loss.withEffects(m.effectsWith(changed, results))
+}
+
+// effectsWith yields the effects on the parts that are not certain to be available. The parts
+// changed, in ascending order, have the corresponding results, and all others those of the
+// baseline.
+func (m *Simulator) effectsWith(changed []int32, results []Availability) iter.Seq[Effect] {
+	return func(yield func(Effect) bool) {
 		for k, i := range changed {
 			if results[k].Worst != Yes && !yield(Effect{m.parts[i].Part, m.parts[i].Before, results[k]}) {
 				return
@@ -163,7 +176,7 @@ func (m *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 				return
 			}
 		}
-	})
+	}
 }
 
 // index adds the parts that the given number of failures may affect.
@@ -196,7 +209,7 @@ const maxIndexedNodes = 24
 func (m *Simulator) add(part Part) {
 	m.probe.nodes = m.probe.nodes[:0]
 	m.probe.isRecording = true
-	effect := Effect{part, m.before.Availability(part).Unanimous, m.baseline.Availability(part)}
+	effect := Effect{Part: part, Before: m.before.Availability(part).Unanimous, After: m.baseline.Availability(part)}
 	m.probe.isRecording = false
 
 	i := int32(len(m.parts))

@@ -52,6 +52,12 @@ const snapshotGracePeriod = 2 * time.Minute
 // up to 500 records apart.
 const maxRecordsPastInterval = 1000
 
+// The snapshot settings are capped at these values, so that their product cannot overflow.
+const (
+	maxRecordInterval    = 1 << 32
+	maxRetainedSnapshots = 1 << 20
+)
+
 // OverdueSnapshot returns the status of the partition's leader if Restate should have created a
 // newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
 // if snapshots are up to date or the capture is inconclusive.
@@ -59,44 +65,59 @@ func (e *ClusterEvidence) OverdueSnapshot(
 	id cluster.PartitionID,
 ) (leader *evidence.ProcessorStatus, records cluster.LSN) {
 	leader = e.LeaderStatus(id)
-	interval := cluster.LSN(min(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), 1<<32))
-	pause, readable := e.Capture.Live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
-	isScheduled := interval != 0 || pause != 0
+	live := e.Capture.Live
+	recordInterval := cluster.LSN(min(live.MinUintSetting(evidence.SettingSnapshotIntervalRecords), maxRecordInterval))
+	timeInterval, readable := live.MaxDurationSetting(evidence.SettingSnapshotIntervalTime)
+	isScheduled := recordInterval != 0 || timeInterval != 0
 	if leader == nil || !isScheduled || !readable {
 		return nil, 0
 	}
 	if isWithin(e.Capture.Observations.Uptime(leader.Node.ID), snapshotGracePeriod) {
 		return nil, 0
 	}
-	// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
-	// belongs to a newer one. The allowed lag therefore grows with the number of retained
-	// snapshots.
-	retained := cluster.LSN(min(max(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotsRetained), 1), 1<<20))
-	newest := leader.ArchivedLSN
-	last := leader.DurableLSN
-	maxLag := interval * (retained + 1)
-	latest := e.Capture.Repository.Get(id)
-	if latest != nil {
-		newest = max(newest, latest.MinAppliedLSN)
-		maxLag = 2 * interval
-	}
-	// Both the record interval and the time interval must elapse, and only the repository has the
-	// creation time of a snapshot.
-	if pause > 0 {
-		isDated := latest != nil && !latest.CreatedAt.IsZero()
-		if !isDated || e.Capture.Live.Time.Sub(latest.CreatedAt) < 3*pause+time.Minute {
+	reached := leader.DurableLSN
+	if timeInterval > 0 { // both intervals must elapse
+		if !e.isSnapshotLongDue(id, timeInterval) {
 			return nil, 0
 		}
-		last = leader.LastAppliedLSN
+		reached = leader.LastAppliedLSN
+	}
+	covered, maxLag := e.snapshotCoverage(leader, recordInterval)
+	if covered == cluster.InvalidLSN || reached <= covered+maxLag {
+		return nil, 0
+	}
+	return leader, reached - covered
+}
+
+// isSnapshotLongDue reports whether the latest snapshot of partition id is known to be several
+// times as old as interval. Only the repository has the creation time of a snapshot.
+func (e *ClusterEvidence) isSnapshotLongDue(id cluster.PartitionID, interval time.Duration) bool {
+	latest := e.Capture.Repository.Get(id)
+	isDated := latest != nil && !latest.CreatedAt.IsZero()
+	return isDated && e.Capture.Live.Time.Sub(latest.CreatedAt) >= 3*interval+time.Minute
+}
+
+// snapshotCoverage returns the highest LSN that a snapshot of leader's partition is known to cover,
+// and how far a healthy partition may be past it if a snapshot is due every interval records.
+func (e *ClusterEvidence) snapshotCoverage(
+	leader *evidence.ProcessorStatus, interval cluster.LSN,
+) (covered, maxLag cluster.LSN) {
+	if latest := e.Capture.Repository.Get(leader.Partition); latest != nil {
+		covered = max(leader.ArchivedLSN, latest.MinAppliedLSN)
+		maxLag = 2 * interval
+	} else {
+		// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
+		// belongs to a newer one. The allowed lag therefore grows with the number of retained
+		// snapshots.
+		retained := min(max(e.Capture.Live.MinUintSetting(evidence.SettingSnapshotsRetained), 1), maxRetainedSnapshots)
+		covered = leader.ArchivedLSN
+		maxLag = interval * cluster.LSN(retained+1)
 	}
 	if leader.MayBeUploadingSnapshot() {
 		maxLag += maxRecordsPastInterval
 	}
 	const maxIdleRecords = 10 // records that even an idle partition may accumulate
-	if newest == cluster.InvalidLSN || last <= newest+max(maxLag, maxIdleRecords) {
-		return nil, 0
-	}
-	return leader, last - newest
+	return covered, max(maxLag, maxIdleRecords)
 }
 
 // LeaderStatus returns the processor status that the leader of a partition reported, or nil if no

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
@@ -16,23 +18,23 @@ type StatusSummary struct {
 }
 
 // NewStatusSummary classifies the targets of observations, which must be sorted by target.
-func NewStatusSummary(observations evidence.Observations) (summary StatusSummary) {
-	for i := range observations {
-		observation := &observations[i]
-		add := func(list *[]cluster.NodeID, belongs bool) {
-			isListed := len(*list) > 0 && (*list)[len(*list)-1] == observation.Target.ID
-			if belongs && !isListed {
-				*list = append(*list, observation.Target.ID)
+func NewStatusSummary(observations evidence.Observations) StatusSummary {
+	targets := func(match func(*evidence.Observation) bool) (ids []cluster.NodeID) {
+		for i := range observations {
+			if match(&observations[i]) {
+				ids = append(ids, observations[i].Target.ID)
 			}
 		}
-		offline := observation.State == evidence.Dead || observation.State == evidence.Offline
-		add(&summary.Responsive, observation.State == evidence.Alive)
-		add(&summary.Offline, offline)
-		add(&summary.Unreadable, observation.State == "")
-		add(&summary.MetadataMembers, observation.IsMetadataMember)
-		add(&summary.OfflineMembers, observation.IsMetadataMember && offline)
+		return slices.Compact(ids)
 	}
-	return summary
+	isOffline := func(o *evidence.Observation) bool { return o.State == evidence.Dead || o.State == evidence.Offline }
+	return StatusSummary{
+		Responsive:      targets(func(o *evidence.Observation) bool { return o.State == evidence.Alive }),
+		Offline:         targets(isOffline),
+		Unreadable:      targets(func(o *evidence.Observation) bool { return o.State == "" }),
+		MetadataMembers: targets(func(o *evidence.Observation) bool { return o.IsMetadataMember }),
+		OfflineMembers:  targets(func(o *evidence.Observation) bool { return o.IsMetadataMember && isOffline(o) }),
+	}
 }
 
 // MissingForQuorum returns how many offline metadata servers must return to restore the metadata

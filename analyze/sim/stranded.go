@@ -33,36 +33,52 @@ func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *Str
 	if segment == nil {
 		return nil
 	}
-	stranded := &StrandedReplica{Processor: processor, Segment: segment}
-	hasLostMember := false
-	isUp := func(id cluster.NodeID) bool { return e.Node(id) != nil && e.Node(id).Running == Yes }
-	if segment.Placement != nil {
-		for _, member := range e.Durability.Members(segment) {
-			if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !isUp(member.Node) {
-				stranded.Absent = append(stranded.Absent, member.Node)
-				hasLostMember = hasLostMember || member.IsLost()
-			}
-		}
-		slices.Sort(stranded.Absent)
-	}
-	isIdle := processor.IdleDuration >= recentApplyWindow
-	if processor.IdleDuration == 0 { // it has applied no record since its start
-		late, known := IsReplicaStartOverdue(e.Capture, processor.Partition, processor.Node.ID)
-		isIdle = late && known
-	}
+	absent, hasLostMember := e.absentMembers(segment)
+	isIdle := e.isIdle(processor)
 	// Once a member is lost, the others may never agree on the end of a segment, although one of
 	// them has every record. A reader then stops where a member that missed the seal does.
 	isAtStart := next == segment.BaseLSN
 	missedSeal := e.hasMemberBehindSeal(segment, next)
 	switch {
-	case isIdle && e.Durability.IsReadable(segment, isUp) != Yes,
+	case isIdle && e.Durability.IsReadable(segment, e.isUp) != Yes,
 		isIdle && e.IsHeadingForGap(processor),
 		hasLostMember && isIdle && isAtStart,
 		hasLostMember && isIdle && missedSeal,
 		hasLostMember && isAtStart && missedSeal && processor.IdleDuration > 0:
-		return stranded
+		return &StrandedReplica{Processor: processor, Segment: segment, Absent: absent}
 	}
 	return nil
+}
+
+// isUp reports whether node id is registered and known to run.
+func (e *ClusterEvidence) isUp(id cluster.NodeID) bool {
+	node := e.Node(id)
+	return node != nil && node.Running == Yes
+}
+
+// absentMembers returns the value of StrandedReplica.Absent for segment, and whether one of these
+// members is permanently lost.
+func (e *ClusterEvidence) absentMembers(segment *snapshots.Segment) (absent []cluster.NodeID, hasLostMember bool) {
+	if segment.Placement == nil {
+		return nil, false
+	}
+	for _, member := range e.Durability.Members(segment) {
+		if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !e.isUp(member.Node) {
+			absent = append(absent, member.Node)
+			hasLostMember = hasLostMember || member.IsLost()
+		}
+	}
+	slices.Sort(absent)
+	return absent, hasLostMember
+}
+
+// isIdle reports whether processor is known to have applied no record for a while.
+func (e *ClusterEvidence) isIdle(processor *evidence.ProcessorStatus) bool {
+	if processor.IdleDuration == 0 { // it has applied no record since its start
+		late, known := IsReplicaStartOverdue(e.Capture, processor.Partition, processor.Node.ID)
+		return late && known
+	}
+	return processor.IdleDuration >= recentApplyWindow
 }
 
 // hasMemberBehindSeal reports whether one member has sealed segment after the record lsn, while
@@ -102,15 +118,17 @@ func (p *PartitionState) IsStranded() bool {
 // It does not modify the slices of p.
 func (p *PartitionState) releaseStranded(restored []cluster.NodeID) {
 	staysAbsent := func(id cluster.NodeID) bool { return !slices.Contains(restored, id) }
-	p.Stranded = slices.DeleteFunc(slices.Clone(p.Stranded), func(r *StrandedReplica) bool {
-		if len(r.Absent) == 0 || slices.ContainsFunc(r.Absent, staysAbsent) {
-			return false
+	var stillStranded []*StrandedReplica
+	for _, replica := range p.Stranded {
+		if len(replica.Absent) == 0 || slices.ContainsFunc(replica.Absent, staysAbsent) {
+			stillStranded = append(stillStranded, replica)
+			continue
 		}
-		isReleased := func(id cluster.NodeID) bool { return id == r.Processor.Node.ID }
+		isReleased := func(id cluster.NodeID) bool { return id == replica.Processor.Node.ID }
 		p.StartingReplicas = slices.DeleteFunc(slices.Clone(p.StartingReplicas), isReleased)
 		p.OverdueReplicas = slices.DeleteFunc(slices.Clone(p.OverdueReplicas), isReleased)
 		p.CannotStart = false
 		p.Stalled = p.Stalled && !isReleased(p.Leader)
-		return true
-	})
+	}
+	p.Stranded = stillStranded
 }
