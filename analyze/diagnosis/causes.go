@@ -106,49 +106,95 @@ func isHarmlessMember(f *lint.Finding) bool { return f.IsAboutMember() && f.Seve
 
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
 // finding. A cause explains an effect if the two share a key.
-func linkKeys(scenarios sim.Scenarios, finding *lint.Finding, link lint.Link) (keys []any) {
+func linkKeys(scenarios sim.Scenarios, finding *lint.Finding, link lint.Link) []any {
 	capture := scenarios[0].Evidence().Capture
-	subject := &finding.Subject
-	isAboutLogs := subject.Log != nil || finding.Affected.Unit == lint.SegmentUnit
-	log := subject.Log
-	if subject.Partition != nil && capture.Partitions.Get(*subject.Partition) != nil {
-		log = &capture.Partitions.Get(*subject.Partition).Log
-	}
-	switch {
-	case link == lint.SameCluster:
+	switch link {
+	case lint.SameCluster:
 		return []any{lint.SameCluster}
-	case link == lint.SamePosition:
-		for _, related := range slices.Concat(finding.Evidence, []lint.Evidence{{Pos: finding.Pos}}) {
-			keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
+	case lint.SamePosition:
+		return positionKeys(finding)
+	case lint.SameNode:
+		return nodeKeys(capture.Logs, finding)
+	case lint.SameAddress:
+		if id := finding.Subject.Node; id != nil && capture.Nodes.Get(*id) != nil {
+			return []any{capture.Nodes.Get(*id).Address}
 		}
-	case link == lint.SameNode && subject.Node != nil:
-		return []any{*subject.Node}
-	case link == lint.SameAddress && subject.Node != nil && capture.Nodes.Get(*subject.Node) != nil:
-		return []any{capture.Nodes.Get(*subject.Node).Address}
-	case link == lint.SameNode && finding.Affected.Unit == lint.SegmentUnit:
-		for _, id := range nodesetMembers(capture.Logs, finding.Affected) {
+	case lint.SameDocument:
+		if kind := documentOf(finding); kind != "" {
+			return []any{kind}
+		}
+	case lint.SameLog:
+		return logKeys(capture.Snapshot, finding)
+	case lint.SameWritableLog:
+		if log := logOf(capture.Snapshot, &finding.Subject); log != nil && mayBeWritable(scenarios, *log) {
+			return []any{*log}
+		}
+	case lint.SameUnwritableLog:
+		if log := logOf(capture.Snapshot, &finding.Subject); log != nil && !mayBeWritable(scenarios, *log) {
+			return []any{*log}
+		}
+	}
+	return nil
+}
+
+// positionKeys returns the positions of finding and of its evidence, reduced to file and pointer.
+func positionKeys(finding *lint.Finding) (keys []any) {
+	for _, related := range finding.Evidence {
+		keys = append(keys, text.Position{File: related.Pos.File, Pointer: related.Pos.Pointer})
+	}
+	return append(keys, text.Position{File: finding.Pos.File, Pointer: finding.Pos.Pointer})
+}
+
+// nodeKeys returns the node that finding is about, or else the members of its affected segments.
+func nodeKeys(logs *snapshots.Logs, finding *lint.Finding) (keys []any) {
+	if id := finding.Subject.Node; id != nil {
+		return []any{*id}
+	}
+	if finding.Affected.Unit == lint.SegmentUnit {
+		for _, id := range nodesetMembers(logs, finding.Affected) {
 			keys = append(keys, id)
 		}
-	case link == lint.SameLog && finding.Affected.Unit == lint.SegmentUnit:
+	}
+	return keys
+}
+
+// logKeys returns the logs of the segments that finding affects, or else the log of its subject.
+func logKeys(snapshot *snapshots.Snapshot, finding *lint.Finding) (keys []any) {
+	if finding.Affected.Unit == lint.SegmentUnit {
 		for log := range finding.Affected.Logs().Elements {
 			keys = append(keys, cluster.LogID(log.First))
 		}
-	case link == lint.SameDocument && subject.Document != "":
-		return []any{documents.Kind(subject.Document)}
-	case link == lint.SameDocument && isAboutLogs:
-		return []any{documents.BifrostConfig}
-	case link == lint.SameDocument && subject.Partition != nil:
-		return []any{documents.PartitionTable}
-	case link == lint.SameDocument && subject.Node != nil:
-		return []any{documents.NodesConfig}
-	case log == nil:
-		return nil
-	case link == lint.SameLog,
-		link == lint.SameUnwritableLog && !mayBeWritable(scenarios, *log),
-		link == lint.SameWritableLog && mayBeWritable(scenarios, *log):
+		return keys
+	}
+	if log := logOf(snapshot, &finding.Subject); log != nil {
 		return []any{*log}
 	}
-	return keys
+	return nil
+}
+
+// logOf returns the log of the subject's partition, or else the subject's own, which may be nil.
+func logOf(snapshot *snapshots.Snapshot, subject *lint.Subject) *cluster.LogID {
+	if subject.Partition != nil {
+		if partition := snapshot.Partitions.Get(*subject.Partition); partition != nil {
+			return &partition.Log
+		}
+	}
+	return subject.Log
+}
+
+// documentOf returns the document that defines the subject of finding, or "" if there is none.
+func documentOf(finding *lint.Finding) documents.Kind {
+	switch subject := &finding.Subject; {
+	case subject.Document != "":
+		return documents.Kind(subject.Document)
+	case subject.Log != nil, finding.Affected.Unit == lint.SegmentUnit:
+		return documents.BifrostConfig
+	case subject.Partition != nil:
+		return documents.PartitionTable
+	case subject.Node != nil:
+		return documents.NodesConfig
+	}
+	return ""
 }
 
 // nodesetMembers returns the distinct members of the nodesets of a set of segments, in ascending

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/defaults"
@@ -24,7 +25,7 @@ import (
 func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
 	capture := m.Evidence().Capture
 	diagnosed := &Result{Result: *result, Capture: capture, Health: m.Status}
-	diagnosed.addHealthFacts(table.Of(statediff.Health), capture)
+	diagnosed.addHealthFacts(table.Of(statediff.Health))
 	diagnosed.markTransientSeals(table)
 	if nodes := capture.EffectiveMetadata().Nodes; nodes != nil {
 		m.addNodeFacts(table, nodes)
@@ -53,51 +54,57 @@ var (
 
 // addHealthFacts adds availability, data safety and fault tolerance. Fault tolerance is a fact only
 // where the nodes were observed.
-func (r *Result) addHealthFacts(facts analyze.Facts, capture *evidence.Capture) {
-	add := func(name string, value statediff.HealthValue, isSuppressed bool) {
-		facts[name] = analyze.FactValue{Text: string(statediff.Unknown)}
-		if value != "" {
-			facts[name] = analyze.FactValue{Text: string(value), Suppressed: isSuppressed}
-		}
-	}
+func (r *Result) addHealthFacts(facts analyze.Facts) {
 	status := r.Health
 	serviceFact := statediff.ServiceFact
-	if status.Basis == health.MetadataOnly && capture.NoResponseReason() == "" { // no response is an observation
+	if status.Basis == health.MetadataOnly && r.Capture.NoResponseReason() == "" { // no response is an observation
 		serviceFact = statediff.ConfiguredServiceFact
 	}
-	isDegradationSuppressed := r.suppressesAll(func(k health.Kind) bool {
-		isTransient := k == health.LogsSealed && status.AreSealsTransient()
-		return k.Degrades() && k.IsFault() && !isTransient
-	})
-	add(serviceFact, serviceValues[status.Service], isDegradationSuppressed)
 	if status.IsDegradedUntilNextWrite() {
 		facts[serviceFact] = analyze.FactValue{Transient: true}
-	}
-
-	isRiskSuppressed := r.suppressesDataRisk()
-	if status.IsDataIntact() {
-		add(statediff.DataFact, statediff.DataSafe, false)
 	} else {
-		add(statediff.DataFact, dataValues[status.Data], isRiskSuppressed)
+		facts[serviceFact] = healthFact(serviceValues[status.Service], r.suppressesDegradation())
 	}
+	if status.IsDataIntact() {
+		facts[statediff.DataFact] = analyze.FactValue{Text: string(statediff.DataSafe)}
+	} else {
+		facts[statediff.DataFact] = healthFact(dataValues[status.Data], r.suppressesDataRisk())
+	}
+	if status.Basis == health.Observed {
+		facts[statediff.ToleranceFact] = r.toleranceFact()
+	}
+}
 
-	if status.Basis != health.Observed {
-		return
+// healthFact returns value as a fact. An empty value is unknown, which cannot be suppressed.
+func healthFact(value statediff.HealthValue, isSuppressed bool) analyze.FactValue {
+	if value == "" {
+		return analyze.FactValue{Text: string(statediff.Unknown)}
 	}
-	switch status.FaultTolerance {
+	return analyze.FactValue{Text: string(value), Suppressed: isSuppressed}
+}
+
+// toleranceFact returns the fault tolerance of the cluster as a fact. A lack of it is suppressed if
+// one of its possible causes is.
+func (r *Result) toleranceFact() analyze.FactValue {
+	switch r.Health.FaultTolerance {
 	case health.ToleratesAnyNode:
-		add(statediff.ToleranceFact, statediff.ToleratesAnyNode, false)
+		return analyze.FactValue{Text: string(statediff.ToleratesAnyNode)}
 	case health.ToleratesNone:
-		isLayoutSuppressed := r.suppressesAll(func(k health.Kind) bool {
-			return k == health.CriticalNodes || k == health.CriticalDomain
-		})
-		isSuppressed := isDegradationSuppressed || isRiskSuppressed || isLayoutSuppressed
-		add(statediff.ToleranceFact, statediff.ToleratesNone, isSuppressed)
+		isAboutLayout := func(k health.Kind) bool { return k == health.CriticalNodes || k == health.CriticalDomain }
+		isSuppressed := r.suppressesDegradation() || r.suppressesDataRisk() || r.suppressesAll(isAboutLayout)
+		return healthFact(statediff.ToleratesNone, isSuppressed)
 	case health.TolerancePending:
-		facts[statediff.ToleranceFact] = analyze.FactValue{Transient: true}
-	default:
-		add(statediff.ToleranceFact, statediff.Unknown, false)
+		return analyze.FactValue{Transient: true}
 	}
+	return analyze.FactValue{Text: string(statediff.Unknown)}
+}
+
+// suppressesDegradation reports whether lasting faults degrade the cluster, and all are suppressed.
+func (r *Result) suppressesDegradation() bool {
+	return r.suppressesAll(func(k health.Kind) bool {
+		isTransient := k == health.LogsSealed && r.Health.AreSealsTransient()
+		return k.Degrades() && k.IsFault() && !isTransient
+	})
 }
 
 // markTransientSeals marks the state of each log as transient if the next write reopens the log.
@@ -175,33 +182,42 @@ func addSettingFacts(table analyze.FactTable, live *evidence.LiveState) {
 		return
 	}
 	releases := make(map[cluster.NodeID]string)
-	customized := make(map[string]analyze.Facts)
 	for i := range live.Settings {
-		setting := &live.Settings[i]
-		if _, ok := releases[setting.Node]; !ok {
-			releases[setting.Node] = table[analyze.NumberedEntity("node", setting.Node)]["release"].Text
-		}
-		standard, isKnown := defaults.Lookup(setting.Key, releases[setting.Node])
-		isDefault := isKnown && settingValue(setting).Equal(analyze.FactValue{Text: standard})
-		if !isDefault && customized[setting.Key] == nil && !slices.Contains(redundantSettings, setting.Key) {
-			customized[setting.Key] = make(analyze.Facts)
+		node := live.Settings[i].Node
+		if _, ok := releases[node]; !ok {
+			releases[node] = table[analyze.NumberedEntity("node", node)]["release"].Text
 		}
 	}
-	for i := range live.Settings {
-		if setting := &live.Settings[i]; customized[setting.Key] != nil {
-			customized[setting.Key][setting.Node.String()] = settingValue(setting)
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(customized)) {
-		facts := customized[key]
+	for key, facts := range lists.SortedEntries(customizedSettings(live.Settings, releases)) {
 		values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.FactValue.Equal)
-		if len(facts) == len(releases) && len(values) == 1 {
+		isSameOnAllNodes := len(facts) == len(releases) && len(values) == 1
+		if isSameOnAllNodes {
 			facts = analyze.Facts{statediff.UniformValueFact: values[0]}
 		}
 		table[analyze.NamedEntity("setting", key)] = facts
 	}
 	reporting := slices.Collect(maps.Keys(releases))
 	table.Of(analyze.WholeCluster)[statediff.ReportingNodesFact] = analyze.NodeSetValue(reporting)
+}
+
+// customizedSettings returns the values, by key and then by node, of the settings that differ on
+// some node from the default of that node's release. It omits redundantSettings.
+func customizedSettings(settings []evidence.Setting, releases map[cluster.NodeID]string) map[string]analyze.Facts {
+	customized := make(map[string]analyze.Facts)
+	for i := range settings {
+		setting := &settings[i]
+		standard, isKnown := defaults.Lookup(setting.Key, releases[setting.Node])
+		isDefault := isKnown && settingValue(setting).Equal(analyze.FactValue{Text: standard})
+		if !isDefault && customized[setting.Key] == nil && !slices.Contains(redundantSettings, setting.Key) {
+			customized[setting.Key] = make(analyze.Facts)
+		}
+	}
+	for i := range settings {
+		if setting := &settings[i]; customized[setting.Key] != nil {
+			customized[setting.Key][setting.Node.String()] = settingValue(setting)
+		}
+	}
+	return customized
 }
 
 // secretText stands for a value that is secret as a whole.

@@ -86,7 +86,8 @@ func forecastFailures(capture *evidence.Capture, status *health.Status) (list []
 			if both.Incomplete {
 				return list, true
 			}
-			if more := lossBeyond(lossBeyond(both, list[i].Loss), list[k].Loss); more.IsCertain() || more.Uncertain {
+			firstAlone, secondAlone := list[i].Loss, list[k].Loss
+			if more := lossBeyond(lossBeyond(both, firstAlone), secondAlone); more.IsCertain() || more.Uncertain {
 				list = append(list, Forecast{Nodes: pair, Loss: more})
 			}
 		}
@@ -112,6 +113,9 @@ func lossBeyond(loss, other sim.Loss) sim.Loss {
 // first scenario, which is the view of the nodes that responded.
 func forecastRestarts(capture *evidence.Capture, status *health.Status) (list []Forecast) {
 	current := status.Evidence().Scenarios()[:1]
+	lacksQuorum := func(scenarios sim.Scenarios) bool {
+		return scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No
+	}
 	isUnavailable := func(scenarios sim.Scenarios, id cluster.PartitionID) bool {
 		return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(id) }) == sim.No
 	}
@@ -120,8 +124,7 @@ func forecastRestarts(capture *evidence.Capture, status *health.Status) (list []
 			continue
 		}
 		after := current.AfterRepair(&lint.Repair{Nodes: []cluster.NodeID{node.ID}})
-		restored := sim.Loss{Metadata: current.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No &&
-			after.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No}
+		restored := sim.Loss{Metadata: lacksQuorum(current) && !lacksQuorum(after)}
 		for _, partition := range status.Evidence().EffectivePartitions {
 			if isUnavailable(current, partition.ID) && !isUnavailable(after, partition.ID) {
 				restored.Partitions = append(restored.Partitions, partition.ID)

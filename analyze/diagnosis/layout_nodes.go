@@ -17,22 +17,20 @@ import (
 func LayoutNodes(capture *evidence.Capture, status *health.Status) []NodeDescription {
 	usages := countNodeUsages(capture.Logs)
 	described := []NodeDescription{}
-	add := func(node NodeDescription, id cluster.NodeID) {
-		if capture.Logs != nil {
-			node.Usage = cmp.Or(usages[id], new(NodeUsage))
-		}
-		described = append(described, node)
-	}
 	for node := range capture.Nodes.All() {
-		described := describeNode(node, capture.Nodes.Class(node.ID))
+		description := describeNode(node, capture.Nodes.Class(node.ID))
 		if !node.Removed {
-			described.Liveness = nodeLiveness(capture, status, node.ID)
+			description.Liveness = nodeLiveness(capture, status, node.ID)
 		}
-		add(described, node.ID)
+		if capture.Logs != nil {
+			description.Usage = cmp.Or(usages[node.ID], new(NodeUsage))
+		}
+		described = append(described, description)
 	}
 	for _, id := range slices.Sorted(maps.Keys(usages)) {
 		if capture.Nodes.Get(id) == nil {
-			add(NodeDescription{Node: id, Class: LookupMember(capture, id).Class}, id)
+			class := LookupMember(capture, id).Class
+			described = append(described, NodeDescription{Node: id, Class: class, Usage: usages[id]})
 		}
 	}
 	return described
@@ -41,54 +39,64 @@ func LayoutNodes(capture *evidence.Capture, status *health.Status) []NodeDescrip
 // countNodeUsages returns the usage of every node that is in a nodeset or is the sequencer of an
 // open segment. logs may be nil.
 func countNodeUsages(logs *snapshots.Logs) map[cluster.NodeID]*NodeUsage {
-	// Consecutive segments often share a placement, so its members are visited once for all.
-	type run struct {
-		placement    *snapshots.Placement
-		open, sealed int
-	}
-	var current run
-	usages := make(map[cluster.NodeID]*NodeUsage)
-	var byID cluster.IDMap[cluster.NodeID, *NodeUsage] // the same as usages, and faster to look up
-	usageOf := func(id cluster.NodeID) *NodeUsage {
-		usage := byID.Get(id)
-		if usage == nil {
-			usage = new(NodeUsage)
-			usages[id] = usage
-			byID.Set(id, usage)
-		}
-		return usage
-	}
-	flush := func() {
-		if current.placement == nil {
-			return
-		}
-		nodeset := current.placement.Nodeset
-		if current.placement.MemberCounts.Distinct != len(nodeset) {
-			nodeset = slices.Compact(slices.Sorted(slices.Values(nodeset)))
-		}
-		for _, id := range nodeset {
-			usage := usageOf(id)
-			usage.Open += current.open
-			usage.Sealed += current.sealed
-		}
-	}
+	counter := usageCounter{usages: make(map[cluster.NodeID]*NodeUsage)}
+	var run segmentRun
 	for log := range logs.All() {
 		for i := range log.Segments {
 			segment := &log.Segments[i]
-			if segment.Placement != current.placement {
-				flush()
-				current = run{placement: segment.Placement}
+			if segment.Placement != run.placement {
+				counter.addRun(run)
+				run = segmentRun{placement: segment.Placement}
 			}
 			if segment.Placement != nil && log.IsOpen(i) {
-				current.open++
-				usageOf(segment.Sequencer.ID).Sequencer++
+				run.open++
+				counter.usageOf(segment.Sequencer.ID).Sequencer++
 			} else {
-				current.sealed++
+				run.sealed++
 			}
 		}
 	}
-	flush()
-	return usages
+	counter.addRun(run)
+	return counter.usages
+}
+
+// A segmentRun counts consecutive segments that share a placement, so that its members are visited
+// once for all of them.
+type segmentRun struct {
+	placement    *snapshots.Placement
+	open, sealed int
+}
+
+type usageCounter struct {
+	usages map[cluster.NodeID]*NodeUsage
+	byID   cluster.IDMap[cluster.NodeID, *NodeUsage] // the same as usages, and faster to look up
+}
+
+// usageOf returns the entry for a node, creating it if necessary.
+func (c *usageCounter) usageOf(id cluster.NodeID) *NodeUsage {
+	usage := c.byID.Get(id)
+	if usage == nil {
+		usage = new(NodeUsage)
+		c.usages[id] = usage
+		c.byID.Set(id, usage)
+	}
+	return usage
+}
+
+// addRun counts the segments of run for each distinct member of their nodeset.
+func (c *usageCounter) addRun(run segmentRun) {
+	if run.placement == nil {
+		return
+	}
+	nodeset := run.placement.Nodeset
+	if run.placement.MemberCounts.Distinct != len(nodeset) {
+		nodeset = slices.Compact(slices.Sorted(slices.Values(nodeset)))
+	}
+	for _, id := range nodeset {
+		usage := c.usageOf(id)
+		usage.Open += run.open
+		usage.Sealed += run.sealed
+	}
 }
 
 // nodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""

@@ -69,11 +69,7 @@ var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 // The error wraps ErrNoNodes if the nodes configuration is missing, or if a zone or region is
 // selected and an entry is unreadable. Any other error lists the selectors that match no node.
 func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]cluster.NodeID, error) {
-	listed := false
-	if capture.Nodes != nil {
-		_, listed = capture.Nodes.UnreadableIDs()
-	}
-	if !listed {
+	if !listsAllNodes(capture.Nodes) {
 		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
 	}
 	var ids NodeList
@@ -93,15 +89,11 @@ func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]clus
 		if err := CheckNodesReadable(capture); err != nil {
 			return nil, err
 		}
-		domains := nodesByDomain(capture.Nodes, scope)
-		if len(domains) == 0 {
-			problems = append(problems, fmt.Sprintf("%s: no node has a %v", selector, scope))
-		} else if len(domains[name]) == 0 {
-			problems = append(problems,
-				fmt.Sprintf("%s: no node is in that %v; known %[2]vs: %s", selector, scope,
-					wording.JoinAnd(slices.Sorted(maps.Keys(domains)))))
+		members, err := resolveDomain(capture.Nodes, scope, name)
+		if err != nil {
+			problems = append(problems, selector+": "+err.Error())
 		}
-		ids = append(ids, domains[name]...)
+		ids = append(ids, members...)
 	}
 	if len(problems) > 0 {
 		return nil, errors.New(strings.Join(problems, "; ") + knownNodesHint)
@@ -113,6 +105,15 @@ func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]clus
 			wording.JoinAnd(unknown), listRegisteredNodes(capture))
 	}
 	return ids, nil
+}
+
+// listsAllNodes reports whether nodes, which may be nil, shows at least the id of every node.
+func listsAllNodes(nodes *snapshots.NodesConfiguration) bool {
+	if nodes == nil {
+		return false
+	}
+	_, allListed := nodes.UnreadableIDs()
+	return allListed
 }
 
 // listRegisteredNodes returns the names and ids that select a registered node. Unlike a report, it
@@ -170,6 +171,19 @@ func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.
 		return named[0], nil
 	}
 	return 0, fmt.Errorf("%q is the name of %s: use a node id instead", selector, wording.JoinAnd(named))
+}
+
+// resolveDomain returns the nodes in the named zone or region, or an error if there are none.
+func resolveDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope, name string) (NodeList, error) {
+	domains := nodesByDomain(nodes, scope)
+	switch {
+	case len(domains) == 0:
+		return nil, fmt.Errorf("no node has a %v", scope)
+	case len(domains[name]) == 0:
+		known := wording.JoinAnd(slices.Sorted(maps.Keys(domains)))
+		return nil, fmt.Errorf("no node is in that %v; known %vs: %s", scope, scope, known)
+	}
+	return domains[name], nil
 }
 
 // nodesByDomain groups the nodes by the name of their zone or region, depending on scope. Nodes

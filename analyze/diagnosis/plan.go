@@ -122,14 +122,13 @@ func newGoalIndex(result *Result) *goalIndex {
 		}
 	}
 	for f := range result.Unsuppressed {
-		index.of(f)
+		index.of(f) // adds the goal of f
 	}
 	return index
 }
 
 // of returns the indexes of the goals that resolve finding: those of its causes or, if they have
-// none, those of its condition and its own. Advice that is independent of the cluster yields to the
-// steps for the condition.
+// none, those of its condition and its own. The first call for a finding adds its goal.
 func (index *goalIndex) of(finding *lint.Finding) (own []int) {
 	if known, isKnown := index.byFinding[finding]; isKnown {
 		return known
@@ -141,21 +140,27 @@ func (index *goalIndex) of(finding *lint.Finding) (own []int) {
 		}
 	}
 	if len(own) == 0 {
-		list := finding.Actions
-		if index.mixesClusters { // a command could change the wrong one
-			list = actions.List{{Kind: actions.CaptureSeparately}}
-		}
-		own = index.ofFault(index.result.FaultOf(finding))
-		yieldsToFault := len(own) > 0 && remediation.AreIndependent(list)
-		if len(list) > 0 && !yieldsToFault {
-			goal := remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[finding])}
-			own = append(own, len(index.goals))
-			index.goals = append(index.goals, goal)
-		}
+		own = index.addOwnGoal(finding)
 	}
 	slices.Sort(own)
 	index.byFinding[finding] = slices.Compact(own)
 	return index.byFinding[finding]
+}
+
+// addOwnGoal adds a goal for the actions of finding, and returns its index after those of the goals
+// for the finding's condition. Advice that is independent of the cluster yields to the latter.
+func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
+	list := finding.Actions
+	if index.mixesClusters { // a command could change the wrong one
+		list = actions.List{{Kind: actions.CaptureSeparately}}
+	}
+	ofFault := index.ofFault(index.result.FaultOf(finding))
+	yieldsToFault := len(ofFault) > 0 && remediation.AreIndependent(list)
+	if len(list) == 0 || yieldsToFault {
+		return ofFault
+	}
+	index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[finding])})
+	return append(ofFault, len(index.goals)-1)
 }
 
 // ofFault returns the index of the goal for a fault, which may be nil, if that has actions. Any

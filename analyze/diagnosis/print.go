@@ -86,9 +86,11 @@ func addResultFooter(p *page.Page, result *Result, hasFindings, needsAttention b
 	addOutcome(p, result)
 }
 
-// canWait reports whether a problem is advice that is never urgent, which distracts from an outage.
+// canWait reports whether the report on an outage may omit problem: it is only a warning, and its
+// root cause is advice that is never urgent. Rules mark such advice with a negative priority.
 func (r *Result) canWait(problem *analyze.Problem) bool {
-	return problem.Severity == lint.Warning && r.UrgencyOf(problem.Causes[0]).Priority < 0
+	rootCause := problem.Causes[0]
+	return problem.Severity == lint.Warning && r.UrgencyOf(rootCause).Priority < 0
 }
 
 // IsUrgent reports whether the plan of result comes before anything else: there is an outage, or a
@@ -163,13 +165,13 @@ func summarizeGaps(result *Result, usesCache bool) gapSummary {
 			summary.skipped = append(summary.skipped, source+": "+gap.Reason)
 		case gap.IsUnreadable(): // a further error in a damaged file
 		case !report.IsUnreadable(gap):
-		case usesCache && documents.Kind(gap.Kind).IsStored():
+		case usesCache && documents.Kind(gap.Kind).IsStored(): // see cachedMetadataNotice
 		case isPartialResponse(&result.Result, gap):
 			if !explainsPartialResponses(result.Health) {
 				summary.incompleteByReason[reason] = append(summary.incompleteByReason[reason], gap.Kind)
 			}
 		case gap.Kind == "status":
-			summary.missingByReason[reason] = nil
+			summary.missingByReason[reason] = nil // the reason is printed without a list
 		case gap.Cause == documents.StoreUnresponsive,
 			gap.Cause == documents.FailedRequest && documents.KindOf(gap.Kind) == "":
 			reason += ". These documents could not be read: "
@@ -233,6 +235,7 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 	if p.ShowAllMissingDocuments || result.Health.Basis == health.ConfigFilesOnly {
 		report.AddUndecidedReasons(p, &result.Result)
 	}
+	addUncheckedSnapshots(p, result.Health)
 	var missing, flags []string
 	for _, absent := range report.MissingDocuments(&result.Result) {
 		kind := documents.Kind(absent.Document)
@@ -241,14 +244,8 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 			flags = append(flags, captureFlags[kind])
 		}
 	}
-	slices.Sort(flags)
-	capture := message.Verbatim("restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh")
+	capture := message.Verbatim(captureCommand(flags))
 	command := page.Code.Span(capture.RedirectTo(result.CaptureFile()).String())
-	if unknown := result.Health.SnapshotCoverage.Unknown; StatusRank(result.Health) == 0 && len(unknown) > 0 {
-		notice := "Not checked: whether a usable snapshot exists for " + wording.NounWithIDs("partition", unknown)
-		create := page.Code.Span("restatectl snapshots create" + message.RangeArgs(" ", unknown))
-		p.AddLine(notice+". To create new snapshots, run: ", create).NoWrap = p.Width == 0
-	}
 	switch {
 	case len(missing) > 0:
 		if !result.Verdict.namesMissingInput {
@@ -260,6 +257,21 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 	case lacksLiveState(result) && len(result.Documents) > 0:
 		p.AddLine("Checked the metadata only. For live state, run: ", command).NoWrap = p.Width == 0
 	}
+}
+
+// addUncheckedSnapshots names the partitions of a healthy cluster that may lack a usable snapshot.
+func addUncheckedSnapshots(p *page.Page, status *health.Status) {
+	if unknown := status.SnapshotCoverage.Unknown; StatusRank(status) == 0 && len(unknown) > 0 {
+		notice := "Not checked: whether a usable snapshot exists for " + wording.NounWithIDs("partition", unknown)
+		create := page.Code.Span("restatectl snapshots create" + message.RangeArgs(" ", unknown))
+		p.AddLine(notice+". To create new snapshots, run: ", create).NoWrap = p.Width == 0
+	}
+}
+
+// captureCommand returns the pipeline that captures a cluster. flags are values of captureFlags,
+// and may repeat.
+func captureCommand(flags []string) string {
+	return "restate-lint capture" + strings.Join(lists.SortedUnion(flags), "") + " | sh"
 }
 
 // couldChangeVerdict reports whether a missing document is worth capturing: it could reveal a
@@ -314,8 +326,7 @@ func UndecidedBlocks(result *Result) []*page.Block {
 		flags = append(flags, captureFlags[documents.Kind(absent.Document)])
 	}
 	if len(flags) > 0 {
-		slices.Sort(flags)
-		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > " + result.CaptureFile()
+		command := captureCommand(flags) + " > " + result.CaptureFile()
 		p.AddBlock(page.Block{
 			Kind: page.StepsBlock,
 			Steps: []actions.Step{{

@@ -150,7 +150,29 @@ func AddUnknownReasons(p *page.Page, reasons []health.UnknownReason) {
 // each state was observed or inferred.
 func CurrentStatusRows(status *health.Status, withBasis bool) []page.StatusRow {
 	rows := AvailabilityRows(&health.Status{}, status)
-	for i, configured := range []int{status.Metadata.Members, status.Logs.Total, status.Partitions.Total} {
+	markUnobservedRows(rows, status)
+	reopening := lists.Filter(status.SealedLogs, func(id cluster.LogID) bool {
+		return status.Logs.State(id) != health.Unavailable && status.Logs.State(id) != health.Unknown
+	})
+	if len(reopening) > 0 {
+		notice := wording.NounWithIDs("log", reopening) + " will open a new segment at the next write"
+		rows[logsRow].Detail = wording.JoinNonEmpty("; ", notice, rows[logsRow].Detail)
+	}
+	if status.Observed != nil && withBasis {
+		addBasisToRows(rows, status)
+	}
+	return append(rows, dataSafetyRow(status))
+}
+
+// markUnobservedRows replaces the state of each subsystem that was not observed running with its
+// configured size.
+func markUnobservedRows(rows []page.StatusRow, status *health.Status) {
+	sizes := []int{
+		metadataRow:   status.Metadata.Members,
+		logsRow:       status.Logs.Total,
+		partitionsRow: status.Partitions.Total,
+	}
+	for i, configured := range sizes {
 		unseen := i == partitionsRow && status.PartitionsUnobserved && len(status.Partitions.Unavailable) == 0
 		isObserved := status.Basis != health.MetadataOnly && !unseen
 		if isObserved || configured == 0 {
@@ -161,27 +183,23 @@ func CurrentStatusRows(status *health.Status, withBasis bool) []page.StatusRow {
 			rows[i].Detail = "not observed"
 		}
 	}
-	reopening := slices.DeleteFunc(slices.Clone(status.SealedLogs), func(id cluster.LogID) bool {
-		return status.Logs.State(id) == health.Unavailable || status.Logs.State(id) == health.Unknown
-	})
-	if len(reopening) > 0 {
-		notice := wording.NounWithIDs("log", reopening) + " will open a new segment at the next write"
-		rows[logsRow].Detail = wording.JoinNonEmpty("; ", notice, rows[logsRow].Detail)
+}
+
+// addBasisToRows adds to each row whether its state was observed or inferred. status.Observed must
+// not be nil.
+func addBasisToRows(rows []page.StatusRow, status *health.Status) {
+	metadata := "observed"
+	if !status.Observed.Metadata {
+		metadata = wording.If(status.Metadata.State != health.Unknown, "inferred")
 	}
-	if seen := status.Observed; seen != nil && withBasis {
-		metadata := "observed"
-		if !seen.Metadata {
-			metadata = wording.If(status.Metadata.State != health.Unknown, "inferred")
-		}
-		for i, basis := range []string{
-			metadataRow:   metadata,
-			logsRow:       describeBasis("log", &status.Logs, seen.Logs),
-			partitionsRow: describeBasis("partition", &status.Partitions, seen.Partitions),
-		} {
-			rows[i].Detail = wording.JoinNonEmpty("; ", rows[i].Detail, basis)
-		}
+	bases := []string{
+		metadataRow:   metadata,
+		logsRow:       describeBasis("log", &status.Logs, status.Observed.Logs),
+		partitionsRow: describeBasis("partition", &status.Partitions, status.Observed.Partitions),
 	}
-	return append(rows, dataSafetyRow(status))
+	for i, basis := range bases {
+		rows[i].Detail = wording.JoinNonEmpty("; ", rows[i].Detail, basis)
+	}
 }
 
 // describeBasis returns whether the known states in g were observed or inferred, or "" if no state
@@ -300,19 +318,24 @@ func groupStatusRow[ID ~uint32](noun, available, unavailable string, before, gro
 	part := func(state string, ids []ID) string {
 		return wording.If(len(ids) > 0, state+": "+wording.NounWithIDs(noun, ids))
 	}
-	working := group.Total - len(group.Unavailable) - len(group.Unknown)
-	row.State = fmt.Sprintf("%d of %d %s", working, group.Total, available)
-	if len(group.Unknown) > 0 && working == 0 {
-		// "0 of 4 available" would claim too much
-		row.State = fmt.Sprintf("at most %d of %d %s", len(group.Unknown), group.Total, available)
-	} else if len(group.Unknown) > 0 && len(group.Unavailable) > 0 {
-		row.State = fmt.Sprintf("%d %s, %d %s, %d unknown",
-			working, available, len(group.Unavailable), unavailable, len(group.Unknown))
-	} else if len(group.Unknown) > 0 {
-		row.State += fmt.Sprintf(" (%d unknown)", len(group.Unknown))
-	}
+	row.State = describeGroupCounts(available, unavailable, group)
 	row.Detail = wording.JoinNonEmpty("; ",
 		part(unavailable, stopped), part("already "+unavailable, before.Unavailable),
 		part("no redundancy", group.NoRedundancy), part("unknown", group.Unknown))
 	return row
+}
+
+// describeGroupCounts returns a phrase such as "3 of 4 writable". See groupStatusRow.
+func describeGroupCounts[ID ~uint32](available, unavailable string, group *health.Group[ID]) string {
+	unknown := len(group.Unknown)
+	working := group.Total - len(group.Unavailable) - unknown
+	switch {
+	case unknown == 0:
+		return fmt.Sprintf("%d of %d %s", working, group.Total, available)
+	case working == 0: // "0 of 4 available" would claim too much
+		return fmt.Sprintf("at most %d of %d %s", unknown, group.Total, available)
+	case len(group.Unavailable) > 0:
+		return fmt.Sprintf("%d %s, %d %s, %d unknown", working, available, len(group.Unavailable), unavailable, unknown)
+	}
+	return fmt.Sprintf("%d of %d %s (%d unknown)", working, group.Total, available, unknown)
 }

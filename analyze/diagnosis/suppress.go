@@ -55,15 +55,8 @@ func (r *Result) isSilentAbout(fault *health.Condition) bool {
 }
 
 // suppressesDataRisk returns the value of Result.IsDataRiskSuppressed.
-func (r *Result) suppressesDataRisk() (hasRisk bool) {
-	for i := range r.Health.Conditions {
-		c := &r.Health.Conditions[i]
-		if c.Kind.Topic() == lint.TopicData && c.Kind != health.DisksNeeded {
-			if !r.suppresses(c) {
-				return false
-			}
-			hasRisk = dataLabels[r.Health.Data] != ""
-		}
-	}
-	return hasRisk
+func (r *Result) suppressesDataRisk() bool {
+	isAtRiskOrLost := dataLabels[r.Health.Data] != ""
+	isDataRisk := func(k health.Kind) bool { return k.Topic() == lint.TopicData && k != health.DisksNeeded }
+	return isAtRiskOrLost && r.suppressesAll(isDataRisk)
 }

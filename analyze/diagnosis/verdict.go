@@ -67,12 +67,14 @@ func StatusVerdict(status *health.Status) Verdict {
 	conditions := headlineConditions(status)
 	verdict := composeVerdict(status, statusLabel(status), conditionSentences(conditions))
 	verdict.Severity = StatusSeverity(status)
-	switch {
-	case status.Service != health.ServiceAvailable || status.Basis != health.Observed || dataLabels[status.Data] != "",
-		conditions[0].Kind == health.FaultTolerant,
-		conditions[0].Kind == health.AllAvailable,
-		conditions[0].Kind == health.OnlyDataDirs:
-	case len(conditions) == 1 && conditions[0].Kind == health.SingleNode:
+	isSeenAvailable := status.Service == health.ServiceAvailable && status.Basis == health.Observed
+	if !isSeenAvailable || dataLabels[status.Data] != "" {
+		return verdict
+	}
+	// A reservation continues the sentence that the label begins: "AVAILABLE, but ...".
+	switch first := conditions[0].Kind; {
+	case first == health.FaultTolerant, first == health.AllAvailable, first == health.OnlyDataDirs:
+	case first == health.SingleNode && len(conditions) == 1:
 		verdict.Punctuation = 0
 		verdict.Explanation = "on its only node."
 	default:
@@ -197,32 +199,59 @@ const partlyCheckedLabel = "PARTLY CHECKED"
 func (r *Result) conclude() Verdict {
 	status := r.Health
 	problems := lists.Filter(r.Problems, func(p *analyze.Problem) bool { return p.Severity >= lint.Warning })
-	hasCrashed := func(rule analyze.RuleResult) bool { return rule.State == analyze.Crashed }
-	incomplete := slices.ContainsFunc(r.RuleResults, hasCrashed) ||
-		slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable)
-	verdict := StatusVerdict(status)
-	verdict.Label = r.statusLabel()
-	switch {
+	switch isIncomplete := r.hasCrashOrUnreadableInput(); {
 	case len(problems) > 0:
-		verdict = r.verdictWithProblems(problems)
-	case status.Service == health.ServiceUnknown && verdict.Severity == lint.Note && r.IsPartialExport() && !incomplete,
-		verdict.Severity == lint.Note && len(r.Snapshot.UnknownValues) > 0 && !incomplete,
-		showsNoFault(status) && r.Coverage.Unchecked != nil && !incomplete:
-		verdict = coverageVerdict(r.Coverage)
-	case incomplete && showsNoFault(status):
-		verdict = newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
+		return r.verdictWithProblems(problems)
+	case isIncomplete && showsNoFault(status):
+		verdict := newVerdict("CHECK INCOMPLETE", "Some input could not be checked.")
 		verdict.Severity = lint.Note
 		verdict.Caveats = joinSentences(conditionSentences(headlineConditions(status)))
-	case verdict.Severity > 0:
+		return verdict
+	case !isIncomplete && r.isLimitedByCoverage():
+		return coverageVerdict(r.Coverage)
+	}
+	return r.verdictWithoutProblems()
+}
+
+func (r *Result) hasCrashOrUnreadableInput() bool {
+	hasCrashed := func(rule analyze.RuleResult) bool { return rule.State == analyze.Crashed }
+	return slices.ContainsFunc(r.RuleResults, hasCrashed) || slices.ContainsFunc(r.Gaps, analyze.ListedGap.IsUnreadable)
+}
+
+// isLimitedByCoverage reports whether the verdict must state what was checked instead of the
+// status: the status is unknown with input that is partial or not understood, or it would read as
+// an all-clear on an unchecked capture.
+func (r *Result) isLimitedByCoverage() bool {
+	status := r.Health
+	if StatusSeverity(status) == lint.Note {
+		lacksDocuments := status.Service == health.ServiceUnknown && r.IsPartialExport()
+		if lacksDocuments || len(r.Snapshot.UnknownValues) > 0 {
+			return true
+		}
+	}
+	return showsNoFault(status) && r.Coverage.Unchecked != nil
+}
+
+// verdictWithoutProblems returns the verdict on a checked capture without errors or warnings: that
+// on its status, except that an all-clear without liveness data claims no availability.
+func (r *Result) verdictWithoutProblems() Verdict {
+	status := r.Health
+	verdict := StatusVerdict(status)
+	verdict.Label = r.statusLabel()
+	if verdict.Severity > 0 || !isAssumedAvailable(status) {
+		return verdict
+	}
+	switch {
 	case status.Basis == health.ConfigFilesOnly && len(report.UndecidedByReason(&r.Result)) > 0:
 		verdict.Label = partlyCheckedLabel
 		verdict.Severity = lint.Note
-	case isAssumedAvailable(status) && status.Basis == health.MetadataOnly && len(r.Steps) == 0:
+	case len(r.Steps) > 0: // noProblemsLabel would contradict the plan
+	case status.Basis == health.MetadataOnly:
 		verdict = Verdict{Label: noProblemsLabel, Explanation: "in the metadata."}
 		for _, c := range conditionsBesideProblems(status) {
 			verdict.Explanation += " " + c.Text.String()
 		}
-	case isAssumedAvailable(status) && len(r.Steps) == 0:
+	default:
 		verdict.Label = noProblemsLabel
 	}
 	return verdict
@@ -248,14 +277,21 @@ func (r *Result) sentencesBesideProblems(worst *analyze.Problem) []sentence {
 		if isNodeFault && status.Service == health.Outage {
 			continue // the plan names these nodes, and precedes their findings
 		}
-		for f := range r.Unsuppressed {
-			repeatsFinding := health.Kind(f.Fault.Kind) == candidate.kind && f.Severity >= lint.Warning
-			if repeatsFinding && candidate.topic != lint.TopicRedundancy {
-				candidate.isDetail = true
-			}
+		if candidate.topic != lint.TopicRedundancy && r.hasErrorOrWarningFor(candidate.kind) {
+			candidate.isDetail = true
 		}
 	}
 	return sentences
+}
+
+// hasErrorOrWarningFor reports whether an unsuppressed error or warning reports a fault of kind.
+func (r *Result) hasErrorOrWarningFor(kind health.Kind) bool {
+	for f := range r.Unsuppressed {
+		if health.Kind(f.Fault.Kind) == kind && f.Severity >= lint.Warning {
+			return true
+		}
+	}
+	return false
 }
 
 // verdictWithProblems returns the verdict on a capture with errors or warnings. problems must be in
@@ -337,30 +373,42 @@ func (r *Result) withFindings(problems []*analyze.Problem, sentences []sentence)
 	isOutageWithCause := func(f *lint.Finding) bool {
 		return health.Kind(f.Fault.Kind) == health.PartitionsUnavailable && r.FaultOf(f).Cause != ""
 	}
+	// no condition states what pasted tables show, so each problem needs its own sentence
+	hasOnlyPastedTables := r.Capture.Pasted != nil && r.Snapshot.Nodes == nil
 	rank := rankCause // that of the next problem
 	for _, problem := range problems {
 		cause := problem.Causes[0]
 		faultKind := health.Kind(cause.Fault.Kind)
 		own := slices.IndexFunc(sentences, func(s sentence) bool { return s.kind != "" && s.kind == faultKind })
+		isLeadingError := rank == rankCause && problem.Severity == lint.Error
 		switch {
 		case own >= 0 && sentences[own].rank == rankState:
 			continue // a state is not its own cause
-		case absenceOf(r.Capture, cause) != "":
+		case absenceOf(r.Capture, cause) != "": // see withAbsentMembers
 		case own >= 0:
 			sentences[own].rank = min(sentences[own].rank, rank)
 		case cause.Subject.Node == nil && slices.ContainsFunc(problem.Findings(), isOutageWithCause):
 			// The sentence about the outage has the cause.
-		case problem == problems[0], rank == rankCause && problem.Severity == lint.Error,
-			r.Capture.Pasted != nil && r.Snapshot.Nodes == nil: // no condition states what the tables show
-			emptied := r.nodesWithoutCopies(problem.Causes)
-			sentences = append(sentences, sentence{
-				topic: r.topicOf(problem.Severity, cause), text: r.TitleOf(problem.Causes), rank: rank, isDetail: true,
-				isEssential: len(emptied) > 0, nodes: emptied,
-			})
+		case problem == problems[0], isLeadingError, hasOnlyPastedTables:
+			sentences = append(sentences, r.problemSentence(problem, rank))
 		}
 		rank = rankOther
 	}
 	return sentences
+}
+
+// problemSentence returns the title of problem as a sentence, which is essential if it explains
+// missing copies.
+func (r *Result) problemSentence(problem *analyze.Problem, rank rank) sentence {
+	emptied := r.nodesWithoutCopies(problem.Causes)
+	return sentence{
+		text:        r.TitleOf(problem.Causes),
+		topic:       r.topicOf(problem.Severity, problem.Causes[0]),
+		rank:        rank,
+		isDetail:    true,
+		isEssential: len(emptied) > 0,
+		nodes:       emptied,
+	}
 }
 
 // withAbsentMembers adds one sentence with all absent nodeset members that errors and warnings
