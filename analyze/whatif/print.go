@@ -47,25 +47,38 @@ func addWhatIf(p *page.Page, result *WhatIf) {
 // addCurrentState adds the verdict and the plan for the captured cluster, unless they add nothing
 // to the answer.
 func addCurrentState(p *page.Page, result *WhatIf) {
-	hasErrors := result.Current.Severity == lint.Error
-	needsRepair := diagnosis.StatusRank(result.Before) > 0 || hasErrors || result.Obstacle == health.RestartForbidden
-	isOnlyRecovering := result.Answer == health.Wait && len(result.Before.Unresponsive)+len(result.Before.Impaired) == 0
-	isUndecidedWithCause := result.Answer == health.Undecided && len(result.Causes) > 0
-	answerNamesCause := isOnlyRecovering || isUndecidedWithCause
-	answerHasState := answerNamesCause && result.Current.Severity < lint.Error
-	needsVerdict := needsRepair && !answerHasState
-	if needsVerdict || p.ShowAll {
+	if p.ShowAll || needsCurrentVerdict(result) {
 		p.AddBlankLine()
 		diagnosis.AddLabelledVerdict(p, "Current state", result.Current)
-	} else if isUndecidedWithCause {
+	} else if isUndecidedWithCause(result) {
 		diagnosis.AddUnknownReasons(p, result.After.UnknownReasons)
 	}
 	isUnexplained := len(result.Steps) == 0 && !result.Before.Has(health.SingleNode)
 	if result.Obstacle == health.TooLittleRedundancy && isUnexplained {
 		p.AddLine("For the cause, run restate-lint check --all on the capture.")
-	} else if !isOnlyRecovering || p.ShowAll {
+	} else if !isOnlyRecovering(result) || p.ShowAll {
 		addPlanOrPointer(p, result.Steps)
 	}
+}
+
+// needsCurrentVerdict reports whether the captured cluster has an error, or needs a repair whose
+// cause the answer does not name.
+func needsCurrentVerdict(result *WhatIf) bool {
+	if result.Current.Severity == lint.Error {
+		return true
+	}
+	needsRepair := diagnosis.StatusRank(result.Before) > 0 || result.Obstacle == health.RestartForbidden
+	answerNamesCause := isOnlyRecovering(result) || isUndecidedWithCause(result)
+	return needsRepair && !answerNamesCause
+}
+
+// isOnlyRecovering reports whether the answer is to wait, and no node is down or impaired.
+func isOnlyRecovering(result *WhatIf) bool {
+	return result.Answer == health.Wait && len(result.Before.Unresponsive)+len(result.Before.Impaired) == 0
+}
+
+func isUndecidedWithCause(result *WhatIf) bool {
+	return result.Answer == health.Undecided && len(result.Causes) > 0
 }
 
 // addStateAfter adds the status of the cluster without the selected nodes.
@@ -215,7 +228,7 @@ func PrintableSurvey(survey *FailureSurvey) page.Answer {
 func (v *FailureSurvey) smallestFailures() (minOutage, minUndecided int) {
 	for _, failure := range v.Failures {
 		switch {
-		case failure.Domain != "":
+		case failure.Domain != "": // only the sets of nodes are in ascending order of size
 		case failure.Service == health.Outage:
 			return len(failure.Nodes), minUndecided
 		case failure.Service == health.ServiceUnknown && minUndecided == 0:
@@ -271,35 +284,49 @@ func addSurvey(p *page.Page, survey *FailureSurvey) {
 
 // surveyRow returns the cells for a failure of the cluster with the status before.
 func surveyRow(before *health.Status, failure *FailureCase) []string {
-	store := health.Available
-	members := before.Metadata.Members
-	if failure.Loss.Incomplete || !before.IsAssessed() || before.LacksEvidence(health.ClaimFaultTolerant) {
-		store = health.Unknown
-	} else if members > 0 && failure.Loss.Voters <= before.Metadata.Quorum {
-		store = health.NoRedundancy
-	}
 	var logs []cluster.LogID
 	var partitions []cluster.PartitionID
 	for effect := range failure.Loss.Effects {
-		switch isStopped := effect.After.Unanimous == sim.No; {
-		case isStopped && effect.Kind == sim.MetadataPart:
-			store = health.Unavailable
-		case effect.Kind == sim.MetadataPart:
-			store = health.Unknown
-		case isStopped && effect.Kind == sim.LogPart:
+		if effect.After.Unanimous != sim.No {
+			continue
+		}
+		switch effect.Kind {
+		case sim.LogPart:
 			logs = append(logs, effect.Log)
-		case isStopped:
+		case sim.PartitionPart:
 			partitions = append(partitions, effect.Partition)
 		}
 	}
-	metadata := string(store)
-	if members > 0 && store != health.Unknown {
-		metadata += fmt.Sprintf(" (%d of %d)", failure.Loss.Voters, members)
-	}
 	slices.Sort(logs)
 	slices.Sort(partitions)
+	store := metadataStateAfter(before, failure.Loss)
+	metadata := string(store)
+	if members := before.Metadata.Members; members > 0 && store != health.Unknown {
+		metadata += fmt.Sprintf(" (%d of %d)", failure.Loss.Voters, members)
+	}
 	name := cmp.Or(failure.Domain, wording.Join(failure.Nodes, "+"))
 	return []string{name, string(failure.Service), metadata, wording.IDRanges(logs), wording.IDRanges(partitions)}
+}
+
+// metadataStateAfter returns the state of the metadata store once a cluster with the status before
+// has suffered loss.
+func metadataStateAfter(before *health.Status, loss sim.Loss) health.State {
+	for effect := range loss.Effects {
+		if effect.Kind != sim.MetadataPart {
+			continue
+		}
+		if effect.After.Unanimous == sim.No {
+			return health.Unavailable
+		}
+		return health.Unknown
+	}
+	switch {
+	case loss.Incomplete, !before.IsAssessed(), before.LacksEvidence(health.ClaimFaultTolerant):
+		return health.Unknown
+	case before.Metadata.Members > 0 && loss.Voters <= before.Metadata.Quorum:
+		return health.NoRedundancy
+	}
+	return health.Available
 }
 
 // PrintableReplication formats whether the cluster's nodes can satisfy a replication property.
@@ -344,17 +371,8 @@ var (
 
 func addSelection(p *page.Page, labels *selectionLabels, replication, without string, selection *NodeSelection) {
 	addField := func(name, text string) { p.AddField(12, name, text) }
-	verdict := page.Green.Span("possible")
-	switch effect := singleFailureImpact(selection); {
-	case selection.MayBeRejected:
-		verdict = page.Red.Span("NOT reliable")
-	case !selection.Possible:
-		verdict = page.Red.Span("NOT possible")
-	case effect != "":
-		verdict = page.Plain.Span("possible, but losing one node can " + effect)
-	}
 	title := page.Bold.Span("replication " + replication + " for " + labels.purpose)
-	p.AddHeading(3, title, without, ": ", verdict).IsHeadline = true
+	p.AddHeading(3, title, without, ": ", selectionVerdict(selection)).IsHeadline = true
 	if len(selection.Shortfalls) > 0 {
 		addField("missing", "only "+wording.JoinAnd(selection.Shortfalls))
 	}
@@ -378,6 +396,18 @@ func addSelection(p *page.Page, labels *selectionLabels, replication, without st
 	if selection.Possible && selection.CurrentReplication != "" && selection.CurrentReplication != replication {
 		p.AddItem(2, 12, "to apply", page.Code.Span("restatectl config set --"+labels.flag+" '"+replication+"'"))
 	}
+}
+
+func selectionVerdict(selection *NodeSelection) page.Span {
+	switch effect := singleFailureImpact(selection); {
+	case selection.MayBeRejected:
+		return page.Red.Span("NOT reliable")
+	case !selection.Possible:
+		return page.Red.Span("NOT possible")
+	case effect != "":
+		return page.Plain.Span("possible, but losing one node can " + effect)
+	}
+	return page.Green.Span("possible")
 }
 
 func describeChosenSet(selection *NodeSelection) string {

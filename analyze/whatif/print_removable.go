@@ -131,28 +131,16 @@ func addNodeRemoval(p *page.Page, removal *NodeRemoval, joint bool) {
 		verdict = string(removal.Verdict)
 	}
 	p.AddSection(removal.Node.String(), ": ", removalVerdictStyles[removal.Verdict].Span(verdict))
-	facts := []string{removal.Class.String()}
-	if removal.Class == cluster.Undetermined {
-		facts[0] = "the node's entry in the nodes configuration is unreadable"
-	}
-	if len(removal.Roles) > 0 {
-		facts = append(facts, wording.Join(removal.Roles, ", "),
-			"storage state "+string(removal.StorageState), "worker state "+string(removal.WorkerState))
-	}
 	needsClass := removal.Class != cluster.Registered && removal.Verdict != RemovedTooEarly
 	if p.ShowAll || needsClass {
-		p.AddIndented(2, strings.Join(facts, " · "))
+		p.AddIndented(2, describeNodeEntry(removal))
 	}
 	blockersTitle := "Blockers:"
 	if removal.Verdict == RemovedTooEarly {
 		blockersTitle = "Remaining references:"
 	}
 	addBlockers(p, blockersTitle, removal.Blockers)
-	// that restatectl refuses a blocked node too is no news, and an absent node needs no removal
-	accepts := removal.Restatectl.Accepts
-	refusesToo := removal.Verdict == RemovalBlocked && accepts != nil && !*accepts
-	isNews := removal.Verdict != RemovedTooEarly && !refusesToo
-	if p.ShowAll || isNews {
+	if p.ShowAll || isRestatectlOutcomeNews(removal) {
 		p.AddBlankLine()
 		_, sentence := describeRestatectlOutcome(removal)
 		p.AddLabelled(2, page.Code.Span("restatectl nodes remove"), sentence)
@@ -161,6 +149,28 @@ func addNodeRemoval(p *page.Page, removal *NodeRemoval, joint bool) {
 		addRemovalWarning(p, removal.RemainingRisk)
 		p.AddStepsSection("Remediation", removal.Steps)
 	}
+}
+
+// describeNodeEntry returns the class, the roles and the states of a node on one line.
+func describeNodeEntry(removal *NodeRemoval) string {
+	class := removal.Class.String()
+	if removal.Class == cluster.Undetermined {
+		class = "the node's entry in the nodes configuration is unreadable"
+	}
+	facts := []string{class}
+	if len(removal.Roles) > 0 {
+		facts = append(facts, wording.Join(removal.Roles, ", "),
+			"storage state "+string(removal.StorageState), "worker state "+string(removal.WorkerState))
+	}
+	return strings.Join(facts, " · ")
+}
+
+// isRestatectlOutcomeNews reports whether the prediction for restatectl adds to the verdict. It
+// does not if restatectl refuses a blocked node too, or if the node was removed too early.
+func isRestatectlOutcomeNews(removal *NodeRemoval) bool {
+	accepts := removal.Restatectl.Accepts
+	refusesToo := removal.Verdict == RemovalBlocked && accepts != nil && !*accepts
+	return removal.Verdict != RemovedTooEarly && !refusesToo
 }
 
 func addBlockers(p *page.Page, title string, blockers []Blocker) {

@@ -85,22 +85,29 @@ func NewRemovalReport(version string, capture *evidence.Capture, selectors []str
 	if err != nil {
 		return nil, err
 	}
-	all := len(selectors) == 0
-	if all {
-		unknown := noderefs.Find(capture.Snapshot, func(id cluster.NodeID) bool {
-			return capture.Nodes.Get(id) == nil && capture.Nodes.Class(id).IsAbsent()
-		})
-		isNeeded := func(id cluster.NodeID) bool { return unknown.Lookup(id).IsNeeded() }
-		ids = slices.Concat(diagnosis.ConfiguredNodes(capture), lists.Filter(unknown.ReferencedNodes(), isNeeded))
-		slices.Sort(ids)
+	if len(selectors) == 0 {
+		all := configuredOrNeededNodes(capture)
+		return newRemovalChecker(capture, all).surveyRemovals(version, all), nil
 	}
-	return newRemovalChecker(capture, ids).evaluateRemovals(version, ids, all), nil
+	return newRemovalChecker(capture, ids).evaluateRemovals(version, ids), nil
+}
+
+// configuredOrNeededNodes returns, in ascending order, the entries of the nodes configuration and
+// the nodes without an entry on which the cluster depends.
+func configuredOrNeededNodes(capture *evidence.Capture) []cluster.NodeID {
+	unknown := noderefs.Find(capture.Snapshot, func(id cluster.NodeID) bool {
+		return capture.Nodes.Get(id) == nil && capture.Nodes.Class(id).IsAbsent()
+	})
+	isNeeded := func(id cluster.NodeID) bool { return unknown.Lookup(id).IsNeeded() }
+	ids := slices.Concat(diagnosis.ConfiguredNodes(capture), lists.Filter(unknown.ReferencedNodes(), isNeeded))
+	slices.Sort(ids)
+	return ids
 }
 
 // newRemovalChecker returns a checker for the nodes ids of the capture.
 func newRemovalChecker(capture *evidence.Capture, ids []cluster.NodeID) *removalChecker {
 	checker := &removalChecker{
-		snapshot:   capture,
+		capture:    capture,
 		status:     health.Assess(capture),
 		undecided:  analyze.UndecidedParts{},
 		references: noderefs.ForNodes(capture.Snapshot, ids...),
@@ -113,53 +120,57 @@ func newRemovalChecker(capture *evidence.Capture, ids []cluster.NodeID) *removal
 	return checker
 }
 
-// evaluateRemovals returns the report on the nodes ids. If all is set, they are all nodes, and are
-// not meant to be removed together.
-func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID, all bool) *RemovalReport {
-	capture := r.snapshot
-	if all && r.status.RedundancyIncomplete {
+// newReport returns a report with the verdict on each of the nodes ids, and no steps.
+func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *RemovalReport {
+	return &RemovalReport{
+		Header:    analyze.NewHeader(version, r.capture.Snapshot),
+		Status:    r.status,
+		Nodes:     lists.Map(ids, r.evaluateNode),
+		Undecided: r.undecided,
+		Gaps:      analyze.ListGaps(r.capture.Snapshot),
+	}
+}
+
+// surveyRemovals returns the report on all nodes, which are not meant to be removed together.
+func (r *removalChecker) surveyRemovals(version string, all []cluster.NodeID) *RemovalReport {
+	if r.status.RedundancyIncomplete {
 		r.undecided.Add("capacity",
 			"the cluster is too large to simulate the removal of every node. Name the nodes to remove")
 		r.canSimulate = false
 	}
-	answer := &RemovalReport{
-		Header:    analyze.NewHeader(version, capture.Snapshot),
-		Status:    r.status,
-		Nodes:     []NodeRemoval{},
-		Undecided: r.undecided,
-		Gaps:      analyze.ListGaps(capture.Snapshot),
-	}
-	for _, id := range ids {
-		removal := r.evaluateNode(id)
-		if all {
-			for i, b := range removal.Blockers {
-				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), maxListedLoglets)]
-			}
-		} else {
-			removal.RemainingRisk = r.remainingRisk(diagnosis.NodeList{id})
-		}
-		answer.Nodes = append(answer.Nodes, removal)
-	}
-	if !all {
-		answer.JointRemoval = r.evaluateJointRemoval(answer.Nodes)
-		for i := range answer.Nodes {
-			if removal := &answer.Nodes[i]; !answer.JointRemoval.includes(removal.Node) {
-				r.addSteps(removal)
-			}
+	report := r.newReport(version, all)
+	for _, removal := range report.Nodes {
+		for i, blocker := range removal.Blockers {
+			removal.Blockers[i].Loglets = blocker.Loglets[:min(len(blocker.Loglets), maxListedLoglets)]
 		}
 	}
-	return answer
+	return report
 }
 
+// evaluateRemovals returns the report on removing the nodes ids together, with the steps.
+func (r *removalChecker) evaluateRemovals(version string, ids []cluster.NodeID) *RemovalReport {
+	report := r.newReport(version, ids)
+	report.JointRemoval = r.evaluateJointRemoval(report.Nodes)
+	for i := range report.Nodes {
+		removal := &report.Nodes[i]
+		removal.RemainingRisk = r.remainingRisk(diagnosis.NodeList{removal.Node})
+		if !report.JointRemoval.includes(removal.Node) {
+			r.addSteps(removal)
+		}
+	}
+	return report
+}
+
+// recordMissingEvidence sets canSimulate, and records what the capture lacks for any removal.
 func (r *removalChecker) recordMissingEvidence() {
-	capture := r.snapshot
+	capture := r.capture
 	unreadable, _ := capture.Nodes.UnreadableIDs()
-	r.canSimulate = len(unreadable) == 0
-	if !r.canSimulate {
+	allReadable := len(unreadable) == 0
+	if !allReadable {
 		reason := "the remaining cluster cannot be simulated: " + diagnosis.UnreadableNodesMessage(unreadable)
 		r.undecided.Add("nodes", reason, documents.NodesConfig)
 	}
-	r.canSimulate = r.canSimulate && !health.HasUnparsedTopology(capture) && integrity.ClusterMismatch(capture) == nil
+	r.canSimulate = allReadable && !health.HasUnparsedTopology(capture) && integrity.ClusterMismatch(capture) == nil
 	remediation.AddRemovalUnknowns(&r.undecided, r.status)
 }
 
@@ -182,11 +193,11 @@ func canPlanRemoval(capture *evidence.Capture) bool {
 }
 
 func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
-	node := r.snapshot.Nodes.Get(id)
+	node := r.capture.Nodes.Get(id)
 	refs := r.references.Lookup(id)
-	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.predictRestatectl(node, refs)}
+	removal := NodeRemoval{Node: id, Class: r.capture.Nodes.Class(id), Restatectl: r.predictRestatectl(node, refs)}
 	registered := removal.Class == cluster.Registered
-	blockers := r.collectBlockers(node, refs, registered)
+	blockers := r.collectBlockers(id)
 	if registered {
 		removal.Name = node.Name
 		removal.Roles = slices.Sorted(slices.Values(node.Roles))
@@ -207,7 +218,7 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 
 // addSteps plans the removal of one node on its own.
 func (r *removalChecker) addSteps(removal *NodeRemoval) {
-	switch node := r.snapshot.Nodes.Get(removal.Node); {
+	switch node := r.capture.Nodes.Get(removal.Node); {
 	case node != nil && node.Unreadable:
 		lookUp := actions.Action{
 			Kind:    actions.Inspect,

@@ -46,7 +46,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case !removesNodes:
 		return health.Yes, "the change takes no node or role that the cluster depends on."
 	}
-	safe := nodes[RemovalSafe][:len(r.Nodes)]
+	safe := nodes[RemovalSafe][:len(r.Nodes)] // without the nodes that only lose roles
 	return health.Yes, "nothing depends on " + nameServers(r.Status, safe...) + "." + r.describeAbsent()
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
@@ -61,7 +60,7 @@ type Blocker struct {
 // A removalChecker evaluates node removals by the metadata that references each node and by
 // simulating the remaining cluster.
 type removalChecker struct {
-	snapshot   *evidence.Capture
+	capture    *evidence.Capture
 	status     *health.Status
 	scenarios  sim.Scenarios
 	budget     sim.Budget
@@ -118,17 +117,18 @@ func (r *removalChecker) stateBlockers(node *snapshots.Node) (blockers blockerSu
 	blockers.addIf(node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive() && !mayBeDown,
 		BlockedByWorkerState, "the worker state is active, so the node is still selected for replica sets")
 	blockers.addIf(r.isVoter(node), BlockedByMetadataMembership, "the node is a member of the metadata cluster")
-	blockers.addIf(r.snapshot.MetadataStore.IsExternal && isRefusedAsMember(node), BlockedByMetadataRole,
+	blockers.addIf(r.capture.MetadataStore.IsExternal && isRefusedAsMember(node), BlockedByMetadataRole,
 		"the metadata store is external, "+
 			"but restatectl refuses to remove a former member with the metadata-server role")
 	return blockers
 }
 
-// collectBlockers returns everything that prevents the removal of node. For an unregistered node,
-// which may be nil, it returns only the references to it.
-func (r *removalChecker) collectBlockers(
-	node *snapshots.Node, refs *noderefs.NodeRefs, registered bool,
-) blockerSummaries {
+// collectBlockers returns everything that prevents the removal of node id. For an unregistered
+// node, it returns only the references to it.
+func (r *removalChecker) collectBlockers(id cluster.NodeID) blockerSummaries {
+	node := r.capture.Nodes.Get(id)
+	refs := r.references.Lookup(id)
+	registered := r.capture.Nodes.Class(id) == cluster.Registered
 	var blockers blockerSummaries
 	if registered {
 		blockers = r.stateBlockers(node)
@@ -155,7 +155,7 @@ func (r *removalChecker) collectBlockers(
 	if r.hasSingleNodeProvider() {
 		blockers.add(BlockedByDefaultProvider,
 			fmt.Sprintf("new segments use the %v provider, which stores them on a single node",
-				r.snapshot.Logs.DefaultProvider.Kind))
+				r.capture.Logs.DefaultProvider.Kind))
 	}
 	blockers.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments,
 		"the metadata does not show which node stores", "local segment")
@@ -165,7 +165,7 @@ func (r *removalChecker) collectBlockers(
 // hasSingleNodeProvider reports whether the default loglet provider is local or in-memory, so that
 // each new segment lives on one node.
 func (r *removalChecker) hasSingleNodeProvider() bool {
-	logs := r.snapshot.Logs
+	logs := r.capture.Logs
 	if logs == nil || logs.DefaultProvider == nil {
 		return false
 	}
@@ -178,17 +178,7 @@ func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (blockers 
 	if !r.canSimulate {
 		return nil
 	}
-	left := make(map[cluster.Role]bool)
-	for node := range r.snapshot.Nodes.All() {
-		for _, role := range node.Roles {
-			left[role] = left[role] || !leaving.Has(node.ID)
-		}
-	}
-	if r.snapshot.MetadataStore.IsExternal {
-		delete(left, cluster.RoleMetadataServer)
-	}
-	isLost := func(role cluster.Role) bool { return !left[role] && role.Known() }
-	roles := lists.Filter(slices.Sorted(maps.Keys(left)), isLost)
+	roles := r.rolesLostWith(leaving)
 	blockers.addIf(len(roles) > 0, BlockedByLastOfRole, "no other node has these roles: "+wording.Join(roles, ", "))
 	logServers, workers := remediation.RemovalShortages(r.status, leaving...)
 	if logServers != nil && r.anyNodeMatches(leaving, isLogServer) {
@@ -200,6 +190,21 @@ func (r *removalChecker) capacityBlockers(leaving diagnosis.NodeList) (blockers 
 			describeShortage(leaving, "active workers", "partition replication", workers))
 	}
 	return blockers
+}
+
+// rolesLostWith returns, in ascending order, the needed roles that only the leaving nodes have.
+func (r *removalChecker) rolesLostWith(leaving diagnosis.NodeList) []cluster.Role {
+	remains := make(map[cluster.Role]bool)
+	for node := range r.capture.Nodes.All() {
+		for _, role := range node.Roles {
+			remains[role] = remains[role] || !leaving.Has(node.ID)
+		}
+	}
+	if r.capture.MetadataStore.IsExternal {
+		delete(remains, cluster.RoleMetadataServer)
+	}
+	isLost := func(role cluster.Role) bool { return !remains[role] && role.Known() }
+	return lists.Filter(slices.Sorted(maps.Keys(remains)), isLost)
 }
 
 func isLogServer(node *snapshots.Node) bool {
@@ -218,7 +223,7 @@ func (r *removalChecker) isVoter(node *snapshots.Node) bool {
 
 // remainingMetadataMembers returns the members of the metadata cluster that are not leaving.
 func (r *removalChecker) remainingMetadataMembers(leaving diagnosis.NodeList) diagnosis.NodeList {
-	return diagnosis.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+	return diagnosis.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
 		return r.isVoter(node) && !leaving.Has(node.ID)
 	}))
 }
@@ -227,7 +232,7 @@ func (r *removalChecker) remainingMetadataMembers(leaving diagnosis.NodeList) di
 // configuration lists.
 func (r *removalChecker) anyNodeMatches(leaving diagnosis.NodeList, holds func(*snapshots.Node) bool) bool {
 	return slices.ContainsFunc(leaving, func(id cluster.NodeID) bool {
-		node := r.snapshot.Nodes.Get(id)
+		node := r.capture.Nodes.Get(id)
 		return node != nil && holds(node)
 	})
 }
@@ -297,13 +302,13 @@ func (r *removalChecker) remainingRisk(leaving diagnosis.NodeList) *RemainingRis
 		if rest.Worst(holds) != sim.Yes {
 			return nil
 		}
-		responsive := analyze.OrEmpty(diagnosis.ResponsiveNodes(r.snapshot, r.status))
+		responsive := analyze.OrEmpty(diagnosis.ResponsiveNodes(r.capture, r.status))
 		return slices.DeleteFunc(responsive, func(id cluster.NodeID) bool {
 			return !ends(simulator.LossWithout(&budget, id))
 		})
 	}
 	risk := &RemainingRisk{}
-	if r.snapshot.Logs.ReplicatedProvider().Kind == snapshots.Replicated {
+	if r.capture.Logs.ReplicatedProvider().Kind == snapshots.Replicated {
 		risk.CriticalForWrites = criticalNodes((*sim.Scenario).CanPlaceSegment, endsNewSegments)
 	}
 	if r.status.Metadata.Members > 0 {
@@ -322,24 +327,25 @@ func endsNewSegments(loss sim.Loss) bool { return loss.NewSegments }
 // describeRisk returns the value of RemainingRisk.Warning.
 func (r *removalChecker) describeRisk(risk *RemainingRisk, budget *sim.Budget) string {
 	present := sim.NewCapacitySimulator(r.scenarios)
-	var sentences []string
-	warn := func(critical []cluster.NodeID, ends func(sim.Loss) bool, effect string) {
+	describe := func(critical []cluster.NodeID, ends func(sim.Loss) bool, effect string) string {
 		if len(critical) == 0 {
-			return
+			return ""
 		}
 		when := "With or without the removal"
 		isCriticalNow := func(id cluster.NodeID) bool { return ends(present.LossWithout(budget, id)) }
 		if !lists.All(critical, isCriticalNow) {
 			when = "After the removal"
 		}
-		sentences = append(sentences, when+", losing "+wording.JoinOr(critical)+" would "+effect+".")
+		return when + ", losing " + wording.JoinOr(critical) + " would " + effect + "."
 	}
-	warn(risk.CriticalForWrites, endsNewSegments, "prevent new log segments")
-	warn(risk.CriticalForMetadata, func(l sim.Loss) bool { return l.Metadata }, "break the metadata quorum")
-	if len(sentences) == 0 {
+	endsQuorum := func(loss sim.Loss) bool { return loss.Metadata }
+	warning := wording.JoinNonEmpty(" ",
+		describe(risk.CriticalForWrites, endsNewSegments, "prevent new log segments"),
+		describe(risk.CriticalForMetadata, endsQuorum, "break the metadata quorum"))
+	if warning == "" {
 		return ""
 	}
-	return strings.Join(sentences, " ") + " Consider adding a node first."
+	return warning + " Consider adding a node first."
 }
 
 // evaluateJointRemoval evaluates removing the selected nodes together. That includes nodes which
@@ -359,24 +365,35 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	if len(removals) < 2 {
 		return nil
 	}
-	var all, registered diagnosis.NodeList
+	all, registered := nodesOf(removals)
+	blockers := r.jointBlockers(registered)
+	return &JointRemoval{
+		Nodes: all, Blockers: analyze.OrEmpty(blockers), RemainingRisk: r.remainingRisk(registered),
+		Steps: r.planRemoval(removals, blockers),
+	}
+}
+
+// nodesOf returns the ids of all nodes of removals, and those of the registered ones.
+func nodesOf(removals []*NodeRemoval) (all, registered diagnosis.NodeList) {
 	for _, removal := range removals {
 		all = append(all, removal.Node)
 		if removal.Class == cluster.Registered {
 			registered = append(registered, removal.Node)
 		}
 	}
-	var blockers blockerSummaries
-	if len(registered) > 1 { // otherwise the verdict on the one node has these blockers
-		blockers = r.capacityBlockers(registered)
-		// the last members hand over to another node first
-		handsOver := len(r.remainingMetadataMembers(registered)) == 0
-		keepsQuorum := handsOver || remediation.QuorumSurvivesRemoval(r.status, registered...)
-		blockers.addIf(r.canSimulate && !keepsQuorum, BlockedByOutage,
-			"without these nodes, the remaining metadata servers have no quorum")
+	return all, registered
+}
+
+// jointBlockers returns the value of JointRemoval.Blockers for the registered nodes leaving.
+func (r *removalChecker) jointBlockers(leaving diagnosis.NodeList) blockerSummaries {
+	if len(leaving) < 2 {
+		return nil // the verdict on the one node has these blockers
 	}
-	return &JointRemoval{
-		Nodes: all, Blockers: analyze.OrEmpty(blockers), RemainingRisk: r.remainingRisk(registered),
-		Steps: r.planRemoval(removals, blockers),
-	}
+	blockers := r.capacityBlockers(leaving)
+	// the last members hand over to another node first
+	handsOver := len(r.remainingMetadataMembers(leaving)) == 0
+	keepsQuorum := handsOver || remediation.QuorumSurvivesRemoval(r.status, leaving...)
+	blockers.addIf(r.canSimulate && !keepsQuorum, BlockedByOutage,
+		"without these nodes, the remaining metadata servers have no quorum")
+	return blockers
 }

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -22,67 +23,93 @@ import (
 // reconfigured. Measured with Restate 1.8.1: when the steps for two nodes were done one node after
 // the other, the reconfiguration for the first placed a new segment on the second.
 func (r *removalChecker) planRemoval(removals []*NodeRemoval, joint []Blocker) []actions.Step {
-	if !canPlanRemoval(r.snapshot) {
+	if !canPlanRemoval(r.capture) {
 		return nil
 	}
-	var all, leaving diagnosis.NodeList
-	var own []Blocker
-	isBlocked := len(joint) > 0
-	trims := false
-	perNode := make([]remediation.Goal, len(removals))
-	for i, removal := range removals {
-		list := retire.Node(r.snapshot.Snapshot, r.references, r.references.Lookup(removal.Node))
-		all = append(all, removal.Node)
-		if removal.Class == cluster.Registered {
-			leaving = append(leaving, removal.Node)
-			own = append(own, removal.Blockers...)
-			list = append(list, r.drainActions(r.snapshot.Nodes.Get(removal.Node), removal.Blockers)...)
-		}
-		perNode[i].Actions = list
-		trims = trims || list.Has(actions.TrimLogs)
-		isBlocked = isBlocked || removal.Verdict != RemovalSafe
+	all, leaving := nodesOf(removals)
+	isSafe := func(removal *NodeRemoval) bool { return removal.Verdict == RemovalSafe }
+	isBlocked := len(joint) > 0 || !lists.All(removals, isSafe)
+	ending := r.stopAndRemoveActions(leaving)
+	if isBlocked { // a node that is ready waits for the others
+		ending = recheckActions(all, leaving)
 	}
-	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.metadataReplacements(leaving))
-	// The restarts do the least harm before a drain. If the node is down, they wait for its
-	// replacement.
-	if trims && slices.ContainsFunc(leaving, r.status.IsUp) {
-		shared = append(shared, remediation.RepositoryActions(r.status)...)
+	if isBlocked && r.needsRepairBeforeDrain(all, leaving) {
+		noDrains := make([]remediation.Goal, len(removals))
+		return r.distributeSteps(removals, remediation.Goals(r.status), ending, noDrains)
 	}
-	repairsFirst := isBlocked && r.needsRepairBeforeDrain(all, leaving)
-	if repairsFirst { // nothing is drained until then
-		shared = nil
-		perNode = make([]remediation.Goal, len(removals))
+
+	own := blockersOfRegistered(removals)
+	perNode := lists.Map(removals, r.retirementGoal)
+	shared := slices.Concat(capacityActions(joint), capacityActions(own), r.metadataReplacements(leaving),
+		r.repositoryActions(leaving, perNode), ending)
+	repairs := remediation.GoalsBeforeRemoval(r.status, leaving...)
+	if isBlocked && r.dependsOnRepairs(leaving, slices.Concat(joint, own)) {
+		repairs = remediation.Goals(r.status)
 	}
-	if !isBlocked {
-		running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
-		shared = append(shared, actions.StopNodes.UnlessEmpty(message.Nodes(running...))...)
-		shared = append(shared, actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...))...)
-	} else if len(leaving) > 0 { // a node that is ready waits for the others
-		shared = append(shared, actions.RecheckRemovable.For(message.Nodes(all...)))
-	}
-	first := remediation.GoalsBeforeRemoval(r.status, leaving...)
-	needsAllRepairs := repairsFirst
-	if isBlocked && !repairsFirst {
-		needsAllRepairs = r.dependsOnRepairs(leaving, slices.Concat(joint, own))
-	}
-	if needsAllRepairs {
-		first = remediation.Goals(r.status)
-	}
-	common := slices.Concat(first, []remediation.Goal{{Actions: shared}})
-	return r.distributeSteps(removals, common, perNode)
+	return r.distributeSteps(removals, repairs, shared, perNode)
 }
 
-// distributeSteps returns the steps for all goals. It gives each of removals the steps for the
-// common goals and for the element of perNode with the same index.
-func (r *removalChecker) distributeSteps(removals []*NodeRemoval, common, perNode []remediation.Goal) []actions.Step {
+func blockersOfRegistered(removals []*NodeRemoval) (blockers []Blocker) {
+	for _, removal := range removals {
+		if removal.Class == cluster.Registered {
+			blockers = append(blockers, removal.Blockers...)
+		}
+	}
+	return blockers
+}
+
+// retirementGoal returns the goal that ends the references to a node and, if the node is
+// registered, takes it out of service.
+func (r *removalChecker) retirementGoal(removal *NodeRemoval) remediation.Goal {
+	list := retire.Node(r.capture.Snapshot, r.references, r.references.Lookup(removal.Node))
+	if removal.Class == cluster.Registered {
+		list = append(list, r.drainActions(r.capture.Nodes.Get(removal.Node), removal.Blockers)...)
+	}
+	return remediation.Goal{Actions: list}
+}
+
+// repositoryActions returns the actions that provide a snapshot repository, if one of goals trims
+// logs. Their restarts do the least harm before a drain. If the leaving nodes are down, the
+// restarts wait for a replacement instead.
+func (r *removalChecker) repositoryActions(leaving diagnosis.NodeList, goals []remediation.Goal) actions.List {
+	trims := func(goal remediation.Goal) bool { return goal.Actions.Has(actions.TrimLogs) }
+	if slices.ContainsFunc(goals, trims) && slices.ContainsFunc(leaving, r.status.IsUp) {
+		return remediation.RepositoryActions(r.status)
+	}
+	return nil
+}
+
+// stopAndRemoveActions returns the last actions of a safe removal.
+func (r *removalChecker) stopAndRemoveActions(leaving diagnosis.NodeList) actions.List {
+	running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
+	return slices.Concat(
+		actions.StopNodes.UnlessEmpty(message.Nodes(running...)),
+		actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...)))
+}
+
+// recheckActions returns the last action of a blocked removal of all nodes, unless none is left to
+// remove. leaving are the registered ones.
+func recheckActions(all, leaving diagnosis.NodeList) actions.List {
+	if len(leaving) == 0 {
+		return nil
+	}
+	return actions.List{actions.RecheckRemovable.For(message.Nodes(all...))}
+}
+
+// distributeSteps returns the steps of one plan for repairs, shared and perNode. It gives each of
+// removals the steps for the first two, and for the element of perNode with the same index.
+func (r *removalChecker) distributeSteps(
+	removals []*NodeRemoval, repairs []remediation.Goal, shared actions.List, perNode []remediation.Goal,
+) []actions.Step {
+	common := slices.Concat(repairs, []remediation.Goal{{Actions: shared}})
 	plan := remediation.NewPlan(r.status, slices.Concat(common, perNode)...)
-	indexes := make([]int, len(common)+1)
-	for i := range indexes {
-		indexes[i] = i
+	commonIndexes := make([]int, len(common))
+	for i := range common {
+		commonIndexes[i] = i
 	}
 	for i, removal := range removals {
-		indexes[len(common)] = len(common) + i
-		removal.Steps = plan.Part(indexes...)
+		ownIndex := len(common) + i
+		removal.Steps = plan.Part(append(commonIndexes, ownIndex)...)
 	}
 	return plan.Steps
 }
@@ -118,7 +145,7 @@ func (r *removalChecker) drainActions(node *snapshots.Node, blockers []Blocker) 
 		switch b.Kind {
 		case BlockedByDefaultProvider:
 			isOtherCandidate := func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && n.ID != node.ID }
-			others := r.snapshot.Nodes.Candidates(isOtherCandidate)
+			others := r.capture.Nodes.Candidates(isOtherCandidate)
 			list = append(list, remediation.ReplicateLogsAction(len(others)))
 		case BlockedByStorageState:
 			if node.HasRole(cluster.RoleLogServer) {
@@ -176,10 +203,12 @@ func (r *removalChecker) metadataReplacements(leaving diagnosis.NodeList) action
 	}
 	members := len(r.remainingMetadataMembers(nil))
 	remaining := len(r.remainingMetadataMembers(leaving))
-	standby := diagnosis.NodeIDs(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+	standby := diagnosis.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
 		return node.CanJoinMetadataStore() && !leaving.Has(node.ID) && !r.status.IsUnresponsive(node.ID)
 	}))
-	joining := standby[:max(0, min(len(standby), recommendedMetadataMembers-remaining, members-remaining))]
+	wanted := min(members, recommendedMetadataMembers)
+	missing := max(wanted-remaining, 0)
+	joining := standby[:min(missing, len(standby))]
 	if remaining+len(joining) == 0 {
 		return actions.List{{Kind: actions.AddMetadataServer}}
 	}

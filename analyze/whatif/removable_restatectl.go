@@ -45,34 +45,39 @@ type RestatectlPrediction struct {
 // predictRestatectl mirrors the checks of `restatectl nodes remove` in their order. The messages
 // are those of Restate 1.7.12 (tools/restatectl/src/commands/node/disable_node_checker.rs).
 func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.NodeRefs) RestatectlPrediction {
-	answer := func(accepts bool, reason RestatectlReason, refusals ...string) RestatectlPrediction {
-		return RestatectlPrediction{Accepts: &accepts, Reason: reason, Refusals: analyze.OrEmpty(refusals)}
-	}
-	accepts := answer(true, ReasonNone)
+	prediction := acceptance(ReasonNone)
 	switch {
 	case node == nil || node.Removed:
-		return answer(true, ReasonNotRegistered)
+		return acceptance(ReasonNotRegistered)
 	case node.Unreadable:
 		return RestatectlPrediction{Refusals: []string{}}
 	case node.StorageState.IsActive():
-		return answer(false, ReasonStorageReadWrite, "log server cannot be disabled because it is in read-write state")
+		return refusal(ReasonStorageReadWrite, "log server cannot be disabled because it is in read-write state")
 	case node.StorageState.HoldsNoData():
-		accepts.Reason = ReasonStorageDisabled
+		prediction.Reason = ReasonStorageDisabled
 	case r.hasSingleNodeProvider():
-		return answer(false, ReasonDefaultProvider,
+		return refusal(ReasonDefaultProvider,
 			fmt.Sprintf("current default loglet provider '%v', does not support disabling nodes",
-				r.snapshot.Logs.DefaultProvider.Kind))
+				r.capture.Logs.DefaultProvider.Kind))
 	case len(refs.Nodesets)+len(r.references.LocalSegments) > 0:
-		return answer(false, ReasonUsedByLoglet, r.logletRefusals(refs)...)
+		return refusal(ReasonUsedByLoglet, r.logletRefusals(refs)...)
 	case r.references.HasNonstandardLogletID:
-		return answer(false, ReasonRestatectlPanics, "to be present")
-	case !r.snapshot.IsFullyCaptured(documents.BifrostConfig) || r.references.UndecodableSegments > 0:
-		accepts.Accepts = nil
+		return refusal(ReasonRestatectlPanics, "to be present")
+	case !r.capture.IsFullyCaptured(documents.BifrostConfig) || r.references.UndecodableSegments > 0:
+		prediction.Accepts = nil
 	}
 	if isRefusedAsMember(node) {
-		return answer(false, ReasonMetadataMember, "metadata server is an active member")
+		return refusal(ReasonMetadataMember, "metadata server is an active member")
 	}
-	return accepts
+	return prediction
+}
+
+func acceptance(reason RestatectlReason) RestatectlPrediction {
+	return RestatectlPrediction{Accepts: new(true), Reason: reason, Refusals: []string{}}
+}
+
+func refusal(reason RestatectlReason, messages ...string) RestatectlPrediction {
+	return RestatectlPrediction{Accepts: new(false), Reason: reason, Refusals: analyze.OrEmpty(messages)}
 }
 
 // isRefusedAsMember reports whether restatectl takes node for an active metadata server. It ignores

@@ -201,8 +201,9 @@ func nodeFaultTolerance(members []cluster.Member, replication cluster.Replicatio
 		}
 		domains := cluster.DomainsAt(scope, members)
 		slices.SortFunc(domains, func(a, b []cluster.Member) int { return len(a) - len(b) })
-		nodes := len(slices.Concat(domains[:max(len(domains)-factor+1, 0)]...))
-		losable.Writes = min(losable.Writes, max(nodes-1, 0))
+		domainsToStopWrites := max(len(domains)-factor+1, 0)
+		nodesToStopWrites := len(slices.Concat(domains[:domainsToStopWrites]...))
+		losable.Writes = min(losable.Writes, max(nodesToStopWrites-1, 0))
 		losable.Sealing = max(losable.Sealing, min(len(domains), factor)-1)
 	}
 	return losable

@@ -72,17 +72,7 @@ func NewScaleDownReport(version string, capture, manifest *evidence.Capture) (*R
 	if err := diagnosis.CheckNodesReadable(capture); err != nil {
 		return nil, err
 	}
-	match, err := matchManifest(capture, manifest.Configs)
-	if err == nil && manifest.HasDamagedFiles() {
-		err = errors.New("a file that the manifest uses is unreadable")
-	}
-	if err != nil {
-		match = ManifestMatch{Unknown: err.Error()}
-	}
-	match.Name = manifest.Name
-	match.Started = analyze.OrEmpty(match.Started)
-	match.Dropped = analyze.OrEmpty(match.Dropped)
-	match.Unrelated = analyze.OrEmpty(match.Unrelated)
+	match := newManifestMatch(capture, manifest)
 	affected := slices.Clone(match.Dropped)
 	for _, loss := range match.LostRoles {
 		affected = append(affected, loss.Node)
@@ -90,7 +80,7 @@ func NewScaleDownReport(version string, capture, manifest *evidence.Capture) (*R
 	slices.Sort(affected)
 	checker := newRemovalChecker(capture, affected)
 	checker.evaluateRoleLosses(&match)
-	report := checker.evaluateRemovals(version, match.Dropped, false)
+	report := checker.evaluateRemovals(version, match.Dropped)
 	// no verdict needs further evidence
 	if len(affected) == 0 && analyze.WhyClusterUnchecked(capture.Snapshot) == nil {
 		report.Undecided = []analyze.UndecidedPart{}
@@ -99,11 +89,27 @@ func NewScaleDownReport(version string, capture, manifest *evidence.Capture) (*R
 	return report, nil
 }
 
+// newManifestMatch compares manifest with the nodes of capture. If that fails, the result has the
+// reason in Unknown.
+func newManifestMatch(capture, manifest *evidence.Capture) ManifestMatch {
+	match, err := matchManifest(capture, manifest.Configs)
+	if err != nil {
+		match = ManifestMatch{Unknown: err.Error()}
+	} else if manifest.HasDamagedFiles() {
+		match = ManifestMatch{Unknown: "a file that the manifest uses is unreadable"}
+	}
+	match.Name = manifest.Name
+	match.Started = analyze.OrEmpty(match.Started)
+	match.Dropped = analyze.OrEmpty(match.Dropped)
+	match.Unrelated = analyze.OrEmpty(match.Unrelated)
+	return match
+}
+
 // evaluateRoleLosses fills in the verdict and the blockers of each of match.LostRoles.
 func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
 	holders := make(map[cluster.Role]int) // after the change
 	for _, id := range slices.Concat(match.Started, match.Unrelated) {
-		for _, role := range r.snapshot.Nodes.Get(id).Roles {
+		for _, role := range r.capture.Nodes.Get(id).Roles {
 			holders[role]++
 		}
 	}
@@ -114,7 +120,7 @@ func (r *removalChecker) evaluateRoleLosses(match *ManifestMatch) {
 	}
 	for i := range match.LostRoles {
 		loss := &match.LostRoles[i]
-		all := r.collectBlockers(r.snapshot.Nodes.Get(loss.Node), r.references.Lookup(loss.Node), true)
+		all := r.collectBlockers(loss.Node)
 		blockers := blockerSummaries(lists.Filter(all, loss.isBlockedBy))
 		for _, role := range loss.Roles {
 			// a cluster with an external metadata store needs no metadata server

@@ -156,15 +156,6 @@ func (v *FailureSurvey) simulate(living diagnosis.NodeList) {
 	var budget, estimate sim.Budget
 	var fatal []diagnosis.NodeList
 	evidence := v.Before.Evidence()
-	try := func(domain string, nodes diagnosis.NodeList) {
-		loss := v.Before.LossWithout(&budget, nodes...)
-		failure := FailureCase{domain, nodes, serviceAfter(v.Before, nodes, loss), loss}
-		v.Failures = append(v.Failures, failure)
-		v.Incomplete = v.Incomplete || loss.Incomplete
-		if failure.Service == health.Outage {
-			fatal = append(fatal, nodes)
-		}
-	}
 	sets := 1 // how many sets of the current size exist
 	for size := 1; size <= min(maxFailureSetSize, len(living)); size++ {
 		sets = sets * (len(living) - size + 1) / size
@@ -173,15 +164,29 @@ func (v *FailureSurvey) simulate(living diagnosis.NodeList) {
 			break
 		}
 		for set := range subsets(living, size) {
-			if !slices.ContainsFunc(fatal, func(smaller diagnosis.NodeList) bool { return isSuperset(set, smaller) }) {
-				try("", set)
+			if slices.ContainsFunc(fatal, func(smaller diagnosis.NodeList) bool { return isSuperset(set, smaller) }) {
+				continue
+			}
+			service := v.addFailure(&budget, "", set)
+			if service == health.Outage {
+				fatal = append(fatal, set)
 			}
 		}
 		v.MaxSetSizeTried = size
 	}
 	for domain, nodes := range living.Domains(evidence.Capture.Nodes) {
-		try(domain, nodes)
+		v.addFailure(&budget, domain, nodes)
 	}
+}
+
+// addFailure simulates the failure of nodes, adds it to the survey, and returns the resulting
+// availability. domain is the value of FailureCase.Domain.
+func (v *FailureSurvey) addFailure(budget *sim.Budget, domain string, nodes diagnosis.NodeList) health.Service {
+	loss := v.Before.LossWithout(budget, nodes...)
+	service := serviceAfter(v.Before, nodes, loss)
+	v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Service: service, Loss: loss})
+	v.Incomplete = v.Incomplete || loss.Incomplete
+	return service
 }
 
 // serviceAfter returns the availability of a cluster with the status before, once the failure of
