@@ -120,7 +120,7 @@ func (l Limit) withDocumentation(match func(documentedLimit) bool) Limit {
 func FeatureLimit(kind Kind, name string) (limit Limit) {
 	rows := measured().where(func(r *row) bool { return r.hasRun() && slices.Contains(r.features[kind], name) })
 	// The log of a new cluster has no migration to a partition feature, so it is easier to replay.
-	upgraded := rows.where(func(r *row) bool { return r.origin != r.release })
+	upgraded := rows.where(func(r *row) bool { return r.wasUpgraded() })
 	if kind == PartitionFeature && len(upgraded) > 0 {
 		rows = upgraded
 	}
@@ -130,7 +130,11 @@ func FeatureLimit(kind Kind, name string) (limit Limit) {
 		limit.works, limit.failure = best.bounds()
 	}
 	return limit.withDocumentation(func(d documentedLimit) bool {
-		return d.feature == name && name != "" && kind != StorageFeature && (kind == ClusterFeature) == d.isClusterWide
+		documentedKind := PartitionFeature
+		if d.isClusterWide {
+			documentedKind = ClusterFeature
+		}
+		return name != "" && d.feature == name && documentedKind == kind
 	})
 }
 
@@ -144,28 +148,32 @@ func StorageLimit(names []string) Limit {
 	t := measured()
 	// A newly provisioned cluster is left out, because its cluster features restrict it as well.
 	rows := t.where(func(r *row) bool {
-		return r.hasRun() && r.origin != r.release && len(t.addedFeatures(r, StorageFeature)) > 0
+		return r.hasRun() && r.wasUpgraded() && len(t.addedFeatures(r, StorageFeature)) > 0
 	})
-	groups := []table{rows.where(func(r *row) bool { return slices.Equal(r.features[StorageFeature], names) })}
-	isMeasured := len(groups[0]) > 0
-	if !isMeasured {
-		groups = nil
-		for _, name := range names {
-			hasFeature := func(r *row) bool { return slices.Contains(r.features[StorageFeature], name) }
-			groups = append(groups, rows.where(hasFeature))
-		}
+	exact := rows.where(func(r *row) bool { return slices.Equal(r.features[StorageFeature], names) })
+	if len(exact) > 0 {
+		best, worst := exact.extremes()
+		worksAtBest, failure := best.bounds()
+		works, _ := worst.bounds()
+		return Limit{ID: storageLimitID, IsAmbiguous: worksAtBest != works, works: works, failure: failure}
 	}
+	return rows.strictestStorageLimit(names)
+}
+
+// strictestStorageLimit returns the strictest limit that t shows for any of the named storage
+// features. The limit is unknown if no row has one of them.
+func (t table) strictestStorageLimit(names []string) Limit {
 	limit := Limit{ID: storageLimitID}
-	for _, group := range groups {
+	for _, name := range names {
+		group := t.where(func(r *row) bool { return slices.Contains(r.features[StorageFeature], name) })
 		if len(group) == 0 {
 			return Limit{}
 		}
 		best, worst := group.extremes()
-		oldest, failure := best.bounds()
+		_, failure := best.bounds()
 		works, _ := worst.bounds()
 		if works.Compare(limit.works) > 0 {
 			limit.works = works
-			limit.IsAmbiguous = isMeasured && oldest != works
 		}
 		if failure.release.Compare(limit.failure.release) > 0 {
 			limit.failure = failure
@@ -179,7 +187,7 @@ func StorageLimit(names []string) Limit {
 // no such release creates these features.
 func NewStoreLimit(names []string, newest cluster.Release) (limit Limit) {
 	rows := measured().where(func(r *row) bool {
-		return r.hasRun() && r.origin == r.release && len(r.options) == 0 && r.release.Minor <= newest.Minor &&
+		return r.hasRun() && !r.wasUpgraded() && len(r.options) == 0 && r.release.Minor <= newest.Minor &&
 			slices.Equal(r.features[StorageFeature], names)
 	})
 	if len(rows) > 0 {
@@ -205,13 +213,11 @@ func RuleBookLimit() Limit {
 // that release, else those of its minor release, else all.
 func optionRows(option string, running cluster.Release) table {
 	rows := measured().where(func(r *row) bool { return r.isAbout(option) && r.hasRun() })
-	for _, closer := range []table{
-		rows.where(func(r *row) bool { return IsSameMinor(r.release, running) }),
-		rows.where(func(r *row) bool { return r.release == running.Base() }),
-	} {
-		if len(closer) > 0 {
-			rows = closer
-		}
+	if same := rows.where(func(r *row) bool { return r.release == running.Base() }); len(same) > 0 {
+		return same
+	}
+	if sameMinor := rows.where(func(r *row) bool { return IsSameMinor(r.release, running) }); len(sameMinor) > 0 {
+		return sameMinor
 	}
 	return rows
 }

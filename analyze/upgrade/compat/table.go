@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -60,7 +61,7 @@ type row struct {
 func (r *row) bounds() (oldest cluster.Release, failure trial) {
 	for _, t := range slices.Backward(r.trials) {
 		switch {
-		case t.release.Compare(r.release) > 0:
+		case t.release.Compare(r.release) > 0: // an upgrade
 		case t.works():
 			oldest = t.release
 		default:
@@ -73,6 +74,9 @@ func (r *row) bounds() (oldest cluster.Release, failure trial) {
 // hasRun reports whether r.release itself worked with the options. If it did not, the row shows
 // nothing about other releases.
 func (r *row) hasRun() bool { return slices.Contains(r.trials, trial{r.release, "works"}) }
+
+// wasUpgraded reports whether another release than r.release provisioned the cluster.
+func (r *row) wasUpgraded() bool { return r.origin != r.release }
 
 // isAbout reports whether r measures option. The options before the last are prerequisites.
 func (r *row) isAbout(option string) bool {
@@ -104,41 +108,72 @@ var allRows = sync.OnceValue(func() table {
 // follow.
 var measured = sync.OnceValue(func() table { return allRows().where(func(r *row) bool { return r.activity() == "" }) })
 
+// The columns of tableText.
+const (
+	releaseColumn = iota
+	originColumn
+	optionsColumn
+	clusterFeaturesColumn
+	partitionFeaturesColumn
+	storageFeaturesColumn
+	trialsColumn
+	columnCount
+)
+
 func parseTable(text string) (rows table, err error) {
-	list := func(cell string) []string {
-		return slices.DeleteFunc(strings.Split(cell, ","), func(name string) bool { return name == "-" })
-	}
-	release := func(cell string) cluster.Release {
-		r, parseErr := cluster.ParseRelease(cell)
-		if parseErr != nil {
-			err = fmt.Errorf("compatibility table: %w", parseErr)
-		}
-		return r
-	}
-	for _, line := range strings.Split(strings.TrimSpace(text), "\n")[1:] {
-		cells := strings.Split(strings.TrimSpace(line), "\t")
-		if len(cells) != 7 {
-			return nil, fmt.Errorf("compatibility table: %q does not have 7 columns", line)
-		}
-		stages := strings.Split(cells[2], " then ")
-		measurement := &row{
-			release:  release(cells[0]),
-			origin:   release(cells[1]),
-			options:  list(stages[len(stages)-1]),
-			isStaged: len(stages) > 1,
-			features: map[Kind][]string{
-				ClusterFeature:   list(cells[3]),
-				PartitionFeature: list(cells[4]),
-				StorageFeature:   list(cells[5]),
-			},
-		}
-		for result := range strings.FieldsSeq(cells[6]) {
-			tried, outcome, _ := strings.Cut(result, "=")
-			measurement.trials = append(measurement.trials, trial{release(tried), outcome})
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	for _, line := range lines[1:] { // after the header
+		measurement, err := parseRow(line)
+		if err != nil {
+			return nil, fmt.Errorf("compatibility table: %w", err)
 		}
 		rows = append(rows, measurement)
 	}
-	return rows, err
+	return rows, nil
+}
+
+func parseRow(line string) (*row, error) {
+	cells := strings.Split(strings.TrimSpace(line), "\t")
+	if len(cells) != columnCount {
+		return nil, fmt.Errorf("%q does not have %d columns", line, columnCount)
+	}
+	release, releaseErr := cluster.ParseRelease(cells[releaseColumn])
+	origin, originErr := cluster.ParseRelease(cells[originColumn])
+	trials, trialsErr := parseTrials(cells[trialsColumn])
+	if err := cmp.Or(releaseErr, originErr, trialsErr); err != nil {
+		return nil, err
+	}
+	stages := strings.Split(cells[optionsColumn], " then ")
+	return &row{
+		release:  release,
+		origin:   origin,
+		options:  parseNames(stages[len(stages)-1]),
+		isStaged: len(stages) > 1,
+		features: map[Kind][]string{
+			ClusterFeature:   parseNames(cells[clusterFeaturesColumn]),
+			PartitionFeature: parseNames(cells[partitionFeaturesColumn]),
+			StorageFeature:   parseNames(cells[storageFeaturesColumn]),
+		},
+		trials: trials,
+	}, nil
+}
+
+// parseNames parses a list such as "a,b". "-" is the empty list.
+func parseNames(cell string) []string {
+	return slices.DeleteFunc(strings.Split(cell, ","), func(name string) bool { return name == "-" })
+}
+
+// parseTrials parses a list such as "1.6.2=exits 1.7.12=works".
+func parseTrials(cell string) (trials []trial, err error) {
+	for result := range strings.FieldsSeq(cell) {
+		tried, outcome, _ := strings.Cut(result, "=")
+		release, err := cluster.ParseRelease(tried)
+		if err != nil {
+			return nil, err
+		}
+		trials = append(trials, trial{release, outcome})
+	}
+	return trials, nil
 }
 
 // where returns the rows that satisfy keep.
