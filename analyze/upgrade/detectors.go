@@ -66,8 +66,10 @@ func settingEnabled(setting string) detector {
 // table config.
 func nodesWithoutLiveSettings(capture *evidence.Capture, include func(*snapshots.Node) bool) []*snapshots.Node {
 	reported := make(map[cluster.NodeID]bool)
-	for i := 0; capture.Live != nil && i < len(capture.Live.Settings); i++ {
-		reported[capture.Live.Settings[i].Node] = true
+	if capture.Live != nil {
+		for i := range capture.Live.Settings {
+			reported[capture.Live.Settings[i].Node] = true
+		}
 	}
 	return capture.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
 }

@@ -157,6 +157,7 @@ func (e *evaluator) validateRequest() error {
 	return nil
 }
 
+// evaluate runs all checks for e.request, and gives e.report its findings, steps and verdict.
 func (e *evaluator) evaluate() {
 	to, rollbackTo := e.request.To, e.request.RollbackTo
 	e.report.To = to
@@ -305,13 +306,7 @@ func describeDowntime(problem *analyze.Problem) string {
 // reported only if the target release introduces or aggravates them.
 func (e *evaluator) checkRules(target cluster.Release) {
 	atTarget := e.checker.Check(compat.JudgedAs(target))
-	before := make(map[string]lint.Severity)
-	for _, problem := range e.report.checked.Problems {
-		for _, f := range problem.Findings()[len(problem.Causes):] {
-			before[f.Fingerprint] = max(before[f.Fingerprint], f.Severity)
-		}
-		before[problem.Causes[0].Fingerprint] = problem.Severity
-	}
+	before := severitiesByFingerprint(e.report.checked.Problems)
 	goals := atTarget.Goals()
 	for i, problem := range atTarget.Problems {
 		if !e.isHandledByChange(problem.Causes[0], target) {
@@ -320,6 +315,20 @@ func (e *evaluator) checkRules(target cluster.Release) {
 		}
 	}
 	e.reportUndecidedRules(atTarget.RuleResults)
+}
+
+// severitiesByFingerprint returns the severity of each effect of problems, and that of each problem
+// under the fingerprint of its first cause.
+func severitiesByFingerprint(problems []*analyze.Problem) map[string]lint.Severity {
+	severities := make(map[string]lint.Severity)
+	for _, problem := range problems {
+		effects := problem.Findings()[len(problem.Causes):]
+		for _, f := range effects {
+			severities[f.Fingerprint] = max(severities[f.Fingerprint], f.Severity)
+		}
+		severities[problem.Causes[0].Fingerprint] = problem.Severity
+	}
+	return severities
 }
 
 // isHandledByChange reports whether the restarts with target resolve cause, or a gate reports it.
@@ -392,7 +401,7 @@ func (e *evaluator) evaluateUpgrade() {
 		e.checkKnownRelease(upgradeBlockedID, maxRelease(e.newestEver, to))
 	}
 	switch {
-	case !compat.IsKnown(to):
+	case !compat.IsKnown(to): // reported above
 	case next == to:
 		e.checkMarkers(to)
 	default:
@@ -403,7 +412,9 @@ func (e *evaluator) evaluateUpgrade() {
 	e.checkOptionUpgrades(next)
 	e.checkOptionStarts(upgradeBlockedID, next)
 	for i := range upgradeGates {
-		if g := &upgradeGates[i]; e.oldest.Compare(g.since) < 0 && g.since.Compare(next) <= 0 {
+		g := &upgradeGates[i]
+		isCrossed := e.oldest.Compare(g.since) < 0 && g.since.Compare(next) <= 0
+		if isCrossed {
 			e.reportGate(g, upgradeBlockedID, g.detect(e.Capture))
 		}
 	}
@@ -430,7 +441,7 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 		for i := range e.changes {
 			e.changes[i].Stage = remediation.Change
 		}
-	case e.report.has(Blocker), e.report.has(Unknown):
+	case e.report.has(Blocker), e.report.has(Unknown): // the plan has only the repairs
 	case !e.CanReadSchema(cluster.Exactly(next)): // partitions might not start on that release
 	default:
 		if !compat.IsSameMinor(e.oldest, next) {
@@ -495,13 +506,7 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 // schedule puts the steps of the matching findings into a stage of the plan. If any rollback gate
 // only restricts the target release, the strictest such gate replaces all rollback gates.
 func (e *evaluator) schedule(stage remediation.Stage, match func(*Finding) bool) {
-	var strictest *Finding
-	var oldest cluster.Release
-	for i := range e.report.Findings {
-		if f := &e.report.Findings[i]; match(f) && f.Rule == noRollbackID && f.oldestAllowed.Compare(oldest) > 0 {
-			strictest, oldest = f, f.oldestAllowed
-		}
-	}
+	strictest := e.strictestRollbackGate(match)
 	for i := range e.report.Findings {
 		f := &e.report.Findings[i]
 		isReplaced := f.Rule == noRollbackID && strictest != nil && f != strictest
@@ -509,6 +514,20 @@ func (e *evaluator) schedule(stage remediation.Stage, match func(*Finding) bool)
 			f.stage = stage
 		}
 	}
+}
+
+// strictestRollbackGate returns the matching finding of a rollback gate that demands the newest
+// target release, or nil if none demands one.
+func (e *evaluator) strictestRollbackGate(match func(*Finding) bool) (strictest *Finding) {
+	var demanded cluster.Release
+	for i := range e.report.Findings {
+		f := &e.report.Findings[i]
+		if match(f) && f.Rule == noRollbackID && f.oldestAllowed.Compare(demanded) > 0 {
+			strictest = f
+			demanded = f.oldestAllowed
+		}
+	}
+	return strictest
 }
 
 // addChange adds actions of the upgrade or rollback itself to a stage of the plan.
@@ -582,7 +601,8 @@ func (e *evaluator) checkRollback() {
 	e.checkOptionStarts(noRollbackID, target)
 	e.checkRuleBook(target)
 	for _, g := range rollbackGates {
-		if target.Compare(g.since) >= 0 || g.since.Compare(newest) > 0 {
+		isCrossed := target.Compare(g.since) < 0 && g.since.Compare(newest) <= 0
+		if !isCrossed {
 			continue
 		}
 		if g.plannedActions == nil {

@@ -53,19 +53,27 @@ func (e *evaluator) checkEvidence() {
 	failed.merge(e.unreportedReplicas())
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
-	wasQueried := e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig)
-	if e.Document(documents.LiveConfig) != nil || wasQueried {
-		shouldReport := func(n *snapshots.Node) bool {
-			return n.Release.Has(cluster.NodeTables) && !e.status.IsUnresponsive(n.ID)
-		}
-		if silent := nodesWithoutLiveSettings(e.Capture, shouldReport); len(silent) > 0 {
-			failed.add(text.Position{}, "%s has no rows of %s", documents.LiveConfig, wording.JoinAnd(silent))
-		}
-	}
+	failed.merge(e.unreportedSettings())
 	e.reportUnknown(upgradeBlockedID, failed, &gate{
 		id: "failed-evidence", plannedActions: captureAgain,
 		message: "A part of the capture is missing or unreadable, so it may hide a blocker.",
 	})
+}
+
+// unreportedSettings finds the responsive nodes that have the table config, but no rows in the
+// result of its query.
+func (e *evaluator) unreportedSettings() (found detection) {
+	wasQueried := e.oldest.Has(cluster.NodeTables) && e.HasQueryResult(documents.LiveConfig)
+	if e.Document(documents.LiveConfig) == nil && !wasQueried {
+		return found
+	}
+	shouldReport := func(n *snapshots.Node) bool {
+		return n.Release.Has(cluster.NodeTables) && !e.status.IsUnresponsive(n.ID)
+	}
+	if nodes := nodesWithoutLiveSettings(e.Capture, shouldReport); len(nodes) > 0 {
+		found.add(text.Position{}, "%s has no rows of %s", documents.LiveConfig, wording.JoinAnd(nodes))
+	}
+	return found
 }
 
 // unreportedReplicas finds the replicas on responsive workers that have no row in a captured table
@@ -135,8 +143,11 @@ func (e *evaluator) partitionsWithTooFewRows() []cluster.PartitionID {
 // absence sets isUncaptured: the query may not have selected the columns, and restatectl omits NULL
 // values. The rows of one node have the same columns, so only the first is examined.
 func (e *evaluator) missingFeatureColumns() (failed detection, isUncaptured bool) {
+	if e.Live == nil {
+		return failed, false
+	}
 	seen := make(map[cluster.NodeID]bool)
-	for i := 0; e.Live != nil && i < len(e.Live.Processors); i++ {
+	for i := range e.Live.Processors {
 		processor := &e.Live.Processors[i]
 		node := e.Nodes.Get(processor.Node.ID)
 		if seen[processor.Node.ID] || node == nil || !maxRelease(node.Release, e.oldest).Has(cluster.FeatureFlags) {

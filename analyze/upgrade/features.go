@@ -40,6 +40,7 @@ func (u usage) String() string {
 // so a capture that exceeds it still has unknown names among those listed.
 const maxUsages = 100
 
+// firstKeys returns up to maxUsages keys of m, in ascending order.
 func firstKeys[V any](m map[string]V) []string {
 	keys := slices.Sorted(maps.Keys(m))
 	return keys[:min(len(keys), maxUsages)]
@@ -47,9 +48,6 @@ func firstKeys[V any](m map[string]V) []string {
 
 // featureUsages returns the cluster, partition and storage features in the capture.
 func (e *evaluator) featureUsages() (usages []usage) {
-	add := func(kind compat.Kind, name string, found detection) {
-		usages = append(usages, usage{kind, []string{name}, compat.FeatureLimit(kind, name), found})
-	}
 	if e.Nodes != nil {
 		features := make(map[string]bool)
 		for _, name := range e.Nodes.Features {
@@ -57,18 +55,30 @@ func (e *evaluator) featureUsages() (usages []usage) {
 		}
 		for _, name := range firstKeys(features) {
 			found := detection{observed: []string{name}, positions: []text.Position{e.Nodes.FeaturesPos}}
-			add(compat.ClusterFeature, name, found)
+			usages = append(usages, featureUsage(compat.ClusterFeature, name, found))
 		}
 	}
 	byFeature := processorsByFeature(e.Capture)
 	for _, name := range firstKeys(byFeature) {
-		add(compat.PartitionFeature, name, detection{}.withProcessors(byFeature[name]))
+		found := detection{}.withProcessors(byFeature[name])
+		usages = append(usages, featureUsage(compat.PartitionFeature, name, found))
 	}
+	return append(usages, e.storageFeatureUsages()...)
+}
+
+func featureUsage(kind compat.Kind, name string, found detection) usage {
+	return usage{kind: kind, names: []string{name}, limit: compat.FeatureLimit(kind, name), detection: found}
+}
+
+// storageFeatureUsages returns a usage for each unknown storage feature, and one for each
+// combination of known ones, because their limit depends on the combination.
+func (e *evaluator) storageFeatureUsages() (usages []usage) {
 	isKnown := func(name string) bool { return compat.FeatureLimit(compat.StorageFeature, name).IsKnown() }
 	byStorage := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
 	for _, name := range firstKeys(byStorage) {
 		if !isKnown(name) {
-			add(compat.StorageFeature, name, detection{}.withProcessors(byStorage[name]))
+			found := detection{}.withProcessors(byStorage[name])
+			usages = append(usages, featureUsage(compat.StorageFeature, name, found))
 		}
 	}
 	combinations := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string {
@@ -146,23 +156,26 @@ func optionsWithin(name string, value any, depth int) (options []string) {
 // node enables, keyed by name.
 func enabledOptions(capture *evidence.Capture) map[string]detection {
 	options := make(map[string]detection)
-	add := func(name string, at text.Position, isLive bool, format string, source any) {
-		name = text.Untrusted(name).String()
-		found := options[name]
-		found.add(at, format, source, name)
-		found.isLive = found.isLive || isLive
-		options[name] = found
-	}
-	for _, c := range capture.Configs {
-		for setting, value := range c.All() {
-			for _, name := range optionsWithin(setting, value, 0) {
-				add(name, c.Pos(setting), false, "%s sets %s", c.Source.Name)
+	for _, config := range capture.Configs {
+		for setting, value := range config.All() {
+			for _, option := range optionsWithin(setting, value, 0) {
+				name := text.Untrusted(option).String()
+				found := options[name]
+				found.add(config.Pos(setting), "%s sets %s", config.Source.Name, name)
+				options[name] = found
 			}
 		}
 	}
-	for i := 0; capture.Live != nil && i < len(capture.Live.Settings); i++ {
+	if capture.Live == nil {
+		return options
+	}
+	for i := range capture.Live.Settings {
 		if setting := &capture.Live.Settings[i]; isExperimental(setting.Key) && !setting.IsDisabled() {
-			add(setting.Key, setting.Pos(), true, "%v runs with %s", setting.Node)
+			name := text.Untrusted(setting.Key).String()
+			found := options[name]
+			found.add(setting.Pos(), "%v runs with %s", setting.Node, name)
+			found.isLive = true
+			options[name] = found
 		}
 	}
 	return options
@@ -179,9 +192,9 @@ func (e *evaluator) usedOptions() map[string]detection {
 	return options
 }
 
-// checkOptionVariables reports as unknown each experimental option that an environment variable
-// sets to a value that neither the capture nor the operator gives.
-func (e *evaluator) checkOptionVariables() {
+// hiddenOptionVariables returns the experimental options that environment variables set, and whose
+// values neither the running nodes nor the operator give.
+func (e *evaluator) hiddenOptionVariables() []string {
 	hasAllSettings := e.IsFullyCaptured(documents.LiveConfig) &&
 		len(nodesWithoutLiveSettings(e.Capture, func(*snapshots.Node) bool { return true })) == 0
 	hidden := make(map[string]bool)
@@ -197,7 +210,13 @@ func (e *evaluator) checkOptionVariables() {
 			hidden[name] = true
 		}
 	}
-	for _, name := range firstKeys(hidden) {
+	return firstKeys(hidden)
+}
+
+// checkOptionVariables reports as unknown each experimental option that an environment variable
+// sets to a value that neither the capture nor the operator gives.
+func (e *evaluator) checkOptionVariables() {
+	for _, name := range e.hiddenOptionVariables() {
 		hasValue := func(c *serverconfig.Server) bool { return c.Get(name) != nil && !c.IsSetInFile(name) }
 		if slices.ContainsFunc(e.Configs, hasValue) {
 			continue // the capture also has the environment with its values
@@ -220,37 +239,45 @@ func (e *evaluator) checkOptionVariables() {
 }
 
 // optionUsages returns the usages of those usedOptions that a release up to newest can have acted
-// on. The tables cannot rule that out for an option that a running node reports, nor for an option
-// of a later release if a patch is newer than all known ones. An option is left out if the features
-// that it enables are visible, because those are the better evidence.
+// on. The tables cannot rule that out for an option that a running node reports.
 func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 	found := e.usedOptions()
-	known := make(map[string]cluster.Release)
-	for _, option := range compat.Options() {
-		known[option.Name] = option.Since
-	}
-	isNewerPatch := func(release cluster.Release) bool { return compat.JudgedAs(release) != release }
-	hasNewerPatch := slices.ContainsFunc([]cluster.Release{e.oldest, e.newest, e.newestEver, newest}, isNewerPatch)
 	for _, name := range firstKeys(found) {
 		limit := compat.OptionLimit(name, newest)
-		setting := serverconfig.LookupSetting(name)
-		isLater := known[name].Compare(newest) > 0
-		if setting != nil {
-			isLater = !isReadByAny(setting, compat.Release(0, 0), newest)
-		}
-		isRetired := setting != nil && !isLater && !limit.IsKnown() && !isReadByAny(setting, e.oldest, newest)
-		isCertainlyLater := isLater && !hasNewerPatch
-		isIgnored := isRetired || isCertainlyLater
 		switch {
-		// harmless until the registry changes, which has its own gates
 		case name == compactSchemaOption && newest.Has(cluster.ReadsCompactSchema):
-		case isIgnored && !found[name].isLive:
+		// harmless until the registry changes, which has its own gates
+		case !found[name].isLive && e.isOptionIgnored(name, limit, newest):
 		case len(limit.Traces) > 0 && lists.All(limit.Traces, e.hasFeature):
+		// the features that it enables are the better evidence
 		default:
 			usages = append(usages, usage{compat.Option, []string{name}, limit, found[name]})
 		}
 	}
 	return usages
+}
+
+// isOptionIgnored reports whether the option name has no effect on the releases up to newest: only
+// later releases read it, or it is retired and has no known limit. A patch that is newer than all
+// known ones may read an option of a later release.
+func (e *evaluator) isOptionIgnored(name string, limit compat.Limit, newest cluster.Release) bool {
+	if isIntroducedAfter(name, newest) {
+		isKnownPatch := func(release cluster.Release) bool { return compat.JudgedAs(release) == release }
+		return lists.All([]cluster.Release{e.oldest, e.newest, e.newestEver, newest}, isKnownPatch)
+	}
+	setting := serverconfig.LookupSetting(name)
+	isRetired := setting != nil && !isReadByAny(setting, e.oldest, newest)
+	return isRetired && !limit.IsKnown()
+}
+
+// isIntroducedAfter reports whether option is known, and no release up to the given one reads it.
+func isIntroducedAfter(option string, release cluster.Release) bool {
+	if setting := serverconfig.LookupSetting(option); setting != nil {
+		return !isReadByAny(setting, compat.Release(0, 0), release)
+	}
+	return slices.ContainsFunc(compat.Options(), func(known compat.KnownOption) bool {
+		return known.Name == option && known.Since.Compare(release) > 0
+	})
 }
 
 // isReadByAny reports whether a release from oldest to newest may read setting.
@@ -290,11 +317,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 
 // checkUsage is checkCompatibility for one feature or option whose limit is known.
 func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.Release) {
-	limitGate := gate{id: used.limit.ID, evidence: used.limit.Evidence(target), oldestAllowed: used.limit.Oldest()}
-	limitGate.subject = gateSubject{used.names[0], target}
-	if !limitGate.oldestAllowed.IsZero() {
-		limitGate.plannedActions = stayOn(limitGate.oldestAllowed)
-	}
+	limitGate := used.gateFor(target)
 	support := used.limit.Support(target)
 	isNoOlder := target.Compare(newest) >= 0
 	isOnlyInSource := support == compat.Supported && used.limit.Support(compat.JudgedAs(target)) != compat.Supported
@@ -307,38 +330,66 @@ func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.
 			used, target)
 		limitGate.plannedActions = nil
 		limitGate.oldestAllowed = cluster.Release{}
-		e.reportUnknown(check, used.detection, &limitGate)
+		e.reportUnknown(check, used.detection, limitGate)
 	case isNoOlder && used.kind == compat.Option, isNoOlder && support == compat.Unknown:
 		// The cluster already runs with it, and target is no older.
 	case support == compat.Unsupported:
-		limitGate.isBlocker = true
-		sentence := fmt.Sprintf("Restate %v does not support %v. ", target, used)
-		limitGate.message = strings.TrimSpace(sentence + used.limit.Consequence)
-		if !slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == limitGate.id }) {
-			e.reportGate(&limitGate, check, used.detection)
-		}
+		e.reportUnsupported(check, used, target)
 	// the release itself is a blocker
 	case target.Compare(compat.Lookup(newest).MinRollbackTo) < 0:
 	case support == compat.Unknown && used.limit.IsAmbiguous:
-		limitGate.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
-			"order of the migrations, which a capture does not show.", used, target)
-		if e.mayBeNewStore(used.names) {
-			advice := message.New("If no option for these migrations was ever enabled, rerun with --uses {}. "+
-				"Otherwise stay on {} or newer.", NoFeature, limitGate.oldestAllowed)
-			limitGate.plannedActions = actions.List{{Kind: actions.Inspect, Do: advice}}
-			limitGate.oldestAllowed = cluster.Release{}
-		}
-		e.reportUnknown(check, used.detection, &limitGate)
+		e.reportAmbiguous(check, used, target)
 	case support == compat.Unknown:
 		limitGate.message = fmt.Sprintf(
 			"The cluster uses %v. No measurement shows whether Restate %v can run on its data.", used, target)
-		e.reportUnknown(check, used.detection, &limitGate)
+		e.reportUnknown(check, used.detection, limitGate)
 	case isUndocumentedOption && !serverconfig.LookupSetting(used.names[0]).IsReadBy(target):
 		f := newFinding(check, limitGate.id, fmt.Sprintf("Data that only %s creates. "+
 			"The rollback was measured with state, promises and plain invocations.", used.names[0]))
 		f.Source = limitGate.evidence
 		e.report.addUndecided(f, "a test of the rollback with your own workload")
 	}
+}
+
+// gateFor returns a gate, still without a message, for running target despite the limit of u.
+func (u usage) gateFor(target cluster.Release) *gate {
+	limitGate := &gate{
+		id:            u.limit.ID,
+		subject:       gateSubject{u.names[0], target},
+		evidence:      u.limit.Evidence(target),
+		oldestAllowed: u.limit.Oldest(),
+	}
+	if !limitGate.oldestAllowed.IsZero() {
+		limitGate.plannedActions = stayOn(limitGate.oldestAllowed)
+	}
+	return limitGate
+}
+
+// reportUnsupported reports as a blocker that target does not support used. An option shares its
+// limit with the feature that it enables, so each limit is reported only once.
+func (e *evaluator) reportUnsupported(check string, used usage, target cluster.Release) {
+	if slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == used.limit.ID }) {
+		return
+	}
+	limitGate := used.gateFor(target)
+	limitGate.isBlocker = true
+	sentence := fmt.Sprintf("Restate %v does not support %v. ", target, used)
+	limitGate.message = strings.TrimSpace(sentence + used.limit.Consequence)
+	e.reportGate(limitGate, check, used.detection)
+}
+
+// reportAmbiguous reports as unknown that target runs on only some stores with the features used.
+func (e *evaluator) reportAmbiguous(check string, used usage, target cluster.Release) {
+	limitGate := used.gateFor(target)
+	limitGate.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
+		"order of the migrations, which a capture does not show.", used, target)
+	if e.mayBeNewStore(used.names) {
+		advice := message.New("If no option for these migrations was ever enabled, rerun with --uses {}. "+
+			"Otherwise stay on {} or newer.", NoFeature, limitGate.oldestAllowed)
+		limitGate.plannedActions = actions.List{{Kind: actions.Inspect, Do: advice}}
+		limitGate.oldestAllowed = cluster.Release{}
+	}
+	e.reportUnknown(check, used.detection, limitGate)
 }
 
 // checkOptionUpgrades blocks an upgrade to target that was measured to fail with an experimental

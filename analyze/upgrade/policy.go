@@ -17,7 +17,7 @@ import (
 )
 
 // This file holds all that makes an upgrade differ from the restart of one node, which
-// analyze.Result.MayStop decides.
+// diagnosis.Result.MayStop decides.
 //
 // An upgrade allows more in two cases. A cluster without a fault may restart although it has, or
 // may have, too little redundancy, because it could otherwise never be upgraded: the rule
@@ -43,63 +43,106 @@ func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
 // checkClusterStatus applies the policy of this file. The obstacles StoreDefect and
 // RestartForbidden have findings of their own, which checkRules reports.
 func (e *evaluator) checkClusterStatus() {
-	now := e.status
-	verdict := diagnosis.StatusVerdict(e.status)
-	item := newFinding(upgradeBlockedID, healthGate, verdict.Text())
-	item.goals = remediation.Goals(now)
-	item.Source = "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
-	if len(e.unneeded) > 0 {
-		e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID,
-			message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. "+
-				"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.").
-				String()))
+	e.warnOfUnneededNodes()
+	item := e.newHealthFinding()
+	obstacles := e.restartObstacles()
+	// The status gets at most one finding, from the first of these checks that has one.
+	isReported := e.reportUnhealthyCluster(item, obstacles) || e.reportUnknownHealth(item)
+	if !isReported {
+		e.reportMissingRedundancy(item, obstacles)
 	}
-	hasOtherFault := slices.ContainsFunc(now.Conditions, func(c health.Condition) bool {
-		return c.Kind.Degrades() && c.Kind != health.NodesDown
-	})
-	isNeededNodeDown := len(now.Unresponsive) > len(e.unneeded)
-	hasLivenessData := len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil
-	switch has := e.restartObstacles(); {
+	e.checkFrozenLeaders()
+}
+
+func (e *evaluator) warnOfUnneededNodes() {
+	if len(e.unneeded) == 0 {
+		return
+	}
+	title := message.Nodes(e.unneeded...).Expand("{nodes} {is|are} down, but the restarts do not need {it|them}. " +
+		"Remove {it|them} from the cluster, or start {it|them} only with the release of the other nodes.")
+	e.report.add(Warning, newFinding(upgradeBlockedID, unneededNodesID, title.String()))
+}
+
+// newHealthFinding returns a finding with the verdict on the cluster's status, and its repairs.
+func (e *evaluator) newHealthFinding() Finding {
+	item := newFinding(upgradeBlockedID, healthGate, diagnosis.StatusVerdict(e.status).Text())
+	item.goals = remediation.Goals(e.status)
+	item.Source = "Restate documentation, upgrading: a rolling upgrade needs the other nodes"
+	return item
+}
+
+// reportUnhealthyCluster adds item if the cluster needs a repair or time to recover, and reports
+// whether it did.
+func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Obstacle]bool) bool {
+	status := e.status
+	verdict := diagnosis.StatusVerdict(status)
+	isNeededNodeDown := len(status.Unresponsive) > len(e.unneeded)
+	switch {
 	case e.upgradeEndsOutage:
 		item.goals = nil // they are the change itself
 		item.downtime = "The cluster has an outage now, which this upgrade ends. " + verdict.Explanation
 		e.report.add(Warning, item)
-	case has[health.CurrentOutage], has[health.DataAtRisk], isNeededNodeDown, len(now.Impaired) > 0:
+	case obstacles[health.CurrentOutage], obstacles[health.DataAtRisk], isNeededNodeDown, len(status.Impaired) > 0:
 		item.Observed = verdict.Caveats
 		e.report.add(Blocker, item)
-	case has[health.Recovering]:
+	case obstacles[health.Recovering]:
 		item.Gate = "wait"
-		item.Title = "Wait, and capture again. " + now.Describe(now.Awaited()[0]).String()
+		item.Title = "Wait, and capture again. " + status.Describe(status.Awaited()[0]).String()
 		e.report.add(Blocker, item)
-	case now.LacksEvidence(health.ClaimRestartable):
+	default:
+		return false
+	}
+	return true
+}
+
+// reportUnknownHealth adds item if the capture does not show that the cluster is healthy, and
+// reports whether it did. Liveness data that was never captured does not prevent a "go".
+func (e *evaluator) reportUnknownHealth(item Finding) bool {
+	status := e.status
+	hasLivenessData := len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil
+	switch {
+	case status.LacksEvidence(health.ClaimRestartable):
 		e.report.add(Unknown, item) // its steps repeat the failed requests
-	case now.Has(health.ExternalStoreAssumed):
-		item.Title = now.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String()
+	case status.Has(health.ExternalStoreAssumed):
+		item.Title = status.Describe(health.Condition{Kind: health.ExternalStoreAssumed}).String()
 		item.Source = ""
 		item.goals = nil
 		item.Actions = actions.List{actions.CaptureAgain.Described(
 			"Take a full capture with `restate-lint capture`, which shows the metadata store, " +
 				"and rerun restate-lint upgrade.")}
 		e.report.add(Unknown, item)
-	case now.Service == health.ServiceUnknown && hasLivenessData:
+	case status.Service == health.ServiceUnknown && hasLivenessData:
 		item.Actions = captureAgain
 		e.report.add(Unknown, item)
-	case now.Service == health.ServiceUnknown, now.Basis == health.MetadataOnly:
+	case status.Service == health.ServiceUnknown, status.Basis == health.MetadataOnly:
 		item.Title = "Whether all nodes are up, and all partitions are available."
 		e.report.addUndecided(item, "sql/nodes, sql/partition_state")
+	default:
+		return false
+	}
+	return true
+}
+
+// reportMissingRedundancy adds item if a restart may cause downtime. That prevents a "go" only if
+// the cluster has a fault other than stopped nodes.
+func (e *evaluator) reportMissingRedundancy(item Finding, obstacles map[health.Obstacle]bool) {
+	status := e.status
+	hasOtherFault := slices.ContainsFunc(status.Conditions, func(c health.Condition) bool {
+		return c.Kind.Degrades() && c.Kind != health.NodesDown
+	})
+	switch {
 	case len(e.nodes) == 1: // a rule reports other single points of failure
 		item.Title = fmt.Sprintf("%v is the only node. The cluster is unavailable while it restarts.", e.nodes[0].ID)
 		item.downtime = item.Title
 		e.report.add(Warning, item)
-	case hasOtherFault && has[health.PredictedOutage], hasOtherFault && len(now.CriticalNodes()) > 0:
+	case hasOtherFault && obstacles[health.PredictedOutage], hasOtherFault && len(status.CriticalNodes()) > 0:
 		e.report.add(Blocker, item)
-	case hasOtherFault && has[health.UnknownAvailability]:
+	case hasOtherFault && obstacles[health.UnknownAvailability]:
 		e.report.add(Unknown, item)
-	case now.RedundancyIncomplete:
+	case status.RedundancyIncomplete:
 		item.Title = "The cluster is too large to simulate the restart of every node."
 		e.report.add(Warning, item)
 	}
-	e.checkFrozenLeaders()
 }
 
 // mergeDataRisk avoids two blockers for one fault. If the status of the cluster blocks the change

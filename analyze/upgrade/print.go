@@ -153,11 +153,12 @@ func addProcedure(p *page.Page, result *Report) {
 		if item.downtime != "" {
 			p.AddLabelled(0, "Downtime:", item.downtime)
 		}
-		hasOwnSteps := slices.ContainsFunc(item.Steps, func(step actions.Step) bool { return step.Number == 0 })
+		hasOwnSteps := slices.ContainsFunc(item.Steps, isOutsidePlan)
 		switch {
 		case p.ShowAll:
 			warnings = append(warnings, item)
 		case item.downtime != "", item.precaution != nil && !hasOwnSteps, item.repeatsStep():
+			// the line on downtime or a numbered step states it
 		case item.fault != nil:
 			faults = append(faults, item)
 		default:
@@ -178,6 +179,8 @@ func addProcedure(p *page.Page, result *Report) {
 	addKnownFaults(p, faults)
 	addWarnings(p, warnings)
 }
+
+func isOutsidePlan(step actions.Step) bool { return step.Number == 0 }
 
 // itemIndent is the indentation of findings, in columns.
 const itemIndent = 2
@@ -210,7 +213,7 @@ func addWarnings(p *page.Page, warnings []Finding) {
 		p.AddSection("Warnings")
 	}
 	for _, item := range warnings {
-		item.Steps = lists.Filter(item.Steps, func(step actions.Step) bool { return step.Number == 0 })
+		item.Steps = lists.Filter(item.Steps, isOutsidePlan)
 		addUpgradeItem(p, page.Amber.Span("warning"), item)
 	}
 }
@@ -266,7 +269,6 @@ func describeInput(kind documents.Kind) string {
 func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	width := len(word.Text) + 1
 	indent := itemIndent + width + 1
-	isDetailed := p.ShowAll || item.Class != Warning
 	if item.Gate == "" {
 		p.AddItem(itemIndent, width, word, item.Title, report.RuleTag(&item.Finding))
 	} else {
@@ -275,29 +277,37 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	if item.caveats != "" {
 		p.AddIndented(indent, item.caveats)
 	}
-	if item.isWeakness() && !isDetailed {
+	if item.isWeakness() && !showsDetails(p, &item) {
 		return // its repair is no part of the change
 	}
-	showsObserved := isDetailed || item.Gate == "" || item.Pos.File != ""
-	if item.Observed != "" && showsObserved {
-		p.AddIndented(indent, item.Observed)
-	}
-	positions := analyze.FindingPositions(&item.Finding)
-	if item.Gate == "" {
-		positions = positions[:1] // check prints the evidence of a rule
-	}
-	for _, at := range positions {
-		showsPosition := isDetailed || at.Line > 1
-		if at.File != "" && showsPosition {
-			p.AddIndented(indent, "at ", report.FormatPos(at)).NoWrap = true
-		}
-	}
+	addItemEvidence(p, indent, &item)
 	for _, step := range item.Steps {
 		bullet := page.Join(page.Plain.TerminalSpan("-"))
 		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: indent, Label: bullet, Steps: []actions.Step{step}})
 	}
-	if item.Gate != "" && isDetailed {
+	if item.Gate != "" && showsDetails(p, &item) {
 		p.AddIndented(indent, page.Code.Span(item.Rule), wording.Parenthesize(item.Source))
+	}
+}
+
+func showsDetails(p *page.Page, item *Finding) bool { return p.ShowAll || item.Class != Warning }
+
+// addItemEvidence adds what was observed for a finding, and where.
+func addItemEvidence(p *page.Page, indent int, item *Finding) {
+	isFromRule := item.Gate == ""
+	showsObserved := showsDetails(p, item) || isFromRule || item.Pos.File != ""
+	if item.Observed != "" && showsObserved {
+		p.AddIndented(indent, item.Observed)
+	}
+	positions := analyze.FindingPositions(&item.Finding)
+	if isFromRule {
+		positions = positions[:1] // check prints the evidence of a rule
+	}
+	for _, at := range positions {
+		showsPosition := showsDetails(p, item) || at.Line > 1
+		if at.File != "" && showsPosition {
+			p.AddIndented(indent, "at ", report.FormatPos(at)).NoWrap = true
+		}
 	}
 }
 

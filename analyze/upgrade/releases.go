@@ -22,6 +22,21 @@ func (e *evaluator) determineReleases() error {
 	for _, marker := range e.Markers {
 		e.newestEver = maxRelease(e.newestEver, marker.MaxRelease)
 	}
+	e.recordNodeReleases()
+	running := e.report.Running
+	if len(running) == 0 {
+		running = []ReleaseGroup{{Release: e.withDeclaredRelease(e.Release())}}
+	}
+	e.from = running[0].Release
+	e.oldest = e.from.Oldest()
+	e.newest = running[len(running)-1].Release.Oldest()
+	e.newestEver = maxRelease(e.newestEver, e.newest)
+	e.report.From = e.oldest
+	return e.checkRange()
+}
+
+// recordNodeReleases sets e.members and Report.Running, each with the oldest release first.
+func (e *evaluator) recordNodeReleases() {
 	groups := make(map[cluster.ReleaseRange][]cluster.NodeID)
 	for _, node := range e.nodes {
 		release := e.ReleaseOf(node)
@@ -35,19 +50,9 @@ func (e *evaluator) determineReleases() error {
 	for release, nodes := range groups {
 		e.report.Running = append(e.report.Running, ReleaseGroup{release, nodes})
 	}
-	running := e.report.Running
-	slices.SortFunc(running, func(a, b ReleaseGroup) int {
+	slices.SortFunc(e.report.Running, func(a, b ReleaseGroup) int {
 		return cmp.Or(a.Release.Oldest().Compare(b.Release.Oldest()), cmp.Compare(a.Nodes[0], b.Nodes[0]))
 	})
-	if len(running) == 0 {
-		running = []ReleaseGroup{{Release: e.withDeclaredRelease(e.Release())}}
-	}
-	e.from = running[0].Release
-	e.oldest = e.from.Oldest()
-	e.newest = running[len(running)-1].Release.Oldest()
-	e.newestEver = maxRelease(e.newestEver, e.newest)
-	e.report.From = e.oldest
-	return e.checkRange()
 }
 
 // withDeclaredRelease returns Request.From in place of the release that the capture suggests for

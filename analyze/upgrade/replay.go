@@ -97,7 +97,10 @@ func newestRuleBook(capture *evidence.Capture) (version cluster.Version, at text
 	if d := capture.Document(documents.RuleBook); d != nil {
 		version, at = d.Version, lint.DocumentPos(d)
 	}
-	for i := 0; capture.Live != nil && i < len(capture.Live.Processors); i++ {
+	if capture.Live == nil {
+		return version, at
+	}
+	for i := range capture.Live.Processors {
 		if p := &capture.Live.Processors[i]; p.RuleBookVersion > version {
 			version, at = p.RuleBookVersion, p.Pos()
 		}

@@ -46,24 +46,28 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 		}
 	}
 	role := e.lastRole(target)
-	rank := func(n Node) (rank int) {
-		if n.node.HasRole(role) {
-			rank++
-			if !n.node.HasRole(cluster.RoleWorker) {
-				rank++
-			}
-		}
-		if !isUpgrade {
-			return -rank
-		}
-		return rank
-	}
 	slices.SortStableFunc(e.report.Remaining, func(a, b Node) int {
 		if !compat.IsSameMinor(a.Release, b.Release) {
 			return a.Release.Compare(b.Release)
 		}
-		return cmp.Compare(rank(a), rank(b))
+		order := cmp.Compare(upgradeRank(a, role), upgradeRank(b, role))
+		if isUpgrade {
+			return order
+		}
+		return -order
 	})
+}
+
+// upgradeRank orders the nodes of one release so that lastRole is upgraded after the workers, as
+// far as possible.
+func upgradeRank(n Node, lastRole cluster.Role) int {
+	switch {
+	case !n.node.HasRole(lastRole):
+		return 0
+	case n.node.HasRole(cluster.RoleWorker):
+		return 1
+	}
+	return 2
 }
 
 // lastRole returns the role that causes a known fault on the way to target if it runs a newer
@@ -82,7 +86,11 @@ func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
 // still has to restart, with target. The result is empty unless another node can cause the fault.
 func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
 	var older, newer []Node
-	add := func(n Node, releases ...cluster.Release) {
+	for position, n := range slices.Concat(e.report.Done, e.report.Remaining) {
+		releases := []cluster.Release{n.Release}
+		if mustRestart := position >= len(e.report.Done); mustRestart {
+			releases = append(releases, target)
+		}
 		newest := slices.MaxFunc(releases, cluster.Release.Compare)
 		if newest.Compare(fault.Beside) >= 0 && n.node.HasRole(fault.BesideRole) {
 			newer = append(newer, n)
@@ -91,12 +99,6 @@ func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Rele
 			n.Release = releases[i]
 			older = append(older, n)
 		}
-	}
-	for _, n := range e.report.Done {
-		add(n, n.Release)
-	}
-	for _, n := range e.report.Remaining {
-		add(n, n.Release, target)
 	}
 	return slices.DeleteFunc(older, func(n Node) bool {
 		isOnlyNewerNode := len(newer) == 1 && newer[0].ID == n.ID
@@ -110,39 +112,23 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 	if e.report.isComplete() {
 		return
 	}
-	reported := make(map[string]bool)
-	warn := func(fault *knownfaults.Fault, release cluster.Release, item Finding) {
-		item.Rule = knownFaultID
-		item.Gate = fault.ID()
-		item.Source = fault.Source()
-		item.fault = fault
-		item.precaution = fault.Precaution
-		item.Title = fault.Title(release) + "."
-		item.Why = fault.Why
-		if len(item.Actions) == 0 { // without a workaround, only the explanation shows what to watch for
-			item.Title += " " + item.Why
-			item.Why = ""
-		}
-		e.adviseSaferRelease(fault, target)
-		if !reported[fault.ID()] {
-			e.report.add(Warning, item)
-		}
-		reported[fault.ID()] = true
-	}
+	e.checkFaultsOfRelease(target)
+	e.checkFaultsOfMixedReleases(target)
+}
+
+// checkFaultsOfRelease warns of the faults of target to which the cluster is exposed, and lists as
+// not checked those for which the capture does not show that.
+func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
 	var missing []documents.Kind
 	var undecided []string
 	for _, fault := range knownfaults.OfReleases() {
 		if !fault.Affects(target) {
 			continue
 		}
-		list := fault.Workaround
-		if compat.IsSameMinor(fault.Fixed, target) {
-			chooseFixed := actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)
-			list = append(actions.List{chooseFixed}, list...)
-		}
 		observed, lacking := e.exposure(fault)
 		if observed != "" {
-			warn(fault, target, Finding{Finding: lint.Finding{Observed: observed, Actions: list}, isOptional: true})
+			e.warnOfFault(fault, target, observed, waysToAvoid(fault, target))
+			e.adviseSaferRelease(fault, target)
 		} else if len(lacking) > 0 {
 			missing = append(missing, lacking...)
 			undecided = append(undecided, "#"+fault.Issue)
@@ -155,16 +141,52 @@ func (e *evaluator) checkKnownFaults(target cluster.Release) {
 		missing = lists.SortedUnion(missing)
 		e.report.addUndecided(newFinding(upgradeBlockedID, "known-faults", title), wording.Join(missing, ", "))
 	}
+}
+
+// waysToAvoid returns the workaround for a fault of target, preceded by the choice of a patch that
+// has a fix, if there is one.
+func waysToAvoid(fault *knownfaults.Fault, target cluster.Release) actions.List {
+	if !compat.IsSameMinor(fault.Fixed, target) {
+		return fault.Workaround
+	}
+	chooseFixed := actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)
+	return append(actions.List{chooseFixed}, fault.Workaround...)
+}
+
+// checkFaultsOfMixedReleases warns of the faults that can affect workers on the way to target.
+func (e *evaluator) checkFaultsOfMixedReleases(target cluster.Release) {
 	for _, fault := range knownfaults.OfMixedReleases() {
 		workers := e.exposedWorkers(fault, target)
 		if exposure, _ := e.exposure(fault); len(workers) > 0 && exposure != "" {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
-			warn(fault, workers[0].Release, Finding{
-				Finding:    lint.Finding{Observed: observed},
-				isOptional: true,
-			})
+			e.warnOfFault(fault, workers[0].Release, observed, nil)
+			e.adviseSaferRelease(fault, target)
 		}
 	}
+}
+
+// warnOfFault adds a warning of a fault of the affected release, unless the report has one for a
+// fault with the same id. observed is what exposes the cluster. workaround may be empty.
+func (e *evaluator) warnOfFault(
+	fault *knownfaults.Fault, affected cluster.Release, observed string, workaround actions.List,
+) {
+	isSameFault := func(f Finding) bool { return f.fault != nil && f.fault.ID() == fault.ID() }
+	if slices.ContainsFunc(e.report.Findings, isSameFault) {
+		return
+	}
+	item := newFinding(knownFaultID, fault.ID(), fault.Title(affected)+".")
+	item.Observed = observed
+	item.Actions = workaround
+	item.Source = fault.Source()
+	item.fault = fault
+	item.precaution = fault.Precaution
+	item.isOptional = true
+	if len(workaround) > 0 {
+		item.Why = fault.Why
+	} else { // only the explanation shows what to watch for
+		item.Title += " " + fault.Why
+	}
+	e.report.add(Warning, item)
 }
 
 // exposure returns the property of the cluster that makes fault relevant, or "" if the capture

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -52,7 +53,6 @@ func addsRedundancy(node *snapshots.Node, running []*snapshots.Node) bool {
 			return !node.IsWorkerLeaving()
 		}
 		hasRole := func(other *snapshots.Node) bool { return other.HasRole(role) }
-		first := slices.IndexFunc(running, hasRole)
-		return !slices.ContainsFunc(running[first+1:], hasRole) // fewer than two running nodes have the role
+		return len(lists.Filter(running, hasRole)) < 2
 	})
 }
