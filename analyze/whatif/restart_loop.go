@@ -27,12 +27,13 @@ for node in "$@"; do
 done
 for node in "$@"; do gate whatif --without "$node"; done # until the cluster has recovered`
 
-// plainNamePattern matches the node names that are safe as a word in a shell and as a selector.
+// plainNamePattern matches the node names that are safe as a word in a shell.
 var plainNamePattern = text.LazyRegexp(`^[a-z0-9][\w.-]{0,62}$`)
 
 // RestartLoop returns the lines of a POSIX shell script that restarts the nodes ids in order, and
 // waits before each until it may stop. The script refers to a node by its name in nodes, or by its
-// id if that name would need quoting. It returns nil for fewer than two nodes.
+// id if that name would need quoting or select another node. It returns nil for fewer than two
+// nodes.
 func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) []string {
 	if len(ids) < 2 {
 		return nil
@@ -40,9 +41,17 @@ func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) []st
 	words := make([]string, len(ids))
 	for i, id := range ids {
 		words[i] = id.String()
-		if node := nodes.Get(id); node != nil && plainNamePattern().MatchString(string(node.Name)) {
+		if node := nodes.Get(id); node != nil && hasUsableName(node) {
 			words[i] = string(node.Name)
 		}
 	}
 	return strings.Split(strings.Replace(restartLoop, "NODES", strings.Join(words, " "), 1), "\n")
+}
+
+// hasUsableName reports whether the script can refer to node by its name. A selector that is a
+// number means the node with that id, even if another node has it as its name.
+func hasUsableName(node *snapshots.Node) bool {
+	id, err := cluster.ParseNodeID(string(node.Name))
+	selectsOtherNode := err == nil && id != node.ID
+	return plainNamePattern().MatchString(string(node.Name)) && !selectsOtherNode
 }

@@ -1,0 +1,23 @@
+package whatif_test
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/whatif"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// The selector "1" means N1, so the gate would check another node than the one that restarts.
+func TestRestartLoop_AvoidsNameThatSelectsAnotherNode(t *testing.T) {
+	nodes := new(snapshots.NodesConfiguration).WithNodes(
+		&snapshots.Node{ID: 1, Name: "n2"},
+		&snapshots.Node{ID: 2, Name: "1"},
+		&snapshots.Node{ID: 3, Name: "3"},
+	)
+	script := whatif.RestartLoop(nodes, []cluster.NodeID{1, 2, 3})
+	if want := "set -- n2 N2 3"; !slices.Contains(script, want) {
+		t.Errorf("the script lacks the line %q: %q", want, script)
+	}
+}
