@@ -102,36 +102,44 @@ func decodeSlot(data []byte, slot, width int, packed byte, limit int) (Value, er
 	if err != nil {
 		return value, err
 	}
+	err = value.decodeOutOfLine(typ, childWidth)
+	return value, err
+}
+
+// decodeOutOfLine sets v to the value of type typ at v.offset, whose byte width is childWidth.
+func (v *Value) decodeOutOfLine(typ byte, childWidth int) (err error) {
 	switch {
 	case typ == typeKey:
-		value.kind = String
-		value.count, err = keyLength(data, value.offset)
-		return value, err
-	case typ == typeString, typ == typeBlob:
-		value.kind = String
-		if typ == typeBlob {
-			value.kind = Blob
-		}
-		err := value.decodeLength(childWidth, 1)
-		return value, err
+		v.kind = String
+		v.count, err = keyLength(v.data, v.offset)
+		return err
+	case typ == typeString:
+		v.kind = String
+		return v.decodeLength(childWidth, 1)
+	case typ == typeBlob:
+		v.kind = Blob
+		return v.decodeLength(childWidth, 1)
 	case typ >= typeIndirectInt && typ < typeMap:
-		if childWidth > len(data)-value.offset {
-			return value, errOutOfBounds
+		if childWidth > len(v.data)-v.offset {
+			return errOutOfBounds
 		}
-		err := value.decodeScalar(typ-typeIndirectInt+typeInt, value.offset, childWidth)
-		return value, err
+		return v.decodeScalar(typ-typeIndirectInt+typeInt, v.offset, childWidth)
 	case typ == typeMap:
-		value.kind = Map
-		value.slotWidth = childWidth
-		value.headerOffset = value.offset - 3*childWidth
-		err = value.decodeLength(childWidth, childWidth+1)
-		if err == nil {
-			err = value.locateKeys()
-		}
-		return value, err
+		return v.decodeMap(childWidth)
 	}
-	err = value.decodeVector(typ, childWidth)
-	return value, err
+	return v.decodeVector(typ, childWidth)
+}
+
+// decodeMap sets v to the map at v.offset, whose slots have childWidth bytes.
+func (v *Value) decodeMap(childWidth int) error {
+	const headerSlots = 3 // the offset of the keys, their width, and the length
+	v.kind = Map
+	v.slotWidth = childWidth
+	v.headerOffset = v.offset - headerSlots*childWidth
+	if err := v.decodeLength(childWidth, childWidth+1); err != nil { // each element also has a type byte
+		return err
+	}
+	return v.locateKeys()
 }
 
 // decodeVector sets v to the vector of type typ at v.offset, whose slots have childWidth bytes.
@@ -147,6 +155,7 @@ func (v *Value) decodeVector(typ byte, childWidth int) error {
 	case typ == typeVectorBool:
 		v.elementType = typeBool
 	case typ >= typeVectorInt2 && typ <= typeVectorEnd:
+		// The codes cycle through int, uint and float, for the lengths 2, 3 and 4.
 		v.elementType = (typ-typeVectorInt2)%3 + typeInt
 		v.count = int(typ-typeVectorInt2)/3 + 2
 		v.headerOffset = v.offset
@@ -168,7 +177,7 @@ func (v *Value) decodeScalar(typ byte, offset, width int) error {
 	case typeInt:
 		shift := 64 - 8*width
 		v.kind = Int
-		v.bits = uint64(int64(v.bits<<shift) >> shift)
+		v.bits = uint64(int64(v.bits<<shift) >> shift) // extends the sign
 	case typeUint:
 		v.kind = Uint
 	case typeBool:

@@ -50,6 +50,13 @@ const (
 	compactSchemaPrefix = "\x08\x28\xb5\x2f\xfd" // codec 8, followed by the Zstandard magic number
 )
 
+const (
+	// flexHeaderSize covers the codec byte and the 32-bit length that precede a FlexBuffers value.
+	flexHeaderSize = 1 + 4
+	// maxPlausibleLength bounds the length in bytes that a truncated value may declare.
+	maxPlausibleLength = 16 << 20
+)
+
 // KeyFromFileName returns the metadata key that file is named after, with or without an extension.
 // It returns "" if the name is not a metadata key.
 func KeyFromFileName(file string) string {
@@ -76,11 +83,12 @@ func DetectEncoding(file string, head []byte, size int64) Encoding {
 		return Bilrost
 	case bytes.HasPrefix(head, []byte(compactSchemaPrefix)):
 		return RawValue
-	case head[0] == codecFlexBuffers && len(head) > 5:
+	case head[0] == codecFlexBuffers && len(head) > flexHeaderSize:
 		length := int64(binary.LittleEndian.Uint32(head[1:]))
+		extraBytes := size - flexHeaderSize - length
 		// etcdctl appends a newline to the value. A truncated value is recognized by its file name.
-		isWhole := size-length == 5 || size-length == 6
-		isTruncated := length > size-5 && KeyFromFileName(file) != "" && head[4] == 0
+		isWhole := extraBytes == 0 || extraBytes == 1
+		isTruncated := extraBytes < 0 && KeyFromFileName(file) != "" && length < maxPlausibleLength
 		if isWhole || isTruncated {
 			return RawValue
 		}
@@ -101,17 +109,19 @@ func isCBOREnvelope(data []byte) bool {
 // isBilrostEnvelope reports whether data starts like the Bilrost message {1: salt, 2: {1: version,
 // 2: value}}.
 func isBilrostEnvelope(data []byte) bool {
-	consumeField := func(key byte) bool {
+	const varintKey, delimitedKey = 1 << 2, 1<<2 | 1 // field keys with a tag delta of 1
+	// A varint follows each key: the number, or the length of the content.
+	for _, key := range []byte{varintKey, delimitedKey, varintKey, delimitedKey} {
 		if len(data) == 0 || data[0] != key {
 			return false
 		}
 		_, rest, err := wire.BilrostVarint(data[1:])
+		if err != nil {
+			return false
+		}
 		data = rest
-		return err == nil
 	}
-	const varintKey, delimitedKey = 1 << 2, 1<<2 | 1 // field keys with a tag delta of 1
-	return consumeField(varintKey) && consumeField(delimitedKey) && consumeField(varintKey) &&
-		consumeField(delimitedKey) && len(data) > 0 && data[0] >= 1 && data[0] <= maxCodecID
+	return len(data) > 0 && data[0] >= 1 && data[0] <= maxCodecID
 }
 
 // Read decodes a file with the given encoding. The caller must set the Key of the result. Version
@@ -133,14 +143,22 @@ func Read(encoding Encoding, r io.Reader) (stores.Value, error) {
 	case Bilrost:
 		value.Version, value.Payload, err = decodeBilrostEnvelope(body[1:])
 	case RawValue:
-		value.Payload = body
-		length := uint64(len(body))
-		hasExtraByte := length > 5 && uint64(binary.LittleEndian.Uint32(body[1:])) == length-6
-		if hasExtraByte && body[length-1] == '\n' {
-			value.Payload = body[:length-1]
-		}
+		value.Payload = trimAppendedNewline(body)
 	}
 	return value, err
+}
+
+// trimAppendedNewline removes the newline that etcdctl prints after a FlexBuffers value. The length
+// in the header distinguishes it from the last byte of the value.
+func trimAppendedNewline(raw []byte) []byte {
+	trimmed, hasNewline := bytes.CutSuffix(raw, []byte("\n"))
+	if !hasNewline || len(trimmed) < flexHeaderSize {
+		return raw
+	}
+	if length := binary.LittleEndian.Uint32(raw[1:]); int64(length) != int64(len(trimmed)-flexHeaderSize) {
+		return raw
+	}
+	return trimmed
 }
 
 // decodeBilrostEnvelope decodes the Bilrost message {1: salt, 2: {1: version, 2: value}}.

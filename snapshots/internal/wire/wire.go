@@ -91,25 +91,37 @@ func decodeProtobufField(message []byte, _ uint64) (decoded field, rest []byte, 
 // decodeBilrostField is the fieldDecoder for Bilrost. A field's key holds the difference from the
 // previous tag, and the wire type: varint, length-delimited, 4 bytes or 8 bytes.
 func decodeBilrostField(message []byte, prevTag uint64) (decoded field, rest []byte, err error) {
+	const varint, lengthDelimited, fixed32, fixed64 = 0, 1, 2, 3
 	key, rest, err := BilrostVarint(message)
-	decoded.tag = prevTag + key>>2
-	switch size := 4 << (key & 1); {
-	case err != nil:
-	case decoded.tag > math.MaxUint32:
-		err = errOverflow
-	case key&3 == 0:
+	if err != nil {
+		return field{}, nil, err
+	}
+	tagDelta, wireType := key>>2, key&3
+	decoded.tag = prevTag + tagDelta
+	if decoded.tag > math.MaxUint32 {
+		return field{}, nil, errOverflow
+	}
+	switch wireType {
+	case varint:
 		decoded.number, rest, err = BilrostVarint(rest)
-	case key&3 == 1:
+	case lengthDelimited:
 		decoded.content, rest, err = cutLengthDelimited(rest)
-	case len(rest) < size:
-		err = errTruncated
-	default:
-		var number [8]byte
-		copy(number[:], rest[:size])
-		decoded.number = binary.LittleEndian.Uint64(number[:])
-		rest = rest[size:]
+	case fixed32:
+		decoded.number, rest, err = cutFixedWidth(rest, 4)
+	case fixed64:
+		decoded.number, rest, err = cutFixedWidth(rest, 8)
 	}
 	return decoded, rest, err
+}
+
+// cutFixedWidth splits data after a little-endian number of size bytes, at most 8.
+func cutFixedWidth(data []byte, size int) (number uint64, rest []byte, err error) {
+	if len(data) < size {
+		return 0, nil, errTruncated
+	}
+	var padded [8]byte
+	copy(padded[:], data[:size])
+	return binary.LittleEndian.Uint64(padded[:]), data[size:], nil
 }
 
 // BilrostVarint decodes the varint at the start of data, and returns the remaining bytes. The bytes
