@@ -97,30 +97,8 @@ var candidatePageSizes = []int64{4096, 8192, 16384, 32768, 65536, 1024, 2048, 51
 // its file offset.
 func openBoltFile(source io.ReaderAt, size int64, report func(offset int64, err error)) (*boltFile, error) {
 	file := &boltFile{source: source, size: size, report: report}
-	readMetaAt := func(offset int64) boltMeta {
-		b := make([]byte, pageHeaderSize+metaSize)
-		switch _, err := source.ReadAt(b, offset); {
-		case errors.Is(err, io.EOF):
-			return boltMeta{err: errors.New("the file ends before its meta pages do")}
-		case err != nil:
-			return boltMeta{err: err}
-		}
-		return parseMeta(b[pageHeaderSize:])
-	}
-	active := readMetaAt(0)
-	second := boltMeta{err: errors.New("the second meta page was not found")}
-	offsets := candidatePageSizes
-	if active.err == nil {
-		offsets = []int64{active.pageSize}
-	}
-	for _, offset := range offsets {
-		candidate := readMetaAt(offset)
-		isMisplaced := candidate.err == nil && candidate.pageSize != offset
-		if candidate.hasMagic && !isMisplaced {
-			second = candidate
-			break
-		}
-	}
+	active := readMeta(source, 0)
+	second := findSecondMeta(source, active)
 	const fallbackNote = ": the other meta page is used, which may be one transaction older"
 	switch {
 	case active.err != nil && second.err != nil:
@@ -144,6 +122,35 @@ func openBoltFile(source io.ReaderAt, size int64, report func(offset int64, err 
 	return file, nil
 }
 
+// readMeta reads the meta page at a byte offset of source.
+func readMeta(source io.ReaderAt, offset int64) boltMeta {
+	b := make([]byte, pageHeaderSize+metaSize)
+	switch _, err := source.ReadAt(b, offset); {
+	case errors.Is(err, io.EOF):
+		return boltMeta{err: errors.New("the file ends before its meta pages do")}
+	case err != nil:
+		return boltMeta{err: err}
+	}
+	return parseMeta(b[pageHeaderSize:])
+}
+
+// findSecondMeta reads the meta page that follows first. Its offset is the page size, which must be
+// guessed if first is invalid.
+func findSecondMeta(source io.ReaderAt, first boltMeta) boltMeta {
+	offsets := candidatePageSizes
+	if first.err == nil {
+		offsets = []int64{first.pageSize}
+	}
+	for _, offset := range offsets {
+		candidate := readMeta(source, offset)
+		isMisplaced := candidate.err == nil && candidate.pageSize != offset
+		if candidate.hasMagic && !isMisplaced {
+			return candidate
+		}
+	}
+	return boltMeta{err: errors.New("the second meta page was not found")}
+}
+
 // A page is a branch or leaf page including its overflow pages, or the page of an inline bucket.
 type page struct {
 	data   []byte
@@ -154,7 +161,8 @@ type page struct {
 
 func (f *boltFile) readPage(id uint64) (page, error) {
 	offset := int64(id) * f.pageSize
-	if id < 2 || id >= f.pageCount {
+	const metaPageCount = 2
+	if id < metaPageCount || id >= f.pageCount {
 		return page{}, fmt.Errorf("page %d is out of range: the file has %d pages", id, f.pageCount)
 	}
 	header := make([]byte, pageHeaderSize)
@@ -173,10 +181,11 @@ func (f *boltFile) readPage(id uint64) (page, error) {
 		return page{}, text.Unsupportedf("page %d is larger than restate-lint's limit of %d MiB", id, maxPageBytes>>20)
 	}
 	for i := id; i <= id+overflow; i++ { // reading each page at most once guarantees termination
-		if f.visitedPages[i/64]&(1<<(i%64)) != 0 {
+		word, bit := i/64, uint64(1)<<(i%64)
+		if f.visitedPages[word]&bit != 0 {
 			return page{}, fmt.Errorf("page %d occurs twice in the tree", i)
 		}
-		f.visitedPages[i/64] |= 1 << (i % 64)
+		f.visitedPages[word] |= bit
 	}
 	data := make([]byte, size)
 	if _, err := f.source.ReadAt(data, offset); err != nil {
@@ -218,25 +227,43 @@ func (f *boltFile) walkTree(id uint64, depth int, visit func(key, value []byte, 
 }
 
 // visitElements calls visit for each element of a leaf page, or returns the child page ids of a
-// branch page. A leaf element consists of flags, key offset, key size and value size. A branch
-// element consists of key offset, key size and page id.
+// branch page.
 func (f *boltFile) visitElements(current page, visit func(key, value []byte, flags uint32)) (children []uint64) {
 	for i := range current.count {
 		element := current.data[pageHeaderSize+i*elementSize:]
-		number := func(n int) uint64 { return uint64(binary.LittleEndian.Uint32(element[4*n:])) }
-		key := number(1)
-		value := number(1) + number(2)
-		end := value + number(3)
-		switch size := uint64(len(element)); {
-		case current.flags == leafPageFlag && end <= size:
-			visit(element[key:value], element[value:end], uint32(number(0)))
-		case current.flags == branchPageFlag && number(0)+number(1) <= size:
-			children = append(children, binary.LittleEndian.Uint64(element[8:]))
-		default:
-			f.report(current.offset, fmt.Errorf("element %d lies outside of its page", i))
+		if current.flags == leafPageFlag {
+			if key, value, flags, ok := parseLeafElement(element); ok {
+				visit(key, value, flags)
+				continue
+			}
+		} else if child, ok := parseBranchElement(element); ok {
+			children = append(children, child)
+			continue
 		}
+		f.report(current.offset, fmt.Errorf("element %d lies outside of its page", i))
 	}
 	return children
+}
+
+// parseLeafElement parses the element at the start of data, the rest of a leaf page. ok is false if
+// its key or value lies outside of data.
+func parseLeafElement(data []byte) (key, value []byte, flags uint32, ok bool) {
+	flags = binary.LittleEndian.Uint32(data)
+	keyStart := uint64(binary.LittleEndian.Uint32(data[4:]))
+	keyEnd := keyStart + uint64(binary.LittleEndian.Uint32(data[8:]))
+	valueEnd := keyEnd + uint64(binary.LittleEndian.Uint32(data[12:]))
+	if valueEnd > uint64(len(data)) {
+		return nil, nil, 0, false
+	}
+	return data[keyStart:keyEnd], data[keyEnd:valueEnd], flags, true
+}
+
+// parseBranchElement returns the page id in the element at the start of data, the rest of a branch
+// page. ok is false if its key lies outside of data.
+func parseBranchElement(data []byte) (child uint64, ok bool) {
+	keyStart := uint64(binary.LittleEndian.Uint32(data))
+	keyEnd := keyStart + uint64(binary.LittleEndian.Uint32(data[4:]))
+	return binary.LittleEndian.Uint64(data[8:]), keyEnd <= uint64(len(data))
 }
 
 // walkBucket calls visit for each element of a bucket. value is the bucket's entry in its parent: a

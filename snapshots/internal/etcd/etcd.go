@@ -44,41 +44,24 @@ func ReadDatabase(name string, source io.ReaderAt, size int64) (*stores.Store, e
 	if err != nil {
 		return nil, err
 	}
-	store.MaybeStale = size%512 != sha256.Size
-	if !store.MaybeStale {
+	// Every page size is a multiple of 512, and only a saved snapshot has a hash after its pages.
+	isSnapshot := size%512 == sha256.Size
+	store.MaybeStale = !isSnapshot
+	if isSnapshot {
 		if err := verifySnapshotHash(source, size-sha256.Size); err != nil {
 			replay.addReadError(size-sha256.Size, err)
 		}
 	}
-	buckets := make(map[string][]byte)
-	file.walkTree(file.rootPage, 0, func(key, value []byte, flags uint32) {
-		if name := string(key); flags&bucketLeafFlag != 0 && slices.Contains([]string{"key", "meta", "alarm"}, name) {
-			buckets[name] = value
-		}
-	})
-	keys := buckets["key"]
-	meta := buckets["meta"]
-	if keys == nil {
+	buckets := findBuckets(file, "key", "meta", "alarm")
+	if buckets["key"] == nil {
 		if n := len(store.ReadErrors); n > 0 {
 			return nil, &stores.ReadError{Cause: store.ReadErrors[n-1].Cause, Reason: store.ReadErrors[n-1].Reason}
 		}
 		return nil, errors.New("a bbolt database, but not from etcd: it has no bucket named key")
 	}
-	storage := ""
-	if meta != nil {
-		file.walkBucket(meta, func(key, value []byte, _ uint32) {
-			if string(key) == "storageVersion" && len(value) < 32 {
-				storage = fmt.Sprintf(", etcd storage version %s", value)
-			}
-		})
-	}
-	file.walkBucket(keys, replay.applyBucketEntry)
-	if alarms := buckets["alarm"]; alarms != nil {
-		// each key is an etcdserverpb.AlarmMember, whose field 2 is the type of alarm
-		file.walkBucket(alarms, func(key, _ []byte, _ uint32) {
-			store.NoSpace = store.NoSpace || wire.Protobuf(key).Number(2) == alarmNoSpace
-		})
-	}
+	storage := describeStorageVersion(file, buckets["meta"])
+	file.walkBucket(buckets["key"], replay.applyBucketEntry)
+	store.NoSpace = hasNoSpaceAlarm(file, buckets["alarm"])
 	if err := replay.finalize(); err != nil {
 		return nil, err
 	}
@@ -88,6 +71,43 @@ func ReadDatabase(name string, source io.ReaderAt, size int64) (*stores.Store, e
 		store.Format += ", may lack the last writes"
 	}
 	return store, nil
+}
+
+// findBuckets returns the top-level buckets of file that have one of names, for walkBucket.
+func findBuckets(file *boltFile, names ...string) map[string][]byte {
+	buckets := make(map[string][]byte)
+	file.walkTree(file.rootPage, 0, func(key, value []byte, flags uint32) {
+		if name := string(key); flags&bucketLeafFlag != 0 && slices.Contains(names, name) {
+			buckets[name] = value
+		}
+	})
+	return buckets
+}
+
+// describeStorageVersion returns the clause of Store.Format for the storage version in the bucket
+// meta. It returns "" if meta is nil or has no version.
+func describeStorageVersion(file *boltFile, meta []byte) (clause string) {
+	if meta == nil {
+		return ""
+	}
+	file.walkBucket(meta, func(key, value []byte, _ uint32) {
+		if string(key) == "storageVersion" && len(value) < 32 {
+			clause = fmt.Sprintf(", etcd storage version %s", value)
+		}
+	})
+	return clause
+}
+
+// hasNoSpaceAlarm reports whether the bucket alarms, which may be nil, has the alarm NOSPACE.
+func hasNoSpaceAlarm(file *boltFile, alarms []byte) (found bool) {
+	if alarms == nil {
+		return false
+	}
+	const alarmTypeField = 2 // each key is an etcdserverpb.AlarmMember
+	file.walkBucket(alarms, func(key, _ []byte, _ uint32) {
+		found = found || wire.Protobuf(key).Number(alarmTypeField) == alarmNoSpace
+	})
+	return found
 }
 
 // verifySnapshotHash checks the first size bytes of source against the SHA-256 hash that follows
@@ -156,16 +176,17 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 		replay.addReadError(0, fmt.Errorf("revision %d is out of order after revision %d", revision, replay.revision))
 		return
 	}
-	keyValue := wire.Protobuf(value) // field 1 is the key, and 5 the value
+	const keyField, valueField = 1, 5
+	keyValue := wire.Protobuf(value)
 	switch {
 	case keyValue.Err() != nil:
 		replay.addReadError(0, fmt.Errorf("the value of revision %d: %w", revision, keyValue.Err()))
-	case keyValue.Bytes(1) == nil:
+	case keyValue.Bytes(keyField) == nil:
 		replay.addReadError(0, fmt.Errorf("the value of revision %d: it has no key", revision))
 	case isTombstone:
-		replay.applyWrite(revision, keyValue.Bytes(1), nil)
+		replay.applyWrite(revision, keyValue.Bytes(keyField), nil)
 	default:
-		replay.applyWrite(revision, keyValue.Bytes(1), append([]byte{}, keyValue.Bytes(5)...))
+		replay.applyWrite(revision, keyValue.Bytes(keyField), append([]byte{}, keyValue.Bytes(valueField)...))
 	}
 }
 
@@ -217,29 +238,15 @@ func (replay *replayer) finalize() error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(space.keys)) {
 		state := space.keys[key]
-		readErr := func(format string, arguments ...any) {
-			store.ReadErrors = append(store.ReadErrors, stores.ReadError{
-				Key:    key,
-				Source: store.Name,
-				Reason: fmt.Sprintf(format, arguments...),
-			})
+		version, err := state.version(key, hasVersionKeys)
+		if err != nil {
+			readErr := stores.ReadError{Key: key, Source: store.Name, Reason: err.Error()}
+			store.ReadErrors = append(store.ReadErrors, readErr)
 		}
-		switch {
-		case state.value.Payload == nil:
-			if state.versionRevision != 0 {
-				readErr("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
-			}
-			continue
-		case state.versionRevision == 0: // written by Restate 1.1, or exported without its version key
-			if hasVersionKeys {
-				readErr("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
-			}
-		case len(state.versionValue) != 4:
-			readErr("%s%s is not a 4-byte number", key, versionKeySuffix)
-		default:
-			state.value.Version = binary.LittleEndian.Uint32(state.versionValue)
+		if state.value.Payload != nil {
+			state.value.Version = version
+			store.Values = append(store.Values, state.value)
 		}
-		store.Values = append(store.Values, state.value)
 	}
 	store.UnrelatedKeyCount = len(replay.unrelatedKeys)
 	for _, other := range replay.namespaces {
@@ -248,4 +255,22 @@ func (replay *replayer) finalize() error {
 		}
 	}
 	return nil
+}
+
+// version returns the version of the metadata key, or 0 if it has none. It returns an error if the
+// version key is orphaned or malformed, or is missing although isRequired is set.
+func (s *keyState) version(key string, isRequired bool) (uint32, error) {
+	hasValue := s.value.Payload != nil
+	hasVersion := s.versionRevision != 0
+	switch {
+	case hasVersion && !hasValue:
+		return 0, fmt.Errorf("%s%s exists without %s: Restate treats the key as missing", key, versionKeySuffix, key)
+	case hasValue && !hasVersion && isRequired:
+		return 0, fmt.Errorf("there is no %s%s: Restate 1.2 and later treat the key as missing", key, versionKeySuffix)
+	case !hasVersion: // deleted, written by Restate 1.1, or exported without its version key
+		return 0, nil
+	case len(s.versionValue) != 4:
+		return 0, fmt.Errorf("%s%s is not a 4-byte number", key, versionKeySuffix)
+	}
+	return binary.LittleEndian.Uint32(s.versionValue), nil
 }
