@@ -69,13 +69,14 @@ func decodeWriteBatch(record []byte, visit func(family uint32, write keyVersion)
 
 // walkWriteBatch is like decodeWriteBatch, but visits the writes that precede an error.
 func walkWriteBatch(record []byte, visit func(family uint32, write keyVersion)) error {
-	if len(record) < 12 {
+	const headerSize = 8 + 4 // the first sequence number, and the number of writes
+	if len(record) < headerSize {
 		return errTruncatedBatch
 	}
 	first := binary.LittleEndian.Uint64(record)
 	count := binary.LittleEndian.Uint32(record[8:])
 	sequence := first
-	input := cursor{rest: record[12:]}
+	input := cursor{rest: record[headerSize:]}
 	for len(input.rest) > 0 && !input.failed {
 		write := keyVersion{op: valueType(input.take(1)[0]), sequence: sequence, position: int(sequence - first)}
 		family := uint32(0)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"path"
 	"slices"
 	"strconv"
@@ -95,21 +96,27 @@ func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) 
 	}
 	db.budget = newReadBudget(db.size)
 	manifestComplete := db.loadManifest(db.currentManifest(files.newestManifest))
-	for _, fallback := range defaultFamilies {
+	db.nameFamilies(defaultFamilies)
+	if manifestComplete {
+		db.checkBlobFiles()
+	}
+	if err := db.selectLiveWALs(manifestComplete); err != nil {
+		if configured != "" && db.walDir == db.dir {
+			err = walDirNotCopied(db.dir, configured)
+		}
+		db.addReadError(db.dir, err)
+	}
+	return db, nil
+}
+
+// nameFamilies gives the unnamed column families their default names, unless these are in use.
+func (db *DB) nameFamilies(defaults []ColumnFamily) {
+	for _, fallback := range defaults {
 		isNamed := db.families[fallback.ID] != nil && db.families[fallback.ID].name != ""
 		if !isNamed && db.familyByName(fallback.Name) == nil {
 			db.ensureFamily(fallback.ID).name = fallback.Name
 		}
 	}
-	if manifestComplete {
-		db.checkBlobFiles()
-	}
-	if err := db.selectLiveWALs(manifestComplete); err != nil && configured != "" && db.walDir == db.dir {
-		db.addReadError(db.dir, walDirNotCopied(db.dir, configured))
-	} else if err != nil {
-		db.addReadError(db.dir, err)
-	}
-	return db, nil
 }
 
 // A fileList describes the files of a database directory.
@@ -160,27 +167,29 @@ func newerName(a, b string) string {
 func (db *DB) loadManifest(name string) bool {
 	if name == "" {
 		db.addReadError(db.dir, errors.New("no manifest: all tables are read, so deleted keys may reappear"))
-	} else {
-		file, _, err := stores.Open(db.fsys, db.path(name))
-		if err == nil {
-			defer file.Close()
-			err = db.applyEdits(file, &db.budget)
-		}
-		if err != nil {
-			db.addReadError(db.path(name), err)
-			// any SST file may be listed in the unread part of the MANIFEST
-			name = ""
-			db.nextFileNumber = 0
-		}
+		db.addUnlistedTables(0)
+		return false
+	}
+	if err := db.applyManifestFile(name); err != nil {
+		db.addReadError(db.path(name), err)
+		db.addUnlistedTables(0) // any SST file may be listed in the unread part of the MANIFEST
+		return false
 	}
 	// In a copy of a running database, SST files can be newer than the MANIFEST.
 	for _, table := range db.addUnlistedTables(db.nextFileNumber) {
-		if name != "" {
-			db.addReadError(table,
-				errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
-		}
+		db.addReadError(table,
+			errors.New("is newer than the manifest, which does not list it: the file is read anyway"))
 	}
-	return name != ""
+	return true
+}
+
+func (db *DB) applyManifestFile(name string) error {
+	file, _, err := stores.Open(db.fsys, db.path(name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return db.applyEdits(file, &db.budget)
 }
 
 // currentManifest returns the MANIFEST file name that CURRENT points to. It falls back to newest if
@@ -250,7 +259,7 @@ func (db *DB) selectLiveWALs(manifestComplete bool) error {
 		}
 		return nil
 	}
-	first := ^uint64(0)
+	first := uint64(math.MaxUint64)
 	current := uint64(0)
 	for _, family := range db.families {
 		first = min(first, family.logNumber)

@@ -126,13 +126,7 @@ func (b *readBudget) decompressBlock(dst, block []byte, compression byte) ([]byt
 	var err error
 	switch compression {
 	case compressionLZ4:
-		// The compress module cannot decode LZ4, but it can convert LZ4 to S2 and decode that. A
-		// separate LZ4 module would double the download size of a first build.
-		converted := binary.AppendUvarint(make([]byte, 0, 2*len(input.rest)+64), uint64(size))
-		converted, decodedSize, err = new(s2.LZ4Converter).ConvertBlock(converted, input.rest)
-		if err == nil && decodedSize == size {
-			_, err = s2.Decode(dst, converted)
-		}
+		decodedSize, err = decodeLZ4(dst, input.rest)
 	case compressionZstd:
 		var plain []byte
 		plain, err = zstdDecoder().DecodeAll(input.rest, dst[:0])
@@ -142,4 +136,17 @@ func (b *readBudget) decompressBlock(dst, block []byte, compression byte) ([]byt
 		err = fmt.Errorf("has %d bytes instead of the declared %d", decodedSize, size)
 	}
 	return dst, err
+}
+
+// decodeLZ4 returns the decompressed size of an LZ4 block, and fills dst if that is its length.
+//
+// The compress module cannot decode LZ4, but it can convert LZ4 to S2 and decode that. A separate
+// LZ4 module would double the download size of a first build.
+func decodeLZ4(dst, block []byte) (size int, err error) {
+	converted := binary.AppendUvarint(make([]byte, 0, 2*len(block)+64), uint64(len(dst)))
+	converted, size, err = new(s2.LZ4Converter).ConvertBlock(converted, block)
+	if err == nil && size == len(dst) {
+		_, err = s2.Decode(dst, converted)
+	}
+	return size, err
 }

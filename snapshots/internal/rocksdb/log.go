@@ -28,7 +28,13 @@ const (
 	recordSetCompression = 9
 )
 
-const recordHeaderSize = 7 // checksum, length, type
+// The header of a fragment has a checksum, a length and a type. The checksum covers the rest of the
+// fragment from the type on.
+const (
+	recordLengthOffset = 4
+	recordTypeOffset   = 6
+	recordHeaderSize   = 7
+)
 
 // A logReader reassembles the logical records of a WAL or MANIFEST from their fragments.
 type logReader struct {
@@ -55,13 +61,23 @@ var errTornRecord = errors.New("ends within a record")
 // next returns the next logical record, which is valid until the next call. It returns io.EOF at
 // the end of the log.
 func (l *logReader) next() ([]byte, error) {
+	record, err := l.joinFragments()
+	if err != nil {
+		return nil, err
+	}
+	if !l.compressed {
+		return record, l.budget.charge(len(record))
+	}
+	l.decompressed, err = l.budget.decompressRecord(l.decompressed[:0], record)
+	return l.decompressed, err
+}
+
+// joinFragments is like next, but does not decompress the record.
+func (l *logReader) joinFragments() ([]byte, error) {
 	l.fragments = l.fragments[:0]
-	for inRecord := false; ; {
-		if blockRemaining := logBlockSize - int(l.offset%logBlockSize); blockRemaining < recordHeaderSize {
-			// if the padding is incomplete, the next read returns io.EOF
-			_, _ = l.source.Discard(blockRemaining)
-			l.offset += int64(blockRemaining)
-		}
+	inRecord := false
+	for {
+		l.skipPadding()
 		fragmentOffset := l.offset
 		kind, payload, err := l.readFragment()
 		if !inRecord {
@@ -88,14 +104,18 @@ func (l *logReader) next() ([]byte, error) {
 		}
 		inRecord = true
 		l.fragments = append(l.fragments, payload...)
-		if kind == recordFirst || kind == recordMiddle {
-			continue
+		if kind == recordFull || kind == recordLast {
+			return l.fragments, nil
 		}
-		if !l.compressed {
-			return l.fragments, l.budget.charge(len(l.fragments))
-		}
-		l.decompressed, err = l.budget.decompressRecord(l.decompressed[:0], l.fragments)
-		return l.decompressed, err
+	}
+}
+
+// skipPadding skips the rest of the current block if it has no room for a header.
+func (l *logReader) skipPadding() {
+	if blockRemaining := logBlockSize - int(l.offset%logBlockSize); blockRemaining < recordHeaderSize {
+		// if the padding is incomplete, the next read returns io.EOF
+		_, _ = l.source.Discard(blockRemaining)
+		l.offset += int64(blockRemaining)
 	}
 }
 
@@ -107,13 +127,13 @@ func (l *logReader) readFragment() (kind byte, payload []byte, err error) {
 		return 0, nil, err
 	}
 	header := recordHeaderSize
-	kind = l.buffer[6]
+	kind = l.buffer[recordTypeOffset]
 	isRecyclable := kind > recordLast && kind <= recordLast+recyclableTypeOffset
 	if isRecyclable {
 		kind -= recyclableTypeOffset
 		header += 4 // the log number
 	}
-	size := header + int(binary.LittleEndian.Uint16(l.buffer[4:]))
+	size := header + int(binary.LittleEndian.Uint16(l.buffer[recordLengthOffset:]))
 	if size > blockRemaining {
 		return kind, nil, errors.New("a record is longer than its block")
 	}
@@ -122,7 +142,8 @@ func (l *logReader) readFragment() (kind byte, payload []byte, err error) {
 	} else if err != nil {
 		return kind, nil, err
 	}
-	if maskCRC(crc32.Checksum(l.buffer[6:size], crc32cTable())) != binary.LittleEndian.Uint32(l.buffer[:]) {
+	checksum := maskCRC(crc32.Checksum(l.buffer[recordTypeOffset:size], crc32cTable()))
+	if checksum != binary.LittleEndian.Uint32(l.buffer[:]) {
 		// a bad checksum in the last record suggests a partial write
 		if _, err := l.source.Peek(1); err != nil {
 			return kind, nil, fmt.Errorf("the checksum of the last record is wrong: the log %w", errTornRecord)
@@ -168,7 +189,7 @@ func (b *readBudget) decompressRecord(dst, compressed []byte) ([]byte, error) {
 		case isTooSmall && size < limit:
 			continue
 		case isTooSmall:
-			err = b.charge(limit + 1)
+			err = b.charge(limit + 1) // fails, and names the limit that applies
 		}
 		return dst, fmt.Errorf("a compressed record %w", err)
 	}

@@ -90,79 +90,100 @@ func (m *fileInventory) applyEdits(input io.Reader, budget *readBudget) error {
 	}
 }
 
-// applyEdit applies one encoded VersionEdit.
+// A versionEdit is one record of a MANIFEST: the changes to one column family.
+type versionEdit struct {
+	familyID                uint32
+	familyName              string // empty unless addsFamily is set
+	addsFamily, dropsFamily bool
+	logNumber               uint64
+	nextFileNumber          uint64
+	deletedTables           []uint64
+	newTables               map[uint64]tableFile
+	blobChanges             map[uint64]blobFile // what to add to the state of each blob file
+}
+
+// applyEdit applies one encoded VersionEdit. After an error, m is unchanged.
 func (m *fileInventory) applyEdit(record []byte) error {
-	var (
-		id          uint32
-		name        string
-		add, drop   bool
-		logNumber   uint64
-		deleted     []uint64
-		tables      = make(map[uint64]tableFile)
-		blobChanges = make(map[uint64]blobFile) // what to add to the state of each blob file
-	)
+	edit := versionEdit{newTables: make(map[uint64]tableFile), blobChanges: make(map[uint64]blobFile)}
+	if err := edit.parse(record); err != nil {
+		return err
+	}
+	m.nextFileNumber = max(m.nextFileNumber, edit.nextFileNumber)
+	if edit.addsFamily || edit.dropsFamily {
+		delete(m.families, edit.familyID)
+	}
+	if edit.dropsFamily {
+		return nil
+	}
+	family := m.ensureFamily(edit.familyID)
+	family.name = cmp.Or(edit.familyName, family.name)
+	family.logNumber = max(family.logNumber, edit.logNumber)
+	for _, number := range edit.deletedTables {
+		delete(family.tables, number)
+	}
+	for number, table := range edit.newTables {
+		family.tables[number] = table
+		m.nextFileNumber = max(m.nextFileNumber, number+1)
+	}
+	for number, change := range edit.blobChanges {
+		family.blobFiles[number] = family.blobFiles[number].plus(change)
+	}
+	return nil
+}
+
+// parse fills e, whose maps must exist, from the tagged fields in record.
+func (e *versionEdit) parse(record []byte) error {
 	input := cursor{rest: record}
 	for len(input.rest) > 0 && !input.failed {
-		switch tag := input.uint32(); tag {
-		case tagLogNumber:
-			logNumber = input.uint64()
-		case tagNextFileNumber:
-			m.nextFileNumber = max(m.nextFileNumber, input.uint64())
-		case tagLastSequence, tagPrevLogNumber, tagMaxColumnFamily, tagMinLogNumberToKeep, tagInAtomicGroup:
-			input.uint64()
-		case tagCompactCursor:
-			input.uint32()
-			input.bytes()
-		case tagDeletedFile:
-			input.uint32()
-			deleted = append(deleted, input.uint64())
-		case tagNewFile:
-			number, table, err := parseNewFile(&input)
-			if err != nil {
-				return err
-			}
-			tables[number] = table
-		case tagBlobFileAddition, tagBlobFileGarbage:
-			number, change, err := parseBlobFileChange(&input, tag)
-			if err != nil {
-				return err
-			}
-			blobChanges[number] = blobChanges[number].plus(change)
-		case tagColumnFamily:
-			id = input.uint32()
-		case tagColumnFamilyAdd:
-			add = true
-			name = string(input.bytes())
-		case tagColumnFamilyDrop:
-			drop = true
-		default:
-			if tag != tagComparator && tag&tagIgnorable == 0 {
-				return text.Unsupportedf("a change of unknown kind %d: a newer RocksDB may have written it", tag)
-			}
-			input.bytes()
+		if err := e.parseField(&input); err != nil {
+			return err
 		}
 	}
 	if input.failed {
 		return errors.New("a truncated change")
 	}
-	if add || drop {
-		delete(m.families, id)
-	}
-	if drop {
-		return nil
-	}
-	family := m.ensureFamily(id)
-	family.name = cmp.Or(name, family.name)
-	family.logNumber = max(family.logNumber, logNumber)
-	for _, number := range deleted {
-		delete(family.tables, number)
-	}
-	for number, table := range tables {
-		family.tables[number] = table
-		m.nextFileNumber = max(m.nextFileNumber, number+1)
-	}
-	for number, change := range blobChanges {
-		family.blobFiles[number] = family.blobFiles[number].plus(change)
+	return nil
+}
+
+// parseField consumes one tag and its value, and discards the values that e has no field for.
+func (e *versionEdit) parseField(input *cursor) error {
+	switch tag := input.uint32(); tag {
+	case tagLogNumber:
+		e.logNumber = input.uint64()
+	case tagNextFileNumber:
+		e.nextFileNumber = max(e.nextFileNumber, input.uint64())
+	case tagLastSequence, tagPrevLogNumber, tagMaxColumnFamily, tagMinLogNumberToKeep, tagInAtomicGroup:
+		input.uint64()
+	case tagCompactCursor:
+		input.uint32() // level
+		input.bytes()  // key
+	case tagDeletedFile:
+		input.uint32() // level
+		e.deletedTables = append(e.deletedTables, input.uint64())
+	case tagNewFile:
+		number, table, err := parseNewFile(input)
+		if err != nil {
+			return err
+		}
+		e.newTables[number] = table
+	case tagBlobFileAddition, tagBlobFileGarbage:
+		number, change, err := parseBlobFileChange(input, tag)
+		if err != nil {
+			return err
+		}
+		e.blobChanges[number] = e.blobChanges[number].plus(change)
+	case tagColumnFamily:
+		e.familyID = input.uint32()
+	case tagColumnFamilyAdd:
+		e.addsFamily = true
+		e.familyName = string(input.bytes())
+	case tagColumnFamilyDrop:
+		e.dropsFamily = true
+	default:
+		if tag != tagComparator && tag&tagIgnorable == 0 {
+			return text.Unsupportedf("a change of unknown kind %d: a newer RocksDB may have written it", tag)
+		}
+		input.bytes()
 	}
 	return nil
 }

@@ -77,11 +77,11 @@ func (db *DB) newMemoryBudget() func(bytes int) bool {
 // from the SST files, until visit returns false. See table.visitVersions for prefixLen.
 func (db *DB) visitFamily(name string, prefixLen int, visit func(keyVersion) bool) {
 	family := db.familyByName(name)
-	more := true
 	if family == nil {
 		return
 	}
 	db.budget = newReadBudget(db.size)
+	more := true
 	forward := func(write keyVersion) {
 		if !slices.Contains(knownValueTypes, write.op) {
 			db.addReadError(db.dir, text.Unsupportedf("has values of unknown kind 0x%x", byte(write.op)))
@@ -130,11 +130,14 @@ func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones range
 func resolveEntry(versions []keyVersion, tombstoneSeq uint64, values *valueLoader) (entry Entry, ok bool) {
 	entry = Entry{Key: versions[0].key}
 	for _, write := range versions {
-		if write.op == opMerge && write.sequence >= tombstoneSeq {
+		if write.sequence < tombstoneSeq {
+			break
+		}
+		if write.op == opMerge {
 			entry.Operands = append(entry.Operands, write.value)
 			continue
 		}
-		if write.sequence >= tombstoneSeq && write.isPut() {
+		if write.isPut() {
 			entry.Value = values.load(write)
 		}
 		break

@@ -78,19 +78,32 @@ func readTable(
 	if err != nil || properties == (blockHandle{}) {
 		return opened, err
 	}
-	return opened, opened.visitBlock(properties, 0, func(entry *blockEntry) {
-		input := cursor{rest: entry.value}
-		switch string(entry.key) {
-		case "rocksdb.column.family.id":
-			opened.familyID = input.uint32()
-			opened.hasFamilyID = true
-		case "rocksdb.column.family.name":
-			opened.familyName = string(entry.value)
-		case "rocksdb.index.key.is.user.key":
-			opened.indexHasUserKeys = input.uint32() != 0
-		}
-	})
+	return opened, opened.visitBlock(properties, 0, opened.setProperty)
 }
+
+// setProperty applies an entry of the properties block.
+func (t *table) setProperty(entry *blockEntry) {
+	input := cursor{rest: entry.value}
+	switch string(entry.key) {
+	case "rocksdb.column.family.id":
+		t.familyID = input.uint32()
+		t.hasFamilyID = true
+	case "rocksdb.column.family.name":
+		t.familyName = string(entry.value)
+	case "rocksdb.index.key.is.user.key":
+		t.indexHasUserKeys = input.uint32() != 0
+	}
+}
+
+// Byte offsets in the footer, which starts with the kind of its checksums.
+const (
+	footerHandles       = 1 // before format version 6
+	footerChecksum      = 5 // this and the next two since format version 6
+	footerBaseChecksum  = 9
+	footerMetaIndexSize = 13
+	footerFormatVersion = 41
+	footerMagic         = 45
+)
 
 // readFooter parses and verifies the footer, and returns the handle of the metaindex block.
 func (t *table) readFooter() (metaIndex blockHandle, err error) {
@@ -105,21 +118,21 @@ func (t *table) readFooter() (metaIndex blockHandle, err error) {
 	fail := func(err error) (blockHandle, error) {
 		return blockHandle{}, stores.NewReadError(int64(footerOffset), err)
 	}
-	t.formatVersion = binary.LittleEndian.Uint32(footer[41:])
-	switch magic := binary.LittleEndian.Uint64(footer[45:]); {
+	t.formatVersion = binary.LittleEndian.Uint32(footer[footerFormatVersion:])
+	switch magic := binary.LittleEndian.Uint64(footer[footerMagic:]); {
 	case magic != blockBasedMagic:
 		return fail(fmt.Errorf("is not a block-based table, or is truncated (magic number 0x%016x)", magic))
 	case footer[0] != checksumXXH3:
 		return fail(text.Unsupportedf("its checksums are of an unknown kind (%d)", footer[0]))
 	case t.formatVersion < 6:
-		input := cursor{rest: footer[1:41]}
+		input := cursor{rest: footer[footerHandles:footerFormatVersion]}
 		metaIndex = input.blockHandle()
 		t.indexHandle = input.blockHandle()
 	default: // the checksum tells a newer format version from a damaged one
-		sum := binary.LittleEndian.Uint32(footer[5:])
-		t.baseContextChecksum = binary.LittleEndian.Uint32(footer[9:])
-		clear(footer[5:9])
-		size := uint64(binary.LittleEndian.Uint32(footer[13:])) + blockTrailerSize
+		sum := binary.LittleEndian.Uint32(footer[footerChecksum:])
+		t.baseContextChecksum = binary.LittleEndian.Uint32(footer[footerBaseChecksum:])
+		clear(footer[footerChecksum:footerBaseChecksum]) // the checksum is computed with its own bytes as zeros
+		size := uint64(binary.LittleEndian.Uint32(footer[footerMetaIndexSize:])) + blockTrailerSize
 		if t.checksum(footer, footerOffset) != sum || size > footerOffset {
 			return fail(errors.New("the checksum of the footer is wrong"))
 		}
@@ -158,14 +171,16 @@ func (t *table) readBlock(handle blockHandle) ([]byte, error) {
 	if n, err := t.file.ReadAt(raw, int64(handle.offset)); n < len(raw) {
 		return nil, err
 	}
-	if t.checksum(raw[:handle.size+1], handle.offset) != binary.LittleEndian.Uint32(raw[handle.size+1:]) {
+	compression := raw[handle.size]
+	covered, checksum := raw[:handle.size+1], raw[handle.size+1:]
+	if t.checksum(covered, handle.offset) != binary.LittleEndian.Uint32(checksum) {
 		return nil, errors.New("the checksum of a block is wrong")
 	}
-	plain, err := t.budget.decompressBlock(t.decompressedBlock, raw[:handle.size], raw[handle.size])
+	plain, err := t.budget.decompressBlock(t.decompressedBlock, raw[:handle.size], compression)
 	if err != nil {
 		return nil, fmt.Errorf("a block %w", err)
 	}
-	if raw[handle.size] != compressionNone {
+	if compression != compressionNone {
 		t.decompressedBlock = plain
 	}
 	return plain, nil
@@ -225,8 +240,9 @@ func decodeBlockEntries(block []byte, minKeyLen int, isIndex bool, visit func(*b
 			entry.value = input.take(size)
 		// delta-encoded handle: adjacent to the previous block, with a zigzag size difference
 		case shared > 0:
-			sizeDelta := input.uint64()
-			entry.handle = blockHandle{entry.handle.end(), entry.handle.size + (sizeDelta>>1 ^ -(sizeDelta & 1))}
+			zigzag := input.uint64()
+			sizeDelta := zigzag>>1 ^ -(zigzag & 1)
+			entry.handle = blockHandle{entry.handle.end(), entry.handle.size + sizeDelta}
 		default:
 			entry.handle = input.blockHandle()
 		}
@@ -260,9 +276,7 @@ func (t *table) visitVersions(prefixLen int, visit func(keyVersion)) (readErrors
 	}
 	blocks, err := t.dataBlocks(prefixLen)
 	for i, indexed := range blocks {
-		hasNeighbors := 0 < i && i+1 < len(blocks)
-		hasPrefix := prefixLen > 0 && len(indexed.prefix) == prefixLen
-		if hasNeighbors && hasPrefix && indexed.prefix == blocks[i-1].prefix && indexed.prefix == blocks[i+1].prefix {
+		if prefixLen > 0 && len(indexed.prefix) == prefixLen && sharesPrefixWithNeighbors(blocks, i) {
 			continue
 		}
 		block := &container{file: t.name, table: t, block: indexed.handle}
@@ -286,6 +300,12 @@ type indexedBlock struct {
 	handle blockHandle
 }
 
+// sharesPrefixWithNeighbors reports whether blocks[i] lies between two blocks with its prefix.
+func sharesPrefixWithNeighbors(blocks []indexedBlock, i int) bool {
+	hasNeighbors := 0 < i && i+1 < len(blocks)
+	return hasNeighbors && blocks[i].prefix == blocks[i-1].prefix && blocks[i].prefix == blocks[i+1].prefix
+}
+
 // dataBlocks reads the index block and returns the data blocks.
 func (t *table) dataBlocks(prefixLen int) (blocks []indexedBlock, err error) {
 	index, err := t.readBlock(t.indexHandle)
@@ -296,18 +316,19 @@ func (t *table) dataBlocks(prefixLen int) (blocks []indexedBlock, err error) {
 	if t.indexHasUserKeys {
 		trailer = 0
 	}
-	next := uint64(0)
+	const invalidIndex = math.MaxUint64
+	next := uint64(0) // the lowest offset that the next block may have, or invalidIndex
 	err = decodeBlockEntries(index, trailer, true, func(entry *blockEntry) {
 		// rejecting overlaps bounds the number of blocks by the file size
 		if entry.handle.offset < next || entry.handle.end() > t.size {
-			next = math.MaxUint64
+			next = invalidIndex
 			return
 		}
 		last := entry.key[:len(entry.key)-trailer]
 		blocks = append(blocks, indexedBlock{string(last[:min(prefixLen, len(last))]), entry.handle})
 		next = entry.handle.end()
 	})
-	if next == math.MaxUint64 {
+	if next == invalidIndex {
 		err = errors.New("the index points backwards, or beyond the end of the table")
 	}
 	return blocks, err
