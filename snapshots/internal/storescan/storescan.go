@@ -64,46 +64,45 @@ func Read(fsys fs.FS, files ...string) Result {
 		}}
 		return scan.Result
 	}
-	databases := make(map[string]bool) // directories that hold a RocksDB database
-	for _, file := range files {
-		if !databases[path.Dir(file)] && IndicatesRocksDB(fsys, file) {
-			databases[path.Dir(file)] = true
-		}
+	databaseDirs, others := separateDatabases(fsys, files)
+	for _, file := range others {
+		scan.catchPanic(file, func() { scan.readFile(file) })
 	}
-	walDirs := make(map[string]bool)
-	for dir := range databases {
-		walDirs[rocksdb.WALDir(fsys, dir)] = true
+	if len(databaseDirs) > 0 {
+		scan.catchPanic(databaseDirs[0], func() { scan.readDatabases(databaseDirs) })
 	}
-	var dirs []string
-	for _, file := range files {
-		switch dir := path.Dir(file); {
-		case walDirs[dir] && rocksdb.IsDBFileName(path.Base(file)): // read with their database
-		case isLeftOfRepair(fsys, file):
-		case !databases[dir] || !rocksdb.IsDBFileName(path.Base(file)):
-			scan.catchPanic(file, func() { scan.readFile(file) })
-		case !slices.Contains(dirs, dir):
-			dirs = append(dirs, dir)
-		}
-	}
-	if len(dirs) > 0 {
-		slices.Sort(dirs)
-		scan.catchPanic(dirs[0], func() {
-			found, unread := datadir.Read(fsys, dirs...)
-			scan.Stores = append(found, scan.Stores...)
-			scan.Unreadable = append(scan.Unreadable, unread...)
-		})
-	}
-	// What precedes an unsupported part of a store is an outdated state, which must not pass for
-	// the current one. A damaged store is different: no better reader will get more out of it.
-	scan.Stores = slices.DeleteFunc(scan.Stores, func(store *stores.Store) bool {
-		obstacles := stores.Obstacles(store.ReadErrors)
-		scan.Unreadable = append(scan.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
-		return len(obstacles) > 0
-	})
+	scan.dropUnsupportedStores()
 	for _, store := range scan.Stores {
 		slices.SortFunc(store.Values, func(a, b stores.Value) int { return cmp.Compare(a.Key, b.Key) })
 	}
 	return scan.Result
+}
+
+// separateDatabases returns the sorted directories of the RocksDB databases among files, and the
+// files that belong to none.
+func separateDatabases(fsys fs.FS, files []string) (databaseDirs, others []string) {
+	isDatabase := make(map[string]bool) // by directory
+	for _, file := range files {
+		if !isDatabase[path.Dir(file)] && IndicatesRocksDB(fsys, file) {
+			isDatabase[path.Dir(file)] = true
+		}
+	}
+	isWALDir := make(map[string]bool)
+	for dir := range isDatabase {
+		isWALDir[rocksdb.WALDir(fsys, dir)] = true
+	}
+	for _, file := range files {
+		switch dir := path.Dir(file); {
+		case isWALDir[dir] && rocksdb.IsDBFileName(path.Base(file)): // read with their database
+		case isLeftOfRepair(fsys, file):
+		case !isDatabase[dir] || !rocksdb.IsDBFileName(path.Base(file)):
+			others = append(others, file)
+		case !slices.Contains(databaseDirs, dir):
+			databaseDirs = append(databaseDirs, dir)
+		}
+	}
+	slices.Sort(databaseDirs)
+	return databaseDirs, others
 }
 
 // maxObstacles is how many reasons are reported for a store that is not supported.
@@ -126,6 +125,43 @@ func (r *reader) catchPanic(name string, read func()) {
 		}
 	}()
 	read()
+}
+
+// readDatabases reads the RocksDB databases in dirs, and puts their stores first.
+func (r *reader) readDatabases(dirs []string) {
+	found, unreadable := datadir.Read(r.fsys, dirs...)
+	r.Stores = append(found, r.Stores...)
+	r.Unreadable = append(r.Unreadable, unreadable...)
+}
+
+// dropUnsupportedStores reports the stores that have an unsupported part as unreadable. What
+// precedes that part is an outdated state, which must not pass for the current one. A damaged store
+// is different: no better reader will get more out of it.
+func (r *reader) dropUnsupportedStores() {
+	supported := r.Stores[:0]
+	for _, store := range r.Stores {
+		if obstacles := stores.Obstacles(store.ReadErrors); len(obstacles) > 0 {
+			r.Unreadable = append(r.Unreadable, obstacles[:min(len(obstacles), maxObstacles)]...)
+		} else {
+			supported = append(supported, store)
+		}
+	}
+	r.Stores = supported
+}
+
+// objectStoreFor returns the store for a file in dir that has the given encoding, creating it if
+// needed. Raw values and enveloped objects form separate stores.
+func (r *reader) objectStoreFor(dir string, encoding objectstore.Encoding) *stores.Store {
+	isRaw := encoding == objectstore.RawValue
+	for _, store := range r.Stores {
+		isInDir := store.Kind == stores.ObjectStore && store.Name == dir
+		if isInDir && slices.Contains(r.encodings[store], objectstore.RawValue) == isRaw {
+			return store
+		}
+	}
+	store := &stores.Store{Kind: stores.ObjectStore, Name: dir}
+	r.Stores = append(r.Stores, store)
+	return store
 }
 
 // compressedWALPrefix follows the checksum at the start of Restate's WALs. It is a 4-byte record
@@ -217,18 +253,9 @@ func (r *reader) readFile(name string) {
 	}
 }
 
-// readObject adds the value in a single-value file to the store of its directory. Raw values and
-// enveloped objects form separate stores.
+// readObject adds the value in a single-value file to the store of its directory.
 func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.Reader, size int64) {
-	i := slices.IndexFunc(r.Stores, func(store *stores.Store) bool {
-		return store.Kind == stores.ObjectStore && store.Name == path.Dir(name) &&
-			slices.Contains(r.encodings[store], objectstore.RawValue) == (encoding == objectstore.RawValue)
-	})
-	if i < 0 {
-		i = len(r.Stores)
-		r.Stores = append(r.Stores, &stores.Store{Kind: stores.ObjectStore, Name: path.Dir(name)})
-	}
-	store := r.Stores[i]
+	store := r.objectStoreFor(path.Dir(name), encoding)
 	if !slices.Contains(r.encodings[store], encoding) {
 		r.encodings[store] = append(r.encodings[store], encoding)
 		store.Format = wording.Join(r.encodings[store], " and ")

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/evidence/stores"
+	"restate-lint/snapshots/internal/rocksdb"
 )
 
 // The prefix bytes of a log server's keys. The 8-byte loglet id follows and, in record keys, the
@@ -21,7 +22,12 @@ const (
 	localTailPrefix  = 'l' // not written by Restate 1.7 and earlier
 )
 
-const logletKeySize = 9
+const (
+	logletKeySize = 1 + 8
+	recordKeySize = logletKeySize + 8
+)
+
+func isRecordKey(key []byte) bool { return len(key) == recordKeySize && key[0] == recordPrefix }
 
 func isLogletKey(key []byte) bool {
 	return len(key) == logletKeySize &&
@@ -31,74 +37,97 @@ func isLogletKey(key []byte) bool {
 // readLogServer reads the state of each loglet from a log server's database, without scanning all
 // records.
 func readLogServer(dir dbDir) *stores.Store {
-	state := &stores.LogServerState{}
-	store := &stores.Store{Kind: stores.LogServer, Name: dir.name, LogServer: state}
-	loglets := make(map[uint64]*stores.Loglet)
-	ensureLoglet := func(id uint64) *stores.Loglet {
-		if loglets[id] == nil {
-			loglets[id] = &stores.Loglet{ID: id, LocalTail: 1}
-		}
-		return loglets[id]
-	}
-	reportMalformed := func(id uint64, key byte) {
-		if len(store.ReadErrors) < maxReadErrors {
-			store.ReadErrors = append(store.ReadErrors, stores.ReadError{
-				Source: dir.name,
-				Reason: fmt.Sprintf("loglet %d_%d: the value of %q is malformed", id>>32, uint32(id), key),
-			})
-		}
-	}
+	reader := &logStoreReader{dir: dir, loglets: make(map[uint64]*stores.Loglet)}
 	for entry := range dir.db.Scan("metadata") {
 		if string(entry.Key) == storageMarkerKey {
-			_, node, err := parseStorageMarker(entry.Value)
-			if err != nil {
-				store.ReadErrors = append(store.ReadErrors, stores.ReadError{
-					Source: dir.name,
-					Reason: storageMarkerKey + ": " + err.Error(),
-				})
-			}
-			state.NodeID = node
-			continue
-		}
-		if !isLogletKey(entry.Key) {
-			continue
-		}
-		id := binary.BigEndian.Uint64(entry.Key[1:])
-		loglet := ensureLoglet(id)
-		values := entry.Operands // trim points are merge operands, and the highest one applies
-		if entry.Value != nil {
-			values = append(values, entry.Value)
-		}
-		for _, value := range values {
-			if !applyLogletValue(loglet, entry.Key[0], value) {
-				reportMalformed(id, entry.Key[0])
-			}
+			reader.readMarker(entry.Value)
+		} else if isLogletKey(entry.Key) {
+			reader.readLogletEntry(entry)
 		}
 	}
-	for key := range dir.db.MaxKeyPerPrefix("data", logletKeySize) {
-		if len(key) != logletKeySize+8 || key[0] != recordPrefix {
+	reader.readLocalTails()
+	if reader.nodeID == 0 && len(reader.loglets) > 0 {
+		reader.readErrors = append(reader.readErrors, stores.ReadError{Reason: "records no node id"})
+	}
+	state := &stores.LogServerState{NodeID: reader.nodeID}
+	for _, id := range slices.Sorted(maps.Keys(reader.loglets)) {
+		loglet := reader.loglets[id]
+		loglet.LocalTail = max(loglet.LocalTail, uint64(loglet.TrimPoint)+1)
+		state.Loglets = append(state.Loglets, *loglet)
+	}
+	return &stores.Store{
+		Kind:       stores.LogServer,
+		Name:       dir.name,
+		Format:     dir.describeFormat(),
+		Size:       dir.db.Size(),
+		LogServer:  state,
+		ReadErrors: slices.Concat(dir.db.ReadErrors(), reader.readErrors),
+	}
+}
+
+// A logStoreReader collects the state of a log server from the keys of its database.
+type logStoreReader struct {
+	dir        dbDir
+	nodeID     uint32
+	loglets    map[uint64]*stores.Loglet // by id
+	readErrors []stores.ReadError
+}
+
+func (r *logStoreReader) readMarker(value []byte) {
+	_, nodeID, err := parseStorageMarker(value)
+	if err != nil {
+		r.addReadError(storageMarkerKey + ": " + err.Error())
+	}
+	r.nodeID = nodeID
+}
+
+// readLogletEntry applies an entry for whose key isLogletKey is true.
+func (r *logStoreReader) readLogletEntry(entry rocksdb.Entry) {
+	prefix := entry.Key[0]
+	loglet := r.ensureLoglet(binary.BigEndian.Uint64(entry.Key[1:]))
+	values := entry.Operands // trim points are merge operands, and the highest one applies
+	if entry.Value != nil {
+		values = append(values, entry.Value)
+	}
+	for _, value := range values {
+		if !applyLogletValue(loglet, prefix, value) {
+			r.reportMalformed(loglet.ID, prefix)
+		}
+	}
+}
+
+// readLocalTails sets the local tail of each loglet from the key of its last record.
+func (r *logStoreReader) readLocalTails() {
+	for key := range r.dir.db.MaxKeyPerPrefix("data", logletKeySize) {
+		if !isRecordKey(key) {
 			continue
 		}
 		id := binary.BigEndian.Uint64(key[1:])
 		offset := binary.BigEndian.Uint64(key[logletKeySize:])
 		if offset > math.MaxUint32 {
-			reportMalformed(id, recordPrefix)
+			r.reportMalformed(id, recordPrefix)
 			continue
 		}
-		ensureLoglet(id).LocalTail = offset + 1
+		r.ensureLoglet(id).LocalTail = offset + 1
 	}
-	for _, id := range slices.Sorted(maps.Keys(loglets)) {
-		loglet := loglets[id]
-		loglet.LocalTail = max(loglet.LocalTail, uint64(loglet.TrimPoint)+1)
-		state.Loglets = append(state.Loglets, *loglet)
+}
+
+func (r *logStoreReader) ensureLoglet(id uint64) *stores.Loglet {
+	if r.loglets[id] == nil {
+		r.loglets[id] = &stores.Loglet{ID: id, LocalTail: 1}
 	}
-	if state.NodeID == 0 && len(state.Loglets) > 0 {
-		store.ReadErrors = append(store.ReadErrors, stores.ReadError{Reason: "records no node id"})
+	return r.loglets[id]
+}
+
+func (r *logStoreReader) reportMalformed(logletID uint64, prefix byte) {
+	if len(r.readErrors) < maxReadErrors {
+		log, segment := logletID>>32, uint32(logletID)
+		r.addReadError(fmt.Sprintf("loglet %d_%d: the value of %q is malformed", log, segment, prefix))
 	}
-	store.ReadErrors = slices.Concat(dir.db.ReadErrors(), store.ReadErrors)
-	store.Size = dir.db.Size()
-	store.Format = dir.describeFormat()
-	return store
+}
+
+func (r *logStoreReader) addReadError(reason string) {
+	r.readErrors = append(r.readErrors, stores.ReadError{Source: r.dir.name, Reason: reason})
 }
 
 // applyLogletValue updates loglet with the value of its key that has the given prefix byte. It

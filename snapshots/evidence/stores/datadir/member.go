@@ -34,6 +34,15 @@ const (
 	raftLogKeySize = 9
 )
 
+func isRaftLogKey(key []byte) bool { return len(key) == raftLogKeySize && key[0] == raftLogPrefix }
+
+// Field numbers of the protobuf messages for Raft's state, and for a metadata version.
+const (
+	hardStateCommitField = 3
+	confStateVotersField = 1
+	versionNumberField   = 1
+)
+
 // A replica is the state of one metadata server after replaying its Raft snapshot and log.
 type replica struct {
 	stores.Member
@@ -91,7 +100,7 @@ func readReplica(dir dbDir) *replica {
 func (m *replica) replayLog(dir dbDir) {
 	unapplied := 0
 	for entry := range dir.db.Scan("data") {
-		if len(entry.Key) != raftLogKeySize || entry.Key[0] != raftLogPrefix {
+		if !isRaftLogKey(entry.Key) {
 			continue
 		}
 		index := binary.BigEndian.Uint64(entry.Key[1:])
@@ -121,11 +130,11 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 		err = m.restoreSnapshot(value)
 	case raftHardStateKey:
 		state := wire.Protobuf(value)
-		m.CommitIndex = state.Number(3)
+		m.CommitIndex = state.Number(hardStateCommitField)
 		err = state.Err()
 	case raftConfStateKey:
 		state := wire.Protobuf(value)
-		m.Voters = state.Numbers(1)
+		m.Voters = state.Numbers(confStateVotersField)
 		err = state.Err()
 	case raftServerStateKey:
 		m.NodeID, m.Standby, err = parseServerState(value)
@@ -139,16 +148,22 @@ func (m *replica) loadRaftMetadata(key string, value []byte) {
 
 // restoreSnapshot loads the values, position and voters from an encoded Raft snapshot.
 func (m *replica) restoreSnapshot(encoded []byte) error {
+	const (
+		dataField, metadataField              = 1, 2    // of the snapshot
+		confStateField, indexField, termField = 1, 2, 3 // of its metadata
+		entriesField                          = 2       // of its data
+		keyField, valueField                  = 1, 2    // of an entry
+	)
 	snapshot := wire.Protobuf(encoded)
-	data := snapshot.Message(1)
-	metadata := snapshot.Message(2)
+	data := snapshot.Message(dataField)
+	metadata := snapshot.Message(metadataField)
 	if m.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
-		m.Voters = metadata.Message(1).Numbers(1)
+		m.Voters = metadata.Message(confStateField).Numbers(confStateVotersField)
 	}
-	m.Snapshot = stores.EntryID{Index: metadata.Number(2), Term: metadata.Number(3)}
-	for _, entry := range data.Messages(2) {
-		value := decodeVersionedValue(entry.Message(2))
-		value.Key = string(entry.Bytes(1))
+	m.Snapshot = stores.EntryID{Index: metadata.Number(indexField), Term: metadata.Number(termField)}
+	for _, entry := range data.Messages(entriesField) {
+		value := decodeVersionedValue(entry.Message(valueField))
+		value.Key = string(entry.Bytes(keyField))
 		value.Revision = m.Snapshot.Index
 		m.put(value)
 	}
@@ -157,7 +172,11 @@ func (m *replica) restoreSnapshot(encoded []byte) error {
 
 // decodeVersionedValue returns the version and payload in a versioned value message.
 func decodeVersionedValue(m wire.Message) stores.Value {
-	return stores.Value{Version: uint32(m.Message(1).Number(1)), Payload: append([]byte{}, m.Bytes(2)...)}
+	const versionField, payloadField = 1, 2
+	return stores.Value{
+		Version: uint32(m.Message(versionField).Number(versionNumberField)),
+		Payload: append([]byte{}, m.Bytes(payloadField)...), // never nil, which would mean a deletion
+	}
 }
 
 // The lowest and highest Raft entry type. The types above entryNormal are configuration changes.
@@ -169,10 +188,11 @@ const (
 // applyEntry applies the encoded Raft log entry at index. It returns an error if the entry is
 // malformed.
 func (m *replica) applyEntry(index uint64, encoded []byte) error {
+	const kindField, termField, indexField, dataField = 1, 2, 3, 4
 	entry := wire.Protobuf(encoded)
-	kind := entry.Number(1)
-	term := entry.Number(2)
-	switch storedIndex := entry.Number(3); {
+	kind := entry.Number(kindField)
+	term := entry.Number(termField)
+	switch storedIndex := entry.Number(indexField); {
 	case entry.Err() != nil:
 		return fmt.Errorf("entry %d of the raft log: %w", index, entry.Err())
 	case storedIndex != index:
@@ -180,8 +200,8 @@ func (m *replica) applyEntry(index uint64, encoded []byte) error {
 	case kind > entryConfChangeV2:
 		return text.Unsupportedf("entry %d of the raft log is of unknown kind %d", index, kind)
 	// skip a new leader's empty entry, and configuration changes, which conf-state reflects
-	case kind == entryNormal && len(entry.Bytes(4)) > 0:
-		m.applyWrite(index, entry.Bytes(4))
+	case kind == entryNormal && len(entry.Bytes(dataField)) > 0:
+		m.applyWrite(index, entry.Bytes(dataField))
 	}
 	m.LastEntry = stores.EntryID{Index: index, Term: term}
 	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(encoded), stateHash: m.stateHash})
@@ -198,42 +218,61 @@ const (
 	preconditionMatchesVersion = 3
 )
 
+// A writeRequest is a put or deletion of one metadata key, as a Raft log entry holds it.
+type writeRequest struct {
+	kind            uint64
+	value           stores.Value // has no Payload if the request has no value
+	precondition    uint64
+	expectedVersion uint64 // for preconditionMatchesVersion
+}
+
+// decodeWriteRequest decodes a protobuf write request. After an error, the result is partial.
+func decodeWriteRequest(encoded []byte) (writeRequest, error) {
+	const kindField, keyField, preconditionField, valueField = 2, 3, 4, 7
+	const preconditionKindField, preconditionVersionField = 1, 2
+	message := wire.Protobuf(encoded)
+	precondition := message.Message(preconditionField)
+	write := writeRequest{kind: message.Number(kindField), precondition: precondition.Number(preconditionKindField)}
+	if message.Bytes(valueField) != nil {
+		write.value = decodeVersionedValue(message.Message(valueField))
+	}
+	write.value.Key = string(message.Bytes(keyField))
+	write.expectedVersion = precondition.Message(preconditionVersionField).Number(versionNumberField)
+	return write, message.Err()
+}
+
+// meetsPrecondition evaluates the precondition of write against the current values. isKnown is
+// false for an unknown kind of precondition.
+func (m *replica) meetsPrecondition(write writeRequest) (isMet, isKnown bool) {
+	current, exists := m.values[write.value.Key]
+	switch write.precondition {
+	case preconditionNone:
+		return true, true
+	case preconditionDoesNotExist:
+		return !exists, true
+	case preconditionMatchesVersion:
+		return exists && uint64(current.Version) == write.expectedVersion, true
+	}
+	return false, false
+}
+
 // applyWrite applies the metadata write request in the log entry at index. A write whose
 // precondition fails has no effect: every server evaluates the precondition when it applies the
 // entry, with the same result.
 func (m *replica) applyWrite(index uint64, encoded []byte) {
-	write := wire.Protobuf(encoded)
-	kind := write.Number(2)
-	precondition := write.Message(4)
-	value := stores.Value{}
-	if write.Bytes(7) != nil {
-		value = decodeVersionedValue(write.Message(7))
-	}
-	value.Key = string(write.Bytes(3))
+	write, err := decodeWriteRequest(encoded)
+	value := write.value
 	value.Revision = index
-	expected := precondition.Number(1)
-	version := precondition.Message(2).Number(1)
-	if err := write.Err(); err != nil {
+	if err != nil {
 		m.addReadError(value.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
 		return
 	}
-	current, exists := m.values[value.Key]
-	switch expected {
-	case preconditionNone:
-	case preconditionDoesNotExist:
-		if exists {
-			return
-		}
-	case preconditionMatchesVersion:
-		if !exists || uint64(current.Version) != version {
-			return
-		}
-	default:
+	isMet, isKnown := m.meetsPrecondition(write)
+	switch kind := write.kind; {
+	case !isKnown:
 		m.addReadError("", text.Unsupportedf(
-			"the write in entry %d of the raft log has a precondition of unknown kind %d", index, expected))
-		return
-	}
-	switch {
+			"the write in entry %d of the raft log has a precondition of unknown kind %d", index, write.precondition))
+	case !isMet:
 	case kind == writePut && value.Payload != nil:
 		m.put(value)
 	case kind == writeDelete:

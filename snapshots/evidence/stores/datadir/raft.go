@@ -38,18 +38,26 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 	for _, key := range slices.Sorted(maps.Keys(source.values)) {
 		store.Values = append(store.Values, source.values[key])
 	}
-	computeCommitIndex(raft, source, slices.DeleteFunc(slices.Clone(replicas), source.isFromOtherCluster))
+	sameCluster := slices.DeleteFunc(slices.Clone(replicas), source.isFromOtherCluster)
+	computeCommitIndex(raft, source, sameCluster)
+	raft.Conflicts = findConflicts(source, replicas)
+	return store
+}
+
+// findConflicts returns a conflict for each of replicas that diverges from source.
+func findConflicts(source *replica, replicas []*replica) (conflicts []stores.Conflict) {
 	for i, other := range replicas {
-		switch conflict, differ := findConflict(source, other); {
-		case i == raft.SourceMember:
-		case source.isFromOtherCluster(other):
-			raft.Conflicts = append(raft.Conflicts, stores.Conflict{Member: i, OtherCluster: true})
-		case differ:
+		if other == source {
+			continue
+		}
+		if source.isFromOtherCluster(other) {
+			conflicts = append(conflicts, stores.Conflict{Member: i, OtherCluster: true})
+		} else if conflict, differ := findConflict(source, other); differ {
 			conflict.Member = i
-			raft.Conflicts = append(raft.Conflicts, conflict)
+			conflicts = append(conflicts, conflict)
 		}
 	}
-	return store
+	return conflicts
 }
 
 // chooseSourceReplica returns the index of the replica whose values to use. If the replicas belong
@@ -58,24 +66,9 @@ func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.S
 // provisioned under the same name last, however many servers it has. Within a cluster, the most
 // up-to-date log wins.
 func chooseSourceReplica(replicas []*replica, recordCounts map[string]uint64) (source int) {
-	type clusterScore struct{ records, registryBytes, servers uint64 }
-	scoreOf := func(member *replica) (score clusterScore) {
-		// an empty replica has joined no cluster, and would match all of them
-		if len(member.values) == 0 {
-			return score
-		}
-		for _, other := range replicas {
-			if !member.isFromOtherCluster(other) {
-				score.records = max(score.records, recordCounts[path.Dir(other.Directory)])
-				score.registryBytes = max(score.registryBytes, uint64(len(other.values["schema_registry"].Payload)))
-				score.servers++
-			}
-		}
-		return score
-	}
 	for i, member := range replicas {
-		candidate := scoreOf(member)
-		best := scoreOf(replicas[source])
+		candidate := scoreCluster(member, replicas, recordCounts)
+		best := scoreCluster(replicas[source], replicas, recordCounts)
 		order := cmp.Or(
 			cmp.Compare(min(candidate.registryBytes, 1), min(best.registryBytes, 1)), // only its presence counts
 			cmp.Compare(candidate.records, best.records),
@@ -87,6 +80,26 @@ func chooseSourceReplica(replicas []*replica, recordCounts map[string]uint64) (s
 		}
 	}
 	return source
+}
+
+// A clusterScore measures a cluster: the most log records and the largest schema registry of any of
+// its nodes, and the number of its metadata servers.
+type clusterScore struct{ records, registryBytes, servers uint64 }
+
+// scoreCluster returns the score of the cluster to which member, one of replicas, belongs.
+func scoreCluster(member *replica, replicas []*replica, recordCounts map[string]uint64) (score clusterScore) {
+	// an empty replica has joined no cluster, and would match all of them
+	if len(member.values) == 0 {
+		return score
+	}
+	for _, other := range replicas {
+		if !member.isFromOtherCluster(other) {
+			score.records = max(score.records, recordCounts[path.Dir(other.Directory)])
+			score.registryBytes = max(score.registryBytes, uint64(len(other.values["schema_registry"].Payload)))
+			score.servers++
+		}
+	}
+	return score
 }
 
 // isFromOtherCluster reports whether m and other belong to different clusters. It compares

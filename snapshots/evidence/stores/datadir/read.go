@@ -37,20 +37,25 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []store
 		servers = append(servers, server)
 		recordCounts[path.Dir(dir.name)] += server.LogServer.RecordCount()
 	}
-	if members := byKind[stores.MetadataServer]; len(members) > 0 {
-		found = append(found, readMetadataServers(members, recordCounts))
-		// any of those databases may be the metadata server with the newest log
-		found[0].ReadErrors = append(found[0].ReadErrors, obstacles...)
-		obstacles = nil
-		raft := found[0].Raft
-		for _, conflict := range raft.Conflicts {
-			node := path.Dir(raft.Members[conflict.Member].Directory)
-			servers = slices.DeleteFunc(servers, func(server *stores.Store) bool {
-				return conflict.OtherCluster && path.Dir(server.Name) == node
-			})
-		}
+	members := byKind[stores.MetadataServer]
+	if len(members) == 0 {
+		return servers, append(unreadable, obstacles...)
 	}
-	return append(found, servers...), append(unreadable, obstacles...)
+	metadata := readMetadataServers(members, recordCounts)
+	// a database of unknown kind may be the metadata server with the newest log
+	metadata.ReadErrors = append(metadata.ReadErrors, obstacles...)
+	servers = slices.DeleteFunc(servers, func(server *stores.Store) bool {
+		return isNodeOfOtherCluster(path.Dir(server.Name), metadata.Raft)
+	})
+	return append([]*stores.Store{metadata}, servers...), unreadable
+}
+
+// isNodeOfOtherCluster reports whether the metadata server in nodeDir belongs to another cluster
+// than the source member of raft.
+func isNodeOfOtherCluster(nodeDir string, raft *stores.RaftState) bool {
+	return slices.ContainsFunc(raft.Conflicts, func(conflict stores.Conflict) bool {
+		return conflict.OtherCluster && path.Dir(raft.Members[conflict.Member].Directory) == nodeDir
+	})
 }
 
 // detectKind infers from its keys whether the database belongs to a metadata server or a log
@@ -72,9 +77,9 @@ func (d dbDir) detectKind() stores.Kind {
 	}
 	for key := range d.db.MaxKeyPerPrefix("data", 1) {
 		switch {
-		case len(key) == raftLogKeySize && key[0] == raftLogPrefix:
+		case isRaftLogKey(key):
 			return stores.MetadataServer
-		case len(key) == logletKeySize+8 && key[0] == recordPrefix:
+		case isRecordKey(key):
 			return stores.LogServer
 		}
 	}

@@ -106,7 +106,8 @@ func appendString[T string | []byte](out []byte, text T) []byte {
 		case c >= ' ':
 			out = append(out, c)
 		case c >= '\b' && c <= '\r' && c != '\v':
-			out = append(out, '\\', "btn.fr"[c-'\b'])
+			const escapeLetters = "btn.fr" // of the consecutive bytes \b to \r; JSON has no \v
+			out = append(out, '\\', escapeLetters[c-'\b'])
 		default:
 			out = fmt.Appendf(out, `\u%04x`, c)
 		}

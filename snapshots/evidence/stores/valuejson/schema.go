@@ -66,23 +66,29 @@ func renderCompactSchema(compressed []byte) (*Value, error) {
 type schemaPrinter printer
 
 func (p *schemaPrinter) writeDeployment(_ []byte, deployment wire.Message) {
-	p.printf(`"id":"dp_1%s","sdk_version":%s`, formatResourceID(deployment), quoteField(deployment, 6))
-	// only HTTP deployments have field 2; the others are AWS Lambda functions
-	if len(deployment.Bytes(2)) > 0 {
-		p.printf(`,"ty":{"Http":{"address":%s}}`, quoteField(deployment.Message(2), 1))
+	const httpField, deliveryOptionsField, protocolsField, sdkField, servicesField = 2, 4, 5, 6, 9
+	p.printf(`"id":"dp_1%s","sdk_version":%s`, formatResourceID(deployment), quoteField(deployment, sdkField))
+	if len(deployment.Bytes(httpField)) > 0 { // other deployments are AWS Lambda functions
+		p.printf(`,"ty":{"Http":{"address":%s}}`, quoteField(deployment.Message(httpField), 1))
 	}
-	protocols := deployment.Message(5) // zigzag-encoded, so non-negative values are doubled
+	protocols := deployment.Message(protocolsField) // zigzag-encoded, so non-negative values are doubled
 	p.printf(`,"supported_protocol_versions":{"start":%d,"end":%d},"delivery_options":{`,
 		protocols.Number(0)/2, protocols.Number(1)/2)
-	p.writeMaskedMap("additional_headers", deployment.Message(4), 1)
+	p.writeMaskedMap("additional_headers", deployment.Message(deliveryOptionsField), 1)
 	p.printf("}")
-	p.writeObjectArray("services", deployment, 9, func(_ []byte, service wire.Message) {
-		p.printf(`"name":%s,"revision":%d,"public":%t,"enable_lazy_state":%t`,
-			quoteField(service, 1), service.Number(6), service.Number(7) != 0, service.Number(13) != 0)
-		p.writeObjectArray("handlers", service, 2, func(name []byte, handler wire.Message) {
-			p.printf(`"name":%s,"enable_lazy_state":%t`, appendString(nil, name), handler.Number(12) != 0)
-		})
-	})
+	p.writeObjectArray("services", deployment, servicesField, p.writeService)
+}
+
+func (p *schemaPrinter) writeService(_ []byte, service wire.Message) {
+	const nameField, handlersField, revisionField, publicField, lazyStateField = 1, 2, 6, 7, 13
+	p.printf(`"name":%s,"revision":%d,"public":%t,"enable_lazy_state":%t`, quoteField(service, nameField),
+		service.Number(revisionField), service.Number(publicField) != 0, service.Number(lazyStateField) != 0)
+	p.writeObjectArray("handlers", service, handlersField, p.writeHandler)
+}
+
+func (p *schemaPrinter) writeHandler(name []byte, handler wire.Message) {
+	const lazyStateField = 12
+	p.printf(`"name":%s,"enable_lazy_state":%t`, appendString(nil, name), handler.Number(lazyStateField) != 0)
 }
 
 func (p *schemaPrinter) writeSubscription(_ []byte, subscription wire.Message) {

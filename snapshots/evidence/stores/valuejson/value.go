@@ -118,12 +118,8 @@ func (p *printer) writeFlexContainer(value flexbuffers.Value, depth int) error {
 	if depth == 0 {
 		versionIndex = value.IndexOf(versionKey)
 	}
-	return p.writeContainer(brackets, value.Len(), depth, func(i int) error {
-		if i == 0 {
-			i = max(versionIndex, 0)
-		} else if i <= versionIndex {
-			i--
-		}
+	return p.writeContainer(brackets, value.Len(), depth, func(position int) error {
+		i := storedIndex(position, versionIndex)
 		if value.Kind() == flexbuffers.Map {
 			key, err := value.Key(i)
 			if err != nil {
@@ -140,4 +136,16 @@ func (p *printer) writeFlexContainer(value flexbuffers.Value, depth int) error {
 		}
 		return p.writeFlexValue(element, depth+1)
 	})
+}
+
+// storedIndex returns the index of the element to print at position, if the element at the index
+// first is moved to the front. first is -1 if no element is moved.
+func storedIndex(position, first int) int {
+	switch {
+	case position > first:
+		return position
+	case position == 0:
+		return first
+	}
+	return position - 1
 }
