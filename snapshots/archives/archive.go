@@ -75,8 +75,7 @@ func (a *archive) readMember(header memberHeader, body io.Reader, kept *storage)
 	if err := a.addMember(header, node, damage); err != nil {
 		return err
 	}
-	isOnlyMember := header.size < 0
-	if isOnlyMember || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
+	if header.isOnlyMember() || errors.Is(damage, errSizeLimit) || errors.Is(damage, errNoRoom) {
 		return damage
 	}
 	return nil // zip members are independent; a damaged tar fails again on the next header
@@ -125,18 +124,21 @@ func (a *archive) addMember(header memberHeader, node *memberNode, damage error)
 	} else if existing != nil {
 		a.addReadError(name, errors.New("occurs more than once in the archive: the last occurrence is used"))
 	}
-	switch {
-	case damage != nil && node.size < header.size:
-		a.addReadError(name, fmt.Errorf("only %d of %d bytes can be read: %w",
-			node.size, header.size, describeError(damage)))
-	// a size of -1 means a compressed file, whose damage is reported for the archive
-	case damage != nil && header.size >= 0:
-		a.addReadError(name, describeError(damage))
+	if damage != nil && !header.isOnlyMember() { // a compressed file's damage is that of the archive
+		a.addReadError(name, describeDamage(damage, node.size, header.size))
 	}
 	node.name = name
 	a.nodes[name] = node
 	parent.children[path.Base(name)] = node
 	return nil
+}
+
+// describeDamage returns the read error of a member with the given sizes in bytes.
+func describeDamage(damage error, readable, declared int64) error {
+	if readable < declared {
+		return fmt.Errorf("only %d of %d bytes can be read: %w", readable, declared, describeError(damage))
+	}
+	return describeError(damage)
 }
 
 // ensureParent charges a new name to the budget and returns its parent directory, creating it if

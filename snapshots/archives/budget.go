@@ -26,7 +26,8 @@ type extractionBudget struct {
 func newBudget(size int64) *extractionBudget {
 	b := new(extractionBudget)
 	size = min(size, 1<<40) // so that the products cannot overflow
-	limitIfSmall := baseSizeLimit + maxSmallArchiveRatio*max(min(size, 1<<30)-(2<<10), 0)
+	beyond2KiB := max(min(size, 1<<30)-(2<<10), 0)
+	limitIfSmall := baseSizeLimit + maxSmallArchiveRatio*beyond2KiB
 	limitIfLarge := max(largeSizeLimit, maxCompressionRatio*size)
 	b.bytesLeft.Store(min(limitIfSmall, limitIfLarge))
 	b.membersLeft.Store(maxMembers)

@@ -50,15 +50,18 @@ var formatByMagic = map[string]format{
 }
 
 // matchMagic returns the format whose magic bytes begin head, or the zero format.
-func matchMagic(head []byte) (found format) {
-	for n := 3; n <= min(len(head), 6) && found == (format{}); n++ {
-		found = formatByMagic[string(head[:n])]
+func matchMagic(head []byte) format {
+	const minMagicLength, maxMagicLength = 3, 6
+	for n := minMagicLength; n <= min(len(head), maxMagicLength); n++ {
+		if found, ok := formatByMagic[string(head[:n])]; ok {
+			return found
+		}
 	}
-	// a Zstandard skippable frame
-	if len(head) > 3 && head[0]&0xf0 == 0x50 && string(head[1:4]) == "\x2a\x4d\x18" {
-		found.compression = zstdCompression
+	isZstdSkippableFrame := len(head) > 3 && head[0]&0xf0 == 0x50 && string(head[1:4]) == "\x2a\x4d\x18"
+	if isZstdSkippableFrame {
+		return format{compression: zstdCompression}
 	}
-	return found
+	return format{}
 }
 
 const tarBlockSize = 512 // bytes
@@ -198,12 +201,7 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 			return nil, err
 		}
 	}
-	var header zstd.Header
-	_ = header.Decode(head) // the decoder reports an invalid header
-	window := max(header.WindowSize, defaultZstdWindow)
-	if header.SingleSegment {
-		window = max(header.FrameContentSize, defaultZstdWindow)
-	}
+	window := zstdWindow(head)
 	if window > maxZstdWindow {
 		return nil, zstd.ErrWindowSizeExceeded
 	}
@@ -216,6 +214,17 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 		return nil, err
 	}
 	return decoder.IOReadCloser(), nil
+}
+
+// zstdWindow returns the window in bytes that the frame at the start of head needs, and at least
+// defaultZstdWindow.
+func zstdWindow(head []byte) uint64 {
+	var header zstd.Header
+	_ = header.Decode(head) // the decoder reports an invalid header
+	if header.SingleSegment {
+		return max(header.FrameContentSize, defaultZstdWindow)
+	}
+	return max(header.WindowSize, defaultZstdWindow)
 }
 
 // compressedExtensions are the file name extensions that gzip and zstd append.

@@ -26,6 +26,9 @@ type memberHeader struct {
 	linkTarget string // empty unless the member is a hard link
 }
 
+// isOnlyMember reports whether h stands for the content of a compressed file without a container.
+func (h memberHeader) isOnlyMember() bool { return h.size < 0 }
+
 // A memberVisitor is called for each member of an archive. content is valid until the call returns.
 // A non-nil error ends the walk.
 type memberVisitor func(h memberHeader, content io.Reader) error
@@ -62,8 +65,13 @@ func walkMembers(fsys fs.FS, name string, kind format, budget *extractionBudget,
 	if err := walkTar(io.NewSectionReader(readerAt, 0, info.Size()), budget, visit); err != nil {
 		return err
 	}
+	return checkTarEndMarker(readerAt, info.Size())
+}
+
+// checkTarEndMarker returns an error unless the tar file of size bytes ends in a block of zeros.
+func checkTarEndMarker(file io.ReaderAt, size int64) error {
 	last := make([]byte, tarBlockSize)
-	_, err = readerAt.ReadAt(last, info.Size()-tarBlockSize)
+	_, err := file.ReadAt(last, size-tarBlockSize)
 	if err != nil || !bytes.Equal(last, make([]byte, tarBlockSize)) {
 		return errors.New("the archive has no end marker and may be truncated")
 	}
@@ -146,7 +154,8 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 			header.mode = fs.ModeDir
 		}
 		content, err := file.Open()
-		if file.Flags&1 != 0 {
+		const encryptedFlag = 1
+		if file.Flags&encryptedFlag != 0 {
 			err = text.Unsupportedf("the file is encrypted")
 		}
 		if err != nil {
