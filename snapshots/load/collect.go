@@ -26,10 +26,7 @@ func (l Loader) Collect(paths ...string) ([]*serverlog.Log, []Capture, error) {
 			collected.reportError(arg, err)
 		}
 	}
-	loc, capture, ok := collected.looseCapture()
-	if ok {
-		collected.addCapture(loc, capture, 1)
-	}
+	collected.addLooseCapture()
 	return collected.logs, collected.sortedCaptures(), collected.errs.ErrorOrNil()
 }
 
@@ -43,6 +40,7 @@ type collection struct {
 	isTried map[string]bool
 }
 
+// readPath reads the server logs and locates the captures that one path argument yields.
 func (c *collection) readPath(arg string) error {
 	dir, _ := cutEllipsis(arg)
 	if dir == stdinPath {

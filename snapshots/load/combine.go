@@ -54,10 +54,11 @@ func (s *search) adoptOnlyStore(capture *candidate, below []*candidate) []*candi
 	if len(copies) != 1 {
 		return below
 	}
-	rest := lists.Filter(below, func(other *candidate) bool {
-		return capture.loc.entryToward(other.loc.dir) != capture.loc.entryToward(copies[0].loc.dir)
-	})
-	if len(rest) != len(below)-1 || len(s.withRole(capture.files, roleStore)) > 0 {
+	subfolder := capture.loc.entryToward(copies[0].loc.dir)
+	isElsewhere := func(other *candidate) bool { return capture.loc.entryToward(other.loc.dir) != subfolder }
+	rest := lists.Filter(below, isElsewhere)
+	sharesSubfolder := len(below)-len(rest) > 1
+	if sharesSubfolder || len(s.withRole(capture.files, roleStore)) > 0 {
 		return below
 	}
 	capture.absorb(copies[0])
@@ -122,7 +123,7 @@ func (s *search) splitDumps(capture *candidate, dir *folder) (captures []*candid
 	}
 	capture.files = slices.DeleteFunc(capture.files, isDump)
 	capture.kind = s.kindOf(capture.files)
-	if capture.kind >= roleStore {
+	if capture.kind.definesCapture() {
 		captures = append(captures, capture)
 	}
 	return captures

@@ -35,45 +35,61 @@ func Extract(capture Capture) (files []File, storeCount int, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	remaining := int64(maxExtractedSize)
-	added := make(map[string]bool)
-	add := func(name string, source *text.Source) {
-		if !added[name] && err == nil {
-			var content []byte
-			content, err = source.Load(remaining)
-			added[name] = true
-			remaining -= int64(len(content))
-			files = append(files, File{name, content})
-		}
-	}
+	result := extraction{isAdded: make(map[string]bool), remaining: maxExtractedSize}
 	for _, source := range sources {
-		add(string(source.Name), source)
+		result.add(string(source.Name), source)
 	}
 	if parsed.Repository != nil && parsed.Repository.IsCopy { // a listing replaces the data files
-		files = append(files, File{"snapshots/copied-files.txt", repository.ListCopies(capture.FS, capture.Files)})
+		listing := repository.ListCopies(capture.FS, capture.Files)
+		result.files = append(result.files, File{"snapshots/copied-files.txt", listing})
 	}
 	if len(parsed.Stores) > 0 {
-		files = append(files, File{StoreSummaryFile, encodeStoreSummary(parsed.Stores)})
+		result.files = append(result.files, File{StoreSummaryFile, encodeStoreSummary(parsed.Stores)})
 	}
 	for _, document := range parsed.Documents {
-		name := string(document.Source.Name)
-		if document.Kind == documents.LogStore { // included in the store summary
-			continue
+		switch {
+		case document.Kind == documents.LogStore: // included in the store summary
+		case parsed.StoreOf(document.Source) != nil:
+			result.addStoredDocument(document)
+		default:
+			result.add(string(document.Source.Name), document.Source)
 		}
-		if parsed.StoreOf(document.Source) != nil {
-			name = "metadata/" + document.Key() + ".json"
-			// the capture has a file with the same document, or with an error message in its place
-			if added[name] {
-				name = "metadata/stored/" + document.Key() + ".json"
-			}
-		}
-		add(name, document.Source)
 	}
 	for _, config := range parsed.Configs { // files that a compose file mounts may not be in capture.Files
-		add(string(config.Source.Name), config.Source)
+		result.add(string(config.Source.Name), config.Source)
 	}
+	return result.files, len(parsed.Stores), result.err
+}
+
+// An extraction collects the result of Extract.
+type extraction struct {
+	files     []File
+	isAdded   map[string]bool // by name
+	remaining int64           // bytes that may still be loaded
+	err       error
+}
+
+// add loads source as the file name. It does nothing for a repeated name, or after an error.
+func (e *extraction) add(name string, source *text.Source) {
+	if e.isAdded[name] || e.err != nil {
+		return
+	}
+	content, err := source.Load(e.remaining)
 	if errors.Is(err, text.ErrSourceTooLarge) {
 		err = errCaptureTooLarge
 	}
-	return files, len(parsed.Stores), err
+	e.err = err
+	e.isAdded[name] = true
+	e.remaining -= int64(len(content))
+	e.files = append(e.files, File{name, content})
+}
+
+// addStoredDocument adds a document from a store under the name that its export would have.
+func (e *extraction) addStoredDocument(document *documents.Document) {
+	name := "metadata/" + document.Key() + ".json"
+	// the capture has a file with the same document, or with an error message in its place
+	if e.isAdded[name] {
+		name = "metadata/stored/" + document.Key() + ".json"
+	}
+	e.add(name, document.Source)
 }

@@ -71,10 +71,7 @@ func (f *finder) find(paths []string) ([]Capture, error) {
 			f.reportError(arg, err)
 		}
 	}
-	loc, capture, ok := f.looseCapture()
-	if ok {
-		f.addCapture(loc, capture, 1)
-	}
+	f.addLooseCapture()
 	return f.sortedCaptures(), f.errs.ErrorOrNil()
 }
 
@@ -150,16 +147,22 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	}
 	hasErrors := searched.reportUnreadable(only)
 	searched.addCaptures(found)
+	if len(found) == 0 && !hasErrors {
+		return searched.noCaptureError()
+	}
+	return nil
+}
+
+// noCaptureError explains why the search found nothing, or suggests what to do instead.
+func (s *search) noCaptureError() error {
 	switch {
-	case len(found) > 0 || hasErrors:
-		return nil
-	case len(searched.withRole(searched.root.files, roleLog)) > 0:
+	case len(s.withRole(s.root.files, roleLog)) > 0:
 		return &PathError{
 			Err:  errors.New("contains server logs but no capture"),
-			Hint: "try restate-lint timeline " + QuoteArg(loc.displayPath),
+			Hint: "try restate-lint timeline " + QuoteArg(s.root.displayPath),
 		}
-	case searched.root.damage != nil:
-		return fmt.Errorf("%w: %w", errNoDocument, searched.root.damage)
+	case s.root.damage != nil:
+		return fmt.Errorf("%w: %w", errNoDocument, s.root.damage)
 	}
 	return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -36,19 +35,31 @@ func (f *finder) collectIfLoose(loc location, c classification) bool {
 	return isLoose
 }
 
-// looseCapture returns the capture that f.looseFiles form, and the location after which it is
-// named. ok is false if there are no loose files, or if two of them contain the same document,
-// which is reported as an error.
-func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
+// addLooseCapture adds the capture that f.looseFiles form, if there are any. If two of them contain
+// the same document, it reports an error instead.
+func (f *finder) addLooseCapture() {
 	hasDuplicate := f.reportDuplicateDocument()
 	if hasDuplicate || len(f.looseFiles) == 0 {
-		return loc, capture, false
+		return
 	}
-	loc = f.looseFiles[0].loc
+	loc := f.looseFiles[0].loc
 	if len(f.looseFiles) == 1 {
-		return loc, newFileCapture(loc, f.looseFiles[0].role), true
+		f.addCapture(loc, newFileCapture(loc, f.looseFiles[0].role), 1)
+		return
 	}
-	for _, file := range f.looseFiles {
+	capture := joinLooseFiles(f.looseFiles)
+	// Prefer the name of the directory, unless that directory is a capture in this search too.
+	if dir := filepath.ToSlash(capture.Path); dir != "" && f.captures[dir] == nil {
+		loc = location{absPath: dir, namePath: dir}
+	}
+	f.addCapture(loc, capture, 1)
+}
+
+// joinLooseFiles returns an unnamed capture of several files, whose paths in it are relative to
+// their common directory.
+func joinLooseFiles(looseFiles []looseFile) Capture {
+	capture := Capture{isLoose: true}
+	for _, file := range looseFiles {
 		part := newFileCapture(file.loc, file.role)
 		part.Path = file.loc.diskPath()
 		capture.Parts = append(capture.Parts, part)
@@ -57,20 +68,14 @@ func (f *finder) looseCapture() (loc location, capture Capture, ok bool) {
 	dir := filepath.ToSlash(capture.Path)
 	files := make(looseFS)
 	capture.roles = make(map[string]fileRole)
-	for _, file := range f.looseFiles {
+	for _, file := range looseFiles {
 		name := strings.TrimPrefix(file.loc.absPath, strings.TrimSuffix(dir, "/")+"/")
 		files[name] = file.loc
 		capture.roles[name] = file.role
 	}
 	capture.FS = files
 	capture.Files = slices.Sorted(maps.Keys(files))
-	// Prefer the name of the directory, unless that directory is a capture in this search too.
-	if dir != "" && f.captures[dir] == nil {
-		loc = location{absPath: dir, namePath: dir}
-	}
-	capture.Name = path.Base(loc.namePath)
-	capture.isLoose = true
-	return loc, capture, true
+	return capture
 }
 
 // reportDuplicateDocument records an error and returns true if two of f.looseFiles contain the same

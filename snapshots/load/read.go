@@ -55,10 +55,33 @@ func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error)
 	if capture.isLoose {
 		reader.ListInputs()
 	}
-	onlyFile := len(capture.Files) == 1
-	named := capture.isLoose || onlyFile
-	var storeFiles []string
-	var summarized []*stores.Store // stores that are known only from a store summary
+	storeFiles, summarized := readTextFiles(reader, capture, onText)
+	reader.ReadMounts(capture.siblingFS())
+	reader.ReadStores(scanStores(reader, capture, storeFiles), summarized)
+	reader.AddRepositoryCopies(repository.ListCopies(capture.FS, capture.Files))
+	for _, gap := range capture.Gaps() {
+		metadata.AddGap(gap)
+	}
+	parsed := reader.Capture()
+	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
+	// error output of a cluster that did not respond, and pasted tables.
+	if len(parsed.Documents) == 0 && parsed.Origin.ExpectsMetadata() && !parsed.HasPastedEvidence() {
+		onlyFile := len(capture.Files) == 1
+		return parsed, parsed.NoDocumentsError(onlyFile, "")
+	}
+	return parsed, nil
+}
+
+// hasNamedFiles reports whether the files of c count as named by the user, so that unrecognized
+// content is a gap.
+func (c Capture) hasNamedFiles() bool { return c.isLoose || len(c.Files) == 1 }
+
+// readTextFiles passes the files of capture that are no part of a store to onText and to reader. It
+// returns the names of the others, and the stores that are known only from a store summary.
+func readTextFiles(
+	reader *evidence.Reader, capture Capture, onText func(*text.Source),
+) (storeFiles []string, summarized []*stores.Store) {
+	metadata := reader.Metadata()
 	for file := range capture.contents(metadata) {
 		if file.role.isStored() {
 			storeFiles = append(storeFiles, file.Name)
@@ -74,16 +97,22 @@ func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error)
 			}
 			summarized = append(summarized, databases...)
 		default:
-			reader.ReadFile(file.Source, "", named)
+			reader.ReadFile(file.Source, "", capture.hasNamedFiles())
 		}
 	}
-	reader.ReadMounts(capture.siblingFS())
+	return storeFiles, summarized
+}
+
+// scanStores returns the stores in storeFiles. It passes to reader the files that turn out to
+// belong to none, and a gap for each unreadable store.
+func scanStores(reader *evidence.Reader, capture Capture, storeFiles []string) []*stores.Store {
+	metadata := reader.Metadata()
 	if capture.hasIncompleteArchive(storeFiles) {
 		storeFiles = nil // the stores would seem damaged, and yield outdated values
 	}
 	scanned := storescan.Read(capture.FS, storeFiles...)
 	for _, name := range scanned.OtherFiles {
-		reader.ReadFile(text.NewSource(capture.FS, name), "", named)
+		reader.ReadFile(text.NewSource(capture.FS, name), "", capture.hasNamedFiles())
 	}
 	for _, readErr := range scanned.Unreadable {
 		metadata.AddGap(documents.Gap{
@@ -92,16 +121,5 @@ func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error)
 			Reason: readErr.Reason,
 		})
 	}
-	reader.ReadStores(scanned.Stores, summarized)
-	reader.AddRepositoryCopies(repository.ListCopies(capture.FS, capture.Files))
-	for _, gap := range capture.Gaps() {
-		metadata.AddGap(gap)
-	}
-	parsed := reader.Capture()
-	// Three inputs are useful without documents: a restate.toml before the cluster exists, the
-	// error output of a cluster that did not respond, and pasted tables.
-	if len(parsed.Documents) == 0 && parsed.Origin.ExpectsMetadata() && !parsed.HasPastedEvidence() {
-		return parsed, parsed.NoDocumentsError(onlyFile, "")
-	}
-	return parsed, nil
+	return scanned.Stores
 }

@@ -38,6 +38,9 @@ const (
 	roleDump                  // a status dump, which is a capture by itself
 )
 
+// definesCapture reports whether a file with the role makes its directory a capture.
+func (r fileRole) definesCapture() bool { return r >= roleStore }
+
 // isStored reports whether files with the role are part of a copied store.
 func (r fileRole) isStored() bool {
 	return r == roleStore || r == roleDatabase || r == roleDatabasePart
@@ -133,7 +136,7 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 	if mayBeText(class.role, name, named) {
 		class.role, class.keys = identifyText(source, head, named)
 	}
-	switch base := path.Base(name); {
+	switch {
 	case class.role == roleStore && named:
 		key, ok := storescan.SingleValue(fsys, string(source.Name), head, source.Size)
 		class.isSingleValue = ok
@@ -142,17 +145,26 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		}
 	case class.role == roleLFSPointer:
 		class.err = errLFSPointer
-	case class.role < roleStore && documents.IsRepositoryPath(name):
+	case !class.role.definesCapture() && documents.IsRepositoryPath(name):
 		class.role = roleRepository
-	case class.role == roleOther && !rotatedLogPattern().MatchString(base):
-		hasDumpName := strings.HasPrefix(base, dumpFilePrefix) && path.Ext(base) == ".json"
-		class.err = archiveError(fsys, name)
-		// Other JSON under such a name is no error, because it may be a report on the dump.
-		if class.err == nil && hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
-			class.err = errFailedDump
-		}
+	case class.role == roleOther && !rotatedLogPattern().MatchString(path.Base(name)):
+		class.err = damagedCaptureError(fsys, name, head)
 	}
 	return class
+}
+
+// damagedCaptureError returns an error if the unrecognized file name, which starts with head, is an
+// unreadable archive or a failed status dump.
+func damagedCaptureError(fsys fs.FS, name string, head []byte) error {
+	if err := archiveError(fsys, name); err != nil {
+		return err
+	}
+	hasDumpName := strings.HasPrefix(path.Base(name), dumpFilePrefix) && path.Ext(name) == ".json"
+	// Other JSON under such a name is no error, because it may be a report on the dump.
+	if hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
+		return errFailedDump
+	}
+	return nil
 }
 
 // isFailedOutput reports whether the file name, which starts with head, is named like JSON and has

@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -159,11 +160,19 @@ func (s *search) captureAt(dir *folder) *candidate {
 	}
 	defining := lists.Filter(slices.Concat(dir.files, files, s.freeFiles(folders...)), isFree)
 	capture := &candidate{loc: dir.location, kind: s.kindOf(defining)}
-	if capture.kind < roleStore {
+	if !capture.kind.definesCapture() {
 		return nil
 	}
 	capture.take(files)
 	s.takeFolders(capture, append(folders, s.subfolders(dir, exportDirs...)...)...)
+	s.takeWALDirs(capture, dir)
+	s.takeFiles(capture, dir)
+	return capture
+}
+
+// takeWALDirs adds to capture, which is at dir, the separate directories in which its RocksDB
+// databases keep their write-ahead logs.
+func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 	for _, f := range capture.files {
 		if path.Base(f.path) == "CURRENT" {
 			database := path.Dir(dir.relative(f.path))
@@ -171,8 +180,6 @@ func (s *search) captureAt(dir *folder) *candidate {
 			s.takeFolders(capture, s.folderAt(dir, walDir))
 		}
 	}
-	s.takeFiles(capture, dir)
-	return capture
 }
 
 // kindOf returns the role with the highest precedence among files. It checks the names first,
@@ -187,7 +194,7 @@ func (s *search) kindOf(files []*file) (kind fileRole) {
 			break
 		}
 	}
-	if kind < roleStore && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
+	if !kind.definesCapture() && slices.ContainsFunc(files, func(f *file) bool { return hasDocumentName(f.path) }) {
 		return roleDocument
 	}
 	return kind
@@ -254,7 +261,7 @@ func (s *search) takeFiles(capture *candidate, dir *folder) {
 		}
 		role := s.role(f) // also sets f.err
 		isJSONInNamedCapture := !s.isRecursive && path.Ext(f.path) == ".json"
-		return role >= roleStore || f.err == nil || isJSONInNamedCapture
+		return role.definesCapture() || f.err == nil || isJSONInNamedCapture
 	}))
 }
 
@@ -271,38 +278,61 @@ func (c *candidate) skip(name, reason string) {
 // argument stands for the single capture only, what lies outside that capture becomes a gap in it.
 // Everything else becomes an error.
 func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
-	report := func(name string, err error, isInCapture bool) {
-		if only != nil && !isInCapture {
-			only.skip(only.loc.relative(name), err.Error())
-			return
+	for _, found := range s.findUnreadable() {
+		if only == nil || found.isInCapture {
+			loc := s.root.child(s.root.relative(found.path))
+			s.reportError(loc.displayPath, &PathError{Err: found.err, Depth: s.depth(loc)})
+			hasErrors = true
+		} else if !errors.Is(found.err, errFailedExport) { // it has no evidence that the capture lacks
+			only.skip(only.loc.relative(found.path), found.err.Error())
 		}
-		loc := s.root.child(s.root.relative(name))
-		s.reportError(loc.displayPath, &PathError{Err: err, Depth: s.depth(loc)})
-		hasErrors = true
 	}
+	return hasErrors
+}
+
+// An unreadablePath is a file or folder that may hold a capture, or a part of one.
+type unreadablePath struct {
+	path        string // in the file system of the search
+	err         error
+	isInCapture bool
+}
+
+// findUnreadable returns the unreadable folders of the search, and the unreadable files that belong
+// to no capture.
+func (s *search) findUnreadable() (found []unreadablePath) {
 	s.walk(s.root, func(dir *folder) bool {
 		if dir.err != nil {
-			report(dir.dir, dir.err, dir.isTaken)
+			found = append(found, unreadablePath{path: dir.dir, err: dir.err, isInCapture: dir.isTaken})
 		} else if dir.damage != nil && dir != s.root && !dir.isTaken && !dir.hasTakenFile() {
 			// A capture reports the damage of the archives from which it has files.
-			report(dir.dir, dir.damage, false)
+			found = append(found, unreadablePath{path: dir.dir, err: dir.damage})
 			return false
 		}
-		for _, f := range lists.Filter(dir.files, isFree) {
-			if s.role(f) == roleMinIO {
-				report(path.Join(s.root.dir, s.root.entryToward(f.path)), errMinIOFormat, false)
-			} else if f.err != nil {
-				report(f.path, f.err, false)
-			}
-		}
-		// An export has two documents. One empty file may be the redirected output of this very run.
-		failed := lists.Filter(dir.files, func(f *file) bool { return isFree(f) && f.isFailedOutput })
-		if len(failed) >= 2 && only == nil {
-			report(dir.dir, errFailedExport, false)
-		}
+		found = append(found, s.findUnreadableFiles(dir)...)
 		return true
 	})
-	return hasErrors
+	return found
+}
+
+// findUnreadableFiles is findUnreadable for the files directly in dir.
+func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
+	failedOutputs := 0
+	for _, f := range lists.Filter(dir.files, isFree) {
+		if s.role(f) == roleMinIO {
+			topFolder := path.Join(s.root.dir, s.root.entryToward(f.path))
+			found = append(found, unreadablePath{path: topFolder, err: errMinIOFormat})
+		} else if f.err != nil {
+			found = append(found, unreadablePath{path: f.path, err: f.err})
+		}
+		if f.isFailedOutput {
+			failedOutputs++
+		}
+	}
+	// An export has two documents. One empty file may be the redirected output of this very run.
+	if failedOutputs >= 2 {
+		found = append(found, unreadablePath{path: dir.dir, err: errFailedExport})
+	}
+	return found
 }
 
 // hasTakenFile reports whether a file in or below d belongs to a capture.
@@ -323,7 +353,7 @@ func (s *search) settle(capture *candidate) {
 	capture.names = slices.Grow(capture.names, len(capture.files))
 	for _, entry := range capture.files {
 		name := capture.loc.relative(entry.path)
-		name = cmp.Or(s.fileNames[name], name)
+		name = cmp.Or(s.fileNames[name], name) // shares the memory of an equal name
 		s.fileNames[name] = name
 		capture.names = append(capture.names, name)
 		if entry.role == unclassified {

@@ -55,10 +55,15 @@ func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
 // parseStoreSummary returns the stores that source describes, or nil if source is not a valid store
 // summary.
 func parseStoreSummary(source *text.Source) []*stores.Store {
+	if source.Size > maxStoreSummarySize {
+		return nil
+	}
+	content := source.Head(maxStoreSummarySize)
+	if !bytes.HasPrefix(content, []byte(storeSummaryPrefix)) {
+		return nil
+	}
 	var summary storeSummary
-	if source.Size > maxStoreSummarySize ||
-		!bytes.HasPrefix(source.Head(int64(len(storeSummaryPrefix))), []byte(storeSummaryPrefix)) ||
-		json.Unmarshal(source.Head(maxStoreSummarySize), &summary) != nil {
+	if err := json.Unmarshal(content, &summary); err != nil {
 		return nil
 	}
 	for _, store := range summary.Databases {

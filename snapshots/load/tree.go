@@ -204,7 +204,8 @@ func (s *search) dropIfTooLarge(dir *folder) {
 	for queue := []*folder{dir}; len(queue) > 0 && count <= maxUnrelatedEntries; queue = queue[1:] {
 		next := s.list(queue[0])
 		queue = append(queue, next.folders...)
-		if !documents.IsRepositoryPath(next.dir+"/latest.json") && !documents.IsRepositoryPath(next.dir) {
+		isPartitionFolder := documents.IsRepositoryPath(next.dir + "/latest.json")
+		if !isPartitionFolder && !documents.IsRepositoryPath(next.dir) {
 			count++
 		}
 		for _, f := range next.files {
