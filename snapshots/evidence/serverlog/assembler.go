@@ -116,12 +116,10 @@ func (a *assembler) addContinuation(line string, parent *entry) {
 // header line: normally the previous header, or next if a log collector exported the lines in
 // reverse order.
 func (a *assembler) flushContinuations(next header) {
-	// a field, thread or span appears where the message text belongs
-	if a.header.time != 0 && len(a.lines) > 0 && a.lines[0][0] >= 'a' {
-		word := cutAtAny(a.lines[0], " ")
-		a.reordered = a.reordered || strings.Contains(word, ":") || word == "on" || word == "in"
+	if a.header.time != 0 && len(a.lines) > 0 && isContextLine(a.lines[0]) {
+		a.reordered = true // the message text belongs directly below the header
 	}
-	unknown := a.header
+	unknown := a.header // handled without a text, unless a line has a known one
 	for i, line := range a.lines {
 		// a known text in the middle is part of a longer message
 		isQuoted := i > 0 && i < len(a.lines)-1 && !a.reordered
@@ -137,6 +135,16 @@ func (a *assembler) flushContinuations(next header) {
 	a.size = 0
 }
 
+// isContextLine reports whether line, which must not be empty, is a field ("name: value"), a thread
+// ("on …") or a span ("in …") of a message in the "pretty" format.
+func isContextLine(line string) bool {
+	if line[0] < 'a' { // all three start in lower case
+		return false
+	}
+	word := cutAtAny(line, " ")
+	return strings.Contains(word, ":") || word == "on" || word == "in"
+}
+
 // assemble returns the message whose text is a.lines[index]. next is the header after a.lines.
 func (a *assembler) assemble(index int, next header) header {
 	message := a.header
@@ -146,6 +154,7 @@ func (a *assembler) assemble(index int, next header) header {
 	if collected := a.collectorTimes[index]; a.reordered && (collected-message.time).Abs() < 24*Hour {
 		message.time = max(message.time, collected) // the line's own header may be elsewhere
 	}
+	// In a reordered log the fields may precede the text. They are moved behind it.
 	above := slices.Clone(a.lines[:index])
 	slices.Reverse(above)
 	if index > 0 || a.reordered {
@@ -247,32 +256,11 @@ func (a *assembler) addMessage(message Message) {
 	case Panicked:
 		a.lastPanic = message
 		return
-	// the error or the preceding panic names the invocation that crashed the partition
 	case ProcessorFailed:
-		if (message.Time - a.lastPanic.Time).Abs() < 2*Second {
-			message.Subject = cmp.Or(message.Subject, a.lastPanic.Subject)
-		}
-		if message.Subject != "" {
-			message.Reason = cmp.Or(message.Reason, Reason("invocation "+message.Subject+" ends it"))
-		}
-		a.lastPanic = Message{}
+		a.attributeToInvocation(&message)
 	}
-	if window := repetitionWindows[message.Kind]; window > 0 {
-		key := repetitionKey{
-			kind:     message.Kind,
-			id:       message.ID,
-			peer:     message.Peer.ID,
-			reason:   message.Reason,
-			subject:  message.Subject,
-			segments: message.Segments,
-		}
-		if last, known := log.lastRepeatable[key]; known && log.Messages[last].absorbRepetition(message, window) {
-			return
-		}
-		if len(log.lastRepeatable) > maxRepetitionKeys {
-			clear(log.lastRepeatable)
-		}
-		log.lastRepeatable[key] = len(log.Messages)
+	if log.collapseRepetition(&message) {
+		return
 	}
 	// a later failure is a new one, not a repetition
 	if resolved := resolvedKinds[message.Kind]; resolved != nil {
@@ -287,13 +275,52 @@ func (a *assembler) addMessage(message Message) {
 	}
 }
 
+// attributeToInvocation completes message, a ProcessorFailed, if it or the preceding panic names
+// the invocation that crashed the partition.
+func (a *assembler) attributeToInvocation(message *Message) {
+	if (message.Time - a.lastPanic.Time).Abs() < 2*Second {
+		message.Subject = cmp.Or(message.Subject, a.lastPanic.Subject)
+	}
+	if message.Subject != "" {
+		message.Reason = cmp.Or(message.Reason, Reason("invocation "+message.Subject+" ends it"))
+	}
+	a.lastPanic = Message{}
+}
+
+// collapseRepetition collapses message into an earlier message that it repeats, and reports whether
+// it did. If not, the caller must append message, because its index is noted for later repetitions.
+func (l *Log) collapseRepetition(message *Message) bool {
+	window := repetitionWindows[message.Kind]
+	if window == 0 {
+		return false
+	}
+	key := repetitionKey{
+		kind:     message.Kind,
+		id:       message.ID,
+		peer:     message.Peer.ID,
+		reason:   message.Reason,
+		subject:  message.Subject,
+		segments: message.Segments,
+	}
+	if last, known := l.lastRepeatable[key]; known && l.Messages[last].absorbRepetition(*message, window) {
+		return true
+	}
+	if len(l.lastRepeatable) > maxRepetitionKeys {
+		clear(l.lastRepeatable)
+	}
+	l.lastRepeatable[key] = len(l.Messages)
+	return false
+}
+
 // maxRepetitionKeys limits how many repeating messages are tracked per log.
 const maxRepetitionKeys = 1 << 10
 
 // absorbRepetition collapses other into m if they are at most window apart, and reports whether it
 // did. The result has the fields of the newer message.
 func (m *Message) absorbRepetition(other Message, window Time) bool {
-	if max(other.Time-m.LastTime-m.Duration, m.Time-other.LastTime-other.Duration) > window {
+	pauseAfter := other.Time - (m.LastTime + m.Duration)
+	pauseBefore := m.Time - (other.LastTime + other.Duration)
+	if max(pauseAfter, pauseBefore) > window {
 		return false
 	}
 	at := min(m.Time, other.Time)

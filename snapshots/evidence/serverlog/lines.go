@@ -36,7 +36,8 @@ func cutAtAny(text, ends string) string {
 // or "e3". It returns 0 if there are none.
 func parseLeadingNumber(text string) uint64 {
 	text = strings.TrimLeft(text, " vepP")
-	n, _ := strconv.ParseUint("0"+text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], 10, 64)
+	digitCount := len(text) - len(strings.TrimLeft(text, "0123456789"))
+	n, _ := strconv.ParseUint("0"+text[:digitCount], 10, 64)
 	return n
 }
 
@@ -96,13 +97,16 @@ const maxLabelWords = 256
 // returns it with the remaining text. It returns 0 if there is none. A timestamp without a zone is
 // taken as UTC.
 func parseTimestamp(text string) (at Time, rest string) {
-	if len(text) < 20 || text[4] != '-' || text[7] != '-' || text[13] != ':' || text[16] != ':' {
+	const withoutZone = "2006-01-02T15:04:05"
+	const minUnixTime, maxUnixTime = 1e8, 4e9 // the years 1973 and 2096
+	if len(text) <= len(withoutZone) || text[4] != '-' || text[7] != '-' || text[13] != ':' || text[16] != ':' {
 		return 0, ""
 	}
-	rest = strings.TrimLeft(text[19:], "0123456789.,:+-Z")
-	stamp := strings.Replace(strings.TrimRight(text[:len(text)-len(rest)], ",:"), " ", "T", 1)
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05"} {
-		if t, err := time.Parse(layout, stamp); err == nil && t.Unix() > 1e8 && t.Unix() < 4e9 {
+	rest = strings.TrimLeft(text[len(withoutZone):], "0123456789.,:+-Z")
+	stamp := strings.TrimRight(text[:len(text)-len(rest)], ",:")
+	stamp = strings.Replace(stamp, " ", "T", 1)
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", withoutZone} {
+		if t, err := time.Parse(layout, stamp); err == nil && t.Unix() > minUnixTime && t.Unix() < maxUnixTime {
 			return Time(t.UnixNano()), rest
 		}
 	}
@@ -127,14 +131,19 @@ func (h header) isWarning() bool { return h.level == "ERROR" || strings.HasPrefi
 // findHeader returns the first message header in line and the text before it. If there is no
 // header, or line is a collector's JSON object, prefix is the whole line.
 func findHeader(line string) (_ header, prefix string) {
-	for at, next := 0, 0; next >= 0 && at < 4<<10; at += 1 + next {
+	const maxPrefixLength = 4 << 10
+	for at := 0; at < maxPrefixLength; {
 		if head := parseHeader(line[at:]); head.time != 0 {
 			return head, line[:at]
 		}
 		if len(line) == 0 || strings.HasPrefix(line, `{"`) {
 			break
 		}
-		next = strings.IndexAny(line[at+1:], "2{")
+		next := strings.IndexAny(line[at+1:], "2{") // a header starts with a year or a JSON object
+		if next < 0 {
+			break
+		}
+		at += 1 + next
 	}
 	return header{}, line
 }
@@ -154,13 +163,11 @@ func parseHeader(line string) (head header) {
 		head.level = logLevels[i]
 		head.text = strings.TrimLeft(head.text[len(logLevels[i]):], " \t")
 	}
-	word, rest, more := strings.Cut(head.text, " ")
-	head.multiline = !more
-	head.fromRestate = head.multiline && strings.HasPrefix(word, "restate_")
-	for spans := 0; more && strings.HasSuffix(word, ":") && spans < 8; spans++ {
-		head.fromRestate = head.fromRestate || strings.HasPrefix(word, "restate_")
-		head.text = rest
-		word, rest, more = strings.Cut(rest, " ")
+	head.multiline = !strings.Contains(head.text, " ") // only the module follows
+	if head.multiline {
+		head.fromRestate = strings.HasPrefix(head.text, "restate_")
+	} else {
+		head.text, head.fromRestate = trimSpansAndModule(head.text)
 	}
 	if !head.fromRestate && head.level == "" {
 		return header{}
@@ -171,6 +178,21 @@ func parseHeader(line string) (head header) {
 		return header{}
 	}
 	return head
+}
+
+// trimSpansAndModule removes the words that end in a colon from the start of text, and reports
+// whether one of them is a module of Restate.
+func trimSpansAndModule(text string) (message string, fromRestate bool) {
+	const maxWords = 8
+	for range maxWords {
+		word, rest, hasMore := strings.Cut(text, " ")
+		if !hasMore || !strings.HasSuffix(word, ":") {
+			break
+		}
+		fromRestate = fromRestate || strings.HasPrefix(word, "restate_")
+		text = rest
+	}
+	return text, fromRestate
 }
 
 // parseJSONHeader parses a message in the "json" log format, starting at its timestamp. It accepts
@@ -234,11 +256,13 @@ type entryParser struct {
 // newField returns a field with the given name and no value. It inherits the confidence outer of
 // its enclosing object, as in host.name, if that is higher.
 func (p *entryParser) newField(name string, outer labelConfidence) field {
-	if strings.EqualFold(name[max(len(name)-2, 0):], "id") && !strings.HasPrefix(name, "container") {
+	const maxCachedNames = 1 << 12
+	endsInID := strings.EqualFold(name[max(len(name)-len("id"), 0):], "id")
+	if endsInID && !strings.HasPrefix(name, "container") {
 		return field{name: name} // ids change with each line or restart
 	}
 	confidence, known := p.confidenceByName[name]
-	if !known && len(name) < maxNameLength && len(p.confidenceByName) < 1<<12 {
+	if !known && len(name) < maxNameLength && len(p.confidenceByName) < maxCachedNames {
 		if certainLabelPattern().MatchString(name) {
 			confidence = certainLabel
 		} else if possibleLabelPattern().MatchString(name) {
@@ -258,7 +282,7 @@ func (p *entryParser) parse(text string) *entry {
 }
 
 // parseValues adds the values of a line, object or list to parent, and returns the text after its
-// closing bracket.
+// closing bracket. A value without a name of its own gets that of outer, the enclosing field.
 func (p *entryParser) parseValues(parent *entry, text string, outer field, isList bool, depth int) string {
 	var decodedBytes []byte // journalctl encodes a line with colors as a list of byte values
 	for current := outer; text != "" && p.valueCount < maxEntryValues && depth < maxNestingDepth; {
@@ -290,10 +314,11 @@ func (p *entryParser) parseValues(parent *entry, text string, outer field, isLis
 			current.value = cutAtAny(text, " \t\r\n,=\"[]{}")
 			text = text[len(current.value):]
 		}
+		isByteValue := isList && current.name != "" && len(current.value) <= len("255") && '0' <= first && first <= '9'
 		switch next := strings.TrimLeft(text, " "); {
 		case strings.HasPrefix(next, ":"), strings.HasPrefix(next, "="): // the value is a field name
 			current = p.newField(current.value, outer.confidence)
-		case isList && current.name != "" && len(current.value) <= 3 && '0' <= first && first <= '9':
+		case isByteValue:
 			decodedBytes = append(decodedBytes, byte(parseLeadingNumber(current.value)))
 		default:
 			parent.fields = append(parent.fields, current)
@@ -395,14 +420,22 @@ func (e *entry) reassembleMessage() (head header) {
 		namesModule := field.name != "" && strings.HasPrefix(field.value, "restate_")
 		head.fromRestate = head.fromRestate || head.text != "" || namesModule
 	}
-	// nested entries hold the message's spans
-	for _, part := range append([]*entry{e}, e.nested...) {
-		for _, field := range part.fields[:min(len(part.fields), maxLabelWords)] {
-			if head.text != "" && len(head.text) < maxMessageBytes {
-				head.text += " " + field.name + "=" + field.value
-			}
-		}
+	if head.text != "" {
+		head.text = e.appendFields(head.text)
 	}
 	head.time = e.time()
 	return head
+}
+
+// appendFields appends the fields of e to message as name=value, followed by those of the nested
+// entries, which hold the message's spans.
+func (e *entry) appendFields(message string) string {
+	for _, part := range append([]*entry{e}, e.nested...) {
+		for _, field := range part.fields[:min(len(part.fields), maxLabelWords)] {
+			if len(message) < maxMessageBytes {
+				message += " " + field.name + "=" + field.value
+			}
+		}
+	}
+	return message
 }

@@ -12,6 +12,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// forever exceeds every instant and every duration in a log.
+const forever Time = 1 << 62
+
 // Merge combines the logs of each server, such as rotated files or standard output and standard
 // error, into one. It also splits them into processes, identifies their nodes and corrects clock
 // skew. All logs must belong to one cluster. Logs that are already merged are not combined again.
@@ -19,7 +22,7 @@ func Merge(logs []*Log) (merged []*Log) {
 	// a log of only standard error overlaps with nothing, so it goes last
 	sortKey := func(l *Log) Time {
 		if l.IsStderrOnly() {
-			return 1 << 62
+			return forever
 		}
 		return l.FirstTime
 	}
@@ -32,7 +35,7 @@ func Merge(logs []*Log) (merged []*Log) {
 		}
 		key := log.serverKey()
 		for servers[key] != nil && servers[key].isDifferentServer(log) {
-			key += "+"
+			key += "+" // try the next server with this key
 		}
 		if servers[key] == nil {
 			servers[key] = &Log{Source: log.Source, Folder: log.Folder, Labels: log.Labels, FirstTime: log.FirstTime}
@@ -56,8 +59,11 @@ var rotationPattern = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|er
 // serverKey returns a key that is equal for all files of one server.
 func (l *Log) serverKey() string {
 	dir, file := path.Split(string(l.Source.Name))
-	stem := cutAtAny(rotationPattern.ReplaceAllString(strings.TrimLeft(file, "."), "$1"), ".")
-	return path.Join(l.Folder, dir, strings.TrimRight(stem, "-_")) + "\x00" + l.Labels
+	stem := strings.TrimLeft(file, ".")
+	stem = rotationPattern.ReplaceAllString(stem, "$1") // keeps the separator before a stream name
+	stem, _, _ = strings.Cut(stem, ".")
+	stem = strings.TrimRight(stem, "-_")
+	return path.Join(l.Folder, dir, stem) + "\x00" + l.Labels
 }
 
 // isDifferentServer reports whether log, which has the same server key as l, was written by another
@@ -90,63 +96,16 @@ func (l *Log) absorb(other *Log) {
 // assigns each message to its process.
 func (l *Log) findProcesses() {
 	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.Time, b.Time) })
-	process := &Process{FirstTime: l.FirstTime}
-	l.Processes = []*Process{process}
-	ending := false
-	memberIDs := make(map[*Process]cluster.NodeID)
-	begin := func(at Time) {
-		process.LastTime = min(max(process.FirstTime, process.LastTime), at)
-		process = &Process{FirstTime: at}
-		l.Processes = append(l.Processes, process)
+	tracker := processTracker{
+		log:       l,
+		current:   &Process{FirstTime: l.FirstTime},
+		memberIDs: make(map[*Process]cluster.NodeID),
 	}
+	l.Processes = []*Process{tracker.current}
 	for i := range l.Messages {
-		message := &l.Messages[i]
-		switch message.Kind {
-		case ServerStarting:
-			isOtherServer := process.Name != "" && message.Process.Name != "" && process.Name != message.Process.Name
-			if isOtherServer && !ending {
-				l.Interleaved = true
-			}
-			if process.HasStart || ending || message.Time > l.FirstTime+2*Second {
-				begin(message.Time)
-			}
-			*process = *message.Process
-			process.FirstTime = message.Time
-			process.HasStart = true
-			ending = false
-		case JoinedCluster:
-			// the log lacks the start of this process
-			if process.Node.ID != 0 && process.Node != message.Process.Node {
-				begin(message.Time)
-			}
-			process.Node = message.Process.Node
-			process.Cluster = message.Process.Cluster
-			process.AdvertisedAddress = message.Subject
-			l.ownNodeID = message.Process.Node.ID
-			process.Name = cmp.Or(message.Process.Name, process.Name)
-			process.joining = false
-		case RolesStarted:
-			process.rolesStarted = true
-			process.joining = false
-		case JoinFailed:
-			process.joining = true
-		case listening:
-			process.ListenAddress = message.Subject
-		case MetadataMembersChanged:
-			process.members = message.Nodes
-			memberIDs[process] = cluster.NodeID(message.Number)
-		case MetadataLeaderElected:
-			process.members = nil
-		case FatalError: // the process had another problem than its quorum
-			ending = true
-			process.members = nil
-		case ShuttingDown:
-			ending = true
-		}
-		process.LastTime = max(process.LastTime, message.LastTime)
-		message.Process = process
+		tracker.apply(&l.Messages[i])
 	}
-	process.LastTime = l.LastTime
+	tracker.current.LastTime = l.LastTime
 	l.measureReconfigurations()
 	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
 		// a starting node logs itself as dead
@@ -154,12 +113,86 @@ func (l *Log) findProcesses() {
 		return message.Kind == listening || isOwnDeath
 	})
 	for _, p := range l.Processes { // a metadata server knows its node id before it joins
-		if p.Node.ID == 0 && !p.rolesStarted && memberIDs[p] != 0 {
-			p.Node.ID = memberIDs[p]
-			l.ownNodeID = cmp.Or(l.ownNodeID, memberIDs[p])
+		if id := tracker.memberIDs[p]; p.Node.ID == 0 && !p.rolesStarted && id != 0 {
+			p.Node.ID = id
+			l.ownNodeID = cmp.Or(l.ownNodeID, id)
 		}
 	}
 	l.assignNodeID(l.ownNodeID)
+}
+
+// A processTracker builds the Processes of a log from its messages, in order of time.
+type processTracker struct {
+	log       *Log
+	current   *Process
+	isExiting bool // a shutdown or a fatal error was logged since the last start
+	// memberIDs holds the node id that the metadata server of each process logged.
+	memberIDs map[*Process]cluster.NodeID
+}
+
+// apply updates the current process from message, or begins the next, and assigns message to it.
+func (t *processTracker) apply(message *Message) {
+	switch message.Kind {
+	case ServerStarting:
+		t.applyStart(message)
+	case JoinedCluster:
+		t.applyJoin(message)
+	case RolesStarted:
+		t.current.rolesStarted = true
+		t.current.joining = false
+	case JoinFailed:
+		t.current.joining = true
+	case listening:
+		t.current.ListenAddress = message.Subject
+	case MetadataMembersChanged:
+		t.current.members = message.Nodes
+		t.memberIDs[t.current] = cluster.NodeID(message.Number)
+	case MetadataLeaderElected:
+		t.current.members = nil
+	case FatalError: // the process had another problem than its quorum
+		t.isExiting = true
+		t.current.members = nil
+	case ShuttingDown:
+		t.isExiting = true
+	}
+	t.current.LastTime = max(t.current.LastTime, message.LastTime)
+	message.Process = t.current
+}
+
+func (t *processTracker) applyStart(message *Message) {
+	started := message.Process
+	isOtherServer := t.current.Name != "" && started.Name != "" && t.current.Name != started.Name
+	if isOtherServer && !t.isExiting {
+		t.log.Interleaved = true
+	}
+	followsOtherProcess := t.current.HasStart || t.isExiting || message.Time > t.log.FirstTime+2*Second
+	if followsOtherProcess {
+		t.beginProcess(message.Time)
+	}
+	*t.current = *started
+	t.current.FirstTime = message.Time
+	t.current.HasStart = true
+	t.isExiting = false
+}
+
+func (t *processTracker) applyJoin(message *Message) {
+	joined := message.Process
+	if t.current.Node.ID != 0 && t.current.Node != joined.Node { // the log lacks the start of this process
+		t.beginProcess(message.Time)
+	}
+	t.current.Node = joined.Node
+	t.current.Name = cmp.Or(joined.Name, t.current.Name)
+	t.current.Cluster = joined.Cluster
+	t.current.AdvertisedAddress = message.Subject
+	t.current.joining = false
+	t.log.ownNodeID = joined.Node.ID
+}
+
+// beginProcess ends the current process no later than start, and adds a new one.
+func (t *processTracker) beginProcess(start Time) {
+	t.current.LastTime = min(max(t.current.FirstTime, t.current.LastTime), start)
+	t.current = &Process{FirstTime: start}
+	t.log.Processes = append(t.log.Processes, t.current)
 }
 
 // measureReconfigurations sets the Duration of each message that ends a reconfiguration. The
@@ -200,15 +233,7 @@ func (l *Log) NodeID() cluster.NodeID { return l.Processes[0].Node.ID }
 // inferNodeIDs identifies, by elimination, the nodes of logs that begin in the middle of a process.
 // A process logs its own node id only when it starts.
 func inferNodeIDs(logs []*Log) {
-	known := make(map[cluster.NodeID]bool) // every node that some log mentions
-	for _, log := range logs {
-		for _, message := range log.Messages {
-			for _, id := range append([]cluster.NodeID{message.Process.Node.ID, message.Peer.ID}, message.Nodes...) {
-				known[id] = true
-			}
-		}
-	}
-	delete(known, 0)
+	known := mentionedNodes(logs)
 	for _, log := range lists.Filter(logs, func(l *Log) bool { return l.NodeID() == 0 }) {
 		// A running node never logs itself as a peer, and does not write two logs at the same time.
 		candidates := maps.Clone(known)
@@ -226,6 +251,20 @@ func inferNodeIDs(logs []*Log) {
 			log.assignNodeID(slices.Collect(maps.Keys(candidates))[0])
 		}
 	}
+}
+
+// mentionedNodes returns the set of nodes that wrote a message of logs, or that a message names.
+func mentionedNodes(logs []*Log) map[cluster.NodeID]bool {
+	known := make(map[cluster.NodeID]bool)
+	for _, log := range logs {
+		for _, message := range log.Messages {
+			for _, id := range append([]cluster.NodeID{message.Process.Node.ID, message.Peer.ID}, message.Nodes...) {
+				known[id] = true
+			}
+		}
+	}
+	delete(known, 0)
+	return known
 }
 
 // overlaps reports whether two logs overlap in time by more than a second. A log of only standard
@@ -252,19 +291,8 @@ func correctClockSkew(logs []*Log) {
 	agreed := make(map[syncPoint]Time)
 	ahead := make(map[*Log]Time)
 	for _, log := range logs {
-		var differences []Time
 		points := log.syncPoints()
-		for point, at := range points {
-			// a shutdown is unambiguous, so it counts twice
-			if referenceTime, known := agreed[point]; known && point.isShutdown {
-				differences = append(differences, at-referenceTime, at-referenceTime)
-			} else if known {
-				differences = append(differences, at-referenceTime)
-			}
-		}
-		offset := median(differences)
-		near := lists.Filter(differences, func(d Time) bool { return (d - offset).Abs() < clockTolerance })
-		hasMajority := len(near) >= 2 && 2*len(near) > len(differences)
+		offset, hasMajority := estimateClockOffset(points, agreed)
 		isReliable := hasMajority || len(agreed) == 0 // the first log defines the agreed times
 		if len(points) == 0 || !isReliable {
 			continue
@@ -282,12 +310,32 @@ func correctClockSkew(logs []*Log) {
 	}
 }
 
+// estimateClockOffset returns the median of how much later the sync points of a log are than their
+// agreed times. hasMajority is true if most of the differences, and at least two, are close to it.
+func estimateClockOffset(points, agreed map[syncPoint]Time) (offset Time, hasMajority bool) {
+	var differences []Time
+	for point, at := range points {
+		agreedTime, isShared := agreed[point]
+		if !isShared {
+			continue
+		}
+		differences = append(differences, at-agreedTime)
+		if point.isShutdown { // a shutdown is unambiguous, so it counts twice
+			differences = append(differences, at-agreedTime)
+		}
+	}
+	offset = median(differences)
+	near := lists.Filter(differences, func(d Time) bool { return (d - offset).Abs() < clockTolerance })
+	return offset, len(near) >= 2 && 2*len(near) > len(differences)
+}
+
 // syncPoints returns the time at which each sync point first appears in the log.
 func (l *Log) syncPoints() map[syncPoint]Time {
 	first := make(map[syncPoint]Time)
 	died := make(map[cluster.GenerationalNodeID]bool)
 	for _, message := range l.Messages {
-		point := syncPoint{message.Peer, message.Kind == ShutdownSignal || message.Kind == PeerStopping}
+		isShutdown := message.Kind == ShutdownSignal || message.Kind == PeerStopping
+		point := syncPoint{node: message.Peer, isShutdown: isShutdown}
 		if message.Kind == RolesStarted || message.Kind == ShutdownSignal {
 			point.node = message.Process.Node
 		}
@@ -399,24 +447,37 @@ func (l *Log) unresolvedErrors(final *Process) []Message {
 		isUnresolved := known && !resolved[key]
 		hasSameSubject := message.Subject != "" && message.Subject == before.Subject
 		if isUnresolved || hasSameSubject {
-			message.absorbRepetition(before, 1<<62)
-			message.Subject = cmp.Or(message.Subject, before.Subject)
-			if before.Reason != "" && before.Reason != reasonLogMissing {
-				message.Reason, message.Quote = before.Reason, before.Quote
-			}
+			message.absorbEarlierError(before)
 		}
 		all[key] = message
 		resolved[key] = false
 	}
 	maps.DeleteFunc(all, func(key repetitionKey, message Message) bool {
-		// a processor that failed once or twice for an unknown reason usually recovers
-		isRepeatedQuote := message.Quote != "" && message.Count >= 3
-		isUnexplained := message.Reason == "" && !isRepeatedQuote
 		mayRecur := message.Subject != "" && message.Count >= 2 && final.LastTime-message.LastTime <= maxCrashRecurrence
 		isOver := resolved[key] && !mayRecur
-		return isUnexplained || isOver || message.Reason == reasonLogMissing
+		return isOver || !message.statesCause()
 	})
 	return slices.Collect(maps.Values(all))
+}
+
+// absorbEarlierError collapses an earlier message about the same error into m. The earlier reason
+// is kept, unless it is only a symptom.
+func (m *Message) absorbEarlierError(earlier Message) {
+	m.absorbRepetition(earlier, forever)
+	m.Subject = cmp.Or(m.Subject, earlier.Subject)
+	if earlier.Reason != "" && earlier.Reason != reasonLogMissing {
+		m.Reason = earlier.Reason
+		m.Quote = earlier.Quote
+	}
+}
+
+// statesCause reports whether the error m has a known cause, or repeatedly quotes an unknown one.
+func (m *Message) statesCause() bool {
+	if m.Reason != "" {
+		return m.Reason != reasonLogMissing
+	}
+	// a processor that failed once or twice for an unknown reason usually recovers
+	return m.Quote != "" && m.Count >= 3
 }
 
 // mayPersistIn reports whether m is an error that still affects final, the last process of its log,

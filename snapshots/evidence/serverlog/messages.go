@@ -16,7 +16,7 @@ import (
 type Kind uint8
 
 // The kinds of messages. Their comments refer to the fields of [Message]; "the writer" is the
-// process that logged the message.
+// process that logged the message. hasPartitionID and hasLogID depend on their order.
 const (
 	ServerStarting Kind = iota + 1 // the first message of a process
 	listening                      // the node port is open at Subject; Merge moves it to the Process
@@ -76,6 +76,14 @@ const (
 	MemoryOvercommitted // at startup: the writer is configured to use more memory than it has
 	Panicked            // a task of the writer panicked; kept only as the cause of the next failure
 )
+
+// hasPartitionID reports whether the server logs a partition id with messages of kind k.
+func (k Kind) hasPartitionID() bool {
+	return BecameLeader <= k && k <= RepositoryUnreadable && k != SnapshotRequestFailed
+}
+
+// hasLogID reports whether the server logs a log id or loglet id with messages of kind k.
+func (k Kind) hasLogID() bool { return AppendWaveFailed <= k && k <= NoSpareLogServer }
 
 // A messagePattern describes a known message. peer, duration, number and nodes locate its values:
 // each is the text that precedes the value or, if it is a single word, the name of a field.
@@ -338,15 +346,23 @@ type needle struct {
 	next   *needle // next needle with the same hash
 }
 
-func hashFourBytes(text []byte) uint32 { return binary.LittleEndian.Uint32(text) * 2654435761 >> 18 }
+// needleHashBits is the width of the result of hashFourBytes.
+const needleHashBits = 14
 
-var needleTable = sync.OnceValue(func() *[1 << 14]*needle {
+// hashFourBytes returns Knuth's multiplicative hash of the first four bytes of text.
+func hashFourBytes(text []byte) uint32 {
+	return binary.LittleEndian.Uint32(text) * 2654435761 >> (32 - needleHashBits)
+}
+
+// needleTable returns the needles by hash. Each known text has a needle for each of its last
+// probeStride sequences of four bytes.
+var needleTable = sync.OnceValue(func() *[1 << needleHashBits]*needle {
 	// the ANSI color reset in a line that journalctl encoded as numbers
 	texts := []string{",27,91,48,109", " 27, 91, 48, 109"}
 	for _, f := range slices.Concat(patternsByFirstByte[:]...) {
 		texts = append(texts, cmp.Or(f.requiredText, f.infix, f.prefix))
 	}
-	var table [1 << 14]*needle
+	var table [1 << needleHashBits]*needle
 	for _, text := range texts {
 		for at := len(text) - 3 - probeStride; at <= len(text)-4; at++ {
 			hash := hashFourBytes([]byte(text[at:]))

@@ -34,7 +34,7 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 	joined := make(map[cluster.NodeID]*Process)
 	for _, process := range processes {
 		latest[process.Node.ID] = process
-		if process.Node.Generation != 0 {
+		if process.hasJoined() {
 			joined[process.Node.ID] = process
 		}
 	}
@@ -42,7 +42,7 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 	for _, process := range processes {
 		if process.LacksQuorum() && latest[process.Node.ID] == process {
 			waiting = process
-		} else if process.Node.Generation != 0 {
+		} else if process.hasJoined() {
 			waiting = nil
 		}
 	}
@@ -60,3 +60,6 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 	}
 	return members
 }
+
+// hasJoined reports whether the process logged the generation with which it joined the cluster.
+func (p *Process) hasJoined() bool { return p.Node.Generation != 0 }

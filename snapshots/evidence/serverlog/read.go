@@ -143,8 +143,7 @@ var errMessagesCut = text.Unsupportedf(
 	"a line exceeds restate-lint's limit of %d MiB, and the server messages in it were not read: "+
 		"save the log with one entry per line", maxLineLength>>20)
 
-// split is the bufio.SplitFunc that returns the next line worth parsing. No line is skipped if the
-// caller wants all messages, or if a line may affect how later ones are parsed.
+// split is the bufio.SplitFunc that returns the next line worth parsing.
 //
 // Everything up to the last NUL byte of a line is dropped. NULs appear where a crash cut a line
 // off, where logrotate truncated an open file, and at the end of a length prefix in the journal
@@ -155,15 +154,12 @@ var errMessagesCut = text.Unsupportedf(
 func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
 	skipped := r.skipCutLine(text)
 	skipped = len(text) - len(bytes.TrimLeft(text[skipped:], "\x00"))
-	if skipped == 0 && r.onLine == nil && r.pendingEntry == nil && r.heading == "" && len(r.partialLines) == 0 {
-		skipped = r.skip(text)
-		if !r.sawWarning { // the first warning proves that the log includes standard error
-			before, _, _ := bytes.Cut(text[:skipped], []byte("WARN"))
-			skipped = bytes.LastIndexByte(before, '\n') + 1
-		}
+	if skipped == 0 {
+		skipped = r.skipIrrelevantLines(text)
 	}
 	length, line, err := bufio.ScanLines(text[skipped:], atEOF)
-	if skipped+length == 0 && len(text) >= maxLineLength {
+	lineFillsBuffer := skipped+length == 0 && len(text) >= maxLineLength
+	if lineFillsBuffer {
 		skipped = bytes.LastIndexByte(text, 0) + 1
 		if skipped == 0 {
 			length = cutLineLength
@@ -179,6 +175,22 @@ func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
 		r.offset += int64(begin)
 	}
 	return skipped + length, line, err
+}
+
+// skipIrrelevantLines returns how many bytes at the start of text need not be parsed. No line is
+// skipped if the caller wants all messages, or if a line may affect how later ones are parsed.
+func (r *reader) skipIrrelevantLines(text []byte) int {
+	linesHaveContext := r.pendingEntry != nil || r.heading != "" || len(r.partialLines) > 0
+	if r.onLine != nil || linesHaveContext {
+		return 0
+	}
+	skipped := r.skip(text)
+	if r.sawWarning {
+		return skipped
+	}
+	// the first warning proves that the log includes standard error
+	beforeWarning, _, _ := bytes.Cut(text[:skipped], []byte("WARN"))
+	return bytes.LastIndexByte(beforeWarning, '\n') + 1
 }
 
 // skipCutLine returns how many bytes at the start of text belong to a line that split has cut.
@@ -201,11 +213,11 @@ func (r *reader) skipCutLine(text []byte) int {
 // "TIME stdout F end". whole is false while parts are missing.
 func (r *reader) joinPartialLine(line []byte) (_ []byte, whole bool) {
 	mark := line[bytes.IndexByte(line, ' ')+1:]
-	if len(mark) < len("stdout P ") || !bytes.HasPrefix(mark, []byte("std")) || mark[6] != ' ' {
+	if len(mark) < len("stdout P ") || !bytes.HasPrefix(mark, []byte("std")) || mark[len("stdout")] != ' ' {
 		return line, true
 	}
-	stream := string(mark[:4])
-	partial := string(mark[7:9]) == "P "
+	stream := string(mark[:len("stdo")]) // enough to distinguish stdout from stderr
+	partial := bytes.HasPrefix(mark[len("stdout "):], []byte("P "))
 	if len(r.partialLines[stream]) > 0 {
 		line = r.partialLines[stream]
 		line = append(line, mark[len("stdout P "):]...)
@@ -242,7 +254,13 @@ func (r *reader) handleLine(line string) {
 		r.handleText(line, r.heading, 0, nil)
 		return
 	}
-	r.pendingEntry = append(append(r.pendingEntry, line...), '\n')
+	r.addEntryLine(line)
+}
+
+// addEntryLine buffers a line of a multi-line entry, and processes the entry if the line ends it.
+func (r *reader) addEntryLine(line string) {
+	r.pendingEntry = append(r.pendingEntry, line...)
+	r.pendingEntry = append(r.pendingEntry, '\n')
 	r.quoteCount += strings.Count(line, `"`)
 	endsRow := r.columns != nil && r.quoteCount%2 == 0
 	endsObject := r.closingLine != "" && strings.TrimRight(line, ",") == r.closingLine
@@ -258,8 +276,11 @@ const headingMarkers = "=-#*<> "
 // isHeading reports whether line is a heading that names the server of the following lines. The "--
 // Boot … --" marker of journalctl is not one.
 func isHeading(line string) bool {
-	return len(line) >= 4 && len(line) <= maxNameLength && line[0] == line[1] && line[0] != ' ' &&
-		consistsOf(line[:1], headingMarkers) && line[:3] != "-- "
+	if len(line) < len("== a") || len(line) > maxNameLength {
+		return false
+	}
+	startsWithTwoMarkers := line[0] == line[1] && line[0] != ' ' && consistsOf(line[:1], headingMarkers)
+	return startsWithTwoMarkers && !strings.HasPrefix(line, "-- ")
 }
 
 // detectCSVHeader reports whether line is a CSV header and, if so, stores its columns and
@@ -285,33 +306,53 @@ func (r *reader) parseCSVRow(row string) []string {
 
 // flushEntry parses and processes the buffered multi-line entry.
 func (r *reader) flushEntry() {
-	held := string(r.pendingEntry)
-	parsed := new(entry)
-	add := func(name, value string) {
-		parsed.fields = append(parsed.fields, field{name, value, r.newField(name, notLabel).confidence})
-	}
-	// a value with colors or line breaks follows on the lines below its name, after a length prefix
-	if r.isJournal {
-		for line := range strings.Lines(held[:min(len(held), 4*maxMessageBytes)]) {
-			name, value, found := strings.Cut(strings.TrimSpace(line), "=")
-			if found && consistsOf(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"+digits) {
-				add(name, value)
-			} else if len(line) > len("MESSAGE\n") {
-				add("MESSAGE", line)
-			}
-		}
-	} else if r.closingLine != "" {
-		parsed = r.parse(held)
-	} else if cells := r.parseCSVRow(held); len(cells) == len(r.columns) {
-		for i, cell := range cells {
-			add(r.columns[i], cell)
-		}
-	} else {
-		parsed.fields = []field{{value: held}}
+	var parsed *entry
+	switch lines := string(r.pendingEntry); {
+	case r.isJournal:
+		parsed = r.parseJournalEntry(lines)
+	case r.closingLine != "":
+		parsed = r.parse(lines)
+	default:
+		parsed = r.parseCSVEntry(lines)
 	}
 	r.handleEntry(parsed, "", 0)
 	r.pendingEntry = r.pendingEntry[:0]
 	r.closingLine = ""
+}
+
+// parseJournalEntry parses the NAME=value lines of a journal export. A value with colors or line
+// breaks follows on the lines below its name, after a length prefix.
+func (r *reader) parseJournalEntry(lines string) *entry {
+	parsed := new(entry)
+	for line := range strings.Lines(lines[:min(len(lines), 4*maxMessageBytes)]) {
+		name, value, found := strings.Cut(strings.TrimSpace(line), "=")
+		if found && consistsOf(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"+digits) {
+			r.addField(parsed, name, value)
+		} else if len(line) > len("MESSAGE\n") {
+			r.addField(parsed, "MESSAGE", line)
+		}
+	}
+	return parsed
+}
+
+// parseCSVEntry returns a field for each cell of row. A row that does not match the header becomes
+// a single field without a name.
+func (r *reader) parseCSVEntry(row string) *entry {
+	cells := r.parseCSVRow(row)
+	if len(cells) != len(r.columns) {
+		return &entry{fields: []field{{value: row}}}
+	}
+	parsed := new(entry)
+	for i, cell := range cells {
+		r.addField(parsed, r.columns[i], cell)
+	}
+	return parsed
+}
+
+func (r *reader) addField(parent *entry, name, value string) {
+	added := r.newField(name, notLabel)
+	added.value = value
+	parent.fields = append(parent.fields, added)
 }
 
 // handleText processes a line of text from the file, or from the entry parent. A message may begin
@@ -336,7 +377,12 @@ func (r *reader) handleText(line, labels string, depth int, parent *entry) {
 		r.beginMessage(head, labels)
 		return
 	}
-	// The line has no header, so it continues the last message of its server.
+	r.continueMessage(line, labels, layout, parent)
+}
+
+// continueMessage adds line, which has no header, to the last message of its server. The line is
+// assumed to have as many words of prefix as the last header in layout.
+func (r *reader) continueMessage(line, labels string, layout *nestingLevel, parent *entry) {
 	allLabels, _, rest := appendLabels(labels, line, layout.prefixWords)
 	hasPrefix := allLabels != "" || layout.prefixWords > 0
 	if server := r.assemblers[allLabels]; server != nil && hasPrefix {

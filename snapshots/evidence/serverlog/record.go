@@ -14,6 +14,14 @@ import (
 // A record is the raw text of a known message and its fields, in any log format.
 type record string
 
+// fieldSyntaxes lists what surrounds the name of a field in each log format.
+var fieldSyntaxes = []struct{ before, after string }{
+	{" ", "="},   // compact
+	{".", "="},   // the last part of a dotted name
+	{`"`, `":`},  // json
+	{"\n", ": "}, // pretty
+}
+
 // valueAfter returns the text that follows part in the message. If part is a single word, it is
 // taken as a field name. The result is empty if part is empty or absent.
 func (r record) valueAfter(part string) string {
@@ -27,9 +35,9 @@ func (r record) valueAfter(part string) string {
 		if !isField {
 			return value
 		}
-		for _, around := range [...][2]string{{" ", "="}, {".", "="}, {`"`, `":`}, {"\n", ": "}} {
-			if strings.HasSuffix(before, around[0]) && strings.HasPrefix(value, around[1]) {
-				return strings.TrimLeft(value[len(around[1]):], ` "`)
+		for _, syntax := range fieldSyntaxes {
+			if strings.HasSuffix(before, syntax.before) && strings.HasPrefix(value, syntax.after) {
+				return strings.TrimLeft(value[len(syntax.after):], ` "`)
 			}
 		}
 		before, rest, found = strings.Cut(rest, part)
@@ -38,9 +46,10 @@ func (r record) valueAfter(part string) string {
 }
 
 // nameField returns the value of a field that holds a name, sanitized for output.
-func (r record) nameField(field string) string {
-	return sanitizeName(cutAtAny(r.valueAfter(field), " \"\n"))
-}
+func (r record) nameField(field string) string { return sanitizeName(r.wordField(field)) }
+
+// wordField returns the unsanitized value of a field that holds a single word.
+func (r record) wordField(field string) string { return cutAtAny(r.valueAfter(field), " \"\n") }
 
 // sanitizeName truncates name and escapes it for output.
 func sanitizeName(name string) string {
@@ -59,36 +68,101 @@ func (r record) decode(pattern *messagePattern, message Message, emit func(Messa
 	message.Number = parseLeadingNumber(r.valueAfter(pattern.number))
 	message.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
 	// an empty list means that the writer does not know the nodes yet
-	relevant := pattern.nodes == "" || message.Nodes != nil
-	if message.Kind >= BecameLeader && message.Kind <= NoSpareLogServer && message.Kind != SnapshotRequestFailed {
-		id := r.valueAfter("partition_id")
-		if message.Kind >= AppendWaveFailed {
-			// loglet 1_0 belongs to log 1
-			id = cmp.Or(r.valueAfter("log_id"), r.valueAfter("loglet_id"))
-		}
-		// a log collector may have dropped the fields
+	isComplete := pattern.nodes == "" || message.Nodes != nil
+	if message.Kind.hasPartitionID() || message.Kind.hasLogID() {
+		id := r.idField(message.Kind)
 		message.ID = uint32(parseLeadingNumber(id))
-		relevant = relevant && id != ""
+		isComplete = isComplete && id != "" // a log collector may have dropped the fields
 	}
+	switch message.Kind {
+	case PlacementImproving:
+		r.emitForEachLog(message, emit)
+		return
+	case ReplicaSetChanged:
+		r.emitForEachTransition(&message, emit)
+	}
+	isRelevant := r.decodeDetails(pattern, &message)
+	if isComplete && isRelevant {
+		message.Segments = r.segmentCount(message.Kind)
+		emit(message)
+	}
+}
+
+// idField returns the text that starts with the id of the partition or log that a record of the
+// given kind concerns, or "".
+func (r record) idField(kind Kind) string {
+	if kind.hasLogID() {
+		return cmp.Or(r.valueAfter("log_id"), r.valueAfter("loglet_id")) // loglet 1_0 belongs to log 1
+	}
+	return r.valueAfter("partition_id")
+}
+
+// emitForEachLog emits message with each id in a list such as "logs=[1, 2]".
+func (r record) emitForEachLog(message Message, emit func(Message)) {
+	for id := range strings.SplitSeq(cutAtAny(r.valueAfter("logs=["), "]"), ",") {
+		message.ID = uint32(parseLeadingNumber(id))
+		emit(message)
+	}
+}
+
+// emitForEachTransition sets the ID and Nodes of message to each partition and former replica set
+// that the record lists, and emits it. The form of ReplicaSetChanged that has fields lists none.
+func (r record) emitForEachTransition(message *Message, emit func(Message)) {
+	for transition := range strings.SplitSeq(r.valueAfter("transitions: ["), "), ") {
+		if before, _, moved := strings.Cut(transition, "-> v"); moved {
+			message.ID = uint32(parseLeadingNumber(transition))
+			message.Nodes = parseNodeList(before, "")
+			emit(*message)
+		}
+	}
+}
+
+// decodeDetails sets the fields of message that are specific to its kind, and may refine the kind.
+// It reports whether the message is relevant.
+func (r record) decodeDetails(pattern *messagePattern, message *Message) bool {
 	switch message.Kind {
 	case ServerStarting:
 		message.Process = &Process{Name: r.nameField("node_name"), ConfigPath: r.nameField("config_source")}
 		message.Process.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
 	case listening:
-		host := cutAtAny(r.valueAfter("server.address"), " \"\n")
-		port := parseLeadingNumber(r.valueAfter("server.port"))
-		message.Subject = parseAddress(net.JoinHostPort(host, strconv.FormatUint(port, 10)))
-		relevant = message.Subject != "" && strings.Contains(string(r), pattern.requiredText)
+		message.Subject = r.listenAddress()
+		return message.Subject != "" && strings.Contains(string(r), pattern.requiredText)
 	case MetadataMembersChanged:
 		message.Number = uint64(parseNodeID(r.valueAfter("member_id")).ID)
 	case JoinedCluster:
-		message.Subject = parseAddress(cutAtAny(r.valueAfter("address"), " \"\n"))
+		message.Subject = parseAddress(r.wordField("address"))
 		message.Process = &Process{
 			Node:    parseNodeID(r.valueAfter("My Node ID is ")),
 			Name:    r.nameField("node_name"),
 			Cluster: r.nameField("cluster_name"),
 		}
 		message.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
+	case PeerDead:
+		return r.decodeTransition(message)
+	case ServiceUnreachable:
+		message.Subject = r.serviceAddress()
+		return message.Subject != "" // without an address, the service did respond
+	case ProcessorStarted:
+		if r.valueAfter(pattern.duration) != "" {
+			message.Kind = ProcessorCaughtUp
+		}
+	case AppendWaveFailed:
+		message.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
+	case SegmentSealed:
+		_, segment, _ := strings.Cut(r.valueAfter("loglet_id"), "_")
+		message.Number = parseLeadingNumber(segment)
+		// other seals are made by a new leader or a starting server
+		return r.valueAfter("log_id") == "" && r.valueAfter("otel.name") != ""
+	default:
+		r.decodeCause(message)
+		return !pattern.needsRejectedWrite || message.Reason.IsRejectedWrite()
+	}
+	return true
+}
+
+// decodeCause sets the fields that explain message, if its kind is a failure or a shutdown.
+func (r record) decodeCause(message *Message) {
+	switch message.Kind {
 	case FatalError:
 		cause := cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))
 		message.Reason = cmp.Or(lookupReason(string(r)), extractReason(cause))
@@ -103,47 +177,17 @@ func (r record) decode(pattern *messagePattern, message Message, emit func(Messa
 		message.Subject = strings.Clone(invocationIDPattern().FindString(string(r)))
 	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
 		message.Reason = lookupReason(string(r))
-		if pattern.needsRejectedWrite && !message.Reason.IsRejectedWrite() {
-			return
-		}
 		if message.Reason == ReasonLostRace {
 			message.Kind = LogReconfigured
 		}
-	case PeerDead:
-		relevant = r.decodeTransition(&message)
-	case ServiceUnreachable:
-		message.Subject = r.serviceAddress()
-		relevant = message.Subject != "" // without an address, the service did respond
-	case ProcessorStarted:
-		if r.valueAfter(pattern.duration) != "" {
-			message.Kind = ProcessorCaughtUp
-		}
-	case AppendWaveFailed:
-		message.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
-	case ReplicaSetChanged: // the form without fields lists several partitions
-		for part := range strings.SplitSeq(r.valueAfter("transitions: ["), "), ") {
-			if before, _, moved := strings.Cut(part, "-> v"); moved {
-				message.ID = uint32(parseLeadingNumber(part))
-				message.Nodes = parseNodeList(before, "")
-				emit(message)
-			}
-		}
-	case PlacementImproving:
-		relevant = false
-		for id := range strings.SplitSeq(cutAtAny(r.valueAfter("logs=["), "]"), ",") {
-			message.ID = uint32(parseLeadingNumber(id))
-			emit(message)
-		}
-	case SegmentSealed:
-		_, segment, _ := strings.Cut(r.valueAfter("loglet_id"), "_")
-		message.Number = parseLeadingNumber(segment)
-		// other seals are made by a new leader or a starting server
-		relevant = relevant && r.valueAfter("log_id") == "" && r.valueAfter("otel.name") != ""
 	}
-	if relevant {
-		message.Segments = r.segmentCount(message.Kind)
-		emit(message)
-	}
+}
+
+// listenAddress returns the host and port in a record of the kind listening, as parseAddress does.
+func (r record) listenAddress() string {
+	host := r.wordField("server.address")
+	port := parseLeadingNumber(r.valueAfter("server.port"))
+	return parseAddress(net.JoinHostPort(host, strconv.FormatUint(port, 10)))
 }
 
 // serviceAddress returns the host and port of the service that an invocation failed to call, or "".
@@ -186,7 +230,9 @@ func (r record) decodeTransition(message *Message) bool {
 		message.Number = 1
 		fallthrough
 	default:
-		message.Duration = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
+		const gossipInterval = 100 * Millisecond
+		age := min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28) // so that the product cannot overflow
+		message.Duration = Time(age) * gossipInterval
 	}
 	return message.Peer.ID != 0
 }
@@ -228,8 +274,8 @@ func parseNodeList(text, state string) (nodes []cluster.NodeID) {
 	}
 	for item := range strings.SplitSeq(text, "N") {
 		id := cluster.NodeID(parseLeadingNumber(item))
-		if id != 0 && strings.HasPrefix(strings.TrimLeft(item, "0123456789"), state) &&
-			len(nodes) < maxNodesPerMessage && !slices.Contains(nodes, id) {
+		hasState := strings.HasPrefix(strings.TrimLeft(item, "0123456789"), state)
+		if id != 0 && hasState && len(nodes) < maxNodesPerMessage && !slices.Contains(nodes, id) {
 			nodes = append(nodes, id)
 		}
 	}

@@ -80,23 +80,28 @@ func DropOldMessages(logs []*Log) {
 	slices.Sort(times)
 	since := times[len(times)-maxMessages] + 1
 	for _, log := range logs {
-		last := make(map[Kind]Time)
-		for i := range log.Messages {
-			message := &log.Messages[i]
-			identifiesProcess := message.Kind == ServerStarting || message.Kind == JoinedCluster
-			if identifiesProcess && message.Time < since {
-				last[message.Kind] = max(last[message.Kind], message.Time)
-			}
-		}
-		log.Messages = slices.DeleteFunc(log.Messages, func(message Message) bool {
-			return message.Time < since && message.Time != last[message.Kind]
-		})
-		if len(log.Messages) < cap(log.Messages)/4 {
-			log.Messages = slices.Clone(log.Messages)
-		}
-		log.DroppedBefore = max(log.DroppedBefore, since)
-		clear(log.lastRepeatable)
+		log.dropMessagesBefore(since)
 	}
+}
+
+// dropMessagesBefore discards the messages before since, except for the last start and node id.
+func (l *Log) dropMessagesBefore(since Time) {
+	last := make(map[Kind]Time)
+	for i := range l.Messages {
+		message := &l.Messages[i]
+		identifiesProcess := message.Kind == ServerStarting || message.Kind == JoinedCluster
+		if identifiesProcess && message.Time < since {
+			last[message.Kind] = max(last[message.Kind], message.Time)
+		}
+	}
+	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
+		return message.Time < since && message.Time != last[message.Kind]
+	})
+	if len(l.Messages) < cap(l.Messages)/4 {
+		l.Messages = slices.Clone(l.Messages) // frees the unused capacity
+	}
+	l.DroppedBefore = max(l.DroppedBefore, since)
+	clear(l.lastRepeatable) // its indexes are no longer valid
 }
 
 // A Process is one run of a server, from its start to its exit.
