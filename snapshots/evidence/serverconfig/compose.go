@@ -53,15 +53,15 @@ func parseComposeService(root *yamlValue, service yamlField, hosts []string) wor
 	}
 	server.addComposeEnvironment(service.get("environment"))
 	server.HasExternalSettings = service.get("extends") != nil
-	for _, file := range append(service.list("env_file"), service.get("env_file")) {
-		server.addMountedFile(file.str() + file.str("path"))
+	for _, file := range service.oneOrMany("env_file") {
+		server.addMountedFile(cmp.Or(file.str(), file.str("path")))
 	}
-	server.addCommandLine(service.get("entrypoint"), true)
-	server.addCommandLine(service.get("command"), true)
+	server.addCommandLine(service.get("entrypoint"), programAndArguments)
+	server.addCommandLine(service.get("command"), programAndArguments)
 	for _, volume := range service.list("volumes") {
 		server.addComposeVolume(volume)
 	}
-	server.addProbes(append(service.list("healthcheck", "test"), service.get("healthcheck", "test")))
+	server.addProbes(service.oneOrMany("healthcheck", "test"))
 	for _, profile := range service.list("profiles") {
 		server.Scope += profile.str() + " "
 	}
@@ -84,8 +84,8 @@ func parseComposeService(root *yamlValue, service yamlField, hosts []string) wor
 func (w *workload) addComposeVolume(volume *yamlValue) {
 	from, to, _ := strings.Cut(volume.str(), ":")
 	to, _, _ = strings.Cut(to, ":")
-	from += volume.str("source")
-	to += volume.str("target")
+	from = cmp.Or(from, volume.str("source"))
+	to = cmp.Or(to, volume.str("target"))
 	w.addVolume(to, from)
 	if path.Ext(from) == ".toml" {
 		w.addMountedFile(from)
@@ -94,7 +94,7 @@ func (w *workload) addComposeVolume(volume *yamlValue) {
 
 // addComposeConfig adds an entry of a service's configs, which the compose file root declares.
 func (w *workload) addComposeConfig(root, config *yamlValue) {
-	declared := root.get("configs", config.str()+config.str("source"))
+	declared := root.get("configs", cmp.Or(config.str(), config.str("source")))
 	if content := declared.get("content"); content != nil {
 		name := path.Base(cmp.Or(config.str("target"), config.str("source"), config.str()))
 		w.inlineFiles = append(w.inlineFiles, yamlField{name: name, yamlValue: content})

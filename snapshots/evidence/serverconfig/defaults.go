@@ -17,15 +17,7 @@ var computedDefaultPattern = text.LazyRegexp(
 // defaults are those of the nearest measured patch. The result is false if they are unknown or
 // computed, or if the capture hides a value that has a default.
 func IsCustomized(name string, release cluster.Release, hasValue func(string) bool) bool {
-	var nearest cluster.Release
-	for _, tested := range loadCatalog().releases {
-		if tested.Major != release.Major || tested.Minor != release.Minor {
-			continue
-		}
-		if nearest.IsZero() || tested.Compare(release) <= 0 {
-			nearest = tested
-		}
-	}
+	nearest := nearestTestedPatch(release)
 	if !nearest.Has(cluster.NodeTables) || hasValue("null") || computedDefaultPattern().MatchString(name) {
 		return false
 	}
@@ -38,4 +30,18 @@ func IsCustomized(name string, release cluster.Release, hasValue func(string) bo
 		return false
 	}
 	return value == "null" || !hasValue(Redacted)
+}
+
+// nearestTestedPatch returns the newest tested patch of the same minor release that is not newer
+// than release, or else the oldest. It returns the zero Release if no patch was tested.
+func nearestTestedPatch(release cluster.Release) (nearest cluster.Release) {
+	for _, tested := range loadCatalog().releases {
+		if tested.Major != release.Major || tested.Minor != release.Minor {
+			continue
+		}
+		if nearest.IsZero() || tested.Compare(release) <= 0 {
+			nearest = tested
+		}
+	}
+	return nearest
 }

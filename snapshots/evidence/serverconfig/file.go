@@ -123,11 +123,17 @@ func (s *Server) addTOML(content []byte, table map[string]any, posOf func(offset
 	// a template with placeholders need not be valid TOML yet
 	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !PlaceholderPattern.Match(content) {
 		line, _ := problem.Position()
-		rest := bytes.SplitAfterN(content, []byte("\n"), max(line, 1))
-		s.SyntaxErrorPos = posOf(int64(len(content) - len(rest[len(rest)-1])))
+		s.SyntaxErrorPos = posOf(offsetOfLine(content, line))
 	}
 	offsets := sync.OnceValue(func() map[string]int64 { return tomlKeyOffsets(content) })
 	s.addTable("", table, settingEntry{pos: func(setting string) text.Position { return posOf(offsets()[setting]) }})
+}
+
+// offsetOfLine returns the byte offset at which a line of content begins. The first line is 1.
+func offsetOfLine(content []byte, line int) int64 {
+	parts := bytes.SplitAfterN(content, []byte("\n"), max(line, 1))
+	fromLineOn := parts[len(parts)-1]
+	return int64(len(content) - len(fromLineOn))
 }
 
 // Redacted is the text that servers and captures show in place of a value that may be secret.

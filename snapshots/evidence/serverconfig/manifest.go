@@ -2,7 +2,6 @@ package serverconfig
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"path"
 	"regexp"
@@ -64,7 +63,10 @@ func parseObjects(file []byte) (objects []*yamlValue, err error) {
 	var keys, weight int
 	for rest := file; len(rest) > 0; {
 		offset := int64(len(file) - len(rest))
-		end := cmp.Or(bytes.Index(rest, documentSeparator)+1, len(rest))
+		end := len(rest)
+		if separator := bytes.Index(rest, documentSeparator); separator >= 0 {
+			end = separator + len("\n")
+		}
 		document := rest[:end]
 		rest = rest[end:]
 		if !mayAffectServer(document) || emptyDocumentPattern().Match(document) {
@@ -216,26 +218,39 @@ func ParseEnvironment(source *text.Source, content []byte, mounted bool) []*Serv
 	if !mounted && !assignsRestateVariable(content) {
 		return nil
 	}
-	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
-		groups := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })
-		name := string(content[groups[0]:groups[1]])
-		value := string(content[groups[2]:groups[3]])
-		for _, quote := range []string{`"`, `'`} {
-			inner, quoted := strings.CutPrefix(value, quote)
-			if quoted && strings.HasSuffix(inner, quote) {
-				value = strings.TrimSuffix(inner, quote)
-				break
-			}
-		}
-		value = strings.ReplaceAll(value, `\"`, `"`)
-		isUnknown := strings.Contains(value, "$")
-		server.variables = append(server.variables, variable{name, value, isUnknown, int64(groups[0])})
-	}
+	server.variables = parseAssignments(content)
 	if !mounted && !server.isServer() {
 		return nil
 	}
 	server.image = string(imageReferencePattern().Find(content))
 	return []*Server{server.buildServer(source)}
+}
+
+// parseAssignments returns the variables that affect a server among the NAME=VALUE in content.
+func parseAssignments(content []byte) (variables []variable) {
+	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
+		// only the two groups of the alternative that matched remain
+		bounds := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })
+		nameStart, nameEnd, valueStart, valueEnd := bounds[0], bounds[1], bounds[2], bounds[3]
+		value := trimQuotes(string(content[valueStart:valueEnd]))
+		variables = append(variables, variable{
+			name:    string(content[nameStart:nameEnd]),
+			value:   strings.ReplaceAll(value, `\"`, `"`),
+			unknown: strings.Contains(value, "$"),
+			offset:  int64(nameStart),
+		})
+	}
+	return variables
+}
+
+// trimQuotes removes one pair of double or single quotes that encloses value.
+func trimQuotes(value string) string {
+	for _, quote := range []string{`"`, `'`} {
+		if inner, ok := strings.CutPrefix(value, quote); ok && strings.HasSuffix(inner, quote) {
+			return strings.TrimSuffix(inner, quote)
+		}
+	}
+	return value
 }
 
 func assignsRestateVariable(content []byte) bool {

@@ -33,38 +33,53 @@ func (p *valueParser) parseValue(depth int) (any, bool) {
 	case depth > maxValueDepth:
 		return nil, false
 	case p.consume("["):
-		list := []any{}
-		ok := p.parseElements("]", func() bool {
-			item, ok := p.parseValue(depth + 1)
-			list = append(list, item)
-			return ok
-		})
-		return list, ok
+		return p.parseList(depth)
 	case p.consume("{"):
-		table := make(map[string]any)
-		ok := p.parseElements("}", func() (ok bool) {
-			name, _ := p.parseWord("=")
-			if p.consume("=") {
-				table[name], ok = p.parseValue(depth + 1)
-			}
-			return ok
-		})
-		return table, ok
+		return p.parseTable(depth)
 	}
+	return p.parseScalar(), true
+}
+
+// parseList parses the rest of a list after its opening bracket.
+func (p *valueParser) parseList(depth int) ([]any, bool) {
+	list := []any{}
+	ok := p.parseElements("]", func() bool {
+		item, ok := p.parseValue(depth + 1)
+		list = append(list, item)
+		return ok
+	})
+	return list, ok
+}
+
+// parseTable parses the rest of a table after its opening brace.
+func (p *valueParser) parseTable(depth int) (map[string]any, bool) {
+	table := make(map[string]any)
+	ok := p.parseElements("}", func() (ok bool) {
+		name, _ := p.parseWord("=")
+		if p.consume("=") {
+			table[name], ok = p.parseValue(depth + 1)
+		}
+		return ok
+	})
+	return table, ok
+}
+
+// parseScalar parses a word as a bool, an int64 or a float64, or else as a string.
+func (p *valueParser) parseScalar() any {
 	word, quoted := p.parseWord("")
 	if quoted {
-		return word, true
+		return word
 	}
 	if word == "true" || word == "false" {
-		return word == "true", true
+		return word == "true"
 	}
 	if number, err := strconv.ParseInt(word, 10, 64); err == nil {
-		return number, true
+		return number
 	}
 	if number, err := strconv.ParseFloat(word, 64); err == nil && strings.Contains(word, ".") {
-		return number, true
+		return number
 	}
-	return word, true
+	return word
 }
 
 // parseElements calls parseOne for each comma-separated element up to the closing token end, and

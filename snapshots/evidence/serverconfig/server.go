@@ -256,29 +256,39 @@ func (s *Server) SpellingLike(setting, neighbor string) string {
 // that requires them.
 func (s *Server) MissingRequired() map[string][]string {
 	missing := make(map[string][]string)
-	check := func(setting, table string, needs []string) {
-		for _, name := range needs {
-			name = table + name
-			if !s.Has(name) && !slices.Contains(missing[setting], name) {
-				missing[setting] = append(missing[setting], name)
-			}
-		}
-	}
 	for name, value := range s.All() {
-		known := LookupSetting(name)
-		table := ""
-		for part := range strings.SplitAfterSeq(name, ".") {
-			table += part
-			if outer := LookupSetting(strings.TrimSuffix(table, ".")); outer != nil {
-				check(outer.Name, outer.Name+".", outer.Requires["table"])
+		for _, need := range requirementsOf(name, value) {
+			if !s.Has(need.setting) && !slices.Contains(missing[need.requiredBy], need.setting) {
+				missing[need.requiredBy] = append(missing[need.requiredBy], need.setting)
 			}
-		}
-		if word, ok := value.(string); ok && known != nil {
-			table, _ = splitName(name)
-			check(name, table, known.Requires[word])
 		}
 	}
 	return missing
+}
+
+// A requirement holds the full names of a setting, and of the setting or table that requires it.
+type requirement struct{ setting, requiredBy string }
+
+// requirementsOf returns what must also be set if the setting name has value: the required keys of
+// each table on its path, and the siblings that the value requires.
+func requirementsOf(name string, value any) (needs []requirement) {
+	prefix := ""
+	for part := range strings.SplitAfterSeq(name, ".") {
+		prefix += part
+		if table := LookupSetting(strings.TrimSuffix(prefix, ".")); table != nil {
+			for _, key := range table.Requires["table"] {
+				needs = append(needs, requirement{setting: table.Name + "." + key, requiredBy: table.Name})
+			}
+		}
+	}
+	choice, isString := value.(string)
+	if known := LookupSetting(name); known != nil && isString {
+		table, _ := splitName(name)
+		for _, key := range known.Requires[choice] {
+			needs = append(needs, requirement{setting: table + key, requiredBy: name})
+		}
+	}
+	return needs
 }
 
 // MergeMountedFiles adds to each container the settings of the files that it uses, if these are

@@ -56,25 +56,32 @@ func parseCatalog() catalog {
 		parsed.releases = append(parsed.releases, releaseOrZero(name))
 	}
 	for row := range strings.Lines(rows) {
-		fields := append(strings.Split(strings.TrimSuffix(row, "\n"), "\t"), "", "", "")
-		setting := &Setting{
-			Name:       fields[0],
-			Since:      releaseOrZero(fields[2]),
-			Until:      releaseOrZero(fields[3]),
-			ReplacedBy: fields[4],
-			Flag:       fields[5],
-			Requires:   make(map[string][]string),
-		}
-		for _, match := range requirementPattern().FindAllStringSubmatch(fields[1], -1) {
-			setting.Requires[match[1]] = strings.Fields(match[2])
-		}
-		setting.bareName = separatorRemover.Replace(setting.Name)
-		setting.Type = requirementPattern().ReplaceAllString(fields[1], "$1")
+		setting := parseCatalogRow(row)
 		parsed.settings[setting.Name] = setting
 	}
 	return parsed
 }
 
+// parseCatalogRow parses a line of table.tsv, whose last three columns are optional.
+func parseCatalogRow(row string) *Setting {
+	fields := append(strings.Split(strings.TrimSuffix(row, "\n"), "\t"), "", "", "")
+	setting := &Setting{
+		Name:       fields[0],
+		Since:      releaseOrZero(fields[2]),
+		Until:      releaseOrZero(fields[3]),
+		ReplacedBy: fields[4],
+		Flag:       fields[5],
+		Requires:   make(map[string][]string),
+	}
+	for _, match := range requirementPattern().FindAllStringSubmatch(fields[1], -1) {
+		setting.Requires[match[1]] = strings.Fields(match[2])
+	}
+	setting.bareName = separatorRemover.Replace(setting.Name)
+	setting.Type = requirementPattern().ReplaceAllString(fields[1], "$1")
+	return setting
+}
+
+// requirementPattern matches a choice in a type, followed by the keys it requires in parentheses.
 var requirementPattern = text.LazyRegexp(`([\w-]+)\(([^)]*)\)`)
 
 func releaseOrZero(name string) cluster.Release {

@@ -224,12 +224,14 @@ func (s *Setting) isChoiceList() bool {
 // repeats a free-form string, which might be a secret.
 func (s *Setting) SuggestValue(value any, inVariable bool) string {
 	written, isText := value.(string)
-	port := barePortPattern().FindStringSubmatch(fmt.Sprint(value))
+	if match := barePortPattern().FindStringSubmatch(fmt.Sprint(value)); s.Type == "ip:port" && match != nil {
+		host, port := match[1], match[2]
+		if host == "localhost" {
+			return `"127.0.0.1:` + port + `"`
+		}
+		return `"0.0.0.0:` + port + `"`
+	}
 	switch {
-	case s.Type == "ip:port" && port != nil && port[1] == "":
-		return `"0.0.0.0:` + port[2] + `"`
-	case s.Type == "ip:port" && port != nil:
-		return `"127.0.0.1:` + port[2] + `"`
 	case isText:
 		return s.suggestForString(written)
 	case hasType[[]any](value) || hasType[map[string]any](value) || s.Rejects(fmt.Sprint(value)):
@@ -268,20 +270,25 @@ var (
 // Units with an i are powers of 1024, the others powers of 1000.
 func ParseSize(written string) (bytes uint64, ok bool) { return parseSizeWithBase(written, 1000) }
 
+// parseSizeWithBase is like ParseSize, but units without an i are powers of base.
 func parseSizeWithBase(written string, base float64) (bytes uint64, ok bool) {
 	parts := sizePattern().FindStringSubmatch(written)
 	if parts == nil {
 		return 0, false
 	}
-	if isFractionOfByte := strings.Contains(parts[1], ".") && parts[2] == ""; isFractionOfByte {
+	number, unit, binaryMark := parts[1], parts[2], parts[3]
+	if isFractionOfByte := strings.Contains(number, ".") && unit == ""; isFractionOfByte {
 		return 0, false
 	}
-	n, err := strconv.ParseFloat(parts[1], 64)
-	if parts[3] != "" {
+	n, err := strconv.ParseFloat(number, 64)
+	if binaryMark != "" {
 		base = 1024
 	}
-	for range strings.Index(sizeUnitLetters, strings.ToLower(parts[2])) + len(parts[2]) {
-		n *= base
+	if unit != "" {
+		exponent := strings.Index(sizeUnitLetters, strings.ToLower(unit)) + 1
+		for range exponent {
+			n *= base
+		}
 	}
 	return uint64(n), err == nil && n < 1<<63
 }

@@ -84,6 +84,14 @@ func (v *yamlValue) list(path ...string) []*yamlValue { return v.getOrEmpty(path
 
 func (v *yamlValue) mapping(path ...string) []yamlField { return v.getOrEmpty(path).fields }
 
+// oneOrMany returns the items of the sequence at path, or else the value at path as the only item.
+func (v *yamlValue) oneOrMany(path ...string) []*yamlValue {
+	if items := v.list(path...); len(items) > 0 {
+		return items
+	}
+	return []*yamlValue{v.get(path...)}
+}
+
 // offset returns the byte offset of a scalar in the file.
 func (v *yamlValue) offset() int64 { return v.lineOffset(0) }
 
@@ -247,19 +255,26 @@ func (b *yamlBuilder) buildMapping(entries []*ast.MappingValueNode) *yamlValue {
 			offset := b.offsetOf(key.Position.Line, key.Position.Column)
 			mapping.addField(yamlField{strings.Clone(key.Value), offset, inner})
 		} else if inner != nil {
-			merged = append(append(merged, inner), inner.items...)
+			// the value of "<<" is a mapping, or a sequence of mappings
+			merged = append(merged, inner)
+			merged = append(merged, inner.items...)
 		}
 	}
+	b.addMergedFields(mapping, merged)
+	return mapping
+}
+
+// addMergedFields adds the fields of merged that mapping does not have yet.
+func (b *yamlBuilder) addMergedFields(mapping *yamlValue, merged []*yamlValue) {
 	for _, other := range merged {
 		for _, f := range other.fields {
 			b.mergedFields++
 			if b.mergedFields > maxMergedFields {
-				return mapping
+				return
 			}
 			if !slices.ContainsFunc(mapping.fields, func(nearer yamlField) bool { return nearer.name == f.name }) {
 				mapping.addField(f)
 			}
 		}
 	}
-	return mapping
 }
