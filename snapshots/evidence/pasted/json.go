@@ -88,17 +88,17 @@ func measureValue(content []byte, start int) Span {
 // offset of each string in value, and the string with its quotes.
 func JSONStrings(value []byte) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
-		start := -1
+		start := -1 // of the current string, or -1 between strings
 		for i := 0; i < len(value); i++ {
 			switch {
 			case value[i] == '\\':
 				i++
-			case value[i] != '"':
-			case start < 0:
+			case value[i] == '"' && start < 0:
 				start = i
-			case !yield(start, value[start:i+1]):
-				return
-			default:
+			case value[i] == '"':
+				if !yield(start, value[start:i+1]) {
+					return
+				}
 				start = -1
 			}
 		}

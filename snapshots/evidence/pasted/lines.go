@@ -75,7 +75,7 @@ func Mask(content []byte) (masked []byte) {
 		}
 		if start, rest, ok := findQuerySummary(line, content[offset+len(line):]); ok {
 			blank(start, len(line)+len(rest))
-			copy(masked[offset+start:], rest)
+			copy(masked[offset+start:], rest) // rejoins the row that the summary interrupted
 		}
 		offset += len(line)
 	}
@@ -123,58 +123,75 @@ const (
 	innerBorder = "┆"
 )
 
-// splitWords returns the words of line, which starts at the given byte offset, as a terminal shows
-// them. A border is a word of its own. width is the width of the whole line. The result
-// overwrites buffer, which may be nil.
-func splitWords(buffer []word, line []byte, offset int) (words []word, width int) {
-	words = buffer[:0]
-	colors := text.FindColors(line)
-	var current word
-	letters := make([]byte, 0, 64) // on the stack, and enough for most words
-	endWord := func() {
-		if len(letters) > 0 {
-			current.text = string(letters)
-			current.end = width
-			words = append(words, current)
-			letters = letters[:0]
-		}
+// A wordSplitter splits lines into words, and reuses its buffers. The zero value is ready to use.
+type wordSplitter struct {
+	line       []byte
+	lineOffset int
+	column     int // the terminal column of the next character
+	words      []word
+	current    word
+	letters    []byte // of current; empty between words
+}
+
+// split returns the words of line, which starts at the given byte offset, as a terminal shows them.
+// A border is a word of its own. width is the width of the whole line. The next call overwrites
+// the result.
+func (s *wordSplitter) split(line []byte, offset int) (words []word, width int) {
+	*s = wordSplitter{line: line, lineOffset: offset, words: s.words[:0], letters: s.letters[:0]}
+	start := 0
+	for _, color := range text.FindColors(line) {
+		s.scan(start, color[0])
+		start = color[1]
 	}
-	for i := 0; i < len(line); {
-		if len(colors) > 0 && i >= colors[0][0] {
-			i = colors[0][1]
-			colors = colors[1:]
-			continue
-		}
-		char, size := utf8.DecodeRune(line[i:])
-		switch isBorder := char == '│' || char == '┆'; {
-		case char == '\r' || char == '\n' || char == '\ufeff':
-		case char == '\t':
-			endWord()
-			width += 8 - width%8
-		case char == ' ' || char == '\u00a0':
-			endWord()
-			width++
+	s.scan(start, len(line))
+	s.endWord()
+	return s.words, s.column
+}
+
+// scan adds the characters of line[start:end], which has no color code.
+func (s *wordSplitter) scan(start, end int) {
+	const tabWidth = 8
+	for i := start; i < end; {
+		char, size := utf8.DecodeRune(s.line[i:])
+		switch char {
+		case '\r', '\n', '\ufeff': // invisible
+		case '\t':
+			s.endWord()
+			s.column += tabWidth - s.column%tabWidth
+		case ' ', '\u00a0':
+			s.endWord()
+			s.column++
+		case '│', '┆':
+			s.endWord()
+			s.addLetter(char, i, size)
+			s.endWord()
 		default:
-			if isBorder {
-				endWord()
-			}
-			if len(letters) == 0 {
-				current = word{start: width, offset: offset + i}
-			}
-			letters = append(letters, line[i:i+size]...)
-			if char < utf8.RuneSelf {
-				width++
-			} else if char != '\ufe0e' { // a variation selector follows the marker of the tail segment
-				width += terminalWidths.RuneWidth(char)
-			}
-			if isBorder {
-				endWord()
-			}
+			s.addLetter(char, i, size)
 		}
 		i += size
 	}
-	endWord()
-	return words, width
+}
+
+// addLetter extends the current word, or starts one, with char: the size bytes at line[index].
+func (s *wordSplitter) addLetter(char rune, index, size int) {
+	if len(s.letters) == 0 {
+		s.current = word{start: s.column, offset: s.lineOffset + index}
+	}
+	s.letters = append(s.letters, s.line[index:index+size]...)
+	if char < utf8.RuneSelf {
+		s.column++
+	} else if char != '\ufe0e' { // a variation selector follows the marker of the tail segment
+		s.column += terminalWidths.RuneWidth(char)
+	}
+}
+
+func (s *wordSplitter) endWord() {
+	if len(s.letters) > 0 {
+		s.current.text = string(s.letters)
+		s.current.end = s.column
+		s.words = append(s.words, s.current)
+		s.letters = s.letters[:0]
+	}
 }
 
 // joinWords returns words as one word, with the spaces between them. words may be empty.

@@ -51,7 +51,7 @@ type Output struct {
 	hasAllNodes  bool
 }
 
-// Loglets returns the loglets, sorted by id.
+// Loglets returns the loglets, sorted by id. It marks all but the last of each log as sealed.
 func (o *Output) Loglets() []*snapshots.Loglet {
 	byID := func(a, b *snapshots.Loglet) int { return cmp.Compare(a.ID, b.ID) }
 	loglets := slices.SortedFunc(maps.Values(o.loglets), byID)
@@ -161,21 +161,26 @@ func (o *Output) addNodes(table *Table) {
 			o.Truncated = o.Truncated || full
 			continue
 		}
-		node := o.nodes[id]
-		node.ID = id
-		columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
-		isStateColumn := func(name string) bool { return slices.Contains(columns, name) }
-		node.hasStateColumn = node.hasStateColumn || slices.ContainsFunc(table.Columns, isStateColumn)
-		if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
-			node.StorageState = state
-			node.StorageStatePos = table.Source.Pos(row.Offset(columns...), "")
-		}
-		o.nodes[id] = node
-		if o.absent[id] == snapshots.RemovedOrUnknown {
-			delete(o.absent, id) // the node joined after restatectl missed it
-		}
+		o.addNode(id, table, row)
 	}
 	o.hasAllNodes = o.hasAllNodes || hasAll
+}
+
+// addNode records that node id is registered, with its storage state if row shows one.
+func (o *Output) addNode(id cluster.NodeID, table *Table, row Row) {
+	node := o.nodes[id]
+	node.ID = id
+	columns := []string{"STORAGE-STATE", "STORAGE_STATE"}
+	isStateColumn := func(name string) bool { return slices.Contains(columns, name) }
+	node.hasStateColumn = node.hasStateColumn || slices.ContainsFunc(table.Columns, isStateColumn)
+	if state := cluster.StorageState(row.Cell(columns...)); state.Known() {
+		node.StorageState = state
+		node.StorageStatePos = table.Source.Pos(row.Offset(columns...), "")
+	}
+	o.nodes[id] = node
+	if o.absent[id] == snapshots.RemovedOrUnknown {
+		delete(o.absent, id) // the node joined after restatectl missed it
+	}
 }
 
 // addAbsent records that restatectl reported the named node as absent. Removed is final.
@@ -202,28 +207,13 @@ func (o *Output) addLogletRow(table *Table, row Row) {
 	case "sealed", "local", "memory", "in-memory", "inmemory":
 		return // the segment has no nodeset
 	}
-	// Wrapping makes spaces unreliable, and none of these values needs them.
-	cell := func(columns ...string) string { return strings.ReplaceAll(row.Cell(columns...), " ", "") }
-	sequencer, remark, _ := strings.Cut(cell("SEQUENCER", "Sequencer"), "(")
+	_, remark, _ := strings.Cut(row.compactCell("SEQUENCER", "Sequencer"), "(")
 	if match := deletedNodePattern().FindStringSubmatch(remark); match != nil {
 		o.addAbsent(match[1], snapshots.Removed)
 	}
-	nodesetColumns := []string{"NODESET", "Nodeset", "PARAMS"}
-	nodeset := cell(nodesetColumns...)
-	if strings.HasPrefix(nodeset, "{") {
-		nodeset = strings.ReplaceAll(gjson.Get(nodeset, "nodeset").Raw, `"`, "")
-	}
-	idFromIndex := cell("LOG_ID") + "_" + cell("SEGMENT_INDEX")
-	name, _, _ := strings.Cut(cmp.Or(cell("LOGLET-ID", "LOGLET_ID", logletIDField), idFromIndex), "(")
-	id, err := cluster.ParseLogletID(name)
-	loglet := &snapshots.Loglet{
-		ID: id, Sealed: strings.Contains(cell("Used in"), "SEALED"),
-		Nodeset: parseNodeset(nodeset), Pos: table.Source.Pos(row.Offset(nodesetColumns...), ""),
-	}
-	// both stay zero if they are malformed
-	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
-	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
-	o.addIneffective(loglet.Nodeset, parseNodeset(cell("EFF-NODESET")))
+	loglet, err := parseLoglet(table, row)
+	id := loglet.ID
+	o.addIneffective(loglet.Nodeset, parseNodeset(row.compactCell("EFF-NODESET")))
 	showsChain := table.Command == LogsDescribeExtra || table.Command == SQLLogs
 	if showsChain && err == nil && len(o.hasChain) < maxEntries {
 		o.hasChain[id.Log()] = true
@@ -238,6 +228,29 @@ func (o *Output) addLogletRow(table *Table, row Row) {
 	default:
 		o.loglets[id] = loglet
 	}
+}
+
+// parseLoglet returns the loglet that row describes. If its id is malformed, it returns an error
+// together with the other fields.
+func parseLoglet(table *Table, row Row) (*snapshots.Loglet, error) {
+	cell := row.compactCell
+	nodesetColumns := []string{"NODESET", "Nodeset", "PARAMS"}
+	nodeset := cell(nodesetColumns...)
+	if strings.HasPrefix(nodeset, "{") {
+		nodeset = strings.ReplaceAll(gjson.Get(nodeset, "nodeset").Raw, `"`, "")
+	}
+	idFromIndex := cell("LOG_ID") + "_" + cell("SEGMENT_INDEX")
+	name, _, _ := strings.Cut(cmp.Or(cell("LOGLET-ID", "LOGLET_ID", logletIDField), idFromIndex), "(")
+	id, err := cluster.ParseLogletID(name)
+	loglet := &snapshots.Loglet{
+		ID: id, Sealed: strings.Contains(cell("Used in"), "SEALED"),
+		Nodeset: parseNodeset(nodeset), Pos: table.Source.Pos(row.Offset(nodesetColumns...), ""),
+	}
+	sequencer, _, _ := strings.Cut(cell("SEQUENCER", "Sequencer"), "(")
+	// both stay zero if they are malformed
+	loglet.Replication, _ = cluster.ParseReplication(cell("REPLICATION", "Replication"))
+	loglet.Sequencer, _ = cluster.ParseGenerationalNodeID(sequencer)
+	return loglet, err
 }
 
 // addIneffective records the members of nodeset that effective lacks, which are removed or

@@ -2,6 +2,7 @@ package pasted
 
 import (
 	"slices"
+	"strings"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
@@ -109,6 +110,11 @@ func (r Row) find(columns []string) word {
 
 // Cell returns the first non-empty cell in the named columns, or "".
 func (r Row) Cell(columns ...string) string { return r.find(columns).text }
+
+// compactCell is like Cell, but removes all spaces, which wrapping makes unreliable.
+func (r Row) compactCell(columns ...string) string {
+	return strings.ReplaceAll(r.Cell(columns...), " ", "")
+}
 
 // Offset returns the byte offset in the table's source of the cell that Cell returns, or 0.
 func (r Row) Offset(columns ...string) int64 { return int64(r.find(columns).offset) }

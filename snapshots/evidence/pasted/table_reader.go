@@ -70,7 +70,7 @@ type tableReader struct {
 	tables    []*Table
 	grid      *grid // the current table, or nil
 	cellLines int
-	words     []word // of the current line; the next line overwrites them
+	splitter  wordSplitter
 
 	nodesVersion uint64 // from the last title of a node list
 	filtered     bool   // the last command printed only some rows
@@ -148,8 +148,7 @@ func (r *tableReader) readLine(line []byte, offset int) {
 		return
 	}
 	margin := marginLength(line)
-	words, width := splitWords(r.words, line[margin:], offset+margin)
-	r.words = words
+	words, width := r.splitter.split(line[margin:], offset+margin)
 	if len(words) == 0 {
 		if r.grid != nil {
 			r.grid.addBlankLine()
@@ -164,33 +163,47 @@ func (r *tableReader) readLine(line []byte, offset int) {
 // readOtherLine reads a line that is not part of a table, but may describe the table before or
 // after it.
 func (r *tableReader) readOtherLine(line word) {
-	current := r.grid
-	if title := nodesTitlePattern().FindStringSubmatch(line.text); title != nil {
+	followsCommand := r.grid != nil && r.grid.interrupted
+	switch title := nodesTitlePattern().FindStringSubmatch(line.text); {
+	case title != nil:
 		r.endTable()
 		r.nodesVersion, _ = strconv.ParseUint(title[1], 10, 64) // ten digits always fit
-	} else if strings.Contains(line.text, "seem to exist") {
+	case strings.Contains(line.text, "seem to exist"):
 		r.readPanic(line)
-	} else if strings.Contains(line.text, "responded directly") {
+	case strings.Contains(line.text, "responded directly"):
 		// Without the nodes configuration, restatectl lists the nodes at the addresses it was
 		// given.
 		r.filtered = true
-	} else if strings.Contains(line.text, "restatectl ") || promptPattern().MatchString(line.text) {
-		r.filtered = filterPattern().MatchString(losslessPipePattern().ReplaceAllString(line.text, ""))
-		r.ended = nil
-		if current != nil {
-			current.interrupted = true
-		}
-	} else if current != nil && current.interrupted {
-		return
-	} else if count := rowCountPattern().FindStringSubmatch(line.text); count != nil {
-		r.readRowCount(count[1], func(rows, total int) bool { return rows == total })
-	} else if shown := shownCountPattern().FindStringSubmatch(line.text); shown != nil {
-		r.readRowCount(shown[2], func(rows, total int) bool { return shown[1] == shown[2] && rows >= total })
-	} else if current != nil && current.missesRowsAt(line) {
-		current.partial = true
+	case strings.Contains(line.text, "restatectl ") || promptPattern().MatchString(line.text):
+		r.readCommand(line.text)
+	case followsCommand: // its output says nothing about the table
+	default:
+		r.readFooter(line)
 	}
-	if current != nil {
-		current.detached = true
+	if r.grid != nil {
+		r.grid.detached = true
+	}
+}
+
+// readCommand reads a command line, which ends the output of the previous command.
+func (r *tableReader) readCommand(command string) {
+	command = losslessPipePattern().ReplaceAllString(command, "")
+	r.filtered = filterPattern().MatchString(command)
+	r.ended = nil
+	if r.grid != nil {
+		r.grid.interrupted = true
+	}
+}
+
+// readFooter reads a line below a table that may show whether rows are missing.
+func (r *tableReader) readFooter(line word) {
+	if match := rowCountPattern().FindStringSubmatch(line.text); match != nil {
+		r.readRowCount(match[1], func(rows, total int) bool { return rows == total })
+	} else if match := shownCountPattern().FindStringSubmatch(line.text); match != nil {
+		shown, all := match[1], match[2]
+		r.readRowCount(all, func(rows, total int) bool { return shown == all && rows >= total })
+	} else if r.grid != nil && r.grid.missesRowsAt(line) {
+		r.grid.partial = true
 	}
 }
 
@@ -223,7 +236,7 @@ func (r *tableReader) readRowCount(digits string, isComplete func(rows, total in
 func (r *tableReader) readPanic(line word) {
 	if match := missingNodePattern().FindStringSubmatch(line.text); match != nil {
 		r.startTable(&grid{isFields: true}, 2)
-		r.addCells([]word{{text: missingNodeColumn}, {text: match[1], offset: line.offset}}, true)
+		r.addRow([]word{{text: missingNodeColumn}, {text: match[1], offset: line.offset}})
 		r.endTable()
 	}
 }
@@ -243,12 +256,15 @@ func (r *tableReader) startTable(g *grid, columns int) {
 	r.grid = g
 }
 
-// addCells adds one line of each cell to the last row of the current table, or to a new row.
-func (r *tableReader) addCells(cells []word, isNewRow bool) {
+// addRow adds a row to the current table, with the first line of each of its cells.
+func (r *tableReader) addRow(cells []word) {
+	r.grid.rows = append(r.grid.rows, make([]wrappedCell, len(cells)))
+	r.extendRow(cells)
+}
+
+// extendRow adds one line of each cell to the last row of the current table.
+func (r *tableReader) extendRow(cells []word) {
 	current := r.grid
-	if isNewRow {
-		current.rows = append(current.rows, make([]wrappedCell, len(cells)))
-	}
 	row := current.rows[len(current.rows)-1]
 	for i, cell := range cells {
 		if cell.text != "" {
@@ -350,8 +366,28 @@ func (r *tableReader) readBorderedLine(words []word) bool {
 
 // readBorderedCells reads a line of cells between borders. words starts with the left border.
 func (r *tableReader) readBorderedCells(words []word) {
-	var cells []word
-	var widths []int
+	cells, widths := splitAtBorders(words)
+	if len(cells) > maxColumns {
+		return
+	}
+	if r.grid == nil || !r.grid.bordered {
+		// Two columns are a list of fields, unless the border below a header follows.
+		r.startTable(&grid{bordered: true, rowEnded: true, isFields: len(cells) == 2}, len(cells))
+		copy(r.grid.widths, widths)
+	}
+	switch {
+	case len(cells) != len(r.grid.widths):
+		r.grid.partial = true
+	case r.grid.rowEnded:
+		r.addRow(cells)
+		r.grid.rowEnded = false
+	default:
+		r.extendRow(cells)
+	}
+}
+
+// splitAtBorders returns the cells between the borders in words, and the widths of their columns.
+func splitAtBorders(words []word) (cells []word, widths []int) {
 	left := 0
 	for i := 1; i < len(words); i++ {
 		if words[i].text == innerBorder || words[i].text == outerBorder {
@@ -361,20 +397,7 @@ func (r *tableReader) readBorderedCells(words []word) {
 			left = i
 		}
 	}
-	if len(cells) > maxColumns {
-		return
-	}
-	if r.grid == nil || !r.grid.bordered {
-		// Two columns are a list of fields, unless the border below a header follows.
-		r.startTable(&grid{bordered: true, rowEnded: true, isFields: len(cells) == 2}, len(cells))
-		copy(r.grid.widths, widths)
-	}
-	if g := r.grid; len(cells) == len(g.widths) {
-		r.addCells(cells, g.rowEnded)
-		g.rowEnded = false
-	} else {
-		g.partial = true
-	}
+	return cells, widths
 }
 
 // readField reads a line of the plain list of fields that `replicated-loglet info` prints, and
@@ -389,12 +412,12 @@ func (r *tableReader) readField(words []word) bool {
 	}
 	if name := fieldPattern().FindStringSubmatch(joinWords(words).text); name != nil {
 		nameLength := len(strings.Fields(name[0]))
-		r.addCells([]word{joinWords(words[:nameLength]), joinWords(words[nameLength:])}, true)
+		r.addRow([]word{joinWords(words[:nameLength]), joinWords(words[nameLength:])})
 		return true
 	}
 	value := current.rows[len(current.rows)-1][1]
 	if !current.detached && len(value) > 0 && words[0].start == value[0].start {
-		r.addCells([]word{{}, joinWords(words)}, false)
+		r.extendRow([]word{{}, joinWords(words)})
 		return true
 	}
 	return false
@@ -406,35 +429,43 @@ func (r *tableReader) readPlainLine(words []word, width int) bool {
 	if elisionPattern().MatchString(words[0].text) {
 		return false
 	}
-	current := r.grid
-	all := words
-	words = trimMarkers(all)
-	isHeader := len(words) > 0 && lists.All(words, mayBeColumnName)
-	if current != nil && !current.bordered && !current.isFields {
-		// Inside a column, punctuation is the end of a wrapped cell.
-		if len(current.starts) > 0 && all[0].start < current.starts[0]+current.widths[0] {
-			all = words
-		}
-		cells := current.splitByPosition(all, true)
-		if cells != nil && !current.detached && current.continuesRow(cells, isHeader) {
-			r.addCells(cells, false)
-			return true
-		}
-		if cells == nil {
-			cells = current.splitUnaligned(words)
-		}
-		if cells != nil && !isHeader && current.startsRow(cells, len(words)) {
-			r.addCells(cells, true)
-			return true
-		}
+	names := trimMarkers(words)
+	isHeader := len(names) > 0 && lists.All(names, mayBeColumnName)
+	inPlainTable := r.grid != nil && !r.grid.bordered && !r.grid.isFields
+	if inPlainTable && r.readPlainCells(words, isHeader) {
+		return true
 	}
-	if !isHeader || len(words) < 2 || len(words) > maxColumns {
+	if !isHeader || len(names) < 2 || len(names) > maxColumns {
 		return false
 	}
-	r.startTable(new(grid), len(words))
-	r.grid.setColumns(words, width)
-	r.addCells(words, true)
+	r.startTable(new(grid), len(names))
+	r.grid.setColumns(names, width)
+	r.addRow(names)
 	return true
+}
+
+// readPlainCells adds words to the current table if they continue its last row or start a new one,
+// and reports whether they do. isHeader is set if all words could be column names.
+func (r *tableReader) readPlainCells(words []word, isHeader bool) bool {
+	current := r.grid
+	unmarked := trimMarkers(words)
+	// Beyond the first column, punctuation is no marker, but the end of a wrapped cell.
+	if len(current.starts) > 0 && words[0].start < current.starts[0]+current.widths[0] {
+		words = unmarked
+	}
+	cells := current.splitByPosition(words, mustBeAligned)
+	if cells != nil && !current.detached && current.continuesRow(cells, isHeader) {
+		r.extendRow(cells)
+		return true
+	}
+	if cells == nil {
+		cells = current.splitUnaligned(unmarked)
+	}
+	if cells != nil && !isHeader && current.startsRow(cells, len(unmarked)) {
+		r.addRow(cells)
+		return true
+	}
+	return false
 }
 
 // startsRow reports whether cells, those of a line with wordCount words, are a new row: the first
@@ -477,10 +508,18 @@ func (g *grid) addBlankLine() {
 	g.detached = g.detached || g.blankLines > g.spacing
 }
 
-// splitByPosition returns one cell for each column. Node names can contain any text, so cells are
-// located by position. If strict is set, it returns nil unless words are aligned with the columns.
-// Even a faithful copy may be off by one, because it lacks the first space.
-func (g *grid) splitByPosition(words []word, strict bool) []word {
+// An alignment says whether the words of a row must start where its columns do.
+type alignment int
+
+const (
+	mustBeAligned alignment = iota
+	mayBeShifted
+)
+
+// splitByPosition returns one cell for each column, or nil if words lack the required alignment.
+// Node names can contain any text, so cells are located by position. Even a faithful copy may be
+// off by one, because it lacks the first space.
+func (g *grid) splitByPosition(words []word, required alignment) []word {
 	if g.starts == nil || len(words) == 0 {
 		return nil
 	}
@@ -497,7 +536,7 @@ func (g *grid) splitByPosition(words []word, strict bool) []word {
 		offBy := words[0].start - g.starts[column]
 		overflows := count < len(words) && words[count].start-words[count-1].end < columnGap
 		isMisaligned := offBy < -1 || offBy > 1 || overflows
-		if strict && isMisaligned {
+		if required == mustBeAligned && isMisaligned {
 			return nil
 		}
 		cells[column] = joinWords(words[:count])
@@ -518,7 +557,9 @@ func (g *grid) splitUnaligned(words []word) []word {
 		if g.starts != nil {
 			return next.start-last.end < columnGap
 		}
-		return strings.ContainsAny(group[0].text[:1], "[{") && !strings.ContainsAny(last.text[len(last.text)-1:], "]}")
+		opensBracket := strings.ContainsAny(group[0].text[:1], "[{")
+		closesBracket := strings.ContainsAny(last.text[len(last.text)-1:], "]}")
+		return opensBracket && !closesBracket
 	})
 	switch {
 	case len(cells) == len(g.widths):
@@ -528,7 +569,7 @@ func (g *grid) splitUnaligned(words []word) []word {
 	case g.detached || cells[0] != words[0]: // a remark, or a sentence that starts with an id
 		return nil
 	}
-	return g.splitByPosition(words, false)
+	return g.splitByPosition(words, mayBeShifted)
 }
 
 // continuesRow reports whether cells, those of the line after the last row, are the rest of that
