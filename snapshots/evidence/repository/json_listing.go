@@ -51,7 +51,7 @@ func JSONListingAsText(listing []byte) (lines []byte) {
 		}
 	})
 	if err != nil {
-		lines = append(lines, "\xff\n"...)
+		lines = append(lines, "\xff\n"...) // invalid UTF-8, which ReadListing treats as damage
 	}
 	return lines
 }
@@ -120,10 +120,7 @@ func (l *jsonListing) readObject(outermost bool) error {
 	if l.objectCount > maxListingLines {
 		return errLongListing
 	}
-	var name string
-	var size *uint64
-	var defect error
-	isDir := false
+	var entry listingEntry
 	err := l.scanner.EachField(func(field string, _ int64) error {
 		if c, _ := l.scanner.Peek(); outermost && field == "Contents" && c == '[' {
 			return l.readArray()
@@ -132,33 +129,46 @@ func (l *jsonListing) readObject(outermost bool) error {
 		if err != nil {
 			return err
 		}
-		switch value := gjson.ParseBytes(raw); strings.ToLower(field) {
-		case "key", "path":
-			name = value.Str
-		case "size":
-			if n, ok := text.ExactUint(value, math.MaxUint64); ok {
-				size = &n
-			}
-		case "isdir", "type":
-			isDir = isDir || value.Type == gjson.True || value.Str == "folder" || value.Str == "directory"
-		case "istruncated", "nexttoken", "nextcontinuationtoken":
-			if value.Type == gjson.True || value.Str != "" {
-				defect = errPartialListing
-			}
-		case "isdeletemarker":
-			if value.Type == gjson.True {
-				defect = errVersionListing
-			}
-		case "error":
-			defect = errFailedListing
-		}
+		entry.setField(field, gjson.ParseBytes(raw))
 		return nil
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case defect == nil && name != "" && !isDir:
-		l.visit(name, size)
 	}
-	return defect
+	if entry.defect == nil && entry.name != "" && !entry.isDir {
+		l.visit(entry.name, entry.size)
+	}
+	return entry.defect
+}
+
+// A listingEntry is one object of a listing in JSON.
+type listingEntry struct {
+	name   string
+	size   *uint64 // in bytes; nil if not shown
+	isDir  bool
+	defect error // why the whole listing is unreliable, or nil
+}
+
+// setField applies a JSON field, under the name that any of the supported tools gives it.
+func (e *listingEntry) setField(field string, value gjson.Result) {
+	switch strings.ToLower(field) {
+	case "key", "path":
+		e.name = value.Str
+	case "size":
+		if n, ok := text.ExactUint(value, math.MaxUint64); ok {
+			e.size = &n
+		}
+	case "isdir", "type":
+		e.isDir = e.isDir || value.Type == gjson.True || value.Str == "folder" || value.Str == "directory"
+	case "istruncated", "nexttoken", "nextcontinuationtoken":
+		if value.Type == gjson.True || value.Str != "" {
+			e.defect = errPartialListing
+		}
+	case "isdeletemarker":
+		if value.Type == gjson.True {
+			e.defect = errVersionListing
+		}
+	case "error":
+		e.defect = errFailedListing
+	}
 }

@@ -2,7 +2,6 @@ package repository
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -247,15 +246,7 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 // Finalize sorts the snapshots and, if one repository belongs to clusterName, drops those of the
 // other repositories. Call it after all files have been added.
 func (r *Repository) Finalize(clusterName text.Untrusted) {
-	own := make(map[string]bool)
-	note := func(o *Origin) { own[o.root] = own[o.root] || o.ClusterName == clusterName }
-	for _, l := range r.Latest {
-		note(&l.Origin)
-	}
-	for _, s := range r.Stored {
-		note(&s.Origin)
-	}
-	if clusterName != "" && slices.Contains(slices.Collect(maps.Values(own)), true) {
+	if own := r.rootsOfCluster(clusterName); clusterName != "" && len(own) > 0 {
 		r.Latest = slices.DeleteFunc(r.Latest, func(l *LatestSnapshot) bool { return !own[l.root] })
 		r.Stored = slices.DeleteFunc(r.Stored, func(s *StoredSnapshot) bool { return !own[s.root] })
 	}
@@ -269,4 +260,20 @@ func (r *Repository) Finalize(clusterName text.Untrusted) {
 			cmp.Compare(a.Document.Source.Name, b.Document.Source.Name))
 	})
 	r.selectOwnRoots()
+}
+
+// rootsOfCluster returns the set of path prefixes that have a captured file of the named cluster.
+func (r *Repository) rootsOfCluster(name text.Untrusted) map[string]bool {
+	roots := make(map[string]bool)
+	for _, latest := range r.Latest {
+		if latest.ClusterName == name {
+			roots[latest.root] = true
+		}
+	}
+	for _, stored := range r.Stored {
+		if stored.ClusterName == name {
+			roots[stored.root] = true
+		}
+	}
+	return roots
 }

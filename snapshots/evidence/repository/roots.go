@@ -68,14 +68,20 @@ func (r *Repository) addListedFile(file documents.RepositoryPath, size *uint64) 
 	default:
 		root.listsFiles = true
 		root.listsDataFiles = true
-		folder.FileCount++
-		if folder.FileCount <= maxSnapshotFiles {
-			if folder.Sizes == nil {
-				folder.Sizes = make(map[string]*uint64)
-			}
-			folder.Sizes[strings.Clone(file.Name)] = size
-		}
+		folder.addDataFile(file.Name, size)
 	}
+}
+
+// addDataFile counts a listed file, and keeps the sizes of the first maxSnapshotFiles.
+func (f *SnapshotFolder) addDataFile(name string, size *uint64) {
+	f.FileCount++
+	if f.FileCount > maxSnapshotFiles {
+		return
+	}
+	if f.Sizes == nil {
+		f.Sizes = make(map[string]*uint64)
+	}
+	f.Sizes[strings.Clone(name)] = size
 }
 
 // selectOwnRoots sets ownRoots to the roots that have a snapshot that the captured files refer to,

@@ -116,12 +116,15 @@ type ServiceDeployment struct {
 // NewestDeployments returns the deployments that host the newest revision of the service. If there
 // are several, each node picks one independently.
 func (s *Service) NewestDeployments() []ServiceDeployment {
-	newest := 1
-	for newest < len(s.Deployments) && !s.latestIsExplicit && s.Deployments[0].Revision > 0 &&
-		s.Deployments[newest].Revision == s.Deployments[0].Revision {
-		newest++
+	newest := s.Deployments[0].Revision
+	if s.latestIsExplicit || newest == 0 {
+		return s.Deployments[:1]
 	}
-	return s.Deployments[:newest]
+	count := 1
+	for count < len(s.Deployments) && s.Deployments[count].Revision == newest {
+		count++
+	}
+	return s.Deployments[:count]
 }
 
 // Services returns all services, sorted by name. The receiver may be nil.
@@ -245,19 +248,25 @@ func (r *Registry) addDeployment(id text.Untrusted, entry text.Value) bool {
 	headers := details.Find("delivery_options.additional_headers")
 	deployment.Secrets = append(deployment.Secrets, findSecretFields(headers, "header", "")...)
 	sortSecrets(deployment.Secrets)
-	// The field services is an object keyed by name, an array of services, or an array of pairs.
-	entry.Get("services").ForEach(func(name, service gjson.Result) bool {
+	deployment.Services = decodeServices(entry.Get("services"))
+	r.Deployments = append(r.Deployments, deployment)
+	return true
+}
+
+// decodeServices returns the services of a deployment, sorted by name. list is an object keyed by
+// name, an array of services, or an array of pairs.
+func decodeServices(list gjson.Result) (services []ServiceRevision) {
+	list.ForEach(func(name, service gjson.Result) bool {
 		if service.IsArray() {
 			name, service = service.Get("0"), service.Get("1")
 		}
 		if service.IsObject() {
-			deployment.Services = append(deployment.Services, decodeServiceRevision(name.Str, service))
+			services = append(services, decodeServiceRevision(name.Str, service))
 		}
-		return len(deployment.Services) < text.MaxElements
+		return len(services) < text.MaxElements
 	})
-	slices.SortStableFunc(deployment.Services, func(a, b ServiceRevision) int { return cmp.Compare(a.Name, b.Name) })
-	r.Deployments = append(r.Deployments, deployment)
-	return true
+	slices.SortStableFunc(services, func(a, b ServiceRevision) int { return cmp.Compare(a.Name, b.Name) })
+	return services
 }
 
 func decodeServiceRevision(name string, entry gjson.Result) ServiceRevision {
@@ -267,6 +276,7 @@ func decodeServiceRevision(name string, entry gjson.Result) ServiceRevision {
 	}
 	service.Revision, _, _ = text.ParseUint(entry.Get("revision"))
 	service.LazyState = entry.Get("enable_lazy_state").Bool()
+	// A handler may be a pair of name and body, in which the path "1" selects the body.
 	entry.Get("handlers").ForEach(func(key, handler gjson.Result) bool {
 		if !service.LazyState {
 			service.LazyState = handler.Get("enable_lazy_state").Bool() || handler.Get("1.enable_lazy_state").Bool()
@@ -343,11 +353,12 @@ func decodeSink(sink gjson.Result, depth int) (service, handler text.Untrusted) 
 	if service != "" && handler != "" {
 		return service, handler
 	}
-	service, handler = "", ""
-	sink.ForEach(func(_, inner gjson.Result) bool {
+	for _, inner := range sink.ForEach {
 		service, handler = decodeSink(inner, depth+1)
-		return service == ""
-	})
+		if service != "" {
+			break
+		}
+	}
 	return service, handler
 }
 
