@@ -108,22 +108,29 @@ func (s *Capture) IsUndecodable(kind documents.Kind) bool {
 		isUnfamiliar := anomaly.Kind == text.InvalidValue || anomaly.Kind == text.UnknownValue
 		return inUse != nil && anomaly.Document == document && isUnfamiliar
 	}
-	found := slices.ContainsFunc(s.Anomalies, isRejected)
+	isInvalid := slices.ContainsFunc(s.Anomalies, isRejected)
 	switch kind {
 	case documents.PartitionTable:
-		byStart := func(a, b *snapshots.Partition) int { return cmp.Compare(a.Start, b.Start) }
-		partitions := slices.SortedFunc(s.Partitions.All(), byStart)
-		for i := 1; i < len(partitions); i++ {
-			found = found || partitions[i].Start <= partitions[i-1].End
-		}
+		isInvalid = isInvalid || s.hasOverlappingKeyRanges()
 	case documents.BifrostConfig:
 		for log := range s.Logs.All() {
-			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Anomalies, isRejected)
+			isInvalid = isInvalid || len(log.Defects) > 0 || slices.ContainsFunc(log.Anomalies, isRejected)
 		}
 	}
 	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.
 	isRounded := func(a snapshots.Anomaly) bool { return a.Document == document && a.Kind == text.RoundedNumber }
-	return found && !slices.ContainsFunc(s.Anomalies, isRounded)
+	return isInvalid && !slices.ContainsFunc(s.Anomalies, isRounded)
+}
+
+func (s *Capture) hasOverlappingKeyRanges() bool {
+	byStart := func(a, b *snapshots.Partition) int { return cmp.Compare(a.Start, b.Start) }
+	partitions := slices.SortedFunc(s.Partitions.All(), byStart)
+	for i := 1; i < len(partitions); i++ {
+		if partitions[i].Start <= partitions[i-1].End {
+			return true
+		}
+	}
+	return false
 }
 
 // reasonsBySpecificity orders the reasons for which no node responded, most informative first.
@@ -207,22 +214,7 @@ func (s *Capture) CanReadSchema(release cluster.ReleaseRange) bool {
 // reason once. The message omits the name of the snapshot and, if oneFile is set, that of its only
 // file. livenessSummary is the caller's summary of Observations, or "".
 func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
-	var reasons []string
-	seen := make(map[string]bool)
-	needsHint := len(s.Stores) == 0 // the hint is no help with a store or a server configuration
-	for _, gap := range s.Gaps {
-		needsHint = needsHint && !hasConfigExtension(string(gap.Source))
-		key := string(gap.Source) + gap.Reason
-		concernsWholeFile := oneFile || gap.Key == ""
-		switch {
-		case gap.Source == "" || seen[key]:
-		case concernsWholeFile && string(gap.Source) == path.Base(string(s.Name)):
-			reasons = append(reasons, gap.Reason)
-		default:
-			reasons = append(reasons, gap.String())
-		}
-		seen[key] = true
-	}
+	reasons := s.describeFileGaps(oneFile)
 	if s.Pasted != nil && s.Pasted.HasEffectiveNodesets {
 		reasons = append(reasons, reasonEffectiveNodesets)
 	}
@@ -234,12 +226,35 @@ func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 		return errors.New("contains server logs but no capture: try restate-lint timeline")
 	}
 	message := cmp.Or(strings.Join(reasons, "; "), "contains no Restate metadata")
+	// the hint is no help with a store or a server configuration
+	isInConfig := func(gap documents.Gap) bool { return hasConfigExtension(string(gap.Source)) }
+	needsHint := len(s.Stores) == 0 && !slices.ContainsFunc(s.Gaps, isInConfig)
 	if needsHint && s.Pasted.HasAllNodes() {
 		message += ". " + wording.Capitalize(missingLogsHint)
 	} else if needsHint {
 		message += ". " + wording.Capitalize(snapshots.ExportHint)
 	}
 	return errors.New(message)
+}
+
+// describeFileGaps describes the gaps that concern a file, once for each file and reason. oneFile
+// is as for NoDocumentsError.
+func (s *Capture) describeFileGaps(oneFile bool) (descriptions []string) {
+	seen := make(map[string]bool)
+	for _, gap := range s.Gaps {
+		key := string(gap.Source) + gap.Reason
+		if gap.Source == "" || seen[key] {
+			continue
+		}
+		seen[key] = true
+		concernsWholeFile := oneFile || gap.Key == ""
+		if concernsWholeFile && string(gap.Source) == path.Base(string(s.Name)) {
+			descriptions = append(descriptions, gap.Reason)
+		} else {
+			descriptions = append(descriptions, gap.String())
+		}
+	}
+	return descriptions
 }
 
 // StoreName returns the display name of store: its path relative to the capture, or the capture's

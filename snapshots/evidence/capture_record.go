@@ -331,36 +331,25 @@ func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Versio
 }
 
 // extractObservations returns the liveness observations implied by one command result, and adds the
-// unresponsive nodes to request. Throttled is not recorded as a node's failure reason: for a few
-// seconds after a failed connection attempt, Restate reports only that it will not retry yet.
+// unresponsive nodes to request.
 func (m *CaptureRecord) extractObservations(
 	request *Request, entry *recordEntry, statusDocument *documents.Document,
 ) []Observation {
 	problem := entry.error.String()
 	at := rowRef{document: statusDocument, offset: int64(entry.error.Index)}
 	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
-	for _, observation := range observations {
-		if observation.State != Alive {
-			request.missingNodes = append(request.missingNodes, observation.Target.ID)
-			if m.nodeFailures[observation.Target.ID] == "" && observation.Reason != Throttled {
-				m.nodeFailures[observation.Target.ID] = observation.Reason
-			}
-		} else {
-			request.failingNodes = append(request.failingNodes, observation.Target.ID)
-		}
-	}
+	m.recordAbsentRows(request, observations)
 	if entry.probeMatch == nil {
 		return observations
 	}
-	id, _ := cluster.ParseNodeID(entry.probeMatch[1])
-	isLivenessProbe := entry.probeMatch[2] == seenByColumn
+	id, probeKind := entry.probe()
 	for i := range observations {
 		observations[i].document = statusDocument
 		observations[i].Observer = id
 	}
-	if request.Failed && isLivenessProbe && id > 0 {
+	if request.Failed && probeKind == LivenessProbe && id > 0 {
 		observations = append(observations, failedRequestObservation(at, id, problem))
-	} else if !request.Failed && !isLivenessProbe {
+	} else if !request.Failed && probeKind == LinkProbe {
 		// An error that is truncated or has an unknown format may have named more nodes.
 		mayBeTruncated := len(problem) >= LegacyErrorLength && !entry.seconds.Exists()
 		hasUnknownFormat := problem != "" && len(observations) == 0
@@ -373,6 +362,23 @@ func (m *CaptureRecord) extractObservations(
 		})
 	}
 	return observations
+}
+
+// recordAbsentRows adds the nodes that restatectl's warnings name to request, and remembers the
+// first reason why each did not respond. Throttled does not count as a reason: for a few seconds
+// after a failed connection attempt, Restate reports only that it will not retry yet.
+func (m *CaptureRecord) recordAbsentRows(request *Request, warnings []Observation) {
+	for _, warning := range warnings {
+		node := warning.Target.ID
+		if warning.State == Alive {
+			request.failingNodes = append(request.failingNodes, node)
+			continue
+		}
+		request.missingNodes = append(request.missingNodes, node)
+		if m.nodeFailures[node] == "" && warning.Reason != Throttled {
+			m.nodeFailures[node] = warning.Reason
+		}
+	}
 }
 
 // describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
@@ -484,12 +490,21 @@ func (m *CaptureRecord) hasRequest(kind documents.Kind) bool {
 
 // gaps returns a gap for each requested document that is missing or partial. Reasons omit details
 // that vary between captures, such as addresses.
-func (m *CaptureRecord) gaps(source text.Untrusted) (gaps []documents.Gap) {
-	unresponsive := m.MetadataStoreUnresponsive()
-	storeReason := reasonStoreUnresponsive
+func (m *CaptureRecord) gaps(source text.Untrusted) []documents.Gap {
+	return slices.Concat(m.requestGaps(source), m.statusGaps(source), m.unrequestedGaps(source))
+}
+
+// storeFailureReason returns the gap reason for documents if MetadataStoreUnresponsive is true.
+func (m *CaptureRecord) storeFailureReason() string {
 	if m.lostEncoding != "" {
-		storeReason = "the nodes cannot decode the objects in the metadata store"
+		return "the nodes cannot decode the objects in the metadata store"
 	}
+	return reasonStoreUnresponsive
+}
+
+// requestGaps returns a gap for each of Requests that failed or has a partial result.
+func (m *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.Gap) {
+	unresponsive := m.MetadataStoreUnresponsive()
 	for _, request := range m.Requests {
 		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		mayLackRows := request.ErrorText != "" && !request.Kind.IsStored()
@@ -504,7 +519,7 @@ func (m *CaptureRecord) gaps(source text.Untrusted) (gaps []documents.Gap) {
 		case !request.Failed:
 			gap.Reason = m.describePartialResult(&request)
 		case request.Kind.IsStored() && unresponsive:
-			gap.Reason = storeReason
+			gap.Reason = m.storeFailureReason()
 			gap.Cause = documents.StoreUnresponsive
 		case strings.Contains(request.ErrorText, compactEncodingError):
 			gap.Reason = reasonCompactEncoding
@@ -515,23 +530,33 @@ func (m *CaptureRecord) gaps(source text.Untrusted) (gaps []documents.Gap) {
 		}
 		gaps = append(gaps, gap)
 	}
+	return gaps
+}
+
+// statusGaps returns one gap if `restatectl status` failed although another command succeeded.
+func (m *CaptureRecord) statusGaps(source text.Untrusted) []documents.Gap {
 	for _, failed := range m.failedRequests {
 		if failed.Kind == StatusRequest && m.anySucceeded {
-			gaps = append(gaps, documents.Gap{
+			return []documents.Gap{{
 				Key: "restatectl status", Kind: documents.StatusOutput, Source: source,
 				Reason: "restatectl failed: " + failed.ErrorText, Cause: documents.FailedRequest,
-			})
-			break
+			}}
 		}
 	}
-	// the capture stops querying a store that is unresponsive or out of reach
+	return nil
+}
+
+// unrequestedGaps returns a gap for each document that the capture did not request, because it
+// stops querying a store that is unresponsive or out of reach.
+func (m *CaptureRecord) unrequestedGaps(source text.Untrusted) (gaps []documents.Gap) {
+	unresponsive := m.MetadataStoreUnresponsive()
 	for _, kind := range documents.ExpectedKinds {
 		gap := documents.Gap{Key: string(kind), Kind: kind, Source: source}
 		switch {
 		case m.hasRequest(kind):
 			continue
 		case unresponsive:
-			gap.Reason = storeReason
+			gap.Reason = m.storeFailureReason()
 			gap.Cause = documents.StoreUnresponsive
 		case m.storeNotReached:
 			gap.Reason = reasonStoreNotReached

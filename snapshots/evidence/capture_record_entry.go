@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A recordEntry is one element of "asked" in capture.json: a command and its result.
@@ -33,6 +36,16 @@ func (e *recordEntry) parse(object gjson.Result) {
 }
 
 func (e *recordEntry) failed() bool { return e.exit.Int() != 0 }
+
+// probe returns the node to which the command was sent, and LivenessProbe or LinkProbe.
+// e.probeMatch must not be nil.
+func (e *recordEntry) probe() (cluster.NodeID, documents.Kind) {
+	node, _ := cluster.ParseNodeID(e.probeMatch[1])
+	if column := e.probeMatch[2]; column == seenByColumn {
+		return node, LivenessProbe
+	}
+	return node, LinkProbe
+}
 
 // latency returns how long the command ran, in whole seconds and at most an hour, or 0 if unknown.
 func (e *recordEntry) latency() time.Duration {

@@ -147,11 +147,12 @@ func (d *dumpReader) eachNode(use func(id cluster.NodeID, v gjson.Result, at row
 	return d.scanner.EachField(func(name string, _ int64) error {
 		number++
 		id, parseErr := cluster.ParseNodeID("N" + strings.TrimPrefix(name, "N"))
-		return d.valueHandler(func(v gjson.Result, at int64) {
+		readValue := d.valueHandler(func(v gjson.Result, at int64) {
 			if parseErr == nil {
 				use(id, v, rowRef{document: document, offset: at, number: number})
 			}
-		})()
+		})
+		return readValue()
 	})
 }
 
@@ -163,18 +164,20 @@ func decodeBase64(v gjson.Result) []byte {
 
 // addIdent records a node's report about itself, a protobuf IdentResponse, as an observation.
 func (d *dumpReader) addIdent(id cluster.NodeID, v gjson.Result, at rowRef) {
+	const statusField, nodeIDField, uptimeField = 1, 2, 5
+	const statusShuttingDown = 3
 	ident := wire.Protobuf(decodeBase64(v))
 	observation := Observation{
 		rowRef:     at,
-		Target:     cluster.GenerationalNodeID{ID: id, Generation: uint32(ident.Message(2).Number(2))},
+		Target:     cluster.GenerationalNodeID{ID: id, Generation: decodeGeneration(ident.Message(nodeIDField))},
 		State:      Alive,
 		Direct:     true,
 		FromClient: true,
 	}
-	if ident.Number(1) == 3 {
+	if ident.Number(statusField) == statusShuttingDown {
 		observation.State = FailingOver
 	}
-	observation.Uptime = time.Duration(min(ident.Number(5), 1<<32)) * time.Second
+	observation.Uptime = time.Duration(min(ident.Number(uptimeField), 1<<32)) * time.Second
 	d.observations = append(d.observations, observation)
 }
 
@@ -240,62 +243,94 @@ func enumName[Word ~string](names map[uint64]Word, value uint64) Word {
 	return cmp.Or(names[value], Word(strconv.FormatUint(value, 10)))
 }
 
+// The field numbers of an entry of a protobuf map.
+const mapKeyField, mapValueField = 1, 2
+
 // addClusterState decodes a protobuf ClusterState, the cluster controller's view of nodes and
 // partition processors, into rows of the tables nodes and partition_state. It fills only some of
 // their columns.
 func (r *resultReader) addClusterState(encoded []byte, at int64) {
+	const (
+		nodesField                   = 4    // of the cluster state
+		aliveField, deadField        = 1, 2 // of a node's state
+		nodeIDField, partitionsField = 1, 3 // of an alive node
+	)
 	state := wire.Protobuf(encoded)
-	for _, entry := range state.Messages(4) {
+	for _, entry := range state.Messages(nodesField) {
 		result := r.resultFor(tableOfKind(documents.LiveNodes), at)
-		nodeState := entry.Message(2)
-		alive := nodeState.Message(1)
+		nodeState := entry.Message(mapValueField)
+		alive := nodeState.Message(aliveField)
 		node := NodeStatus{
 			rowRef: rowRef{document: result.Document, offset: at},
-			ID:     cluster.NodeID(entry.Number(1)),
+			ID:     cluster.NodeID(entry.Number(mapKeyField)),
 		}
 		if r.live.rowCount() >= maxRows {
 			result.addError("the cluster state has too many nodes")
 			break
 		}
 		switch {
-		case nodeState.Bytes(1) != nil:
+		case nodeState.Bytes(aliveField) != nil:
 			node.State = Alive
-			node.Generation = uint32(alive.Message(1).Number(2))
-		case nodeState.Bytes(2) != nil:
+			node.Generation = decodeGeneration(alive.Message(nodeIDField))
+		case nodeState.Bytes(deadField) != nil:
 			node.State = Dead
 		}
 		r.live.Nodes = append(r.live.Nodes, node)
-		for _, entry := range alive.Messages(3) {
-			result := r.resultFor(tableOfKind(documents.LiveProcessors), at)
-			status := entry.Message(2)
-			if r.live.rowCount() >= maxRows {
-				result.addError("the cluster state has too many partitions")
-				break
-			}
-			reported := decodeTimestamp(status.Message(1))
-			r.live.Processors = append(r.live.Processors, ProcessorStatus{
-				rowRef:         rowRef{document: result.Document, offset: at},
-				Partition:      cluster.PartitionID(entry.Number(1)),
-				Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
-				EffectiveMode:  enumName(runModes, status.Number(3)),
-				ReplayStatus:   enumName(replayStates, status.Number(9)),
-				LeaderEpoch:    cluster.LeaderEpoch(status.Message(4).Number(1)),
-				LastAppliedLSN: cluster.LSN(status.Message(6).Number(1)),
-				ArchivedLSN:    cluster.LSN(status.Message(12).Number(1)),
-				ReportTime:     reported,
-				IdleDuration:   r.live.recordReport(reported, decodeTimestamp(status.Message(7))),
-			})
-		}
+		r.addProcessorStatuses(node, alive.Messages(partitionsField))
 	}
 	if state.Err() != nil && len(r.live.Nodes) > 0 {
 		r.resultFor(tableOfKind(documents.LiveNodes), at).addError("the cluster state is damaged")
 	}
 }
 
+// addProcessorStatuses adds the rows of node to the table partition_state. entries are those of a
+// protobuf map from partition ids to statuses.
+func (r *resultReader) addProcessorStatuses(node NodeStatus, entries []wire.Message) {
+	const (
+		updatedAtField     = 1
+		effectiveModeField = 3
+		leaderEpochField   = 4
+		appliedLSNField    = 6
+		appliedAtField     = 7
+		replayStatusField  = 9
+		archivedLSNField   = 12
+
+		valueField = 1 // of the messages that wrap an epoch or an LSN
+	)
+	for _, entry := range entries {
+		result := r.resultFor(tableOfKind(documents.LiveProcessors), node.offset)
+		status := entry.Message(mapValueField)
+		if r.live.rowCount() >= maxRows {
+			result.addError("the cluster state has too many partitions")
+			return
+		}
+		reported := decodeTimestamp(status.Message(updatedAtField))
+		r.live.Processors = append(r.live.Processors, ProcessorStatus{
+			rowRef:         rowRef{document: result.Document, offset: node.offset},
+			Partition:      cluster.PartitionID(entry.Number(mapKeyField)),
+			Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
+			EffectiveMode:  enumName(runModes, status.Number(effectiveModeField)),
+			ReplayStatus:   enumName(replayStates, status.Number(replayStatusField)),
+			LeaderEpoch:    cluster.LeaderEpoch(status.Message(leaderEpochField).Number(valueField)),
+			LastAppliedLSN: cluster.LSN(status.Message(appliedLSNField).Number(valueField)),
+			ArchivedLSN:    cluster.LSN(status.Message(archivedLSNField).Number(valueField)),
+			ReportTime:     reported,
+			IdleDuration:   r.live.recordReport(reported, decodeTimestamp(status.Message(appliedAtField))),
+		})
+	}
+}
+
+// decodeGeneration returns the generation in a protobuf node id, or 0 if it has none.
+func decodeGeneration(nodeID wire.Message) uint32 {
+	const generationField = 2
+	return uint32(nodeID.Number(generationField))
+}
+
 // decodeTimestamp decodes a google.protobuf.Timestamp. It returns the zero time for an absent one.
 func decodeTimestamp(m wire.Message) time.Time {
-	if m.Number(1) == 0 {
+	const secondsField, nanosField = 1, 2
+	if m.Number(secondsField) == 0 {
 		return time.Time{}
 	}
-	return time.Unix(int64(m.Number(1)), int64(m.Number(2))).UTC()
+	return time.Unix(int64(m.Number(secondsField)), int64(m.Number(nanosField))).UTC()
 }

@@ -121,44 +121,46 @@ const unknownColumnError = "No field named"
 // recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
 // if it failed or its result is partial, and to the answered requests if it had output.
 func (m *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
-	command := entry.command.String()
-	problem := entry.error.String()
-	failed := FailedRequest{}
-	through, _ := cluster.ParseNodeID(entry.through.String()) // 0 if missing
-	switch probe, key := entry.probeMatch, entry.keyMatch; {
-	case probe != nil:
-		failed.Kind = LinkProbe
-		if probe[2] == seenByColumn {
-			failed.Kind = LivenessProbe
-		}
-		failed.Through, _ = cluster.ParseNodeID(probe[1])
-	case entry.isSample:
-		failed.Kind = documents.ProgressSample
-		failed.Through = through
-	case key != nil && through != 0:
-		failed.Kind = StoreProbe
-		failed.Through = through
-	case key != nil:
-		failed.Kind = documents.KindOf(key[1])
-		failed.Key = key[1]
+	identity := entry.identifyRequest()
+	m.addFailure(identity, request, entry.error.String())
+	if strings.HasPrefix(entry.command.String(), "aws s3 ls ") { // identified only if it has an error
+		identity.Kind = documents.SnapshotRepository
+	}
+	hasOutput := !request.Failed && !entry.empty.Bool()
+	if identity.Kind != "" && hasOutput && len(m.answered) < text.MaxElements {
+		m.answered = append(m.answered, identity)
+	}
+}
+
+// identifyRequest returns the Kind, Key and Through of the command. Kind is "" for a command whose
+// failure is not recorded.
+func (e *recordEntry) identifyRequest() FailedRequest {
+	command := e.command.String()
+	through, _ := cluster.ParseNodeID(e.through.String()) // 0 if missing
+	isRestatectl := strings.HasPrefix(command, "restatectl ")
+	switch {
+	case e.probeMatch != nil:
+		node, kind := e.probe()
+		return FailedRequest{Kind: kind, Through: node}
+	case e.isSample:
+		return FailedRequest{Kind: documents.ProgressSample, Through: through}
+	case e.keyMatch != nil && through != 0:
+		return FailedRequest{Kind: StoreProbe, Through: through}
+	case e.keyMatch != nil:
+		key := e.keyMatch[1]
+		return FailedRequest{Kind: documents.KindOf(key), Key: key}
 	case strings.HasPrefix(command, selectAllPrefix):
 		table, _, _ := strings.Cut(strings.TrimPrefix(command, selectAllPrefix), " ")
-		failed.Kind = documents.Kind(documents.LivePrefix + table)
-	case strings.HasPrefix(command, "restatectl ") && strings.HasSuffix(command, " status"):
-		failed.Kind = StatusRequest
-	case strings.HasPrefix(command, "restatectl ") && strings.HasSuffix(command, " metadata-server list-servers"):
-		failed.Kind = MetadataServersRequest
+		return FailedRequest{Kind: documents.Kind(documents.LivePrefix + table)}
+	case isRestatectl && strings.HasSuffix(command, " status"):
+		return FailedRequest{Kind: StatusRequest}
+	case isRestatectl && strings.HasSuffix(command, " metadata-server list-servers"):
+		return FailedRequest{Kind: MetadataServersRequest}
 	// aws exits with 1 and no message if there are no files
-	case strings.HasPrefix(command, "aws s3 ") && problem != "", strings.HasPrefix(command, "find "):
-		failed.Kind = documents.SnapshotRepository
+	case strings.HasPrefix(command, "aws s3 ") && e.error.String() != "", strings.HasPrefix(command, "find "):
+		return FailedRequest{Kind: documents.SnapshotRepository}
 	}
-	m.addFailure(failed, request, problem)
-	if strings.HasPrefix(command, "aws s3 ls ") {
-		failed.Kind = documents.SnapshotRepository
-	}
-	if failed.Kind != "" && !request.Failed && !entry.empty.Bool() && len(m.answered) < text.MaxElements {
-		m.answered = append(m.answered, failed)
-	}
+	return FailedRequest{}
 }
 
 // addFailure completes failed from the outcome of request and its error output problem, and adds it
@@ -261,23 +263,25 @@ func (s *Capture) dropTransientFailures() {
 	if s.Record == nil || s.Live == nil {
 		return
 	}
-	failures := make(map[cluster.NodeID]int)
+	failedQueries := make(map[cluster.NodeID]int)
+	isConfirmed := make(map[cluster.NodeID]bool)
 	for _, failed := range s.Record.failedRequests {
 		for _, id := range failed.MissingNodes {
 			if failed.Kind.IsLive() {
-				failures[id]++
+				failedQueries[id]++
 			} else if failed.Through == s.Record.Node || s.Record.Node == 0 {
-				failures[id] += 2 // the probe confirms the failure
+				isConfirmed[id] = true
 			}
 		}
 	}
-	if len(failures) == 0 {
+	if len(failedQueries) == 0 {
 		return
 	}
 	reached := s.reachedNodes()
 	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
 		isOfflineWarning := o.document.Kind == kindWarnings && o.State == Offline
-		return isOfflineWarning && failures[o.Target.ID] == 1 && reached[o.Target.ID]
+		isSingleFailure := failedQueries[o.Target.ID] == 1 && !isConfirmed[o.Target.ID]
+		return isOfflineWarning && isSingleFailure && reached[o.Target.ID]
 	})
 }
 

@@ -31,16 +31,7 @@ func (r *Reader) Capture() *Capture {
 		gotSegments := func(request Request) bool { return request.Kind == documents.LiveLogs && !request.Failed }
 		capture.Origin.QueriedAllSegments = slices.ContainsFunc(capture.Record.Requests, gotSegments)
 	}
-	supplement := snapshots.Supplement{
-		CompleteStore: capture.completeStoreName(),
-		NodesAtEnd:    capture.nodesAfterChange(),
-	}
-	if capture.Live != nil {
-		supplement.Tables = capture.Live.mirroringTables()
-	}
-	for _, marker := range capture.Markers {
-		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)
-	}
+	supplement := capture.supplement()
 	capture.Origin.NewestRelease = capture.findNewestRelease()
 	r.metadata.Finish(supplement)
 	capture.findUnknownValues()
@@ -55,6 +46,18 @@ func (r *Reader) Capture() *Capture {
 		capture.setMetadataStore()
 	}
 	return capture
+}
+
+// supplement returns the evidence that package snapshots needs to finish the metadata.
+func (s *Capture) supplement() snapshots.Supplement {
+	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
+	if s.Live != nil {
+		supplement.Tables = s.Live.mirroringTables()
+	}
+	for _, marker := range s.Markers {
+		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)
+	}
+	return supplement
 }
 
 // finalizeEvidence sorts and merges the evidence from all files, and decides which gaps remain.
@@ -166,17 +169,19 @@ func (s *Capture) pruneGaps() {
 			return gap.Kind == documents.SchemaRegistry && isRedundant
 		})
 	}
-	for _, store := range s.Stores {
-		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
-			// only the schema registry uses this codec
-			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecCompactSchema})
-		})
-	}
+	s.CompactSchema = s.CompactSchema || slices.ContainsFunc(s.Stores, hasCompactSchema)
 	s.excuseEmptyFiles()
 	s.excuseUnsupportedFiles()
 	if s.NoResponseReason() != "" { // one cause explains all missing documents
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
 	}
+}
+
+func hasCompactSchema(store *stores.Store) bool {
+	return slices.ContainsFunc(store.Values, func(value stores.Value) bool {
+		// only the schema registry uses this codec
+		return bytes.HasPrefix(value.Payload, []byte{valuejson.CodecCompactSchema})
+	})
 }
 
 // excuseEmptyFiles keeps files that are empty because a command had no output from counting as

@@ -274,7 +274,7 @@ func (r *Reader) reportUnrecognized(file *inputFile) {
 	isFoundInDirectory := !file.named && file.key == ""
 	isDamaged := file.expected && !hasJSON
 	switch {
-	case len(file.contents) > 0 || file.hasGap:
+	case len(file.contents) > 0 || file.hasGap: // recognized, or already reported
 	case file.hasNull:
 		file.addContent(contentEmptyResult)
 		gap := file.newGap(documents.ReasonKeyNotFound)
@@ -284,7 +284,7 @@ func (r *Reader) reportUnrecognized(file *inputFile) {
 		r.metadata.AddGap(*file.rejection)
 	case isFoundInDirectory && !isDamaged && resemblance(file.Source) != "":
 		r.metadata.AddGap(documents.SkippedInput(file.Name, resemblance(file.Source)))
-	case !file.expected, file.Size == 0 && path.Ext(name) == ".toml":
+	case !file.expected, file.Size == 0 && path.Ext(name) == ".toml": // skipped silently
 	case file.Size == 0:
 		gap := file.newGap("empty")
 		gap.Empty = true

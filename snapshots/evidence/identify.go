@@ -58,17 +58,12 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	r.reset("")
 	r.ReadFile(text.FromBytes(name, head), "", named)
 	capture := r.capture
-	for _, d := range capture.Documents {
-		if d.Kind.IsStored() {
-			keys = append(keys, d.Key())
-		} else if d.Kind.IsLive() { // different queries may return rows of the same table
-			keys = append(keys, string(d.Kind)+" as "+name)
-		}
-	}
+	keys = capture.uniqueKeys(name)
 	isFailedExport := func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }
 	isSkipped := slices.ContainsFunc(capture.Gaps, func(gap documents.Gap) bool {
 		return gap.Cause == documents.Skipped
 	})
+	hasOutput := len(capture.Documents)+len(capture.Observations) > 0 || capture.Record != nil || capture.Pasted != nil
 	switch {
 	case slices.ContainsFunc(capture.Documents, identifiesCapture):
 		return DocumentFile, keys
@@ -76,8 +71,7 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 		return ConfigFile, nil
 	case capture.Repository != nil, isSkipped:
 		return ListingFile, keys
-	case len(capture.Documents)+len(capture.Observations) > 0, capture.Record != nil, capture.Pasted != nil,
-		slices.ContainsFunc(capture.Gaps, isFailedExport):
+	case hasOutput, slices.ContainsFunc(capture.Gaps, isFailedExport):
 		return OutputFile, keys
 	case named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence():
 		return OutputFile, keys // a long text, or a wrapper's long string
@@ -90,6 +84,19 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 		return OutputFile, nil // a failed export leaves an empty file, and a table may have no rows
 	}
 	return UnrelatedFile, nil
+}
+
+// uniqueKeys identifies the documents of s that a capture can contain only once. All of them come
+// from one file, which has the given base name.
+func (s *Capture) uniqueKeys(name string) (keys []string) {
+	for _, d := range s.Documents {
+		if d.Kind.IsStored() {
+			keys = append(keys, d.Key())
+		} else if d.Kind.IsLive() { // different queries may return rows of the same table
+			keys = append(keys, string(d.Kind)+" as "+name)
+		}
+	}
+	return keys
 }
 
 // identifiesCapture reports whether d is a metadata document, or a table that is derived from one.

@@ -108,27 +108,13 @@ func (r *Reader) readValue(file *inputFile, results *resultReader) (recognized b
 	case nextIsDump(scanner):
 		return true, r.addDump(file, results)
 	case first == '{':
-		document := snapshots.ReadDocument(scanner, results.source, file.key)
-		recognized = r.addIfDocument(file, document)
-		err = document.ReadErr
-		if !recognized && len(document.SeenFields) > 0 {
-			file.rejectBrokenJSON(err)
-		}
+		recognized, err = r.readDocument(file, results.source)
 	case first == '[' && isEmptyArray(scanner.Lookahead(64)):
 		file.hasEmptyArray = true
 		return true, scanner.Skip()
 	case first == '[':
-		isJSON := startsLikeJSON(scanner.Lookahead(64))
-		errorCount := len(results.unattributedErrors)
-		recognized, err = results.readArray()
-		if !recognized && isJSON {
-			file.rejectBrokenJSON(err)
-		}
-		if len(results.unattributedErrors) > errorCount { // rows that are too damaged to identify
-			file.hasOtherJSON = true
-			recognized = true
-		}
-	case isNull(scanner.Lookahead(5)):
+		recognized, err = r.readRows(file, results)
+	case isNull(scanner.Lookahead(len("null,"))):
 		file.hasNull = true
 		scanner.Advance(len("null"))
 		return true, nil
@@ -137,6 +123,31 @@ func (r *Reader) readValue(file *inputFile, results *resultReader) (recognized b
 	}
 	if !recognized && err == nil {
 		file.hasOtherJSON = true
+	}
+	return recognized, err
+}
+
+// readDocument is readValue for an object that is neither a row nor a status dump.
+func (r *Reader) readDocument(file *inputFile, source *text.Source) (recognized bool, err error) {
+	document := snapshots.ReadDocument(&r.scanner, source, file.key)
+	recognized = r.addIfDocument(file, document)
+	if !recognized && len(document.SeenFields) > 0 {
+		file.rejectBrokenJSON(document.ReadErr)
+	}
+	return recognized, document.ReadErr
+}
+
+// readRows is readValue for an array that is not empty.
+func (r *Reader) readRows(file *inputFile, results *resultReader) (recognized bool, err error) {
+	isJSON := startsLikeJSON(r.scanner.Lookahead(64))
+	errorsBefore := len(results.unattributedErrors)
+	recognized, err = results.readArray()
+	if !recognized && isJSON {
+		file.rejectBrokenJSON(err)
+	}
+	if len(results.unattributedErrors) > errorsBefore { // rows that are too damaged to identify
+		file.hasOtherJSON = true
+		return true, err
 	}
 	return recognized, err
 }

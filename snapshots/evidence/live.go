@@ -72,7 +72,7 @@ func (l *LiveState) recordReport(reported, applied time.Time) time.Duration {
 	if reported.IsZero() || applied.IsZero() {
 		return 0
 	}
-	return max(reported.Sub(applied), 1)
+	return max(reported.Sub(applied), time.Nanosecond)
 }
 
 // A NodeStatus is a row of the table nodes: the queried node's view of one node (since Restate
@@ -386,7 +386,40 @@ func (l *LiveState) StalledLeader(
 	id cluster.PartitionID, log *snapshots.Log,
 ) (leader *ProcessorStatus, backlog cluster.LSN) {
 	processors := l.ProcessorsOf(id)
+	leader = newestLeader(processors)
+	if leader == nil || leader.LastAppliedLSN == cluster.InvalidLSN {
+		return nil, 0
+	}
 	last := cluster.LSN(0)
+	for i := range processors {
+		last = max(last, processors[i].LastAppliedLSN)
+	}
+	behindReplicas := last - leader.LastAppliedLSN
+	if log != nil {
+		last = max(last, l.lastRecordLSN(log))
+	}
+	backlog = last - leader.LastAppliedLSN
+	hasWork := backlog >= minBacklogInLog || behindReplicas >= minLagBehindReplicas
+	idlesDespiteWork := hasWork && leader.IdleDuration >= time.Minute
+	if backlog >= stalledBacklog || idlesDespiteWork {
+		return leader, backlog
+	}
+	return nil, 0
+}
+
+// The thresholds of StalledLeader, in records.
+const (
+	// minLagBehindReplicas and minBacklogInLog show that a leader has work. The second is higher,
+	// because log servers are queried a few seconds after processors, and have newer records.
+	minLagBehindReplicas = 10
+	minBacklogInLog      = 1_000
+	// stalledBacklog counts as a stall even if the leader is not idle.
+	stalledBacklog = 100_000
+)
+
+// newestLeader returns the leader with the highest epoch among the processors that are not parked,
+// or nil.
+func newestLeader(processors []ProcessorStatus) (leader *ProcessorStatus) {
 	for i := range processors {
 		processor := &processors[i]
 		isLeading := processor.EffectiveMode == cluster.Leader && processor.BrokenReason == ""
@@ -394,24 +427,8 @@ func (l *LiveState) StalledLeader(
 		if isLeading && hasNewestEpoch {
 			leader = processor
 		}
-		last = max(last, processor.LastAppliedLSN)
 	}
-	if leader == nil || leader.LastAppliedLSN == cluster.InvalidLSN {
-		return nil, 0
-	}
-	// Log servers are queried a few seconds after processors, so their tail includes some newer
-	// records.
-	behind := last - leader.LastAppliedLSN
-	if log != nil {
-		last = max(last, l.lastRecordLSN(log))
-	}
-	backlog = last - leader.LastAppliedLSN
-	hasWork := backlog >= 1_000 || behind >= 10
-	idlesDespiteWork := hasWork && leader.IdleDuration >= time.Minute
-	if backlog >= 100_000 || idlesDespiteWork {
-		return leader, backlog
-	}
-	return nil, 0
+	return leader
 }
 
 // ReportedVersion returns the highest version of a metadata document that a queried node was using,
@@ -445,7 +462,7 @@ func (l *LiveState) trimPoint(log *snapshots.Log) (point snapshots.TrimPoint) {
 			case worker.TrimPoint > 0 && lsn > point.LSN:
 				point.LSN = lsn
 				reporter = worker
-			case point.LSN == 0 && isFirstOfLoglet:
+			case point.LSN == 0 && isFirstOfLoglet: // nothing is trimmed so far: cite the oldest loglet
 				reporter = worker
 			}
 		}
@@ -616,13 +633,8 @@ func (l *LiveState) SequencerInBackoff(
 		ahead = workers[i]
 		lastAttempt = ahead.LastRequestTime
 	} else if standalone {
-		// one log server has the newest record; check when the others last got a request
 		ahead = slices.MaxFunc(workers, func(a, b *LogletWorker) int { return cmp.Compare(a.LocalTail, b.LocalTail) })
-		for _, worker := range workers {
-			if worker != ahead && worker.LastRequestTime.After(lastAttempt) {
-				lastAttempt = worker.LastRequestTime
-			}
-		}
+		lastAttempt = lastRequestToOthers(workers, ahead)
 	}
 	if lastAttempt.IsZero() || l.lastRequestTime.Sub(lastAttempt) < minBackoffSilence {
 		return false
@@ -635,6 +647,17 @@ func (l *LiveState) SequencerInBackoff(
 		tails[worker.Node.ID] = worker.LocalTail
 	}
 	return !isWriteQuorum(func(id cluster.NodeID) bool { return tails[id] >= ahead.LocalTail })
+}
+
+// lastRequestToOthers returns when any of workers other than except last received a request, or the
+// zero time.
+func lastRequestToOthers(workers []*LogletWorker, except *LogletWorker) (last time.Time) {
+	for _, worker := range workers {
+		if worker != except && worker.LastRequestTime.After(last) {
+			last = worker.LastRequestTime
+		}
+	}
+	return last
 }
 
 // NodesWithSealedTail returns the log servers that have sealed the tail segment of log, which shows

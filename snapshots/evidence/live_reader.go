@@ -128,7 +128,7 @@ func (r *resultReader) readLine() (kept, ok bool) {
 	if err := r.scanRow(r.lineRowCount); err != nil {
 		r.scanner.ReadLine() // resume at the next line
 	} else if r.cells.Cell("version").Exists() { // every document has this field, and no table
-		r.scanner.Advance(int(at - r.scanner.Offset()))
+		r.scanner.Advance(int(at - r.scanner.Offset())) // rewinds
 		return false, false
 	}
 	result, _ := r.addRow(last, at)
@@ -138,9 +138,9 @@ func (r *resultReader) readLine() (kept, ok bool) {
 
 // scanRow reads the next JSON value as the current row, whose zero-based index is number.
 func (r *resultReader) scanRow(number int) error {
-	same, err := r.cells.Read(r.scanner, r.source, number)
+	hasSameColumns, err := r.cells.Read(r.scanner, r.source, number)
 	r.cells.rowRef = rowRef{offset: int64(r.cells.Index), number: number}
-	if !same {
+	if !hasSameColumns {
 		r.table = detectTable(&r.cells)
 	}
 	return err
@@ -182,6 +182,8 @@ func (r *resultReader) addRow(result *queryResult, start int64) (current *queryR
 	return result, true
 }
 
+// resultFor returns the result for table in the current source, which it creates at the byte offset
+// start if needed. It attributes the errors of the rows that were not identified to that result.
 func (r *resultReader) resultFor(table *tableSpec, start int64) *queryResult {
 	i := slices.IndexFunc(r.results, func(known *queryResult) bool {
 		return known.table == table && known.Source == r.source

@@ -57,7 +57,7 @@ func (s *Capture) findDamagedOutputs() {
 // file.
 func (s *Capture) findLostOutputs() {
 	hasGap := make(map[string]bool)
-	isAnswer := make(map[string]bool)
+	isAnswer := make(map[string]bool) // the key's gap is itself the response, so no output is lost
 	for _, gap := range s.Gaps {
 		hasGap[gap.Key] = hasGap[gap.Key] || gap.Kind.IsStored() || gap.Kind == documents.SnapshotRepository
 		isAnswer[gap.Key] = isAnswer[gap.Key] || gap.KeyNotFound || gap.CompactEncoding

@@ -109,14 +109,10 @@ func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
 // IsMetadataServerUnresponsive reports whether node id responded to restatectl while its metadata
 // server did not.
 func (s Observations) IsMetadataServerUnresponsive(id cluster.NodeID) bool {
-	responded, unresponsive := false, false
-	for _, observation := range s.ForTarget(id) {
-		if observation.FromClient && observation.State.IsRunning() {
-			responded = true
-		}
-		unresponsive = unresponsive || observation.State == MetadataServerUnresponsive
-	}
-	return responded && unresponsive
+	nodeResponded := func(o Observation) bool { return o.FromClient && o.State.IsRunning() }
+	serverFailed := func(o Observation) bool { return o.State == MetadataServerUnresponsive }
+	seen := s.ForTarget(id)
+	return slices.ContainsFunc(seen, nodeResponded) && slices.ContainsFunc(seen, serverFailed)
 }
 
 // MetadataMembers returns the newest membership of the metadata cluster that any metadata server
@@ -185,58 +181,76 @@ func (s Observations) finalize(queriedNode cluster.NodeID) {
 	})
 }
 
+// A livenessView identifies the rows of the table nodes that one query returned.
+type livenessView struct {
+	document *documents.Document
+	// addressee is the node to whose address the query was sent, or 0 if the rows do not name it.
+	addressee cluster.NodeID
+}
+
 // inferObservers fills in Observer for rows of the table nodes and for query warnings, neither of
 // which names the node that produced it. A node considers itself alive and can reach itself, so the
 // observer is known if exactly one node meets both conditions.
 func (s Observations) inferObservers(queriedNode cluster.NodeID) {
-	type view struct {
-		document *documents.Document
-		by       cluster.NodeID
-	}
-	aliveNodes := make(map[view][]cluster.NodeID)
-	unreached := make(map[cluster.NodeID]bool)
-	unnamed := 0 // views without an observer
-	for i := range s {
-		switch observation := &s[i]; {
-		case observation.document.Kind == kindWarnings:
-			unreached[observation.Target.ID] = unreached[observation.Target.ID] || observation.State == Offline
-		case observation.document.Kind == documents.LiveNodes && observation.State.IsRunning():
-			key := view{observation.document, observation.Observer}
-			if aliveNodes[key] == nil && key.by == 0 {
-				unnamed++
-			}
-			aliveNodes[key] = append(aliveNodes[key], observation.Target.ID)
+	aliveNodes := s.aliveNodesByView()
+	observers := make(map[livenessView]cluster.NodeID)
+	var unnamedViews []livenessView
+	for view, alive := range aliveNodes {
+		observers[view] = chooseObserver(view.addressee, alive)
+		if view.addressee == 0 {
+			unnamedViews = append(unnamedViews, view)
 		}
 	}
-	observers := make(map[view]cluster.NodeID)
-	for key, nodes := range aliveNodes {
-		by := key.by
-		isOnlyUnnamed := key.by == 0 && unnamed == 1
-		if isOnlyUnnamed {
-			by = queriedNode
-			nodes = slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })
-		}
-		// no observer is named, or its address leads to a different node
-		if !slices.Contains(nodes, by) {
-			by = 0
-			if len(nodes) == 1 {
-				by = nodes[0]
-			}
-		}
-		observers[key] = by
-		if isOnlyUnnamed {
-			queriedNode = by
-		}
+	if len(unnamedViews) == 1 { // it comes from the queried node, as the warnings do
+		view := unnamedViews[0]
+		queriedNode = chooseObserver(queriedNode, s.withoutUnreached(aliveNodes[view]))
+		observers[view] = queriedNode
 	}
 	for i := range s {
 		switch observation := &s[i]; observation.document.Kind {
 		case documents.LiveNodes:
-			observation.FromOwnAddress = observation.Observer == observation.Target.ID
-			observation.Observer = observers[view{observation.document, observation.Observer}]
+			addressee := observation.Observer
+			observation.FromOwnAddress = addressee == observation.Target.ID
+			observation.Observer = observers[livenessView{observation.document, addressee}]
 		case kindWarnings:
 			observation.Observer = queriedNode
 		}
 	}
+}
+
+// aliveNodesByView returns the nodes that each result of the table nodes shows as running.
+func (s Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
+	alive := make(map[livenessView][]cluster.NodeID)
+	for i := range s {
+		if row := &s[i]; row.document.Kind == documents.LiveNodes && row.State.IsRunning() {
+			view := livenessView{row.document, row.Observer}
+			alive[view] = append(alive[view], row.Target.ID)
+		}
+	}
+	return alive
+}
+
+// withoutUnreached removes, in place, the nodes that a query warning reports as offline.
+func (s Observations) withoutUnreached(nodes []cluster.NodeID) []cluster.NodeID {
+	unreached := make(map[cluster.NodeID]bool)
+	for i := range s {
+		if s[i].document.Kind == kindWarnings && s[i].State == Offline {
+			unreached[s[i].Target.ID] = true
+		}
+	}
+	return slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })
+}
+
+// chooseObserver returns the node among candidates that served a query to addressee, or 0 if that
+// is ambiguous.
+func chooseObserver(addressee cluster.NodeID, candidates []cluster.NodeID) cluster.NodeID {
+	switch {
+	case slices.Contains(candidates, addressee):
+		return addressee
+	case len(candidates) == 1: // the addressee is unknown, or its address leads to a different node
+		return candidates[0]
+	}
+	return 0
 }
 
 func boolToInt(b bool) int {

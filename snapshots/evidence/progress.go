@@ -124,7 +124,9 @@ func (p *Progress) CompleteObservers(withTails bool) (observers []cluster.NodeID
 		withLeaders := 0
 		hasTails := false
 		for _, sample := range p.series[observer] {
-			withLeaders += min(len(sample.leaders), 1)
+			if len(sample.leaders) > 0 {
+				withLeaders++
+			}
 			hasTails = hasTails || len(sample.tails) > 0
 		}
 		lacksTails := withTails && !hasTails

@@ -86,7 +86,8 @@ func (l *LiveState) adoptSampledLSNs() {
 // it (seen with Restate 1.8.1).
 func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
 	last := slices.MaxFunc(samples, func(a, b leaderSample) int { return a.reported.Compare(b.reported) }).reported
-	for _, sample := range append(samples, leaderSample{reported: p.ReportTime, archived: p.ArchivedLSN}) {
+	ownRow := leaderSample{reported: p.ReportTime, archived: p.ArchivedLSN}
+	for _, sample := range append(samples, ownRow) {
 		p.SampledLSN = max(p.SampledLSN, sample.applied)
 		p.ArchivedLSN = max(p.ArchivedLSN, sample.archived)
 		if !sample.reported.IsZero() && sample.reported.Before(last) {

@@ -97,7 +97,6 @@ var (
 // parseStatusRow converts a row of table to an observation. ok is false if the row has none.
 func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observation, ok bool) {
 	cell := row.Cell
-	id, _, _ := strings.Cut(cell(nodeIDColumns...), " ")
 	if metadata := cell("META"); metadata != "" && cell("NODE") == "n/a" {
 		observation = Observation{Reason: Joining}
 		if isUnprovisioned(metadata) {
@@ -105,11 +104,7 @@ func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observatio
 		}
 		return observation, true
 	}
-	if !strings.Contains(id, ":") {
-		generation, _ := strconv.ParseUint(cmp.Or(cell("GEN"), "0"), 10, 32) // 0 if missing
-		id += ":" + strconv.FormatUint(generation, 10)
-	}
-	node, _ := cluster.ParseGenerationalNodeID(id)
+	node := parseRowNodeID(row)
 	if node.ID == 0 {
 		return observation, false
 	}
@@ -126,6 +121,18 @@ func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observatio
 		return parseMetadataServerRow(row, node), true
 	}
 	return parseUptimeRow(table, row, node), true
+}
+
+// parseRowNodeID returns the node that row describes, or the zero value. The generation is a part
+// of the id, has a column of its own, or is 0.
+func parseRowNodeID(row pasted.Row) cluster.GenerationalNodeID {
+	id, _, _ := strings.Cut(row.Cell(nodeIDColumns...), " ")
+	if !strings.Contains(id, ":") {
+		generation, _ := strconv.ParseUint(cmp.Or(row.Cell("GEN"), "0"), 10, 32)
+		id += ":" + strconv.FormatUint(generation, 10)
+	}
+	node, _ := cluster.ParseGenerationalNodeID(id)
+	return node
 }
 
 // parseMetadataServerRow converts the row of a metadata server that responded to restatectl.
@@ -197,17 +204,19 @@ const day = 24 * time.Hour
 
 var uptimePartPattern = text.LazyRegexp(`^(\d{1,4}|an?) ?([a-z]+) ?`)
 
+// parseUptime parses a positive duration such as "1h 2m 3s", "2 hours" or "an hour".
 func parseUptime(printed string) (uptime time.Duration, ok bool) {
 	for printed != "" {
 		part := uptimePartPattern().FindStringSubmatch(printed)
 		if part == nil {
 			return 0, false
 		}
-		unit := cmp.Or(uptimeUnits[part[2]], uptimeUnits[strings.TrimSuffix(part[2], "s")])
+		number, unitName := part[1], part[2]
+		unit := cmp.Or(uptimeUnits[unitName], uptimeUnits[strings.TrimSuffix(unitName, "s")])
 		if unit == 0 {
 			return 0, false
 		}
-		count, err := strconv.Atoi(part[1])
+		count, err := strconv.Atoi(number)
 		if err != nil { // "an hour"
 			count = 1
 		}

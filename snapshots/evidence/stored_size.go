@@ -15,15 +15,8 @@ import (
 // file to its original size. It reads that part again, unless the file shows that the size is below
 // atLeast. The result is then an upper bound.
 func (s *Capture) StoredSize(document *documents.Document, atLeast int64) (size int64, exact bool) {
-	for _, store := range s.Stores {
-		for _, value := range store.Values {
-			if value.Key != document.Key() {
-				continue
-			}
-			if s.storeBySource[document.Source] == store || value.Version == uint32(document.Version) {
-				return int64(value.PayloadSize()), true
-			}
-		}
+	if size, ok := s.sizeInCopiedStore(document); ok {
+		return size, true
 	}
 	end := document.Source.Size
 	for _, other := range s.Documents {
@@ -39,6 +32,21 @@ func (s *Capture) StoredSize(document *documents.Document, atLeast int64) (size 
 		}
 	}
 	return size * 7 / 8, false
+}
+
+// sizeInCopiedStore returns the size in bytes of document, if a store of the capture has it.
+func (s *Capture) sizeInCopiedStore(document *documents.Document) (size int64, ok bool) {
+	for _, store := range s.Stores {
+		for _, value := range store.Values {
+			if value.Key != document.Key() {
+				continue
+			}
+			if s.storeBySource[document.Source] == store || value.Version == uint32(document.Version) {
+				return int64(value.PayloadSize()), true
+			}
+		}
+	}
+	return 0, false
 }
 
 // CompactJSONSize returns the number of bytes in r, without the white space outside of JSON

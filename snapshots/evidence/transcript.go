@@ -192,24 +192,7 @@ func (r *Reader) readTranscript(file *inputFile, found *transcript) {
 // addTranscript is like readTranscript, but leaves the query results in results.
 func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resultReader) {
 	capture := r.capture
-	documentBySource := make(map[*text.Source]*documents.Document)
-	rowCount := 0
-	for _, table := range found.tables {
-		file.addContent(snapshots.Content(table.Command))
-		capture.Pasted = cmp.Or(capture.Pasted, new(pasted.Output))
-		wasTruncated := capture.Pasted.Truncated
-		capture.Pasted.Add(table)
-		if capture.Pasted.Truncated && !wasTruncated {
-			found.tooLarge = true
-		}
-		document := cmp.Or(documentBySource[table.Source], newStatusDocument(table.Source))
-		documentBySource[table.Source] = document
-		for _, observation := range tableObservations(table, document) {
-			observation.number = rowCount
-			capture.Observations = append(capture.Observations, observation)
-			rowCount++
-		}
-	}
+	r.addPastedTables(file, found)
 	if len(found.warnings) > 0 {
 		file.addContent(contentWarnings)
 		capture.Observations = append(capture.Observations, found.warnings...)
@@ -227,5 +210,29 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		gap := file.newGap("too large for pasted text: export each document to a file of its own")
 		gap.Cause = documents.Unsupported
 		r.metadata.AddGap(gap)
+	}
+}
+
+// addPastedTables adds the facts and observations in the tables of found. It sets found.tooLarge if
+// not all facts are kept.
+func (r *Reader) addPastedTables(file *inputFile, found *transcript) {
+	capture := r.capture
+	documentBySource := make(map[*text.Source]*documents.Document)
+	rowCount := 0
+	for _, table := range found.tables {
+		file.addContent(snapshots.Content(table.Command))
+		capture.Pasted = cmp.Or(capture.Pasted, new(pasted.Output))
+		wasTruncated := capture.Pasted.Truncated
+		capture.Pasted.Add(table)
+		if capture.Pasted.Truncated && !wasTruncated {
+			found.tooLarge = true
+		}
+		document := cmp.Or(documentBySource[table.Source], newStatusDocument(table.Source))
+		documentBySource[table.Source] = document
+		for _, observation := range tableObservations(table, document) {
+			observation.number = rowCount
+			capture.Observations = append(capture.Observations, observation)
+			rowCount++
+		}
 	}
 }
