@@ -305,17 +305,17 @@ func (s *Setting) StringList() (texts []string) {
 
 // MinUintSetting returns the smallest value of the integer setting key on any node, or 0 if no node
 // reports an integer. The receiver may be nil.
-func (l *LiveState) MinUintSetting(key string) (least uint64) {
+func (l *LiveState) MinUintSetting(key string) uint64 {
+	var values []uint64
 	for _, setting := range l.SettingsOf(key) {
-		value, err := strconv.ParseUint(setting.Value, 10, 64)
-		if err != nil {
-			continue
-		}
-		if least == 0 || value < least {
-			least = value
+		if value, err := strconv.ParseUint(setting.Value, 10, 64); err == nil {
+			values = append(values, value)
 		}
 	}
-	return least
+	if len(values) == 0 {
+		return 0
+	}
+	return slices.Min(values)
 }
 
 // MaxDurationSetting returns the largest value of the duration setting key (such as "1m 30s") on

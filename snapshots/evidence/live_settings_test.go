@@ -1,0 +1,23 @@
+package evidence
+
+import "testing"
+
+func TestMinUintSetting(t *testing.T) {
+	for _, test := range []struct {
+		values []string
+		want   uint64
+	}{
+		{[]string{"null"}, 0},
+		{[]string{"null", "7", "5", "9"}, 5},
+		{[]string{"5", "0"}, 0},
+		{[]string{"3", "0", "5"}, 0},
+	} {
+		live := new(LiveState)
+		for _, value := range test.values {
+			live.Settings = append(live.Settings, Setting{Key: "limit", Value: value})
+		}
+		if got := live.MinUintSetting("limit"); got != test.want {
+			t.Errorf("MinUintSetting of %q = %d, want %d", test.values, got, test.want)
+		}
+	}
+}
