@@ -147,9 +147,10 @@ func (s *Capture) NoResponseReason() FailureReason {
 		return ""
 	}
 	seen := make(map[FailureReason]bool)
-	for i := range s.Observations {
-		// only a node that has no id yet counts
-		seen[s.Observations[i].Reason] = s.Observations[i].Target.ID == 0
+	for _, observation := range s.Observations {
+		if observation.Target.ID == 0 { // only a node that has no id yet counts
+			seen[observation.Reason] = true
+		}
 	}
 	if s.Record != nil && !s.Record.anySucceeded {
 		maps.Copy(seen, s.Record.failureReasons)
