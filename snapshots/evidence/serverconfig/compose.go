@@ -129,8 +129,10 @@ func (v *yamlValue) expandDefaults() {
 // Compose variable or a Swarm template.
 func (w *workload) addComposeEnvironment(environment *yamlValue) {
 	add := func(name, value string, given bool, offset int64) {
-		value = strings.ReplaceAll(value, "$$", "")
-		isUnknown := !given || strings.Contains(value, "$") || strings.Contains(value, "{{")
+		const escapedDollar = "$$"
+		hasVariable := strings.Contains(strings.ReplaceAll(value, escapedDollar, ""), "$")
+		isUnknown := !given || hasVariable || strings.Contains(value, "{{")
+		value = strings.ReplaceAll(value, escapedDollar, "$")
 		w.variables = append(w.variables, variable{name, value, isUnknown, offset})
 	}
 	for _, variable := range environment.mapping() {

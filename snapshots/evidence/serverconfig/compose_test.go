@@ -1,0 +1,26 @@
+package serverconfig
+
+import (
+	"testing"
+
+	"restate-lint/snapshots/text"
+)
+
+func TestParseManifest_ComposeEscapesDollar(t *testing.T) {
+	const service = "services:\n  a:\n    image: restatedev/restate:1.8.1\n    environment:\n"
+	for written, want := range map[string]any{
+		"a$$b":   "a$b",
+		"a$$$$b": "a$$b",
+		"a$b":    nil, // a variable, whose value is unknown
+		"a$$$b":  nil,
+	} {
+		file := []byte(service + "      RESTATE_NODE_NAME: " + written + "\n")
+		servers, err := ParseManifest(text.FromBytes("compose.yml", file), file)
+		if err != nil || len(servers) != 1 {
+			t.Fatalf("%s: got %d servers, error %v", written, len(servers), err)
+		}
+		if got := servers[0].Get("node-name"); got != want {
+			t.Errorf("%s: node-name = %v, want %v", written, got, want)
+		}
+	}
+}
