@@ -94,12 +94,12 @@ func (m message) isDuplicateOf(other message) bool {
 
 // completeNodes sorts and names the nodes, and determines the time that their logs cover.
 func (b *builder) completeNodes() {
-	named := make(map[string]int)
+	nodesPerName := make(map[string]int)
 	for _, id := range slices.Sorted(maps.Keys(b.nodes)) {
 		node := b.nodes[id]
 		slices.SortFunc(node.processes, compareStartTimes)
 		node.Name = cmp.Or(node.Name, string(b.capturedName(id)))
-		named[node.Name]++
+		nodesPerName[node.Name]++
 		b.sortedNodes = append(b.sortedNodes, node)
 		b.allLogsSince = max(b.allLogsSince, node.logCoverageStart())
 	}
@@ -111,7 +111,7 @@ func (b *builder) completeNodes() {
 		node.displayName = cmp.Or(node.Name, node.ID.String())
 		if len(b.capturedNames) > 0 { // as in the events of the captures
 			node.displayName = statediff.NodeLabel(node.ID, text.Untrusted(node.Name))
-		} else if node.Name != "" && named[node.Name] > 1 {
+		} else if node.Name != "" && nodesPerName[node.Name] > 1 {
 			node.displayName = fmt.Sprintf("%s (%s)", node.Name, node.ID)
 		}
 	}
@@ -146,11 +146,11 @@ func (b *builder) addLog(log *serverlog.Log) {
 }
 
 func (b *builder) indexMessage(entry message) {
-	by := b.getOrAddNode(entry.Process.Node.ID)
+	writer := b.getOrAddNode(entry.Process.Node.ID)
 	peer := b.getOrAddNode(entry.Peer.ID)
-	if by.ID != 0 {
-		by.messages = append(by.messages, entry)
-		by.ownMessages[entry.Kind] = append(by.ownMessages[entry.Kind], entry)
+	if writer.ID != 0 {
+		writer.messages = append(writer.messages, entry)
+		writer.ownMessages[entry.Kind] = append(writer.ownMessages[entry.Kind], entry)
 	}
 	if peer.ID != 0 {
 		peer.peerMessages[entry.Kind] = append(peer.peerMessages[entry.Kind], entry)

@@ -69,7 +69,8 @@ func (s *step) findingsWindow() Window {
 	}
 	before := versionsOf(s.before.Snapshot)
 	after := versionsOf(s.after.Snapshot)
-	if hasOtherEvidence(s.before) || hasOtherEvidence(s.after) || !slices.Equal(before[1:], after[1:]) {
+	hasOtherChanges := before.logs != after.logs || before.others != after.others
+	if hasOtherEvidence(s.before) || hasOtherEvidence(s.after) || hasOtherChanges {
 		return s.window()
 	}
 	return s.nodesWindow()
@@ -115,7 +116,8 @@ func documentOf(change *statediff.Event) string {
 	return ""
 }
 
-// windowOf returns when a change of diff happened.
+// windowOf returns when a change of diff happened. If its document advanced by exactly one version,
+// the server logs may have the exact time of that version.
 func (h *historian) windowOf(diff *step, change *statediff.Event) Window {
 	key := documentOf(change)
 	if key == string(documents.NodesConfig) {

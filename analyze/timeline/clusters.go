@@ -150,13 +150,22 @@ func logDir(log *serverlog.Log) string {
 // if they belong to several.
 type dirFingerprints map[string]cluster.Fingerprint
 
+// add records that dir, and thus each of its ancestors, has a file of the given cluster.
 func (f dirFingerprints) add(dir string, fingerprint cluster.Fingerprint) {
-	for below := ""; fingerprint != 0 && dir != below; below, dir = dir, path.Dir(dir) {
+	if fingerprint == 0 {
+		return
+	}
+	for {
 		if known, found := f[dir]; found && known != fingerprint {
 			f[dir] = 0
 		} else {
 			f[dir] = fingerprint
 		}
+		parent := path.Dir(dir)
+		if parent == dir {
+			return
+		}
+		dir = parent
 	}
 }
 

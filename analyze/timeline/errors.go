@@ -147,6 +147,24 @@ func (h *historian) errorsSinceBaselines(now *observation) (records []statediff.
 // changes, the events of the step, that came with an error.
 func (h *historian) followErrors(diff *step, changes []Event) (events []Event) {
 	current := append(diff.errors(), h.errorsSinceBaselines(diff.after)...)
+	if diff.after.isChecked() {
+		events = h.updateOpenErrors(diff, current, changes)
+	}
+	for _, record := range current {
+		// The same segments are the same error, but an outage may have ended while it was hidden.
+		known := h.open[record.Identity()]
+		mayBeAnother := known != nil && known.Ending == Undecided && known.segments.IsZero()
+		if known == nil || mayBeAnother {
+			events = append(events, h.begin(diff, record, changes))
+		}
+		h.prolong(h.open[record.Identity()], diff.after, record)
+	}
+	return events
+}
+
+// updateOpenErrors records the newly sealed segments of each open error, and decides what became of
+// the errors that are not among current. It returns the events. changes are as for followErrors.
+func (h *historian) updateOpenErrors(diff *step, current []statediff.Record, changes []Event) (events []Event) {
 	isReported := make(map[string]bool)
 	for _, record := range current {
 		isReported[record.Identity()] = true
@@ -154,9 +172,6 @@ func (h *historian) followErrors(diff *step, changes []Event) (events []Event) {
 	// Each error is compared with the last capture that had it, which may lie several steps back.
 	since := map[*observation]*step{diff.before: diff}
 	for fingerprint, period := range lists.SortedEntries(h.open) {
-		if !diff.after.isChecked() {
-			break
-		}
 		if since[period.last] == nil {
 			since[period.last] = newStep(period.last, diff.after)
 		}
@@ -168,15 +183,6 @@ func (h *historian) followErrors(diff *step, changes []Event) (events []Event) {
 			period.release()
 			delete(h.open, fingerprint)
 		}
-	}
-	for _, record := range current {
-		// The same segments are the same error, but an outage may have ended while it was hidden.
-		known := h.open[record.Identity()]
-		mayBeAnother := known != nil && known.Ending == Undecided && known.segments.IsZero()
-		if known == nil || mayBeAnother {
-			events = append(events, h.begin(diff, record, changes))
-		}
-		h.prolong(h.open[record.Identity()], diff.after, record)
 	}
 	return events
 }
@@ -193,16 +199,10 @@ func (h *historian) begin(diff *step, record statediff.Record, changes []Event) 
 		CausedBy:      record.Finding.CausedBy,
 		isAboutMember: record.IsAboutAbsentMember() && record.Affected.Unit == lint.SegmentUnit,
 	}
-	period.predecessor = h.open[period.Fingerprint]
 	if record.Rule == statediff.FeaturesLostRule {
 		period.baseline = diff.before
 	}
-	if period.predecessor != nil {
-		period.baseline = cmp.Or(period.predecessor.baseline, period.baseline)
-		period.predecessor.release()
-	}
-	h.open[period.Fingerprint] = period
-	h.Errors = append(h.Errors, period)
+	h.addPeriod(period)
 	if id := record.Subject.Node; id != nil {
 		h.rememberName(*id, "")
 		period.Node = cluster.OptionalNodeID(*id)
@@ -216,7 +216,8 @@ func (h *historian) begin(diff *step, record statediff.Record, changes []Event) 
 			period.Name, diff.after.absenceOf(period.nodeID()), segments)
 		description = "still in the " + wording.Plural(count, "nodeset of ", "nodesets of ") + segments
 	}
-	if diff.before.isChecked() && diff.change(period, statediff.FindingNewlyVisible) == nil {
+	beganInStep := diff.before.isChecked() && diff.change(period, statediff.FindingNewlyVisible) == nil
+	if beganInStep {
 		period.Began = diff.findingsWindow()
 		if period.isAboutMember && diff.hasLostMember(period, record.Affected) {
 			period.Began = diff.nodesWindow()
@@ -225,6 +226,17 @@ func (h *historian) begin(diff *step, record statediff.Record, changes []Event) 
 	}
 	label := "error" + wording.If(period.Suppressed, " (suppressed)")
 	return period.newEvent(period.Began, kindErrorBegan, label+": "+description)
+}
+
+// addPeriod makes period the open period of its error, in place of an undecided predecessor.
+func (h *historian) addPeriod(period *ErrorPeriod) {
+	period.predecessor = h.open[period.Fingerprint]
+	if period.predecessor != nil {
+		period.baseline = cmp.Or(period.predecessor.baseline, period.baseline)
+		period.predecessor.release()
+	}
+	h.open[period.Fingerprint] = period
+	h.Errors = append(h.Errors, period)
 }
 
 func (p *ErrorPeriod) nodeID() cluster.NodeID { return cluster.NodeID(p.Node) }
@@ -363,6 +375,12 @@ func (p *ErrorPeriod) end(diff *step, changes []Event) []Event {
 		earlier.Ending = Resolved
 		earlier.Resolution = "resolved, after it had been reported again"
 	}
+	p.setEnding(diff, changes)
+	return []Event{p.newEvent(p.Ended, kindErrorEnded, "error ended: "+p.Resolution)}
+}
+
+// setEnding sets Ending and Resolution of an error that has ended in the step.
+func (p *ErrorPeriod) setEnding(diff *step, changes []Event) {
 	downgraded := diff.change(p, statediff.FindingDowngraded)
 	switch {
 	case p.SealedEmpty > 0:
@@ -382,7 +400,6 @@ func (p *ErrorPeriod) end(diff *step, changes []Event) []Event {
 		p.Ending = Resolved
 		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(p.claim(changes), "; "))
 	}
-	return []Event{p.newEvent(p.Ended, kindErrorEnded, "error ended: "+p.Resolution)}
 }
 
 // doubtAboutEnd returns why the step is no evidence that the error has ended, or "" if it is.

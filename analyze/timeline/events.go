@@ -36,6 +36,13 @@ func (b *builder) collectEvents() []Event {
 	}
 	list = append(list, b.episodeEvents()...)
 	list = append(list, b.brokenLinkEvents()...)
+	list = append(list, b.logWritableEvents()...)
+	return append(list, b.metadataDepartureEvents()...)
+}
+
+// logWritableEvents returns an event for each group of logs whose outages ended together without a
+// new leader.
+func (b *builder) logWritableEvents() (list []Event) {
 	waited := slices.DeleteFunc(unavailabilitiesOf(b.Partitions), func(s unavailability) bool {
 		return s.Explanation != whyAppendBackoff || !s.AtLeast
 	})
@@ -46,6 +53,11 @@ func (b *builder) collectEvents() []Event {
 		e.Partitions = logs
 		list = append(list, e)
 	}
+	return list
+}
+
+// metadataDepartureEvents returns an event for each node that left the metadata cluster.
+func (b *builder) metadataDepartureEvents() (list []Event) {
 	changed := b.byKind[serverlog.MetadataMembersChanged]
 	for i := 1; i < len(changed); i++ {
 		for _, id := range changed[i-1].Nodes {
@@ -61,30 +73,7 @@ func (b *builder) collectEvents() []Event {
 // nodeEvents returns the downtimes, restarts, clock corrections and the joining of node as events.
 func (b *builder) nodeEvents(node *nodeHistory) (list []Event) {
 	for _, downtime := range node.Downtimes {
-		what := causePhrases[downtime.Cause]
-		why := reasonSuffix(downtime.Reason)
-		switch {
-		case downtime.FailedStarts > 0:
-			e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
-				wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
-			e.LastTime = max(downtime.To, downtime.FirstFailedStart)
-			e.Count = downtime.FailedStarts
-			list = append(list, e)
-			why = ""
-		case downtime.Cause.ProcessSurvives() && downtime.To != 0:
-			what += " for " + wording.Duration(downtime.length())
-		case downtime.AtLeast:
-			what = "started after an unobserved crash"
-		case downtime.To == 0 && b.To-downtime.From > minute && !node.hasStartedAfter(downtime.From):
-			what += " and did not return"
-		case downtime.length() <= briefDowntime:
-			what += ", back after " + wording.Duration(downtime.length()) + node.releaseChangeSuffix(downtime.To)
-		}
-		list = append(list, node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why))
-		if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
-			list = append(list, node.newEvent(downtime.To, kindStarted, "started%s",
-				node.releaseChangeSuffix(downtime.To)))
-		}
+		list = append(list, b.downtimeEvents(node, downtime)...)
 	}
 	list = append(list, node.startEvents()...)
 	if node.HasLog && node.clockLead != 0 {
@@ -98,6 +87,36 @@ func (b *builder) nodeEvents(node *nodeHistory) (list []Event) {
 	}
 	if node.logCoverageStart() == 0 && node.processes[0].FirstTime > b.From+minute {
 		list = append(list, node.newEvent(node.processes[0].FirstTime, kindJoined, "joined as a new node"))
+	}
+	return list
+}
+
+// downtimeEvents returns the events of one downtime: the failed starts, if any, the beginning, and
+// the restart unless it followed within briefDowntime.
+func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []Event) {
+	what := causePhrases[downtime.Cause]
+	why := reasonSuffix(downtime.Reason)
+	switch {
+	case downtime.FailedStarts > 0:
+		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
+			wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
+		e.LastTime = max(downtime.To, downtime.FirstFailedStart)
+		e.Count = downtime.FailedStarts
+		list = append(list, e)
+		why = "" // the reason belongs to the failed starts
+	case downtime.Cause.ProcessSurvives() && downtime.To != 0:
+		what += " for " + wording.Duration(downtime.length())
+	case downtime.AtLeast:
+		what = "started after an unobserved crash"
+	case downtime.To == 0 && b.To-downtime.From > minute && !node.hasStartedAfter(downtime.From):
+		what += " and did not return"
+	case downtime.length() <= briefDowntime:
+		what += ", back after " + wording.Duration(downtime.length()) + node.releaseChangeSuffix(downtime.To)
+	}
+	list = append(list, node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why))
+	if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
+		list = append(list, node.newEvent(downtime.To, kindStarted, "started%s",
+			node.releaseChangeSuffix(downtime.To)))
 	}
 	return list
 }
@@ -130,12 +149,15 @@ func (n *nodeHistory) startEvents() (list []Event) {
 // started at the given time runs a different release than its predecessor, and otherwise "".
 func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 	i := countBefore(n.processes, at)
-	if i > 0 && i < len(n.processes) && n.processes[i].FirstTime == at {
-		if was, is := n.processes[i-1].Release, n.processes[i].Release; was != is && !was.IsZero() && !is.IsZero() {
-			return fmt.Sprintf(" with Restate %v instead of %v", is, was)
-		}
+	isRestart := i > 0 && i < len(n.processes) && n.processes[i].FirstTime == at
+	if !isRestart {
+		return ""
 	}
-	return ""
+	before, after := n.processes[i-1].Release, n.processes[i].Release
+	if before == after || before.IsZero() || after.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf(" with Restate %v instead of %v", after, before)
 }
 
 // An eventTemplate is the wording for one kind of log message. noun is "log" or "partition" (or a
@@ -191,7 +213,7 @@ func episodeKeyOf(entry message) (episodeKey, Interval) {
 	switch node := cmp.Or(entry.Peer.ID, entry.Process.Node.ID); {
 	case entry.Kind == serverlog.ServiceUnreachable:
 		key.name = "service at " + entry.Subject
-	case eventTemplates[entry.Kind].noun != "":
+	case eventTemplates[entry.Kind].noun != "": // one episode covers all logs or partitions
 	case node == 0:
 		key.name = cmp.Or(entry.Process.Name, "The server")
 	default:
@@ -269,8 +291,8 @@ func (b *builder) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map
 	case serverlog.ProcessorFailed:
 		return entry.Reason != serverlog.ReasonFastForward
 	case serverlog.PeerClockAhead: // a paused process sees all other clocks as ahead
-		by := b.node(entry.Process.Node.ID)
-		return !by.isDown(entry.Time, timeTolerance) || by.lastDowntime(entry.Time).Cause != Paused
+		writer := b.node(entry.Process.Node.ID)
+		return !writer.isDown(entry.Time, timeTolerance) || writer.lastDowntime(entry.Time).Cause != Paused
 	case serverlog.FatalError: // for an identified node, the failure is reported as a downtime
 		return entry.Process.Node.ID == 0
 	// with identified logs, these are reported as partition outages
@@ -306,32 +328,40 @@ func (b *builder) isManualSeal(sealed message) bool {
 	if at-briefDowntime < b.allLogsSince || firstOverlap(b.logGaps, around) != nil {
 		return false
 	}
+	return !b.hasFailureOrReturnNear(at) && !b.hasOwnReasonToSeal(sealed)
+}
+
+// hasFailureOrReturnNear reports whether a node or an append failed around the given time, or a
+// node was returning from a downtime.
+func (b *builder) hasFailureOrReturnNear(at Time) bool {
 	for _, kind := range []serverlog.Kind{serverlog.AppendWaveFailed, serverlog.AppendFailed, serverlog.PeerDead,
 		serverlog.ProcessPaused, serverlog.ShuttingDown, serverlog.PeerStopping} {
 		if len(startingBetween(b.byKind[kind], at-2*second, at+second)) > 0 {
-			return false
+			return true
 		}
 	}
 	// After a node returns, servers repeat the seals that it missed.
-	returned := slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
+	return slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
 		return n.isDown(at, briefDowntime) && n.lastDowntime(at).To != 0
 	})
-	if returned {
-		return false
-	}
+}
+
+// hasOwnReasonToSeal reports whether other messages about the same log explain the seal.
+func (b *builder) hasOwnReasonToSeal(sealed message) bool {
+	at := sealed.Time
 	explainsSeal := func(m message) bool {
-		just := m.Time > at-2*second && m.ID == sealed.ID
+		isRecent := m.Time > at-2*second && m.ID == sealed.ID
 		switch m.Kind {
 		case serverlog.PlacementImproving, serverlog.BecameLeader:
-			return just
+			return isRecent
 		case serverlog.LogReconfigured, serverlog.SegmentSealed:
-			return just && m.Time < at
+			return isRecent && m.Time < at
 		}
 		return m.Kind == serverlog.AppendWaveFailed
 	}
 	ofPartition := firstMessagesBetween(b.byPartition[sealed.ID], at-episodeGap, at+2*second)
 	earlierSeals := firstMessagesBetween(b.byKind[serverlog.SegmentSealed], at-2*second, at)
-	return !slices.ContainsFunc(ofPartition, explainsSeal) && !slices.ContainsFunc(earlierSeals, explainsSeal)
+	return slices.ContainsFunc(ofPartition, explainsSeal) || slices.ContainsFunc(earlierSeals, explainsSeal)
 }
 
 // A linkFailure is the report of a running node that it could not reach another running node.

@@ -18,7 +18,7 @@ func (t *Timeline) summarizeLogs() {
 	notable := slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(u unavailability) bool {
 		return u.overshadowed
 	})
-	all := groupOutages(notable, Interval.startTime, briefDowntime)
+	outages := groupOutages(notable, Interval.startTime, briefDowntime)
 	isFailedServerStart := func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 }
 	failedStart := slices.IndexFunc(t.Events, isFailedServerStart)
 	t.Cause = ""
@@ -39,11 +39,11 @@ func (t *Timeline) summarizeLogs() {
 		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, " +
 			"and do not run restatectl provision: that would create a second cluster. " +
 			"Only if the cluster has never existed, run: restatectl provision"
-	case len(all) > 0:
+	case len(outages) > 0:
 		byWeight := func(a, b outage) int { return cmp.Compare(a.weight(t.To), b.weight(t.To)) }
-		worst := slices.MaxFunc(all, byWeight).withoutPrelude()
+		worst := slices.MaxFunc(outages, byWeight).withoutPrelude()
 		t.Headline = t.describeOutage(worst)
-		t.Cause = t.describeCause(worst) + t.otherOutagesSentence(all, worst) + t.recoverySentence()
+		t.Cause = t.describeCause(worst) + t.otherOutagesSentence(outages, worst) + t.recoverySentence()
 		if worst.span().To == 0 {
 			t.Cause += t.quorumSentence()
 		}
@@ -169,10 +169,11 @@ func (t *Timeline) describeOutage(worst outage) string {
 	}
 	shortest, longest := worst.durationRange(t.To)
 	haveSimilarLengths := longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)
+	const maxListedPartitions = 8
 	switch {
-	case !slices.ContainsFunc(worst, func(s unavailability) bool { return s.To != 0 }):
+	case lists.All(worst, func(s unavailability) bool { return s.To == 0 }):
 		return fmt.Sprintf("%s since %s.", ongoing, at)
-	case len(worst) > 8, span.To != 0 && haveSimilarLengths:
+	case len(worst) > maxListedPartitions, span.To != 0 && haveSimilarLengths:
 		length := wording.If(span.AtLeast, "at least ") + wording.DurationRange(shortest, longest)
 		return fmt.Sprintf("%s for %s, starting at %s.", what, length, at)
 	}
@@ -189,38 +190,53 @@ func (t *Timeline) describeOutage(worst outage) string {
 
 // describeCause returns a sentence that states the cause of the worst outage.
 func (t *Timeline) describeCause(worst outage) string {
-	span := worst.span()
-	during := func(kind string, in Interval, shortest Time) int {
-		return slices.IndexFunc(t.Events, func(e Event) bool {
-			return e.Kind == kind && e.Node == 0 && e.LastTime-e.Time >= shortest && in.overlaps(e.span())
-		})
-	}
-	began := startingBetween(t.downtimes, span.From-timeTolerance, span.From+timeTolerance+1)
-	failed := during(kindStartFailed, span, briefDowntime)
-	cut := during(kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance}, 0)
-	rejected := slices.IndexFunc(t.Events, func(e Event) bool {
-		return e.reason.IsRejectedWrite() && len(e.Partitions) > 0 && span.overlaps(e.span())
-	})
-	text := wording.Capitalize(span.Explanation)
+	start := worst.span().From
+	cause := t.describeMainCause(worst)
 	switch {
-	case rejected >= 0: // whatever began the outage, this keeps it going
-		text = wording.Capitalize(t.Events[rejected].Description)
-	// the nodes were back too soon to explain the outage
-	case failed >= 0 && !slices.ContainsFunc(began, func(a Downtime) bool { return a.length() > briefDowntime }):
-		text = wording.Capitalize(t.Events[failed].Description)
-	case len(began) > 0:
-		text = t.describeNodeFailures(began, span.From)
-	case cut >= 0:
-		text = t.Events[cut].Description
+	case len(startingNear(t.MetadataQuorumLosses, start)) > 0:
+		cause += ", and the metadata store lost its quorum"
+	case t.findClusterEvent(kindNoSpareLogServer, Interval{From: start - 5*minute, To: start}, 0) != nil:
+		cause += ", and there was no spare log server"
+	}
+	return cause + "."
+}
+
+// describeMainCause returns a clause on the event or the downtimes that explain the outage best.
+func (t *Timeline) describeMainCause(worst outage) string {
+	span := worst.span()
+	// Whatever began the outage, a rejected write keeps it going.
+	for _, e := range t.Events {
+		if e.reason.IsRejectedWrite() && len(e.Partitions) > 0 && span.overlaps(e.span()) {
+			return wording.Capitalize(e.Description)
+		}
+	}
+	downtimes := startingNear(t.downtimes, span.From)
+	wereNodesBackSoon := lists.All(downtimes, func(d Downtime) bool { return d.length() <= briefDowntime })
+	failedStart := t.findClusterEvent(kindStartFailed, span, briefDowntime)
+	brokenLink := t.findClusterEvent(kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance}, 0)
+	switch {
+	case failedStart != nil && wereNodesBackSoon:
+		return wording.Capitalize(failedStart.Description)
+	case len(downtimes) > 0:
+		return t.describeNodeFailures(downtimes, span.From)
+	case brokenLink != nil:
+		return brokenLink.Description
 	case len(worst) > 1 && span.Explanation == whyAppendBackoff:
-		text = "One log after another was waiting to retry a failed append"
+		return "One log after another was waiting to retry a failed append"
 	}
-	if len(startingBetween(t.MetadataQuorumLosses, span.From-timeTolerance, span.From+timeTolerance+1)) > 0 {
-		text += ", and the metadata store lost its quorum"
-	} else if during(kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}, 0) >= 0 {
-		text += ", and there was no spare log server"
+	return wording.Capitalize(span.Explanation)
+}
+
+// findClusterEvent returns the first event of the given kind that belongs to no single node,
+// overlaps during and lasted at least minLength. It returns nil if there is none.
+func (t *Timeline) findClusterEvent(kind string, during Interval, minLength Time) *Event {
+	for i := range t.Events {
+		e := &t.Events[i]
+		if e.Kind == kind && e.Node == 0 && e.LastTime-e.Time >= minLength && during.overlaps(e.span()) {
+			return e
+		}
 	}
-	return text + "."
+	return nil
 }
 
 // describeNodeFailures describes the downtimes that began an outage. It considers those in near
@@ -229,54 +245,74 @@ func (t *Timeline) describeCause(worst outage) string {
 func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	byDistance := func(x, y Downtime) int { return cmp.Compare((x.From - at).Abs(), (y.From - at).Abs()) }
 	cause := slices.MinFunc(near, byDistance).Cause
-	var names []string
-	var first, last Downtime
-	sequential := false
+	var failures nodeFailures
 	for _, downtime := range near {
-		if downtime.Cause != cause || slices.Contains(names, downtime.name) {
-			continue
+		if downtime.Cause == cause && !failures.hasNode(downtime.name) {
+			failures = append(failures, downtime)
 		}
-		if names == nil {
-			first = downtime
-		}
-		if downtime.From-first.From > second && min(first.end(), last.end()) <= downtime.From {
-			sequential = true
-		}
-		names = append(names, downtime.name)
-		last = downtime
 	}
 	verb := pluralizePhrase(causePhrases[cause])
-	if len(names) > 1 && !sequential {
-		slices.Sort(names)
-		return wording.JoinAnd(names) + " " + verb + " at the same time"
+	if len(failures) > 1 && !failures.areSequential() {
+		return wording.JoinAnd(lists.SortedUnion(failures.names())) + " " + verb + " at the same time"
 	}
-	meanwhile := ""
-	// the operator may have restarted other nodes just before
-	for _, downtime := range slices.Backward(t.downtimes[:countBefore(t.downtimes, first.From)]) {
-		isRecentRestart := downtime.Cause == Stopped && downtime.To != 0 && first.From-downtime.From <= briefDowntime
-		if !isRecentRestart || slices.Contains(names, downtime.name) {
-			continue
-		}
-		if cause == Stopped && first.From-downtime.To <= timeTolerance {
-			names = slices.Insert(names, 0, downtime.name)
-			first = downtime
-		} else if downtime.To > last.From && downtime.length() <= briefDowntime {
-			meanwhile = " while " + downtime.name + " restarted"
-		}
-	}
-	if len(names) == 1 {
-		// the reason belongs to the failed starts, not to the first failure
-		if last.FailedStarts > 0 {
-			last.Reason = ""
-		}
-		return last.name + " " + causePhrases[cause] + meanwhile + reasonSuffix(last.Reason)
+	failures, meanwhile := t.withPrecedingRestarts(failures)
+	last := failures[len(failures)-1]
+	if len(failures) == 1 {
+		// After failed starts, the reason belongs to them and not to the first failure.
+		reason := wording.If(last.FailedStarts == 0, reasonSuffix(last.Reason))
+		return last.name + " " + causePhrases[cause] + meanwhile + reason
 	}
 	until := last.From
 	if cause == Stopped && last.To != 0 {
 		verb = "were restarted"
 		until = last.To
 	}
-	return wording.JoinAnd(names) + " " + verb + " one after another within " + wording.Duration(until-first.From)
+	within := wording.Duration(until - failures[0].From)
+	return wording.JoinAnd(failures.names()) + " " + verb + " one after another within " + within
+}
+
+// nodeFailures are downtimes of different nodes with the same cause, in chronological order.
+type nodeFailures []Downtime
+
+func (f nodeFailures) names() []string {
+	return lists.Map(f, func(d Downtime) string { return d.name })
+}
+
+func (f nodeFailures) hasNode(name string) bool {
+	return slices.ContainsFunc(f, func(d Downtime) bool { return d.name == name })
+}
+
+// areSequential reports whether a node failed more than a second after the first, when the first or
+// the previous node had already returned.
+func (f nodeFailures) areSequential() bool {
+	for i := 1; i < len(f); i++ {
+		first, previous, current := f[0], f[i-1], f[i]
+		if current.From-first.From > second && min(first.end(), previous.end()) <= current.From {
+			return true
+		}
+	}
+	return false
+}
+
+// withPrecedingRestarts accounts for the nodes that the operator restarted just before failures. If
+// failures continue a rolling restart, it prepends those nodes. meanwhile is a phrase about another
+// restart that was still in progress at the last failure, or "".
+func (t *Timeline) withPrecedingRestarts(failures nodeFailures) (extended nodeFailures, meanwhile string) {
+	last := failures[len(failures)-1]
+	earlier := t.downtimes[:countBefore(t.downtimes, failures[0].From)]
+	for _, downtime := range slices.Backward(earlier) {
+		first := failures[0]
+		isRecentRestart := downtime.Cause == Stopped && downtime.To != 0 && first.From-downtime.From <= briefDowntime
+		if !isRecentRestart || failures.hasNode(downtime.name) {
+			continue
+		}
+		if first.Cause == Stopped && first.From-downtime.To <= timeTolerance {
+			failures = slices.Insert(failures, 0, downtime)
+		} else if downtime.To > last.From && downtime.length() <= briefDowntime {
+			meanwhile = " while " + downtime.name + " restarted"
+		}
+	}
+	return failures, meanwhile
 }
 
 // An unavailability is an interval in which one partition did not serve requests.
@@ -394,7 +430,8 @@ func (o outage) describePartitions(total int) string {
 	if len(o) == 2 {
 		return "partitions " + wording.JoinAnd(partitionIDs(o))
 	}
-	if len(wording.FormatRanges(partitionIDs(o))) <= 4 {
+	const maxRanges = 4
+	if len(wording.FormatRanges(partitionIDs(o))) <= maxRanges {
 		return wording.NounWithIDs("partition", partitionIDs(o))
 	}
 	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))
@@ -414,7 +451,10 @@ func (t *Timeline) annotateEffects() {
 	}
 	for _, group := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
 		shortest, longest := group.durationRange(t.To)
-		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(group)
+		recoveryAnnotated := false
+		if longest > briefDowntime {
+			recoveryAnnotated = t.annotateRecovery(group)
+		}
 		what := group.describePartitions(t.totalPartitions) + " unavailable"
 		switch {
 		case group.span().To != 0 && !recoveryAnnotated:
@@ -432,7 +472,7 @@ func (t *Timeline) annotateEffects() {
 // closestEvent returns the event closest to the given time, ignoring service outages, or nil if
 // none is within timeTolerance.
 func (t *Timeline) closestEvent(at Time) (best *Event) {
-	near := startingBetween(t.Events, at-timeTolerance, at+timeTolerance+1)
+	near := startingNear(t.Events, at)
 	for i := range near {
 		isCloser := best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()
 		if isCloser && near[i].Kind != kindServiceDown {
@@ -464,22 +504,20 @@ func (t *Timeline) annotateRecovery(o outage) bool {
 
 // describeRecovery states when the partitions of ended became available, with at most three times.
 func (t *Timeline) describeRecovery(ended []unavailability) string {
+	const maxTimes = 3
+	const maxPartitionsWithoutVerb = 4
+	groups := groupOutages(ended, Interval.end, second)
+	at := func(group outage) string {
+		return " at " + group[0].To.UTC().Format(time.TimeOnly) + wording.If(group.span().AtLeast, " or soon after")
+	}
 	var parts []string
-	all := groupOutages(ended, Interval.end, second)
-	for i, group := range all {
-		who := group.describePartitions(t.totalPartitions) + " available again"
-		switch {
-		case len(all) > 3 && i == len(all)-1:
-			who = "the rest"
-		case len(all) > 3 && i > 1:
-			continue
-		case i > 0 && len(group) <= 4:
-			who = group.describePartitions(t.totalPartitions)
+	for i, group := range groups {
+		if i == maxTimes-1 && len(groups) > maxTimes {
+			parts = append(parts, "the rest"+at(groups[len(groups)-1]))
+			break
 		}
-		parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
-		if group.span().AtLeast {
-			parts[len(parts)-1] += " or soon after"
-		}
+		verb := wording.If(i == 0 || len(group) > maxPartitionsWithoutVerb, " available again")
+		parts = append(parts, group.describePartitions(t.totalPartitions)+verb+at(group))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -199,7 +199,7 @@ func (e *Event) IsRoutine() bool { return !e.CausedOutage && slices.Contains(rou
 // mergeEvents merges the events of the given kind whose CausedOutage equals causedOutage and that
 // follow each other within window.
 func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (list []Event) {
-	last := -1
+	last := -1 // the index in list of the latest matching event
 	for _, event := range events {
 		switch {
 		case event.Kind != kind || event.CausedOutage != causedOutage:
@@ -208,19 +208,23 @@ func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (l
 			last = len(list)
 			list = append(list, event)
 		default:
-			first := &list[last]
-			first.Count += event.Count
-			first.LastTime = event.LastTime
-			first.Effect = wording.If(causedOutage, "partitions were unavailable each time")
-			isListed := func(name string) bool { return slices.Contains(first.nodeNames, name) }
-			first.nodeNames = append(first.nodeNames, slices.DeleteFunc(event.nodeNames, isListed)...)
-			// the texts differ in the length of the downtime
-			if event.Description != first.Description {
-				first.Description = cmp.Or(causePhrases[Cause(kind)], first.Description)
-			}
+			list[last].addRepetition(event)
 		}
 	}
 	return list
+}
+
+// addRepetition merges a later event of the same kind into e.
+func (e *Event) addRepetition(later Event) {
+	e.Count += later.Count
+	e.LastTime = later.LastTime
+	e.Effect = wording.If(e.CausedOutage, "partitions were unavailable each time")
+	isListed := func(name string) bool { return slices.Contains(e.nodeNames, name) }
+	e.nodeNames = append(e.nodeNames, slices.DeleteFunc(later.nodeNames, isListed)...)
+	// the texts differ in the length of the downtime
+	if later.Description != e.Description {
+		e.Description = cmp.Or(causePhrases[Cause(e.Kind)], e.Description)
+	}
 }
 
 // A Selection restricts a timeline to a time window, partitions and nodes. The zero value selects
@@ -257,23 +261,21 @@ func (t *Timeline) Select(selection Selection) {
 		return
 	}
 	covered := Interval{From: t.From, To: t.To}
-	if !isOutside(covered) && selection.Since != 0 && selection.Since < t.From {
-		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
-	}
 	if isOutside(covered) {
 		t.unselectedLogs = covered
+	} else if selection.Since != 0 && selection.Since < t.From {
+		t.Caveats = append(t.Caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
 	}
 	t.From = max(t.From, selection.Since)
 	t.To = min(t.To, window.end())
 	t.Events = slices.DeleteFunc(t.Events, selection.excludesPartitionsOf)
 	t.annotateEffects()
 	t.summarize()
+	// Events of other times and nodes are removed last, because they may explain a selected outage.
+	nodes := slices.Concat(lists.Map(selection.Nodes, t.LookupNodes)...)
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		matchesNode := func(given string) bool { return slices.Contains(t.LookupNodes(given), cluster.NodeID(e.Node)) }
-		if isOutside(e.span()) {
-			return true
-		}
-		return len(selection.Nodes) > 0 && !slices.ContainsFunc(selection.Nodes, matchesNode)
+		isOtherNode := len(selection.Nodes) > 0 && !slices.Contains(nodes, cluster.NodeID(e.Node))
+		return isOutside(e.span()) || isOtherNode
 	})
 }
 

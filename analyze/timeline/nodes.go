@@ -19,42 +19,53 @@ const (
 // findDowntimes determines when each node was down. Shutdowns and starts are taken from the node's
 // own log, and crashes from the logs of its peers.
 func (b *builder) findDowntimes() {
-	ending := make(map[*serverlog.Process]bool)
+	isShuttingDown := make(map[*serverlog.Process]bool)
 	for _, entry := range b.messages {
-		by := b.node(entry.Process.Node.ID)
+		writer := b.node(entry.Process.Node.ID)
 		peer := b.node(entry.Peer.ID)
 		switch entry.Kind {
 		case serverlog.ShutdownSignal, serverlog.PeerStopping:
-			b.node(cmp.Or(entry.Peer.ID, by.ID)).beginDowntime(entry.Time, Stopped)
-		case serverlog.ShuttingDown, serverlog.FatalError:
-			ending[entry.Process] = ending[entry.Process] || entry.Kind == serverlog.ShuttingDown
-			by.recordExit(entry)
+			b.node(cmp.Or(entry.Peer.ID, writer.ID)).beginDowntime(entry.Time, Stopped)
+		case serverlog.ShuttingDown:
+			isShuttingDown[entry.Process] = true
+			writer.recordExit(entry)
+		case serverlog.FatalError:
+			writer.recordExit(entry)
 		case serverlog.ProcessPaused:
-			by.recordPause(entry)
+			writer.recordPause(entry)
 		case serverlog.PeerDead:
 			switch {
 			// the observer was paused or is shutting down; the peer is alive
-			case entry.Time-by.lastResumed < timeTolerance || ending[entry.Process]:
+			case entry.Time-writer.lastResumed < timeTolerance || isShuttingDown[entry.Process]:
 			case entry.Duration > pausedDetection:
-				by.recordPause(entry)
+				writer.recordPause(entry)
 			default:
-				b.handlePeerDead(entry, by, peer)
-				by.reclassifyAsSlow(entry, entry.Duration > slowDetection)
-				peer.reclassifyAsSlow(entry, false)
+				b.handlePeerDead(entry, writer, peer)
+				if entry.Duration > slowDetection || writer.hasGossipedWhileDown(entry) {
+					writer.reclassifyAsSlow(entry.Time)
+				}
+				if peer.hasGossipedWhileDown(entry) {
+					peer.reclassifyAsSlow(entry.Time)
+				}
 			}
 		case serverlog.ServerStarting:
-			b.recordStart(by, entry.Time)
+			b.recordStart(writer, entry.Time)
 			if entry.Process.LacksQuorum() {
-				by.prolongDowntime(entry.Time)
+				writer.prolongDowntime(entry.Time)
 			}
 		case serverlog.RolesStarted:
-			if downtime := by.lastDowntime(endOfTime); downtime != nil && downtime.To != 0 {
+			if downtime := writer.lastDowntime(endOfTime); downtime != nil && downtime.To != 0 {
 				downtime.ReadyTime = cmp.Or(downtime.ReadyTime, entry.Time)
 			}
 		case serverlog.PeerAlive:
 			peer.recordSeenAlive(entry.Time - entry.Duration)
 		}
 	}
+	b.collectDowntimes()
+}
+
+// collectDowntimes copies the nodes and their downtimes into the timeline.
+func (b *builder) collectDowntimes() {
 	for _, n := range b.sortedNodes {
 		for _, downtime := range n.Downtimes {
 			downtime.node = n.ID
@@ -94,11 +105,11 @@ func (n *nodeHistory) beginDowntime(at Time, cause Cause) *Downtime {
 	switch {
 	case last == nil, hasRecovered, isLaterStop:
 		n.Downtimes = append(n.Downtimes, Downtime{Interval: Interval{From: at}, Cause: cause})
-	case at >= last.end():
+	case at >= last.end(): // the node started, and failed before it was ready
 		last.To = 0
 		last.FirstFailedStart = cmp.Or(last.FirstFailedStart, at)
 		last.FailedStarts++
-	case last.AtLeast && at < last.From:
+	case last.AtLeast && at < last.From: // dates a crash that only the next start had revealed
 		last.From = at
 		last.AtLeast = false
 	}
@@ -119,19 +130,20 @@ func (n *nodeHistory) recordPause(m message) {
 	n.lastResumed = m.Time
 }
 
-// reclassifyAsSlow changes the cause of n's downtime from Isolated or Unreachable to Slow if n
-// detected a failure late itself, or if peers received gossip from n in the meantime. Early gossip
-// does not count, because peers keep forwarding n's last message for a while.
-func (n *nodeHistory) reclassifyAsSlow(died message, isLate bool) {
-	if !n.isDown(died.Time, 0) {
-		return
-	}
+// hasGossipedWhileDown reports whether the PeerDead message died shows that gossip got through
+// since the last downtime of n began. Early gossip does not count, because peers keep forwarding
+// n's last message for a while.
+func (n *nodeHistory) hasGossipedWhileDown(died message) bool {
 	downtime := n.lastDowntime(died.Time)
-	if downtime.Cause != Isolated && downtime.Cause != Unreachable {
+	return downtime != nil && died.Number > 0 && died.Time > downtime.From+pausedDetection
+}
+
+// reclassifyAsSlow changes the cause to Slow if n is Isolated or Unreachable at the given time.
+func (n *nodeHistory) reclassifyAsSlow(at Time) {
+	if !n.isDown(at, 0) {
 		return
 	}
-	hasGossiped := died.Number > 0 && died.Time > downtime.From+pausedDetection
-	if isLate || hasGossiped {
+	if downtime := n.lastDowntime(at); downtime.Cause == Isolated || downtime.Cause == Unreachable {
 		downtime.Cause = Slow
 	}
 }
@@ -219,18 +231,18 @@ func (b *builder) isCrashWitness(observer *nodeHistory, at Time) bool {
 
 // countObservers returns how many nodes would have noticed the death of node dead at the given
 // time, and whether there are further nodes whose logs do not cover that time.
-func (b *builder) countObservers(dead *nodeHistory, at Time) (count int, more bool) {
+func (b *builder) countObservers(dead *nodeHistory, at Time) (count int, hasUnlogged bool) {
 	for _, n := range b.sortedNodes {
 		switch p := n.processAt(at); {
 		case p != nil && n == dead, n.isDown(at, 0):
 		case p == nil:
-			more = true
+			hasUnlogged = true
 		// a process that just started does not know all peers yet
 		case !p.HasStart || at-p.FirstTime >= briefDowntime/2:
 			count++
 		}
 	}
-	return min(count, maxMessagesPerQuery), more
+	return min(count, maxMessagesPerQuery), hasUnlogged
 }
 
 // handlePeerDead processes the message died in which observer declares peer dead. It records a
@@ -247,22 +259,14 @@ func (b *builder) handlePeerDead(died message, observer, peer *nodeHistory) {
 	if cause == "" {
 		return
 	}
-	at := died.Time - died.Duration
-	if cause == Isolated { // peers keep forwarding its last gossip for a while
-		at -= 200 * millisecond
-	}
-	disconnects := peer.peerMessages[serverlog.PeerDisconnected]
-	// a broken connection gives a more precise time
-	if broke := startingBetween(disconnects, at-second, at); len(broke) > 0 {
-		at = broke[0].Time
-	}
+	at := peer.failureTime(died, cause)
 	// A server sends no gossip while it opens its stores, which took 17 s after a crash. Its peers
 	// may only now notice that its predecessor is gone.
 	isStarting := last != nil && last.To != 0 && last.ReadyTime == 0 && at >= last.To
 	if isStarting && peer.startedOtherGeneration(last.To, died.Peer.Generation) {
-		broke := startingBetween(disconnects, last.To-timeTolerance, last.To)
-		if last.AtLeast && len(broke) > 0 {
-			peer.beginDowntime(broke[0].Time, cause)
+		disconnects := startingBetween(peer.peerMessages[serverlog.PeerDisconnected], last.To-timeTolerance, last.To)
+		if last.AtLeast && len(disconnects) > 0 {
+			peer.beginDowntime(disconnects[0].Time, cause)
 		}
 		return
 	}
@@ -279,6 +283,19 @@ func (b *builder) handlePeerDead(died message, observer, peer *nodeHistory) {
 		downtime.To = returns[back].Time - returns[back].Duration
 		downtime.ReadyTime = downtime.To
 	}
+}
+
+// failureTime estimates when the failure of n began that a peer reported in the message died.
+func (n *nodeHistory) failureTime(died message, cause Cause) Time {
+	at := died.Time - died.Duration
+	if cause == Isolated { // peers keep forwarding its last gossip for a while
+		at -= 200 * millisecond
+	}
+	// A broken connection gives a more precise time.
+	if disconnects := startingBetween(n.peerMessages[serverlog.PeerDisconnected], at-second, at); len(disconnects) > 0 {
+		return disconnects[0].Time
+	}
+	return at
 }
 
 // classifyDeath returns why observer declared peer dead in the message died, or "" if the logs do
@@ -301,7 +318,7 @@ func (b *builder) classifyDeath(died message, observer, peer *nodeHistory, retur
 	declarations := firstMessagesBetween(peer.peerMessages[serverlog.PeerDead], at, at+timeTolerance)
 	agreeing := max(countNodePairs(declarations), 1)
 	switch {
-	case 2*agreeing <= observers:
+	case 2*agreeing <= observers: // no majority
 		return ""
 	case !peer.HasLog && !hasRestarted:
 		return Unreachable
@@ -342,19 +359,21 @@ func (n *nodeHistory) recordLogGap(at Time) {
 		return
 	}
 	gap := Interval{From: n.processes[0].FirstTime}
-	last := n.processes[len(n.processes)-1].LastTime
+	logEnd := n.processes[len(n.processes)-1].LastTime
 	if i := countBefore(n.messages, at-timeTolerance); i > 0 {
 		gap.From = n.messages[i-1].Time
 	}
 	if next := startingBetween(n.messages, at+timeTolerance, endOfTime); len(next) > 0 {
 		gap.To = next[0].Time
-	} else if last > at+2*timeTolerance {
-		gap.To = last
+	} else if logEnd > at+2*timeTolerance {
+		gap.To = logEnd
 	} else {
-		gap.From = last
+		gap.From = logEnd
 	}
 	// An unobserved crash explains the missing lines.
-	if downtime := n.lastDowntime(gap.To); downtime == nil || !downtime.AtLeast || downtime.From != gap.To {
+	downtime := n.lastDowntime(gap.To)
+	endsWithUnobservedCrash := downtime != nil && downtime.AtLeast && downtime.From == gap.To
+	if !endsWithUnobservedCrash {
 		n.logGaps = append(n.logGaps, gap)
 	}
 }
@@ -383,7 +402,8 @@ func (b *builder) findSkippedTransitions() {
 	}
 	last := make(map[view]serverlog.Message)
 	for _, entry := range b.messages {
-		if entry.Kind < serverlog.PeerDead || entry.Kind > serverlog.PeerDisconnected {
+		isPeerTransition := serverlog.PeerDead <= entry.Kind && entry.Kind <= serverlog.PeerDisconnected
+		if !isPeerTransition {
 			continue
 		}
 		key := view{entry.Process, entry.Peer.ID}
@@ -454,6 +474,24 @@ func (b *builder) requireInAllLogs(reported message) {
 	}
 }
 
+// majorityReturnsAt reports whether fewer than a majority of members run at the given time. If so,
+// back is when enough of them have returned, or endOfTime if they never do.
+func (b *builder) majorityReturnsAt(members []cluster.NodeID, at Time) (back Time, isLost bool) {
+	var returns []Time // when each member that is down returns
+	for _, id := range members {
+		if n := b.node(id); n.isDown(at, 0) {
+			returns = append(returns, n.lastDowntime(at).end())
+		}
+	}
+	running := len(members) - len(returns)
+	lacking := cluster.Majority(len(members)) - running
+	if lacking <= 0 {
+		return 0, false
+	}
+	slices.Sort(returns)
+	return returns[lacking-1], true
+}
+
 // findMetadataQuorumLosses returns the intervals in which fewer than a majority of the metadata
 // servers were running.
 func (b *builder) findMetadataQuorumLosses() []Interval {
@@ -464,20 +502,10 @@ func (b *builder) findMetadataQuorumLosses() []Interval {
 		if i == 0 || len(changed[i-1].Nodes) == 0 {
 			continue
 		}
-		members := changed[i-1].Nodes
-		var returns []Time // when each member that is down returns
-		for _, id := range members {
-			if n := b.node(id); n.isDown(downtime.From, 0) {
-				returns = append(returns, n.lastDowntime(downtime.From).end())
-			}
-		}
-		slices.Sort(returns)
-		running := len(members) - len(returns)
-		lacking := cluster.Majority(len(members)) - running
-		if lacking <= 0 {
+		back, isLost := b.majorityReturnsAt(changed[i-1].Nodes, downtime.From)
+		if !isLost {
 			continue
 		}
-		back := returns[lacking-1]
 		if won := startingBetween(b.byKind[serverlog.MetadataLeaderElected], back, back+briefDowntime); len(won) > 0 {
 			back = won[0].Time
 		}

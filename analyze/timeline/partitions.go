@@ -43,6 +43,15 @@ func (l leadership) directlyFollows(previous leadership) bool {
 	return previous.epoch != 0 && l.epoch == previous.epoch+1
 }
 
+// skipsEpochsAfter reports whether more epochs lie between previous and l than the one that a
+// failed election consumes.
+func (l leadership) skipsEpochsAfter(previous leadership) bool { return l.epoch > previous.epoch+2 }
+
+// isOwnStop reports whether m shows that the leader's node stopped its partition processor.
+func (l leadership) isOwnStop(m message) bool {
+	return m.Kind == serverlog.ProcessorStopped && m.Process.Node.ID == l.ID
+}
+
 // analyzePartition determines when partition id was unavailable, and when its state is unknown.
 func (b *builder) analyzePartition(id uint32) Partition {
 	partition := Partition{ID: cluster.PartitionID(id)}
@@ -55,7 +64,8 @@ func (b *builder) analyzePartition(id uint32) Partition {
 	case len(leaderships) > 0:
 		first := leaderships[0]
 		hasEarlierDowntime := countBefore(b.downtimes, first.From) > 0
-		if b.logsCoverStart && hasEarlierDowntime && first.epoch > 2 {
+		mayHavePredecessor := first.epoch > 2
+		if b.logsCoverStart && hasEarlierDowntime && mayHavePredecessor {
 			partition.Unknown = []Interval{{From: b.From, To: first.From}}
 		}
 	case failed >= 0 && b.logsCoverStart && len(b.logGaps) == 0 && !b.mayOmitLeaders:
@@ -71,19 +81,25 @@ func (b *builder) analyzePartition(id uint32) Partition {
 	if len(leaderships) > 0 {
 		partition.Since = leaderships[0].From
 	}
+	b.addOutages(&partition, leaderships, messages)
+	return partition
+}
+
+// addOutages adds the outages and the unknown intervals of all leaderships to partition, and merges
+// those that overlap.
+func (b *builder) addOutages(partition *Partition, leaderships []leadership, messages []message) {
 	for i, leader := range leaderships {
 		var next leadership // zero after the last
 		if i+1 < len(leaderships) {
 			next = leaderships[i+1]
 		}
 		leader.To = next.From
-		b.addLeaderOutages(&partition, leader, next, messages)
-		b.addLogOutages(&partition, leader, next, leaderships, messages)
+		b.addLeaderOutages(partition, leader, next, messages)
+		b.addLogOutages(partition, leader, next, leaderships, messages)
 	}
 	isTooShort := func(span Interval) bool { return span.length() < minOutage }
 	partition.Outages = slices.DeleteFunc(mergeOverlapping(partition.Outages), isTooShort)
 	partition.Unknown = mergeOverlapping(partition.Unknown)
-	return partition
 }
 
 // addPossibleOutage records span as an outage if isCertain is set, and otherwise as unknown.
@@ -125,7 +141,7 @@ func (b *builder) addLeaderOutages(partition *Partition, leader, next leadership
 		return span.From < certainUntil && !b.mayHideLeader(span, leader.nodeHistory) &&
 			b.isOutageExplained(span, leader, next, messages)
 	}
-	for _, span := range b.leaderlessIntervals(leader, messages) {
+	for _, span := range append(downtimesOfLeader(leader, messages), b.timeAfterStepDown(leader, messages)...) {
 		partition.addPossibleOutage(span, isCertain(span))
 	}
 }
@@ -133,7 +149,7 @@ func (b *builder) addLeaderOutages(partition *Partition, leader, next leadership
 // addLogOutages adds the intervals in which leader could not append to the log of partition. all
 // are the leaderships of that partition.
 func (b *builder) addLogOutages(partition *Partition, leader, next leadership, all []leadership, messages []message) {
-	skipsEpochs := b.logsCoverStart && next.epoch > leader.epoch+2
+	skipsEpochs := b.logsCoverStart && next.skipsEpochsAfter(leader)
 	for _, entry := range startingBetween(messages, leader.From, leader.end()) {
 		isReconfiguration := entry.Kind == serverlog.LogReconfigured || entry.Kind == serverlog.ReconfigurationFailed
 		switch {
@@ -198,7 +214,7 @@ func (b *builder) leaderCertainUntil(leader, next leadership, messages []message
 	mayHaveLostOtherLeader := next.epoch != 0 &&
 		len(startingBetween(leader.Downtimes, leader.From, leader.end())) == 0 &&
 		len(startingBetween(b.downtimes, leader.From, leader.end())) > 0
-	skipsLeader := next.epoch > leader.epoch+2 || mayHaveLostOtherLeader
+	skipsLeader := next.skipsEpochsAfter(leader) || mayHaveLostOtherLeader
 	switch {
 	case leader.From < b.allLogsSince,
 		skipsLeader && !slices.ContainsFunc(during, explainsSkip),
@@ -235,18 +251,25 @@ func (b *builder) isOutageExplained(span Interval, leader, next leadership, mess
 			explained = append(explained, Interval{From: downtime.From, To: downtime.end() + failoverTime})
 		}
 	}
-	for _, m := range startingBetween(messages, span.From, end+1) {
+	explained = append(explained, partitionDelays(startingBetween(messages, span.From, end+1), end, failoverTime)...)
+	isCovered := b.logsCoverStart || span.From >= b.allLogsSince+timeTolerance
+	return isCovered && mergeOverlapping(explained)[0].To >= end
+}
+
+// partitionDelays returns the intervals in which messages show a partition failing or recovering,
+// during an outage that lasts until end.
+func partitionDelays(messages []message, end, failoverTime Time) (delays []Interval) {
+	for _, m := range messages {
 		endsWithCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Time == end
 		switch {
 		case m.isPartitionFailure():
-			explained = append(explained, Interval{From: m.Time - briefDowntime, To: m.LastTime + 2*briefDowntime})
+			delays = append(delays, Interval{From: m.Time - briefDowntime, To: m.LastTime + 2*briefDowntime})
 		case m.Kind == serverlog.LeaderElectionFailed, m.Kind == serverlog.LogReconfigured, endsWithCatchUp:
 			began := m.Time - max(m.Duration, briefDowntime)
-			explained = append(explained, Interval{From: began, To: m.LastTime + failoverTime})
+			delays = append(delays, Interval{From: began, To: m.LastTime + failoverTime})
 		}
 	}
-	isCovered := b.logsCoverStart || span.From >= b.allLogsSince+timeTolerance
-	return isCovered && mergeOverlapping(explained)[0].To >= end
+	return delays
 }
 
 // loggedLeaderships returns the leaderships that the messages name explicitly, one per epoch, in
@@ -342,10 +365,11 @@ func (in *leaderInference) observeWriter(entry message) {
 	}
 	leader := in.leaderAt(entry.Time)
 	in.addReplacedLeaders(entry, writer, leader)
+	actsAsLeader := entry.Kind == serverlog.AppendWaveFailed || entry.Kind == serverlog.PlacementImproving
 	switch {
 	case entry.Kind == serverlog.LogReconfigured:
 		in.add(caughtUpTime(in.partitionMessages, entry), writer)
-	case entry.Kind != serverlog.AppendWaveFailed && entry.Kind != serverlog.PlacementImproving:
+	case !actsAsLeader:
 	// the writer may have led since its last start
 	case leader == nil && writer.lastDowntime(entry.Time) != nil:
 		in.add(max(entry.Process.FirstTime, writer.lastDowntime(entry.Time).To), writer)
@@ -386,14 +410,14 @@ func (in *leaderInference) addReplacedLeaders(entry message, writer, leader *nod
 
 // caughtUpTime returns when the node that logged a reconfiguration began to serve: after catching
 // up with the log if it had to, and otherwise at once.
-func caughtUpTime(messages []message, extended message) Time {
-	for _, m := range firstMessagesBetween(messages, extended.Time, endOfTime) {
-		isOwnCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Process == extended.Process
-		if isOwnCatchUp && m.Time-m.Duration <= extended.Time {
+func caughtUpTime(messages []message, reconfigured message) Time {
+	for _, m := range firstMessagesBetween(messages, reconfigured.Time, endOfTime) {
+		isOwnCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Process == reconfigured.Process
+		if isOwnCatchUp && m.Time-m.Duration <= reconfigured.Time {
 			return m.Time
 		}
 	}
-	return extended.Time
+	return reconfigured.Time
 }
 
 // preferredLeader returns the replica that leads while all replicas in a ReplicaSetChanged message
@@ -427,11 +451,9 @@ func (b *builder) lastDowntimeOfAll(nodes []cluster.NodeID, at Time) *Downtime {
 	return nil
 }
 
-// leaderlessIntervals returns the intervals of leader in which its node was down or no longer ran
-// the partition. A paused leader resumes unless it was replaced. A leader that shuts down serves
-// until its processor stops.
-func (b *builder) leaderlessIntervals(leader leadership, messages []message) (intervals []Interval) {
-	isOwnStop := func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.Process.Node.ID == leader.ID }
+// downtimesOfLeader returns the intervals of leader in which its node was down. A paused leader
+// resumes unless it was replaced. A leader that shuts down serves until its processor stops.
+func downtimesOfLeader(leader leadership, messages []message) (intervals []Interval) {
 	for _, downtime := range startingBetween(leader.Downtimes, leader.From, leader.end()) {
 		if downtime.To == leader.From {
 			continue
@@ -444,7 +466,7 @@ func (b *builder) leaderlessIntervals(leader leadership, messages []message) (in
 		}
 		if downtime.Cause == Stopped {
 			soon := startingBetween(messages, span.From, span.From+briefDowntime)
-			if i := slices.IndexFunc(soon, isOwnStop); i >= 0 {
+			if i := slices.IndexFunc(soon, leader.isOwnStop); i >= 0 {
 				span.From = soon[i].Time
 			}
 		}
@@ -456,20 +478,23 @@ func (b *builder) leaderlessIntervals(leader leadership, messages []message) (in
 			break
 		}
 	}
+	return intervals
+}
+
+// timeAfterStepDown returns the interval from the stop of the leader's processor to the next
+// leadership, or nil if the processor did not stop.
+func (b *builder) timeAfterStepDown(leader leadership, messages []message) []Interval {
 	// With an inferred leadership, the node may already have been a follower when its processor
 	// stopped.
 	if leader.ID == 0 || leader.epoch == 0 {
-		return intervals
+		return nil
 	}
-	during := startingBetween(messages, leader.From+1, cmp.Or(leader.To, b.To-briefDowntime))
-	if i := slices.IndexFunc(during, isOwnStop); i >= 0 {
-		intervals = append(intervals, Interval{
-			From:        during[i].Time,
-			To:          leader.To,
-			Explanation: leader.displayName + " gave up leadership",
-		})
+	for _, m := range startingBetween(messages, leader.From+1, cmp.Or(leader.To, b.To-briefDowntime)) {
+		if leader.isOwnStop(m) {
+			return []Interval{{From: m.Time, To: leader.To, Explanation: leader.displayName + " gave up leadership"}}
+		}
 	}
-	return intervals
+	return nil
 }
 
 // appendBackoffInterval returns the outage that the AppendWaveFailed message wave implies. The

@@ -56,8 +56,8 @@ func addTimeline(p *page.Page, tl *Timeline) {
 	if len(caveats) > 0 {
 		p.AddBlankLine()
 	}
-	for _, hole := range caveats {
-		p.AddLabelled(0, "Incomplete:", hole)
+	for _, caveat := range caveats {
+		p.AddLabelled(0, "Incomplete:", caveat)
 	}
 }
 

@@ -37,11 +37,10 @@ type Sample struct {
 
 // A content describes what a capture contains. Captures with the same files share it.
 type content struct {
-	source  string // the name to pass to Series.Check
-	failure string // why the capture cannot be used, or empty
-	cluster identity
-	// versions has the versions of the nodes and of the logs, and the sum of all others.
-	versions      [3]uint64
+	source        string // the name to pass to Series.Check
+	failure       string // why the capture cannot be used, or empty
+	cluster       identity
+	versions      documentVersions
 	recorded      Window // when the capture itself says that it was taken
 	nodesModified Time
 	storeValues   []stores.Value
@@ -85,16 +84,18 @@ func (c *content) sample(name string) *Sample {
 
 func (s *Sample) isDated() bool { return s.taken.Earliest != 0 }
 
-// versionsOf returns the value of content.versions.
-func versionsOf(s *snapshots.Snapshot) (versions [3]uint64) {
+// documentVersions has the versions of the nodes and of the logs, and the sum of all others.
+type documentVersions struct{ nodes, logs, others uint64 }
+
+func versionsOf(s *snapshots.Snapshot) (versions documentVersions) {
 	for _, document := range s.Documents {
 		switch document.Kind {
 		case documents.NodesConfig:
-			versions[0] = uint64(document.Version)
+			versions.nodes = uint64(document.Version)
 		case documents.BifrostConfig:
-			versions[1] = uint64(document.Version)
+			versions.logs = uint64(document.Version)
 		default:
-			versions[2] += uint64(document.Version)
+			versions.others += uint64(document.Version)
 		}
 	}
 	return versions
@@ -109,7 +110,13 @@ func nodesModifiedAt(s *snapshots.Snapshot) Time {
 	return timeOf(at)
 }
 
-func compareVersions(a, b *Sample) int { return slices.Compare(a.versions[:], b.versions[:]) }
+func compareVersions(a, b *Sample) int {
+	return cmp.Or(
+		cmp.Compare(a.versions.nodes, b.versions.nodes),
+		cmp.Compare(a.versions.logs, b.versions.logs),
+		cmp.Compare(a.versions.others, b.versions.others),
+	)
+}
 
 // inOrder returns the samples of one cluster, oldest first. Those without a time are placed by the
 // versions of their documents.

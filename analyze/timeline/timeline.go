@@ -228,6 +228,12 @@ func startingBetween[T interface{ startTime() Time }](items []T, from, to Time) 
 	return items[:countBefore(items, to)]
 }
 
+// startingNear returns the subslice of the chronologically sorted items that start at most
+// timeTolerance before or after the given time.
+func startingNear[T interface{ startTime() Time }](items []T, at Time) []T {
+	return startingBetween(items, at-timeTolerance, at+timeTolerance+1)
+}
+
 func compareStartTimes[T interface{ startTime() Time }](a, b T) int {
 	return cmp.Compare(a.startTime(), b.startTime())
 }
@@ -244,19 +250,19 @@ func firstOverlap(intervals []Interval, target Interval) *Interval {
 
 // groupConsecutive groups the items that have the same key and follow each other with pauses of at
 // most maxGap.
-func groupConsecutive[T any, K comparable](items []T, maxGap Time, keyAndSpan func(T) (K, Interval)) (all [][]T) {
-	open := make(map[K]int)
-	until := make(map[K]Time)
+func groupConsecutive[T any, K comparable](items []T, maxGap Time, keyAndSpan func(T) (K, Interval)) (groups [][]T) {
+	lastGroup := make(map[K]int)
+	lastEnd := make(map[K]Time)
 	for _, item := range items {
 		key, span := keyAndSpan(item)
-		if until[key] == 0 || span.From-until[key] > maxGap {
-			open[key] = len(all)
-			all = append(all, nil)
+		if lastEnd[key] == 0 || span.From-lastEnd[key] > maxGap {
+			lastGroup[key] = len(groups)
+			groups = append(groups, nil)
 		}
-		all[open[key]] = append(all[open[key]], item)
-		until[key] = max(until[key], span.To)
+		groups[lastGroup[key]] = append(groups[lastGroup[key]], item)
+		lastEnd[key] = max(lastEnd[key], span.To)
 	}
-	return all
+	return groups
 }
 
 // A Downtime is an interval in which a node was not working. It ends when the node starts or
