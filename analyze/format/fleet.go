@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -206,14 +207,7 @@ func selectForComment(runs []fleetRun) []bool {
 // fleetSummary returns a sentence such as "50 captures: 4 outages. 9 failed, 40 passed, 1 not
 // checked (c12)." suppressed describes the suppressed findings, and may be empty.
 func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
-	count := func(matches func(fleetRow) bool) (n int) {
-		for _, row := range rows {
-			if matches(row) {
-				n++
-			}
-		}
-		return n
-	}
+	count := func(matches func(fleetRow) bool) int { return len(lists.Filter(rows, matches)) }
 	summary := page.Join(wording.Count(len(rows), "capture"), ": ")
 	// "No outage" would be an all-clear, which a capture without live state cannot give.
 	if outages := count(func(row fleetRow) bool { return row.availability == health.Outage }); outages > 0 {

@@ -56,16 +56,22 @@ func githubCommand(name, location, title string, lines ...string) string {
 		githubMessageEscaper.Replace(strings.Join(lines, "\n")) + "\n"
 }
 
+// githubLocation returns the location argument of githubCommand for a position in result.
+func githubLocation(result *diagnosis.Result, at text.Position) string {
+	location := ""
+	if at.File != "" || result.Archive != "" {
+		location = "file=" + githubPropertyEscaper.Replace(reportedPath(result, at.File)) + ","
+	}
+	if line, column := reportedLine(result, at); line > 0 {
+		location += fmt.Sprintf("line=%d,col=%d,", line, column)
+	}
+	return location
+}
+
+// githubLines returns a line for each note and for each visible problem of one capture.
 func githubLines(options Options, result *diagnosis.Result, notes []captureNote) (all []githubLine) {
 	annotate := func(severity lint.Severity, urgency int, at text.Position, title string, lines ...string) {
-		place := ""
-		if at.File != "" || result.Archive != "" {
-			place = "file=" + githubPropertyEscaper.Replace(reportedPath(result, at.File)) + ","
-		}
-		if line, column := reportedLine(result, at); line > 0 {
-			place += fmt.Sprintf("line=%d,col=%d,", line, column)
-		}
-		command := githubCommand(githubCommands[severity], place, title, lines...)
+		command := githubCommand(githubCommands[severity], githubLocation(result, at), title, lines...)
 		all = append(all, githubLine{severity, urgency, command})
 	}
 	for _, n := range notes {
@@ -96,8 +102,8 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 
 // writeGitHub writes the annotations by descending severity, followed by a summary line.
 func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report.Tally) error {
-	slices.SortStableFunc(lines, func(a, out githubLine) int {
-		return cmp.Or(cmp.Compare(out.severity, a.severity), cmp.Compare(out.urgency, a.urgency))
+	slices.SortStableFunc(lines, func(a, b githubLine) int {
+		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
 	})
 	var out strings.Builder
 	for _, line := range lines {

@@ -37,16 +37,21 @@ type gitlabIssue struct {
 // gitlabSeverities are GitLab's severity levels in ascending order.
 var gitlabSeverities = []string{"info", "minor", "major", "critical", "blocker"}
 
+// gitlabSeverity returns one of gitlabSeverities.
+func gitlabSeverity(severity lint.Severity, isUrgent bool) string {
+	if isUrgent {
+		return "blocker"
+	}
+	return [...]string{0: "info", lint.Note: "info", lint.Warning: "major", lint.Error: "critical"}[severity]
+}
+
 func gitlabIssues(_ Options, result *diagnosis.Result, notes []captureNote) (issues []gitlabIssue) {
-	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at text.Position, text string) {
+	add := func(check, fingerprint, severity string, at text.Position, text string) {
 		issue := gitlabIssue{
 			Description: text,
 			Check:       check,
 			Fingerprint: fingerprintHash(result.Name, fingerprint),
-			Severity:    []string{"info", "info", "major", "critical"}[severity],
-		}
-		if urgent {
-			issue.Severity = "blocker"
+			Severity:    severity,
 		}
 		line, _ := reportedLine(result, at)
 		issue.Location.Path = reportedPath(result, at.File)
@@ -56,15 +61,17 @@ func gitlabIssues(_ Options, result *diagnosis.Result, notes []captureNote) (iss
 	for _, n := range notes {
 		if n.severity > 0 {
 			isUrgent := n.severity == lint.Error
-			add(string(n.kind), n.fingerprint, n.severity, isUrgent, text.Position{File: n.file}, n.text)
+			severity := gitlabSeverity(n.severity, isUrgent)
+			add(string(n.kind), n.fingerprint, severity, text.Position{File: n.file}, n.text)
 		}
 	}
 	for _, problem := range result.Problems {
+		severity := gitlabSeverity(problem.Severity, problem.Outage)
 		for _, f := range problem.Causes {
 			parts := []string{report.FindingParagraph(f) + archivePosSuffix(result, f)}
 			parts = append(parts, report.EffectLines(problem)...)
 			description := appendStep(strings.Join(parts, "; effect: "), firstStepText(f.Steps))
-			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(result, f), description)
+			add(f.Rule, f.Fingerprint, severity, findingPos(result, f), description)
 		}
 	}
 	return issues

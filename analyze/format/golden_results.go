@@ -39,15 +39,15 @@ var GoldenResultFormats = map[string]func(page.Options, io.Writer, []GoldenResul
 
 // writeGoldenMarkdown writes a section for each mismatch, and nothing if all captures match their
 // golden files.
-func writeGoldenMarkdown(options page.Options, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenMarkdown(options page.Options, w io.Writer, results []GoldenResult) error {
 	p := &page.Page{Options: options}
-	for _, v := range *page.SanitizedCopy(&verdicts) {
-		if v.problem() == "" {
+	for _, result := range *page.SanitizedCopy(&results) {
+		if result.problem() == "" {
 			continue
 		}
-		p.AddHeading(2, v.Capture, ": ", v.problem())
-		if v.Difference != nil {
-			statediff.AddStandaloneDifference(p, v.Difference)
+		p.AddHeading(2, result.Capture, ": ", result.problem())
+		if result.Difference != nil {
+			statediff.AddStandaloneDifference(p, result.Difference)
 		}
 	}
 	_, err := w.Write(page.RenderMarkdown(p))
@@ -55,17 +55,17 @@ func writeGoldenMarkdown(options page.Options, w io.Writer, verdicts []GoldenRes
 }
 
 // writeGoldenGitHub writes an error annotation for each mismatch, followed by a summary line.
-func writeGoldenGitHub(options page.Options, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenGitHub(options page.Options, w io.Writer, results []GoldenResult) error {
 	var lines []string
-	for _, v := range verdicts {
-		if v.problem() != "" {
-			lines = append(lines, githubCommand("error", "", "golden",
-				strings.TrimSpace(escape.Sanitize(v.Capture+": "+v.problem())+"\n"+plainDifference(options, v))))
+	for _, result := range results {
+		if result.problem() != "" {
+			message := escape.Sanitize(result.Capture+": "+result.problem()) + "\n" + plainDifference(options, result)
+			lines = append(lines, githubCommand("error", "", "golden", strings.TrimSpace(message)))
 		}
 	}
-	summary := wording.CountWithVerb(len(verdicts), "capture", "matches its golden file", "match their golden files")
+	summary := wording.CountWithVerb(len(results), "capture", "matches its golden file", "match their golden files")
 	if len(lines) > 0 {
-		comparisons := wording.Count(len(verdicts), "golden file comparison")
+		comparisons := wording.Count(len(results), "golden file comparison")
 		summary = wording.GroupDigits(len(lines)) + " of " + comparisons + " failed"
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "")+summary)
@@ -73,15 +73,15 @@ func writeGoldenGitHub(options page.Options, w io.Writer, verdicts []GoldenResul
 }
 
 // writeGoldenJUnit writes a JUnit test case for each capture, which fails on a mismatch.
-func writeGoldenJUnit(options page.Options, w io.Writer, verdicts []GoldenResult) error {
+func writeGoldenJUnit(options page.Options, w io.Writer, results []GoldenResult) error {
 	suite := junitSuite{Name: "golden"}
-	for _, v := range verdicts {
-		test := junitCase{Class: "golden", Name: escape.Sanitize(v.Capture)}
-		message := escape.Sanitize(v.Outcome.Reason)
-		details := junitText{plainDifference(options, v)}
-		if !v.Outcome.IsComplete() {
+	for _, result := range results {
+		test := junitCase{Class: "golden", Name: escape.Sanitize(result.Capture)}
+		message := escape.Sanitize(result.Outcome.Reason)
+		details := junitText{plainDifference(options, result)}
+		if !result.Outcome.IsComplete() {
 			test.Error = &junitProblem{notCheckedNote.title(), message, details}
-		} else if v.Outcome.State == outcome.Failed {
+		} else if result.Outcome.State == outcome.Failed {
 			test.Failure = &junitProblem{"golden", message, details}
 		}
 		suite.add(test)
@@ -93,10 +93,10 @@ func writeGoldenJUnit(options page.Options, w io.Writer, verdicts []GoldenResult
 	return out.finish()
 }
 
-// plainDifference renders the difference in v as text without colours, or returns "" if v has none.
-func plainDifference(options page.Options, v GoldenResult) string {
-	if v.Difference == nil {
+// plainDifference renders the difference in result without colours, or returns "" if it has none.
+func plainDifference(options page.Options, result GoldenResult) string {
+	if result.Difference == nil {
 		return ""
 	}
-	return strings.TrimSpace(page.Options{Width: options.Width}.Render(statediff.Printable(v.Difference)))
+	return strings.TrimSpace(page.Options{Width: options.Width}.Render(statediff.Printable(result.Difference)))
 }

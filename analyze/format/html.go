@@ -159,12 +159,21 @@ type htmlProblem struct {
 }
 
 func (p *htmlPrinter) printResult(result *diagnosis.Result) error {
-	result = page.SanitizedCopy(result)
+	article := p.newCluster(page.SanitizedCopy(result))
+	var b strings.Builder
+	err := htmlTemplate().ExecuteTemplate(&b, "cluster", article)
+	article.HTML = template.HTML(b.String()) //nolint:gosec // by a template
+	p.Clusters = append(p.Clusters, article.htmlArticle)
+	return err
+}
+
+// newCluster returns the template data of the next capture. result must be sanitized.
+func (p *htmlPrinter) newCluster(result *diagnosis.Result) *htmlCluster {
 	article := &htmlCluster{
 		Result:     result,
 		rules:      p.rules,
 		Subtitle:   diagnosis.CaptureSummary(cmp.Or(result.ClusterName, result.Name), result),
-		StatusRows: diagnosis.CurrentStatusRows(result.Health, true),
+		StatusRows: htmlStatusRows(result),
 		Map:        newHTMLMap(result),
 	}
 	article.Name = result.Name.String()
@@ -175,13 +184,6 @@ func (p *htmlPrinter) printResult(result *diagnosis.Result) error {
 	article.Colour = diagnosis.VerdictStyles[result.Verdict.Severity]
 	explanation := wording.JoinNonEmpty(" ", result.Verdict.AfterLabel(), result.Verdict.Caveats)
 	article.Headline = page.Join(colourLabel(article.Verdict, article.Colour), explanation)
-	// A single node has no redundancy by design, so do not warn about it.
-	if diagnosis.StatusRank(result.Health) == 0 && result.Inventory.Nodes == 1 {
-		for i := range article.StatusRows {
-			article.StatusRows[i].Alert = ""
-			article.StatusRows[i].Detail = ""
-		}
-	}
 	article.PlainText = plainSummary(article.Subtitle, result)
 	if result.Timeline != nil {
 		article.Chart = newTimelineChart(result.Timeline, result.Timeline.CondensedEvents(timeline.MaxEventsShown))
@@ -194,11 +196,20 @@ func (p *htmlPrinter) printResult(result *diagnosis.Result) error {
 	article.FindingCounts = tally.FormatFindings(lint.Note).String()
 	article.CaveatBlocks = diagnosis.CaveatBlocks(result)
 	article.UndecidedBlocks = diagnosis.UndecidedBlocks(result)
-	var b strings.Builder
-	err := htmlTemplate().ExecuteTemplate(&b, "cluster", article)
-	article.HTML = template.HTML(b.String()) //nolint:gosec // by a template
-	p.Clusters = append(p.Clusters, article.htmlArticle)
-	return err
+	return article
+}
+
+// htmlStatusRows returns the rows of the status table. A single node has no redundancy by design,
+// so its rows do not warn about that.
+func htmlStatusRows(result *diagnosis.Result) []page.StatusRow {
+	rows := diagnosis.CurrentStatusRows(result.Health, true)
+	if diagnosis.StatusRank(result.Health) == 0 && result.Inventory.Nodes == 1 {
+		for i := range rows {
+			rows[i].Alert = ""
+			rows[i].Detail = ""
+		}
+	}
+	return rows
 }
 
 // plainSummary returns subtitle, the verdict and the plan of result as text without colours.
@@ -233,7 +244,7 @@ func sentenceCase(label string) string {
 const maxHTMLFindingsPerProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
-	view := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
+	view := htmlProblem{Problem: p, Findings: p.Findings()}
 	withNodesets := lists.Filter(view.Findings, report.HasNodeset)
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
 		rows, rest := new(report.NodesetLister).Next(withNodesets, unit, lint.Note)
@@ -243,15 +254,23 @@ func newHTMLProblem(p *analyze.Problem) htmlProblem {
 	}
 	view.OmittedFindings = max(len(view.Findings)-maxHTMLFindingsPerProblem, 0)
 	view.Findings = view.Findings[:len(view.Findings)-view.OmittedFindings]
-	lines := report.SourceLines(view.Findings)
-	for _, f := range view.Findings {
+	view.Excerpts = sourceExcerpts(view.Findings)
+	return view
+}
+
+// sourceExcerpts returns the source line of each finding in three parts: the text before the value
+// that the finding points at, the value, and the rest. It omits lines without a letter.
+func sourceExcerpts(findings []*lint.Finding) map[*lint.Finding][]string {
+	excerpts := make(map[*lint.Finding][]string)
+	lines := report.SourceLines(findings)
+	for _, f := range findings {
 		if text, caret := report.CutExcerpt(lines[f.Pos]); strings.ContainsFunc(text, unicode.IsLetter) {
 			before := page.TerminalWidths.Truncate(text, caret, "")
 			value := leadingValuePattern().FindString(text[len(before):])
-			view.Excerpts[f] = []string{before, value, text[len(before)+len(value):]}
+			excerpts[f] = []string{before, value, text[len(before)+len(value):]}
 		}
 	}
-	return view
+	return excerpts
 }
 
 // leadingValuePattern matches the JSON value at the start of a string, which an excerpt highlights.

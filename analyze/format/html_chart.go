@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -110,6 +111,8 @@ const (
 	maxPartitionLanes = 8
 	maxNodeLanes      = 6
 	maxEventPins      = 12
+	maxLabelBytes     = 14
+	maxNodesInLabel   = 3
 )
 
 // newTimelineChart lays out a chart of t with the given events. It returns nil if t covers no time.
@@ -152,6 +155,7 @@ func (b *timelineChart) addHeading(text string) {
 	b.Lanes = append(b.Lanes, chartLane{Label: text, Kind: "heading", Height: headingHeight})
 }
 
+// offsetOf returns the horizontal position of t in percent, clamped to the chart.
 func (b *timelineChart) offsetOf(t timeline.Time) float64 {
 	from, to := b.span.Earliest, b.span.Latest
 	return 100 * float64(min(max(t, from), to)-from) / float64(to-from)
@@ -180,7 +184,9 @@ func (b *timelineChart) newMark(class, description string, from, to timeline.Tim
 // placeLabel chooses a placement for the duration label that fits between the offsets previousEnd
 // and nextStart.
 func (m *laneMark) placeLabel(previousEnd, nextStart float64) {
-	switch room := 3 + 2.2*float64(len([]rune(m.DurationLabel))); {
+	const padding, characterWidth = 3, 2.2 // in percent of the chart
+	room := padding + characterWidth*float64(len([]rune(m.DurationLabel)))
+	switch {
 	case m.Width >= room:
 		m.LabelPlacement = "inside"
 	case m.End()+room <= nextStart:
@@ -202,29 +208,38 @@ func (b *timelineChart) newMarks(class, description string, intervals []timeline
 func (b *timelineChart) addLane(lane chartLane, since timeline.Time, marks []laneMark) {
 	lane.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
-	at := b.offsetOf(since)
-	for i, mark := range append(marks, laneMark{From: b.offsetOf(b.To)}) {
+	drawnUntil := b.offsetOf(since)
+	for i, mark := range marks {
 		if mark.DurationLabel != "" {
-			next := 100.0
-			hasLabel := func(later laneMark) bool { return later.DurationLabel != "" }
-			if k := slices.IndexFunc(marks[i+1:], hasLabel); k >= 0 {
-				next = marks[i+1+k].From
-			}
-			mark.placeLabel(at, next)
+			mark.placeLabel(drawnUntil, firstLabelledOffset(marks[i+1:]))
 		}
-		if mark.From > at {
-			background := cmp.Or(lane.backgroundClass, "available")
-			lane.Marks = append(lane.Marks, laneMark{Class: background, From: at, Width: mark.From - at})
-		}
-		at = max(at, mark.End())
-		if mark.Class != "" {
-			lane.Marks = append(lane.Marks, mark)
-		}
+		lane.addBackground(drawnUntil, mark.From)
+		lane.Marks = append(lane.Marks, mark)
+		drawnUntil = max(drawnUntil, mark.End())
 	}
+	lane.addBackground(drawnUntil, b.offsetOf(b.To))
 	const uncovered = "Unknown: the server logs do not cover this time"
 	lane.Marks = append(lane.Marks, b.between("unknown", uncovered, b.span.Earliest, b.From)...)
 	lane.Marks = append(lane.Marks, b.between("unknown", uncovered, b.To, b.span.Latest)...)
 	b.Lanes = append(b.Lanes, lane)
+}
+
+// addBackground fills the lane between two offsets, if there is room between them.
+func (l *chartLane) addBackground(from, to float64) {
+	if to > from {
+		l.Marks = append(l.Marks, laneMark{Class: cmp.Or(l.backgroundClass, "available"), From: from, Width: to - from})
+	}
+}
+
+// firstLabelledOffset returns where the first of marks with a label begins, or else the right edge
+// of the chart.
+func firstLabelledOffset(marks []laneMark) float64 {
+	for _, mark := range marks {
+		if mark.DurationLabel != "" {
+			return mark.From
+		}
+	}
+	return 100
 }
 
 // A partitionGroup holds the partitions that share a lane, which shows the first of them.
@@ -237,33 +252,14 @@ type partitionGroup struct {
 // groupPartitions returns a group for each partition. Above maxPartitionLanes, partitions that were
 // unavailable at the same times share a group, and the last group takes all that remain.
 func (b *timelineChart) groupPartitions() []*partitionGroup {
-	var groups []*partitionGroup
-	known := make(map[string]*partitionGroup)
-	for i := range b.Partitions {
-		partition := &b.Partitions[i]
-		key := fmt.Sprint(partition.ID)
-		if len(b.Partitions) > maxPartitionLanes {
-			key = ""
-			for _, s := range slices.Concat(partition.Outages, partition.Unknown) {
-				key += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(s.From), b.offsetOf(cmp.Or(s.To, b.To)))
-			}
-		}
-		group := known[key]
-		if group == nil {
-			group = &partitionGroup{first: partition}
-			for _, s := range partition.Outages {
-				group.longest = max(group.longest, cmp.Or(s.To, b.To)-s.From)
-			}
-			known[key] = group
-			groups = append(groups, group)
-		}
-		group.ids = append(group.ids, partition.ID)
+	if len(b.Partitions) <= maxPartitionLanes {
+		byID := func(p timeline.Partition) cluster.PartitionID { return p.ID }
+		return lists.Map(lists.GroupBy(b.Partitions, byID), b.newPartitionGroup)
 	}
-	if len(b.Partitions) > maxPartitionLanes {
-		slices.SortStableFunc(groups, func(x, y *partitionGroup) int {
-			return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.first.Unknown), len(y.first.Unknown)))
-		})
-	}
+	groups := lists.Map(lists.GroupBy(b.Partitions, b.laneShape), b.newPartitionGroup)
+	slices.SortStableFunc(groups, func(x, y *partitionGroup) int {
+		return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.first.Unknown), len(y.first.Unknown)))
+	})
 	if len(groups) <= maxPartitionLanes {
 		return groups
 	}
@@ -275,10 +271,30 @@ func (b *timelineChart) groupPartitions() []*partitionGroup {
 	return groups[:maxPartitionLanes]
 }
 
+// laneShape returns a key that is equal for partitions whose marks have the same offsets, rounded
+// to whole percents.
+func (b *timelineChart) laneShape(partition timeline.Partition) (shape string) {
+	for _, span := range slices.Concat(partition.Outages, partition.Unknown) {
+		shape += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(span.From), b.offsetOf(cmp.Or(span.To, b.To)))
+	}
+	return shape
+}
+
+func (b *timelineChart) newPartitionGroup(partitions []timeline.Partition) *partitionGroup {
+	group := &partitionGroup{first: &partitions[0]}
+	for _, partition := range partitions {
+		group.ids = append(group.ids, partition.ID)
+	}
+	for _, outage := range group.first.Outages {
+		group.longest = max(group.longest, cmp.Or(outage.To, b.To)-outage.From)
+	}
+	return group
+}
+
 func (b *timelineChart) addPartitionLanes() {
 	for _, group := range b.groupPartitions() {
 		lane := chartLane{Label: wording.IDRanges(group.ids), Title: wording.NounWithIDs("partition", group.ids)}
-		if len(lane.Label) > 14 {
+		if len(lane.Label) > maxLabelBytes {
 			lane.Detail = lane.Label
 			lane.Label = fmt.Sprintf("%d of %d", len(group.ids), len(b.Partitions))
 		}
@@ -314,9 +330,9 @@ func (b *timelineChart) addNodeLanes() {
 	}
 	if len(alwaysUp) > 0 {
 		lane := chartLane{Label: wording.JoinAnd(alwaysUp), Title: wording.JoinAnd(alwaysUp)}
-		if len(alwaysUp) > 3 {
-			lane.Label = wording.Join(alwaysUp[:3], ", ")
-			lane.Detail = fmt.Sprintf("and %d more", len(alwaysUp)-3)
+		if len(alwaysUp) > maxNodesInLabel {
+			lane.Label = wording.Join(alwaysUp[:maxNodesInLabel], ", ")
+			lane.Detail = fmt.Sprintf("and %d more", len(alwaysUp)-maxNodesInLabel)
 		}
 		b.addLane(lane, b.From, nil)
 	}
@@ -354,18 +370,7 @@ func (b *timelineChart) addNodeLane(node timeline.Node) {
 // addEvents numbers the maxEventPins most important events and spaces their labels so that they do
 // not overlap.
 func (b *timelineChart) addEvents(all []timeline.Event) {
-	var outages, others, routine []int // indexes into all, by descending importance
-	for i, e := range all {
-		switch {
-		case e.IsHarmful(), e.Error != "":
-			outages = append(outages, i)
-		case e.IsRoutine(), e.IsDetail:
-			routine = append(routine, i)
-		default:
-			others = append(others, i)
-		}
-	}
-	numbered := slices.Concat(outages, others, routine)[:min(len(all), maxEventPins)]
+	numbered := indexesByImportance(all)[:min(len(all), maxEventPins)]
 	for i, e := range all {
 		if e.Name == "" { // a title that starts with a name keeps its case
 			e.Title = wording.Capitalize(e.Title)
@@ -380,6 +385,22 @@ func (b *timelineChart) addEvents(all []timeline.Event) {
 		}
 	}
 	b.spacePinLabels()
+}
+
+// indexesByImportance returns the indexes of all events, the most important first.
+func indexesByImportance(all []timeline.Event) []int {
+	var outages, others, routine []int
+	for i, e := range all {
+		switch {
+		case e.IsHarmful(), e.Error != "":
+			outages = append(outages, i)
+		case e.IsRoutine(), e.IsDetail:
+			routine = append(routine, i)
+		default:
+			others = append(others, i)
+		}
+	}
+	return slices.Concat(outages, others, routine)
 }
 
 // spacePinLabels resolves overlapping labels twice, once by pushing right and once by pushing left.
@@ -427,21 +448,34 @@ var tickIntervals = []time.Duration{
 
 const targetTickCount = 6
 
-func (b *timelineChart) addTicks() {
-	step := tickIntervals[len(tickIntervals)-1]
-	for _, s := range slices.Backward(tickIntervals) {
-		if time.Duration(b.span.Latest-b.span.Earliest)/s < targetTickCount {
-			step = s
+// tickInterval returns the shortest interval that fits into length fewer than targetTickCount
+// times, or else the longest.
+func tickInterval(length time.Duration) time.Duration {
+	for _, interval := range tickIntervals {
+		if length/interval < targetTickCount {
+			return interval
 		}
 	}
-	layout := "15:04"
-	if step < time.Minute {
-		layout = time.TimeOnly
-	} else if step >= 365*24*time.Hour {
-		layout = "Jan 2006"
-	} else if step >= 24*time.Hour {
-		layout = "2 Jan"
+	return tickIntervals[len(tickIntervals)-1]
+}
+
+// tickLayout returns the time layout for ticks that are step apart.
+func tickLayout(step time.Duration) string {
+	switch {
+	case step < time.Minute:
+		return time.TimeOnly
+	case step < 24*time.Hour:
+		return "15:04"
+	case step < 365*24*time.Hour:
+		return "2 Jan"
 	}
+	return "Jan 2006"
+}
+
+// addTicks labels the time axis at the multiples of a round interval.
+func (b *timelineChart) addTicks() {
+	step := tickInterval(time.Duration(b.span.Latest - b.span.Earliest))
+	layout := tickLayout(step)
 	first := (b.span.Earliest/timeline.Time(step) + 1) * timeline.Time(step)
 	for at := first; at < b.span.Latest && len(b.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
 		b.Ticks = append(b.Ticks, axisTick{b.offsetOf(at), at.UTC().Format(layout)})

@@ -98,12 +98,7 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 
 // addNodes fills m.FailureDomains, and returns the nodes whose failure would cause an outage.
 func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID) {
-	forecasts := make(map[string]*diagnosis.Forecast)
-	for _, f := range slices.Concat(result.Layout.Restarts, result.Layout.Failures) {
-		if len(f.Nodes) == 1 || f.Domain != "" {
-			forecasts[cmp.Or(f.Domain, f.Nodes[0].String())] = &f
-		}
-	}
+	forecasts := forecastsBySelector(result.Layout)
 	neededBy := logsByAbsentMember(result)
 	for _, described := range result.Layout.Nodes {
 		node := htmlNode{NodeDescription: described, NeededBy: neededBy[described.Node]}
@@ -121,21 +116,39 @@ func (m *htmlMap) addNodes(result *diagnosis.Result) (critical []cluster.NodeID)
 		if node.IsCritical {
 			critical = append(critical, described.Node)
 		}
-		group := failureDomainOf(described.Location)
-		i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.Domain == group.Domain })
-		if i < 0 {
-			group.Impact, group.IsCritical = m.describeImpact(&htmlNode{}, forecasts[group.Domain])
-			i = len(m.FailureDomains)
-			m.FailureDomains = append(m.FailureDomains, group)
-		}
-		m.FailureDomains[i].Nodes = append(m.FailureDomains[i].Nodes, node)
+		m.addToDomain(node, forecasts)
 	}
 	slices.SortFunc(m.FailureDomains, func(a, b htmlDomain) int { return cmp.Compare(a.Domain, b.Domain) })
 	return critical
 }
 
+// forecastsBySelector indexes the forecasts for single nodes and for failure domains by selectors
+// such as "N3" and "zone:eu.a".
+func forecastsBySelector(layout *diagnosis.Layout) map[string]*diagnosis.Forecast {
+	forecasts := make(map[string]*diagnosis.Forecast)
+	for _, f := range slices.Concat(layout.Restarts, layout.Failures) {
+		if len(f.Nodes) == 1 || f.Domain != "" {
+			forecasts[cmp.Or(f.Domain, f.Nodes[0].String())] = &f
+		}
+	}
+	return forecasts
+}
+
+// addToDomain adds node to its failure domain, and adds the domain if it is new.
+func (m *htmlMap) addToDomain(node htmlNode, forecasts map[string]*diagnosis.Forecast) {
+	group := failureDomainOf(node.Location)
+	i := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.Domain == group.Domain })
+	if i < 0 {
+		group.Impact, group.IsCritical = m.describeImpact(&htmlNode{}, forecasts[group.Domain])
+		i = len(m.FailureDomains)
+		m.FailureDomains = append(m.FailureDomains, group)
+	}
+	m.FailureDomains[i].Nodes = append(m.FailureDomains[i].Nodes, node)
+}
+
 // setSummary states which failures the cluster tolerates. critical is the result of addNodes.
 func (m *htmlMap) setSummary(result *diagnosis.Result, critical []cluster.NodeID) {
+	const maxListedNodes = 6
 	domain := slices.IndexFunc(m.FailureDomains, func(d htmlDomain) bool { return d.IsCritical })
 	switch {
 	case result.Layout.Failures == nil:
@@ -148,7 +161,7 @@ func (m *htmlMap) setSummary(result *diagnosis.Result, critical []cluster.NodeID
 		m.Summary = "The cluster tolerates the failure of any one node."
 	case len(critical) == len(result.Layout.Nodes)-len(result.Health.Unresponsive):
 		m.Summary = "Every node that is up is a single point of failure."
-	case len(critical) > maxPartitionColumns/4:
+	case len(critical) > maxListedNodes:
 		m.Summary = fmt.Sprintf("%d nodes are single points of failure.", len(critical))
 	default:
 		m.Summary = wording.JoinAnd(critical) +
@@ -199,14 +212,7 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 		}
 		return "", false
 	}
-	partitions := wording.Count(len(forecast.Partitions), "partition")
-	maxListed := 6
-	if m.IsWide() {
-		maxListed = 3
-	}
-	if count := len(forecast.Partitions); count <= maxListed {
-		partitions = wording.Plural(count, "partition ", "partitions ") + wording.JoinAnd(forecast.Partitions)
-	}
+	partitions := m.describePartitions(forecast.Partitions)
 	switch {
 	case node.IsDown && len(forecast.Partitions) > 0:
 		return "a restart restores " + partitions, false
@@ -228,4 +234,16 @@ func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (
 		return "unknown", false
 	}
 	return "nothing", false
+}
+
+// describePartitions lists the partitions if they fit into a cell, and otherwise counts them.
+func (m *htmlMap) describePartitions(ids []cluster.PartitionID) string {
+	maxListed := 6
+	if m.IsWide() {
+		maxListed = 3
+	}
+	if len(ids) > maxListed {
+		return wording.Count(len(ids), "partition")
+	}
+	return wording.Plural(len(ids), "partition ", "partitions ") + wording.JoinAnd(ids)
 }

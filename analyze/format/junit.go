@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -12,6 +11,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
@@ -68,9 +68,8 @@ func newJUnitSuite(result *diagnosis.Result, notes []captureNote) junitSuite {
 		}
 		suite.add(test)
 	}
-	problems := result.Problems
 	for i := range result.RuleResults {
-		suite.add(junitRuleCase(result, &result.RuleResults[i], problems))
+		suite.add(junitRuleCase(result, &result.RuleResults[i], result.Problems))
 	}
 	return suite
 }
@@ -96,11 +95,11 @@ func (s *junitSuite) add(test junitCase) {
 // problem that fails the capture. The rule's other findings go to system-out.
 func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult, problems []*analyze.Problem) junitCase {
 	test := junitCase{Class: junitClassEscaper.Replace(result.Name.String()), Name: rule.Rule}
-	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == rule.Rule })
-	failing := i >= 0 && result.Criteria.Fails(problems[i].Severity)
+	problem := lists.FindFirst(problems, func(p *analyze.Problem) bool { return p.Rule() == rule.Rule })
+	failing := problem != nil && result.Criteria.Fails(problem.Severity)
 	var others []*lint.Finding
-	for k := range result.Findings {
-		f := &result.Findings[k]
+	for i := range result.Findings {
+		f := &result.Findings[i]
 		isInFailure := failing && f.Suppressed == nil && len(f.CausedBy) == 0
 		if f.Rule == rule.Rule && !isInFailure {
 			others = append(others, f)
@@ -111,8 +110,8 @@ func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult, problems 
 	}
 	text := ""
 	if failing {
-		text = junitFindings(problems[i].Causes)
-		for _, line := range report.EffectLines(problems[i]) {
+		text = junitFindings(problem.Causes)
+		for _, line := range report.EffectLines(problem) {
 			text += "\neffect: " + line + "\n"
 		}
 	}
@@ -121,14 +120,14 @@ func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult, problems 
 		details := junitText{"this is a bug in restate-lint: please report it\n" + text}
 		test.Error = &junitProblem{"crashed", rule.Crash, details}
 	case failing:
-		test.Failure = &junitProblem{problems[i].Severity.String(), problems[i].Title, junitText{text}}
+		test.Failure = &junitProblem{problem.Severity.String(), problem.Title, junitText{text}}
 	case rule.State == analyze.Undecided:
 		test.Skipped = &junitProblem{Message: "undecided, " + rule.WhyUndecided()}
 	case rule.State == analyze.NotApplicable:
 		test.Skipped = &junitProblem{Message: "does not apply to this release of Restate, or to this cluster"}
 	case rule.State == analyze.Suppressed:
 		test.Skipped = &junitProblem{Message: wording.Count(rule.Suppressed, "finding") + " suppressed"}
-	case i < 0 && rule.State == analyze.Found:
+	case problem == nil && rule.State == analyze.Found:
 		test.Skipped = &junitProblem{Message: "see the rules that found the cause"}
 	}
 	return test

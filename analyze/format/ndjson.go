@@ -59,41 +59,25 @@ func resultRows(result *diagnosis.Result) []NDJSONRow {
 		Step:  firstStepText(result.Steps),
 	}}
 	for i := range result.Findings {
-		finding := &result.Findings[i]
-		kind := "finding"
-		if finding.Suppressed != nil {
-			kind = "suppressed"
-		}
-		rows = append(rows, NDJSONRow{
-			Kind:        kind,
-			Rule:        finding.Rule,
-			Severity:    finding.Severity.String(),
-			Entity:      finding.Entity(),
-			Fingerprint: finding.Fingerprint,
-			Title:       finding.Title,
-			Affected:    finding.Active().Len(),
-			File:        string(finding.Pos.File),
-			Line:        finding.Pos.Line,
-			Step:        firstStepText(finding.Steps),
-		})
+		rows = append(rows, findingRow(&result.Findings[i]))
 	}
-	for _, n := range captureNotes(result) {
-		if n.kind != statusNote && n.kind != undecidedNote {
+	for _, note := range captureNotes(result) {
+		if note.kind != statusNote && note.kind != undecidedNote {
 			rows = append(rows, NDJSONRow{
-				Kind:     string(n.kind),
-				Severity: wording.NonZero(n.severity),
-				Title:    n.text,
-				File:     string(n.file),
+				Kind:     string(note.kind),
+				Severity: wording.NonZero(note.severity),
+				Title:    note.text,
+				File:     string(note.file),
 			})
 		}
 	}
-	for _, o := range result.RuleResults {
-		if o.State == analyze.Undecided {
+	for _, rule := range result.RuleResults {
+		if rule.State == analyze.Undecided {
 			rows = append(rows, NDJSONRow{
 				Kind:     string(undecidedNote),
-				Rule:     o.Rule,
-				Severity: o.Severity.String(),
-				Title:    o.WhyUndecided(),
+				Rule:     rule.Rule,
+				Severity: rule.Severity.String(),
+				Title:    rule.WhyUndecided(),
 			})
 		}
 	}
@@ -109,6 +93,26 @@ func resultRows(result *diagnosis.Result) []NDJSONRow {
 		}
 	}
 	return rows
+}
+
+// findingRow returns the row of a finding, without the columns that describe its capture.
+func findingRow(finding *lint.Finding) NDJSONRow {
+	kind := "finding"
+	if finding.Suppressed != nil {
+		kind = "suppressed"
+	}
+	return NDJSONRow{
+		Kind:        kind,
+		Rule:        finding.Rule,
+		Severity:    finding.Severity.String(),
+		Entity:      finding.Entity(),
+		Fingerprint: finding.Fingerprint,
+		Title:       finding.Title,
+		Affected:    finding.Active().Len(),
+		File:        string(finding.Pos.File),
+		Line:        finding.Pos.Line,
+		Step:        firstStepText(finding.Steps),
+	}
 }
 
 func failureRows(failures []analyze.CaptureFailure) (rows []NDJSONRow) {
@@ -129,10 +133,10 @@ func failureRows(failures []analyze.CaptureFailure) (rows []NDJSONRow) {
 func writeRows(w io.Writer, rows []NDJSONRow) error {
 	for _, row := range rows {
 		line, err := escape.MarshalJSON(row, "", "")
-		if err == nil {
-			_, err = w.Write(append(line, '\n'))
-		}
 		if err != nil {
+			return err
+		}
+		if _, err := w.Write(append(line, '\n')); err != nil {
 			return err
 		}
 	}

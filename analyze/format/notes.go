@@ -65,30 +65,56 @@ func captureNotes(result *diagnosis.Result) []captureNote {
 	legend := report.Legend(page.Options{}, result.NodeNames, report.InvolvedNodes(&result.Result))
 	verdict := appendStep(result.Verdict.WithCaveats(), wording.If(result.Verdict.Severity > 0, legend))
 	verdict = appendStep(verdict, firstStepText(result.Steps))
-	notes := []captureNote{{statusNote, "health", "health", severity, "", verdict}}
+	notes := []captureNote{{kind: statusNote, fingerprint: "health", name: "health", severity: severity, text: verdict}}
 	notes = append(notes, outcomeNotes(result)...)
-	for _, o := range result.RuleResults {
-		if o.State == analyze.Crashed {
-			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",
-				"the rule " + o.Rule + " crashed, so its findings may be incomplete: " + o.Crash})
+	for _, rule := range result.RuleResults {
+		if rule.State == analyze.Crashed {
+			notes = append(notes, captureNote{
+				kind:        ruleCrashNote,
+				fingerprint: "crashed/" + rule.Rule,
+				name:        rule.Rule,
+				severity:    lint.Error,
+				text:        "the rule " + rule.Rule + " crashed, so its findings may be incomplete: " + rule.Crash,
+			})
 		}
 	}
-	for _, gap := range result.Gaps {
-		name := report.FormatGapSource(gap)
-		switch last := &notes[len(notes)-1]; {
-		case last.fingerprint == "gap/"+name:
-			last.text += "; " + gap.Reason
-		case gap.Source == "" || report.IsExpectedGap(gap):
-		case gap.IsUnreadable():
-			notes = append(notes, captureNote{unreadableNote, "gap/" + name, "gap/" + name, lint.Error, gap.Source,
-				name + " could not be read: " + gap.Reason})
-		default:
-			notes = append(notes, captureNote{gapNote, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
-		}
-	}
+	notes = append(notes, gapNotes(result.Gaps)...)
 	for _, absent := range report.MissingDocuments(&result.Result) {
-		notes = append(notes, captureNote{undecidedNote, "undecided/" + absent.Document, absent.Document, 0, "",
-			"not checked, because " + absent.Document + " is missing: " + strings.Join(absent.Rules, ", ")})
+		notes = append(notes, captureNote{
+			kind:        undecidedNote,
+			fingerprint: "undecided/" + absent.Document,
+			name:        absent.Document,
+			text:        "not checked, because " + absent.Document + " is missing: " + strings.Join(absent.Rules, ", "),
+		})
+	}
+	return notes
+}
+
+// gapNotes returns a note for each unexpected gap in a file. Consecutive gaps of one source share a
+// note.
+func gapNotes(gaps []analyze.ListedGap) (notes []captureNote) {
+	for _, gap := range gaps {
+		name := report.FormatGapSource(gap)
+		fingerprint := "gap/" + name
+		if last := len(notes) - 1; last >= 0 && notes[last].fingerprint == fingerprint {
+			notes[last].text += "; " + gap.Reason
+			continue
+		}
+		if gap.Source == "" || report.IsExpectedGap(gap) {
+			continue
+		}
+		note := captureNote{fingerprint: fingerprint, file: gap.Source}
+		if gap.IsUnreadable() {
+			note.kind = unreadableNote
+			note.name = fingerprint
+			note.severity = lint.Error
+			note.text = name + " could not be read: " + gap.Reason
+		} else {
+			note.kind = gapNote
+			note.name = name
+			note.text = name + ": " + gap.Reason
+		}
+		notes = append(notes, note)
 	}
 	return notes
 }
@@ -107,7 +133,9 @@ func outcomeNotes(result *diagnosis.Result) []captureNote {
 		}
 		kind = failedNote
 	}
-	return []captureNote{{kind, string(kind), "capture", lint.Error, "", result.Outcome.Reason}}
+	return []captureNote{
+		{kind: kind, fingerprint: string(kind), name: "capture", severity: lint.Error, text: result.Outcome.Reason},
+	}
 }
 
 // appendStep appends a remediation step to text as a new sentence. An empty step leaves text

@@ -180,7 +180,7 @@ func writePrometheus(w io.Writer, _ Options, captures []captureSamples, _ *repor
 			for _, s := range c.byGauge[i] {
 				labels := append([]string{"cluster_name", c.cluster, "capture", name}, s.labels...)
 				fmt.Fprintf(&out, "%srestate_lint_%s%s %d\n", header, g.name, formatLabels(labels), s.value)
-				header = ""
+				header = "" // precedes only the first sample
 			}
 		}
 	}

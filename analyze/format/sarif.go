@@ -85,9 +85,9 @@ func sarifNotification(id noteKind, level, text string) sarifObject {
 	return sarifObject{"descriptor": sarifObject{"id": id}, "level": level, "message": message}
 }
 
-func sarifResult(result *diagnosis.Result, rule, fingerprint, level, message string, place sarifObject) sarifObject {
+func sarifResult(result *diagnosis.Result, rule, fingerprint, level, message string, location sarifObject) sarifObject {
 	return sarifObject{
-		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarifObject{place},
+		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarifObject{location},
 		"partialFingerprints": sarifObject{
 			"restateLintEntity/v1": fingerprint,
 			// Code scanning matches alerts across runs by this fingerprint. By default it hashes
@@ -124,34 +124,15 @@ func sarifProperties(result *diagnosis.Result, finding *lint.Finding) sarifObjec
 }
 
 func sarifFinding(checked *diagnosis.Result, finding *lint.Finding) sarifObject {
-	message := escapeSARIFMessage(report.FindingParagraph(finding) + archivePosSuffix(checked, finding))
-	var places []sarifObject
-	evidence := finding.Evidence
-	if len(evidence) > 0 && evidence[0].IsExample() { // the first example is the finding's own location
-		evidence = evidence[1:]
-	}
-	for i, related := range evidence {
-		if related.IsExample() {
-			related.Message = "also " + related.Subject.DisplayName()
-		}
-		if related.Pos.File == "" {
-			message += "; " + escapeSARIFMessage(related.Message)
-			continue
-		}
-		place := sarifLocation(checked, related.Pos)
-		place["id"] = i + 1
-		place["message"] = sarifText(escapeSARIFMessage(related.Message))
-		places = append(places, place)
-		linkText := sarifPlaceholderPattern().ReplaceAllString(sarifBracketEscaper.Replace(related.Message), "{$0}")
-		message += fmt.Sprintf("; [%s](%d)", linkText, i+1)
-	}
+	clauses, relatedLocations := sarifEvidence(checked, finding.Evidence)
+	message := escapeSARIFMessage(report.FindingParagraph(finding)+archivePosSuffix(checked, finding)) + clauses
 	message = appendStep(message, escapeSARIFMessage(firstStepText(finding.Steps)))
 	location := sarifLocation(checked, findingPos(checked, finding))
 	location["logicalLocations"] = sarifLogicalLocations(&finding.Subject)
 	result := sarifResult(checked, finding.Rule, finding.Fingerprint, finding.Severity.String(), message, location)
 	result["properties"] = sarifProperties(checked, finding)
-	if len(places) > 0 {
-		result["relatedLocations"] = places
+	if len(relatedLocations) > 0 {
+		result["relatedLocations"] = relatedLocations
 	}
 	if s := finding.Suppressed; s != nil {
 		result["suppressions"] = []sarifObject{{
@@ -160,6 +141,30 @@ func sarifFinding(checked *diagnosis.Result, finding *lint.Finding) sarifObject 
 		}}
 	}
 	return result
+}
+
+// sarifEvidence returns the evidence of a finding as escaped clauses for its message, and the
+// related locations that they link to.
+func sarifEvidence(checked *diagnosis.Result, evidence []lint.Evidence) (clauses string, locations []sarifObject) {
+	if len(evidence) > 0 && evidence[0].IsExample() { // the first example is the finding's own location
+		evidence = evidence[1:]
+	}
+	for i, related := range evidence {
+		if related.IsExample() {
+			related.Message = "also " + related.Subject.DisplayName()
+		}
+		if related.Pos.File == "" {
+			clauses += "; " + escapeSARIFMessage(related.Message)
+			continue
+		}
+		location := sarifLocation(checked, related.Pos)
+		location["id"] = i + 1
+		location["message"] = sarifText(escapeSARIFMessage(related.Message))
+		locations = append(locations, location)
+		linkText := sarifPlaceholderPattern().ReplaceAllString(sarifBracketEscaper.Replace(related.Message), "{$0}")
+		clauses += fmt.Sprintf("; [%s](%d)", linkText, i+1)
+	}
+	return clauses, locations
 }
 
 // In SARIF message text, "[text](1)" is a link and "{0}" is a placeholder, so both need escaping.
@@ -180,12 +185,12 @@ func escapeSARIFMessage(text string) string {
 // 3986).
 func sarifLocation(result *diagnosis.Result, at text.Position) sarifObject {
 	file := url.URL{Path: reportedPath(result, at.File)}
-	place := sarifObject{"artifactLocation": sarifObject{"uri": file.String()}}
+	location := sarifObject{"artifactLocation": sarifObject{"uri": file.String()}}
 	line, column := reportedLine(result, at)
 	if line > 0 {
-		place["region"] = sarifObject{"startLine": line, "startColumn": column}
+		location["region"] = sarifObject{"startLine": line, "startColumn": column}
 	}
-	return sarifObject{"physicalLocation": place}
+	return sarifObject{"physicalLocation": location}
 }
 
 // sarifLogicalLocations returns the entities of a finding's subject from the outermost to the

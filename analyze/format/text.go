@@ -17,7 +17,7 @@ import (
 var textFormat = Format{
 	Name:        "text",
 	Usage:       "for people",
-	makePrinter: newPagePrinter(page.RenderText, false),
+	makePrinter: newPagePrinter(pagePrinter{render: page.RenderText}),
 	WriteAnswer: func(w io.Writer, options Options, a page.Answer) error {
 		_, err := io.WriteString(w, options.Text.Render(a))
 		return err
@@ -27,7 +27,7 @@ var textFormat = Format{
 var markdownFormat = Format{
 	Name:        "markdown",
 	Usage:       "a page for an incident or a pull request",
-	makePrinter: newPagePrinter(page.RenderMarkdown, true),
+	makePrinter: newPagePrinter(pagePrinter{render: page.RenderMarkdown, isComment: true}),
 	WriteAnswer: func(w io.Writer, options Options, a page.Answer) (err error) {
 		if !a.SkipComment || !a.Outcome.IsComplete() {
 			_, err = w.Write(page.RenderMarkdown(a.ToPage(options.Text)))
@@ -52,15 +52,13 @@ type pagePrinter struct {
 	hidesDetails     bool // the report of some capture would add to its row
 }
 
-func newPagePrinter(write func(*page.Page) []byte, comment bool) func(io.Writer, Options) Printer {
+// newPagePrinter returns a constructor of printers, each of which starts as a copy of prototype.
+func newPagePrinter(prototype pagePrinter) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) Printer {
-		p := &pagePrinter{
-			Options:          options.Text,
-			w:                w,
-			render:           write,
-			isComment:        comment,
-			isStandardOutput: options.IsStandardOutput,
-		}
+		p := prototype
+		p.Options = options.Text
+		p.w = w
+		p.isStandardOutput = options.IsStandardOutput
 		return Printer{p.printResult, p.finish}
 	}
 }
@@ -134,9 +132,7 @@ func (p *pagePrinter) resultPage(result *diagnosis.Result) *page.Page {
 	return content
 }
 
-// finish writes the table, the buffered reports and the totals. Text omits unused configuration
-// entries, which are already on standard error. It does name a configuration that hides problems,
-// so that the reader knows why they are absent.
+// finish writes the table, the buffered reports and the totals.
 func (p *pagePrinter) finish(total *report.Tally) error {
 	for _, f := range total.Failures {
 		p.rows = append(p.rows, newFailureRow(f))
@@ -152,6 +148,22 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 		}
 		out = append(out, next.rendered...)
 	}
+	p.addNotices(foot, total)
+	if p.hasTable() {
+		hint := wording.If(p.hidesDetails, " Use --all for details.")
+		foot.AddParagraph(fleetSummary(p.rows, total.FormatSuppressed()), hint).NoWrap = p.Width == 0
+		if pointer := historyHint(runs); pointer != "" {
+			foot.AddLine(pointer)
+		}
+	}
+	_, err := p.w.Write(append(out, p.render(foot)...))
+	return err
+}
+
+// addNotices adds the failures that no table lists, and the remarks on the configuration. Text
+// omits unused configuration entries, which are already on standard error. It does name a
+// configuration that hides problems, so that the reader knows why they are absent.
+func (p *pagePrinter) addNotices(foot *page.Page, total *report.Tally) {
 	// Standard error has the failures too, and says it all if nothing else was checked.
 	isRedundant := p.isStandardOutput && total.Captures == 0
 	if !p.isComment && !isRedundant && !p.hasTable() {
@@ -168,15 +180,6 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 		}
 	}
 	foot.AddListSection("Configuration notices", p.TruncateList(remarks, report.MaxGapsShown))
-	if p.hasTable() {
-		hint := wording.If(p.hidesDetails, " Use --all for details.")
-		foot.AddParagraph(fleetSummary(p.rows, total.FormatSuppressed()), hint).NoWrap = p.Width == 0
-		if pointer := historyHint(runs); pointer != "" {
-			foot.AddLine(pointer)
-		}
-	}
-	_, err := p.w.Write(append(out, p.render(foot)...))
-	return err
 }
 
 func (p *pagePrinter) hasTable() bool { return p.MultipleCaptures && len(p.rows) > 0 }
