@@ -37,30 +37,7 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		evidence:     sim.NewEvidence(capture),
 		nodesetCache: make(map[*snapshots.Placement][]Member),
 	}
-	if options.Logs && capture.Logs != nil {
-		description.Provider = describeProvider(capture.Logs.DefaultProvider)
-		description.Logs = []Log{}
-		for log := range capture.Logs.All() {
-			description.Logs = append(description.Logs, builder.describeLog(log))
-		}
-	}
-	if options.Documents {
-		description.Sources = describeSources(capture)
-		description.Stores = describeStores(capture)
-	}
-	if options.Nodes && capture.Nodes != nil {
-		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(builder.evidence))
-	}
-	if options.Nodes {
-		description.Options = describeOptions(builder.evidence)
-	}
-	hasPartitions := capture.Partitions != nil || len(capture.Epochs) > 0
-	if options.Partitions && hasPartitions {
-		description.Partitions = builder.describePartitions()
-	}
-	if options.Services {
-		description.Services = Services(capture)
-	}
+	builder.addOverview(description, options)
 	if options.Log != nil {
 		log := capture.Logs.Get(*options.Log)
 		if log == nil {
@@ -79,6 +56,35 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		builder.markAbsentMembers(description.Loglet)
 	}
 	return description, nil
+}
+
+// addOverview fills in the lists that options selects, as far as their documents were captured.
+func (w *describer) addOverview(description *Description, options Options) {
+	capture := w.snapshot
+	if options.Logs && capture.Logs != nil {
+		description.Provider = describeProvider(capture.Logs.DefaultProvider)
+		description.Logs = []Log{}
+		for log := range capture.Logs.All() {
+			description.Logs = append(description.Logs, w.describeLog(log))
+		}
+	}
+	if options.Documents {
+		description.Sources = describeSources(capture)
+		description.Stores = describeStores(capture)
+	}
+	if options.Nodes && capture.Nodes != nil {
+		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(w.evidence))
+	}
+	if options.Nodes {
+		description.Options = describeOptions(w.evidence)
+	}
+	hasPartitions := capture.Partitions != nil || len(capture.Epochs) > 0
+	if options.Partitions && hasPartitions {
+		description.Partitions = w.describePartitions()
+	}
+	if options.Services {
+		description.Services = Services(capture)
+	}
 }
 
 // logletNotFoundError is like notFoundError, and lists the loglets of the same log if there are

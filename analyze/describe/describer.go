@@ -170,29 +170,29 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 func (w *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int) {
 	placement := log.Segments[i].Placement
 	checker := cluster.NewChecker(w.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)
-	writes := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
+	acceptsWrites := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
 	effective := cluster.IDs(checker.Effective())
-	known := true
+	areAllKnown := true
 	for k, id := range placement.Nodeset {
 		member := diagnosis.LookupMember(w.snapshot, id)
 		entry := &described.Nodeset[k]
 		if member.Class == cluster.Undetermined || member.Class == cluster.Unlisted {
-			known = false
+			areAllKnown = false
 			continue
 		}
 		entry.Effective = new(slices.Contains(effective, entry.Node))
-		entry.AcceptsWrites = new(writes(member))
+		entry.AcceptsWrites = new(acceptsWrites(member))
 		entry.MayRespond = new(member.CanRespond())
 		if member.Class == cluster.Registered {
 			entry.Name = w.snapshot.Nodes.Get(id).Name
 			entry.Location = member.Location
 		}
 	}
-	if known && placement.ReplicationErr == nil {
+	if areAllKnown && placement.ReplicationErr == nil {
 		described.Quorums = &Quorum{
 			Effective:   effective,
 			Shortfalls:  cluster.FormatShortfalls(checker.Shortfalls()),
-			WriteQuorum: checker.WriteQuorum(writes),
+			WriteQuorum: checker.WriteQuorum(acceptsWrites),
 			FMajority:   checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = w.observedQuorums(log, i)

@@ -73,8 +73,8 @@ func describeOptions(evidence *sim.ClusterEvidence) (described []ServerOption) {
 			}
 		}
 	}
-	// a flag, which the roles reveal
-	if migration := "metadata-migration-mode"; evidence.MigratingMetadata && byName[migration] == nil {
+	const migration = "metadata-migration-mode" // a flag, which the roles reveal
+	if evidence.MigratingMetadata && byName[migration] == nil {
 		for i := range evidence.NodeStates {
 			option(migration).Nodes = append(option(migration).Nodes, evidence.NodeStates[i].ID)
 		}

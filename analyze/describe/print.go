@@ -226,8 +226,10 @@ func formatMembers(p *page.Page, members []Member) string {
 	if members == nil {
 		return ""
 	}
+	// "Undetermined" is worth a label only if the class of another member is known.
+	hasKnownClass := func(m Member) bool { return m.Class != cluster.Undetermined && m.Class != cluster.Unlisted }
 	usual := cluster.Undetermined
-	if slices.ContainsFunc(members, func(m Member) bool { return m.Class != usual && m.Class != cluster.Unlisted }) {
+	if slices.ContainsFunc(members, hasKnownClass) {
 		usual = cluster.Registered
 	}
 	var list []string
@@ -273,9 +275,12 @@ func formatPolicies(described *Policy) string {
 		wording.If(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
 }
 
+// fieldNameWidth aligns the values in the description of a loglet.
+const fieldNameWidth = len("write quorum")
+
 func addLoglet(p *page.Page, loglet *Loglet) {
 	p.AddSection("loglet "+loglet.Loglet.String(), fmt.Sprintf(" (stored as loglet_id %d)", loglet.RawID))
-	addField := func(name, text string) { p.AddField(12, name, page.BindLabels(text)) }
+	addField := func(name, text string) { p.AddField(fieldNameWidth, name, page.BindLabels(text)) }
 	for _, use := range loglet.Uses {
 		addField("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, formatLSNs(use)))
 	}
@@ -357,9 +362,9 @@ func addQuorums(p *page.Page, loglet *Loglet) {
 	quorums := loglet.Quorums
 	addField := func(name string, good bool, text string) {
 		if good {
-			p.AddField(12, name, text)
+			p.AddField(fieldNameWidth, name, text)
 		} else if text != "" {
-			p.AddItem(2, 12, name, page.Red.Span(text))
+			p.AddItem(2, fieldNameWidth, name, page.Red.Span(text))
 		}
 	}
 	if now := quorums.Observed; now != nil {

@@ -74,25 +74,27 @@ type MetadataServer struct {
 	Standby      bool `json:"standby,omitempty"`
 }
 
-func describeSources(capture *evidence.Capture) []Source {
-	sources := []Source{}
-	addDocument := func(document *documents.Document, supersededBy text.Untrusted) {
-		described := Source{
-			Source:       document.Source.Name,
-			Kind:         document.Key(),
-			Version:      uint32(document.Version),
-			Bytes:        document.Source.Size,
-			SupersededBy: supersededBy,
-			Complete:     document.Complete,
-		}
-		if store := capture.StoreOf(document.Source); store != nil {
-			described.Store = string(store.Kind)
-		}
-		sources = append(sources, described)
+func describeDocument(capture *evidence.Capture, document *documents.Document, supersededBy text.Untrusted) Source {
+	described := Source{
+		Source:       document.Source.Name,
+		Kind:         document.Key(),
+		Version:      uint32(document.Version),
+		Bytes:        document.Source.Size,
+		SupersededBy: supersededBy,
+		Complete:     document.Complete,
 	}
+	if store := capture.StoreOf(document.Source); store != nil {
+		described.Store = string(store.Kind)
+	}
+	return described
+}
+
+// describeDocuments returns the documents in use, followed by the duplicates that they supersede.
+func describeDocuments(capture *evidence.Capture) []Source {
+	sources := []Source{}
 	used := make(map[string]*documents.Document, len(capture.Documents))
 	for _, document := range capture.Documents {
-		addDocument(document, "")
+		sources = append(sources, describeDocument(capture, document, ""))
 		if !document.Kind.IsLive() {
 			used[document.Key()] = document
 		}
@@ -102,10 +104,16 @@ func describeSources(capture *evidence.Capture) []Source {
 		for _, document := range []*documents.Document{duplicate.Kept, duplicate.Discarded} {
 			if kept := used[document.Key()]; kept != nil && kept != document && !listed[document] {
 				listed[document] = true
-				addDocument(document, kept.Source.Name)
+				sources = append(sources, describeDocument(capture, document, kept.Source.Name))
 			}
 		}
 	}
+	return sources
+}
+
+// describeSources returns the documents, server configurations and listings, sorted by source.
+func describeSources(capture *evidence.Capture) []Source {
+	sources := describeDocuments(capture)
 	addOther := func(source *text.Source, kind string) {
 		sources = append(sources, Source{Source: source.Name, Kind: kind, Bytes: source.Size, Complete: true})
 	}
