@@ -105,20 +105,20 @@ func Printable(list ...*lint.Rule) page.Answer {
 // addRuleDoc adds the documentation of a rule: summary, checks, impact, harmless cases,
 // remediation, options and evidence.
 func addRuleDoc(p *page.Page, rule *lint.Rule) {
-	list := func(items ...string) {
+	addList := func(items ...string) {
 		p.AddBlankLine()
 		for _, item := range items {
 			p.AddBullet(2, page.RawMarkdown.Span(item))
 		}
 	}
-	prose := func(text string) {
+	addProse := func(text string) {
 		for paragraph := range strings.SplitSeq(text, "\n\n") {
 			p.AddBlankLine()
 			p.AddIndented(2, page.RawMarkdown.Span(paragraph))
 		}
 	}
 	p.AddHeading(2, page.BoldCode.Span(rule.ID))
-	prose(wording.Capitalize(rule.Summary) + ".")
+	addProse(wording.Capitalize(rule.Summary) + ".")
 	about := []string{"severity: " + rule.Severity.String(), "category: " + string(rule.Category)}
 	if len(rule.Requires) > 0 {
 		about = append(about, "requires: "+wording.Join(rule.Requires, ", "))
@@ -127,16 +127,16 @@ func addRuleDoc(p *page.Page, rule *lint.Rule) {
 	if !rule.Since.IsZero() {
 		releases = "Restate " + rule.Since.String() + " and later"
 	}
-	list(append(about, "applies to: "+releases)...)
+	addList(append(about, "applies to: "+releases)...)
 	doc := &rule.Doc
-	section := func(title, text string) {
+	addSection := func(title, text string) {
 		p.AddSection(title)
-		prose(text)
+		addProse(text)
 	}
-	section("What it checks", doc.Checks)
-	section("Why it matters", doc.Why)
-	section("When it is harmless", doc.WhenHarmless)
-	section("What to do", doc.Fix)
+	addSection("What it checks", doc.Checks)
+	addSection("Why it matters", doc.Why)
+	addSection("When it is harmless", doc.WhenHarmless)
+	addSection("What to do", doc.Fix)
 	var options []string
 	for _, o := range rule.Options {
 		line := fmt.Sprintf("`%s`: %s Default: %d. Range: %d to %d.", o.Name, o.Doc, o.Default, o.Min, o.Max)
@@ -144,8 +144,8 @@ func addRuleDoc(p *page.Page, rule *lint.Rule) {
 	}
 	if len(options) > 0 {
 		p.AddSection("Options")
-		list(options...)
+		addList(options...)
 	}
 	p.AddSection("Evidence")
-	list(doc.Evidence...)
+	addList(doc.Evidence...)
 }
